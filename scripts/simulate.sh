@@ -27,7 +27,7 @@ one=ClusterSimulationSpecs.Cluster_should
 planted=PlantedBugSpecs
 if [[ ${1:-} == -l ]]; then
   what=links
-  one=LinkSimulationSpecs.Two_clusters_should
+  one=ReplicationSimulationSpecs.Two_clusters_should
   planted=PlantedBugSpecs.Planted_bug_of_links
   shift
 fi
@@ -56,7 +56,7 @@ case $what in
     code=0
     if [[ $what == all || $what == raft ]]; then run "$SIMULATION" RaftSimulationSpecs.Group_should || code=1; fi
     if [[ $what == all || $what == cluster ]]; then run "$SIMULATION" ClusterSimulationSpecs.Cluster_should || code=1; fi
-    if [[ $what == all || $what == links ]]; then run "$SIMULATION" LinkSimulationSpecs.Two_clusters_should || code=1; fi
+    if [[ $what == all || $what == links ]]; then run "$SIMULATION" ReplicationSimulationSpecs.Two_clusters_should || code=1; fi
     if [[ $what == all || $what == recovery ]]; then run "$SIMULATION" RecoverySimulationSpecs.Store_should || code=1; fi
     exit "$code"
     ;;

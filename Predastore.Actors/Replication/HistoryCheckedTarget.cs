@@ -3,8 +3,12 @@ using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Replication;
 
-/// <summary>Another Predastore, which gets changes only while neither end turns out to be rolled back or cloned.</summary>
-public sealed class HistoryCheckedTarget(IReplicationStore store, RemoteRow remote, IReplicationPeer peer, IReplicationKeyring keys, TimeProvider time)
+/// <summary>
+/// A <see cref="PeerTarget"/> with the rollback check of <see cref="HistorySource"/>: it gets changes only as long as neither end
+/// is found to be rolled back or cloned.
+/// </summary>
+public sealed class HistoryCheckedTarget(
+    IReplicationStore store, RemoteRow remote, IReplicationPeer peer, IReplicationKeyring keys, TimeProvider time)
     : IReplicationTarget
 {
     private readonly HistorySource _history = new(store, remote, peer, time);
@@ -12,19 +16,20 @@ public sealed class HistoryCheckedTarget(IReplicationStore store, RemoteRow remo
 
     public Task TestAsync(ReplicationView view, CancellationToken cancel) => _target.TestAsync(view, cancel);
 
-    public async Task<PeerMark?> GreetAsync(ReplicationView view, CancellationToken cancel)
+    public async Task<PeerMark?> HeartbeatAsync(ReplicationView view, CancellationToken cancel)
     {
         await _history.BeforeSendingAsync(view.Head, cancel).ConfigureAwait(false);
-        return await _target.GreetAsync(view, cancel).ConfigureAwait(false);
+        return await _target.HeartbeatAsync(view, cancel).ConfigureAwait(false);
     }
 
-    public async Task<Delivered> DeliverAsync(ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
+    public async Task<DeliveryResult> DeliverAsync(
+        ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
     {
         await _history.BeforeSendingAsync(view.Head, cancel).ConfigureAwait(false);
-        Delivered delivered = await _target.DeliverAsync(view, rows, cancel).ConfigureAwait(false);
+        DeliveryResult delivered = await _target.DeliverAsync(view, rows, cancel).ConfigureAwait(false);
         return delivered with { ConfirmAsync = token => _history.AfterDeliveryAsync(view.Head, token) };
     }
 
-    public Task<Compared> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)
+    public Task<ComparisonResult> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)
         => _target.CompareAsync(view, range, cancel);
 }

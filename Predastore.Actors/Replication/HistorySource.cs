@@ -2,51 +2,62 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Objects;
 using Predastore.Shards;
+using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Replication;
 
 /// <summary>
-/// The source's half of <c>history.proto</c>. A change is sent only after a token that was made after it, so a source that has
-/// forgotten the change has forgotten the token too, whatever its log index, clock or memory. A change counts as delivered only
-/// after a further token, so the same holds for the target. Members throw <see cref="ReplicationException"/>. Thread-safe.
+/// The source's half of the rollback check (<c>history.proto</c>).
+/// <para>
+/// A cluster that was reverted to a VM snapshot, or cloned, cannot tell from its own log index, clock or memory. As a source it
+/// would overwrite newer replicas, and as a target it would lack what it has acknowledged. So both ends commit a chain of random
+/// tokens.
+/// </para>
+/// <para>
+/// A change is sent only after both ends have committed a token created after the change: a source that has lost the change has
+/// lost the token too. A change is acknowledged only after a further token, so the same holds for the target. Concurrent callers
+/// share one token exchange. Members throw <see cref="ReplicationException"/>. Thread-safe.
+/// </para>
 /// </summary>
 internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IReplicationPeer peer, TimeProvider time)
 {
-    private const int TriesMax = 8;
-    private static readonly TimeSpan CallMax = TimeSpan.FromSeconds(10), AskOldTargetAfter = TimeSpan.FromSeconds(10);
+    private const int AttemptsMax = 8;
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan UnsupportedRecheckInterval = TimeSpan.FromSeconds(10);
 
-    // A busy link makes its next token within this time anyway.
-    private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(120);
+    // A busy stream creates its next token within this time anyway, which saves an exchange.
+    private static readonly TimeSpan PiggybackDelay = TimeSpan.FromMilliseconds(120);
 
     private readonly Lock _lock = new();
-    private Task<HistoryRow?>? _running;
+    private Task<HistoryRow?>? _exchange;
     private volatile HistoryRow? _confirmed;
     private long _unsupportedAt = long.MinValue;
 
     public RemoteRow Remote => remote;
 
     private bool IsUnsupported => Interlocked.Read(ref _unsupportedAt) is not long.MinValue and var at
-        && time.GetElapsedTime(at) < AskOldTargetAfter;
+        && time.GetElapsedTime(at) < UnsupportedRecheckInterval;
 
-    /// <summary>Returns when the result of a read may be sent. Of the head, only origin and log index count.</summary>
-    public Task BeforeSendingAsync(ReplicationHeader read, CancellationToken cancel) => PassAsync(read.ReadIndex, read, cancel);
+    /// <summary>Returns once the result of a read may be sent. It uses only the origin and log index of the header.</summary>
+    public Task BeforeSendingAsync(ReplicationHeader read, CancellationToken cancel)
+        => AwaitTokenAfterAsync(read.ReadIndex, read, cancel);
 
-    /// <summary>Returns when the target can no longer lose unnoticed what it has acknowledged until now.</summary>
+    /// <summary>Returns once it would be detected if the target lost anything that it has acknowledged so far.</summary>
     public async Task AfterDeliveryAsync(ReplicationHeader read, CancellationToken cancel)
     {
         if (_confirmed is null || IsUnsupported)
             return;
 
         ulong now = (await ReadAsync().WaitAsync(cancel).ConfigureAwait(false)).Page.ReadIndex;
-        await time.PauseAsync(Gather, cancel).ConfigureAwait(false);
-        await PassAsync(now, read, cancel).ConfigureAwait(false);
+        await time.PauseAsync(PiggybackDelay, cancel).ConfigureAwait(false);
+        await AwaitTokenAfterAsync(now, read, cancel).ConfigureAwait(false);
     }
 
     /// <summary>Compares the tokens of both ends. It writes nothing if they agree.</summary>
     public Task VerifyAsync(uint origin, CancellationToken cancel)
-        => IsUnsupported ? Task.CompletedTask : ExchangeAsync(origin, advances: false).WaitAsync(cancel);
+        => IsUnsupported ? Task.CompletedTask : ExchangeAsync(origin, needsNewToken: false).WaitAsync(cancel);
 
-    private async Task PassAsync(ulong index, ReplicationHeader read, CancellationToken cancel)
+    private async Task AwaitTokenAfterAsync(ulong index, ReplicationHeader read, CancellationToken cancel)
     {
         HistoryRow? row = _confirmed;
         while (!(row?.Index > index))
@@ -54,31 +65,37 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
             if (IsUnsupported)
                 return;
 
-            // Others wait for the exchange too, so one caller must not cancel it. Each of its steps has a timeout.
-            Task<HistoryRow?> running;
+            // Other callers share the exchange, so this one must not cancel it. Each of its steps has a timeout.
+            Task<HistoryRow?> exchange;
             lock (_lock)
-                running = _running is { IsCompleted: false } ? _running : _running = ExchangeAsync(read.Origin, advances: true);
+            {
+                if (_exchange is not { IsCompleted: false })
+                    _exchange = ExchangeAsync(read.Origin, needsNewToken: true);
+                exchange = _exchange;
+            }
 
-            if ((row = await running.WaitAsync(cancel).ConfigureAwait(false)) is null)
+            if ((row = await exchange.WaitAsync(cancel).ConfigureAwait(false)) is null)
                 return;
         }
 
         if (read.Origin != row.Token.Origin)
-            throw new ReplicationException(ReplicationFaultKind.Role, "This cluster was found rolled back. See 's3d admin recovery status'.");
+            throw new ReplicationException(
+                ReplicationFaultKind.Role, "This cluster was rolled back. See 's3d admin recovery status'.");
         if (read.ReadIndex < row.ResentIndex)
-            throw TargetBehind();
+            throw TargetRolledBack();
     }
 
-    // Returns the confirmed row; null if one end lacks the feature level.
-    private async Task<HistoryRow?> ExchangeAsync(uint origin, bool advances)
+    // Commits a new token, has the target commit it, and commits the confirmation. Returns the confirmed row; null if one end
+    // lacks the feature level.
+    private async Task<HistoryRow?> ExchangeAsync(uint origin, bool needsNewToken)
     {
         (QueryResult page, HistoryRow row) = await ReadAsync().ConfigureAwait(false);
         if (page.Cluster.FeatureLevel < Feature.RollbackDetection || Planted.Has(PlantedBug.RollbackNotDetected))
             return null;
 
-        for (int tries = 0; tries < TriesMax && row.Token.Origin == origin; tries++)
+        for (int attempts = 0; attempts < AttemptsMax && row.Token.Origin == origin; attempts++)
         {
-            if (advances && row.Token is { Confirmed: true } or { Number: 0 })
+            if (needsNewToken && row.Token is { Confirmed: true } or { Number: 0 })
             {
                 var next = new HistoryToken(row.Token) { Number = row.Token.Number + 1, Nonce = Entropy.NextUInt64() };
                 (page, row) = await ChangeAsync(new ChangeHistory { Begin = next }).ConfigureAwait(false);
@@ -87,35 +104,38 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
             HistoryToken sent = row.Token;
             if (sent.Origin != origin)
                 break;
-            if (await CallAsync(CallOf(page, sent)).ConfigureAwait(false) is not { } held)
-                return await NoteUnsupportedAsync(sent).ConfigureAwait(false);
+            if (await CallAsync(CallOf(page, sent)).ConfigureAwait(false) is not { } atTarget)
+                return await HandleUnsupportedAsync(sent).ConfigureAwait(false);
 
-            bool isNews = (held.TargetOrigin, held.TargetBehindMs) != (sent.TargetOrigin, sent.TargetBehindMs);
-            if (!sent.Matches(held))
+            bool hasTargetChanged = (atTarget.TargetOrigin, atTarget.TargetBehindMs) != (sent.TargetOrigin, sent.TargetBehindMs);
+            if (!sent.Matches(atTarget))
             {
+                // Either another node has moved the chain on, or the target has a token that this cluster never created.
                 (page, row) = await ReadAsync().ConfigureAwait(false);
-                if (row.Token.ProvesSourceForked(held))
-                    throw await StopAsync(row.Token, page).ConfigureAwait(false);
+                if (row.Token.ProvesSourceForked(atTarget))
+                    throw await HandleForkAsync(row.Token, page).ConfigureAwait(false);
             }
-            else if (sent.Number == 0 || (sent.Confirmed && !isNews))
+            else if (sent.Number == 0 || (sent.Confirmed && !hasTargetChanged))
             {
                 return row;
             }
             else if (sent.Confirmed)
             {
-                advances = true;
+                // Only the confirmation of a token records a change of the target.
+                needsNewToken = true;
             }
             else
             {
-                (page, row) = await ChangeAsync(new ChangeHistory { Confirm = held }).ConfigureAwait(false);
+                (page, row) = await ChangeAsync(new ChangeHistory { Confirm = atTarget }).ConfigureAwait(false);
 
                 // Another node may have confirmed the token with an earlier response.
-                if (row.Token is { Confirmed: true } now && now.TargetBehindMs == held.TargetBehindMs)
+                if (row.Token is { Confirmed: true } now && now.TargetBehindMs == atTarget.TargetBehindMs)
                     return _confirmed = row;
             }
         }
 
-        throw new ReplicationException(ReplicationFaultKind.Unreachable, $"The replication history could not be compared with {remote.Name}.");
+        throw new ReplicationException(
+            ReplicationFaultKind.Unreachable, $"The replication history could not be compared with {remote.Name}.");
     }
 
     private HistoryCall CallOf(QueryResult page, HistoryToken token) => new()
@@ -129,32 +149,32 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
         },
     };
 
-    // A target that has confirmed tokens before was rolled back to a time before its upgrade.
-    private async Task<HistoryRow?> NoteUnsupportedAsync(HistoryToken sent)
+    // The target does not support the check. If it has confirmed tokens before, it was rolled back to before its upgrade.
+    private async Task<HistoryRow?> HandleUnsupportedAsync(HistoryToken sent)
     {
         if (sent.TargetOrigin != 0)
         {
             await ChangeAsync(new ChangeHistory { Lost = sent }).ConfigureAwait(false);
-            throw TargetBehind();
+            throw TargetRolledBack();
         }
 
         Interlocked.Exchange(ref _unsupportedAt, time.GetTimestamp());
         return null;
     }
 
-    private async Task<ReplicationException> StopAsync(HistoryToken own, QueryResult page)
+    private async Task<ReplicationException> HandleForkAsync(HistoryToken own, QueryResult page)
     {
-        // The target cannot tell an outdated copy from a late request, so it warns only if it is told.
+        // This cluster is an outdated copy. The target cannot tell that from a delayed request, so it warns only if it is told.
         await ((Task)CallAsync(new HistoryCall { Token = own, Forked = true }))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // A new origin forces a failover, so only the standby may cause one. The target of a bucket may have met a clone.
+        // A new origin forces a failover, so only the standby may cause one. The target of a bucket may just have seen a clone.
         if (page.Site.Row is { Leads: true } site && site.Remote != remote.Name)
         {
             return new ReplicationException(
                 ReplicationFaultKind.Denied,
                 $"The remote {remote.Name} has seen another copy of this site. Check 's3d admin site status', shut any clone "
-                + "down, and issue a new key there with 's3d admin remote accept'.");
+                + "down, and issue a new key at the remote with 's3d admin remote accept'.");
         }
 
         uint level = page.Cluster.FeatureLevel;
@@ -162,26 +182,29 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
         foreach (Command command in SafetyHolds.AfterRollback(reason, level, own.Origin, withDisks: true))
             await store.ExecuteAsync(command, CancellationToken.None).ConfigureAwait(false);
 
-        return new ReplicationException(ReplicationFaultKind.Role, $"Nothing is sent, because {reason}. See 's3d admin recovery status'.");
+        return new ReplicationException(
+            ReplicationFaultKind.Role, $"Nothing is sent, because {reason}. See 's3d admin recovery status'.");
     }
 
-    private ReplicationException TargetBehind()
-        => new(ReplicationFaultKind.Unreachable, $"The remote {remote.Name} was rolled back, so all versions are offered to it again.");
+    private ReplicationException TargetRolledBack() => new(
+        ReplicationFaultKind.Unreachable, $"The remote {remote.Name} was rolled back, so all versions are sent to it again.");
 
-    // To a release without this feature, the request is a test of the key.
+    // A release without this feature treats the request as a test of the replication key.
     private async Task<HistoryToken?> CallAsync(HistoryCall call)
     {
-        using var limit = new CancellationTokenSource(CallMax, time);
+        using var timeout = new CancellationTokenSource(CallTimeout, time);
         try
         {
             var request = new ReplicationRequest { Test = new ReplicationHeader(), History = call };
-            HistoryToken? held = (await PeerTarget.CallAsync(peer, request, null, limit.Token).ConfigureAwait(false)).History;
-            held?.KeyId = remote.KeyId;
-            return held;
+            HistoryToken? atTarget =
+                (await PeerTarget.CallAsync(peer, request, null, timeout.Token).ConfigureAwait(false)).History;
+            atTarget?.KeyId = remote.KeyId;
+            return atTarget;
         }
         catch (OperationCanceledException error)
         {
-            throw new ReplicationException(ReplicationFaultKind.Unreachable, $"{remote.Address} does not answer in time.", error);
+            throw new ReplicationException(
+                ReplicationFaultKind.Unreachable, $"The request to {remote.Address} timed out.", error);
         }
     }
 

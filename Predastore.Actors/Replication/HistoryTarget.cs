@@ -4,13 +4,15 @@ using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Replication;
 
-/// <summary>The target's half of <c>history.proto</c>. For one use.</summary>
+/// <summary>
+/// The target's half of the rollback check, for one request. <see cref="HistorySource"/> explains the protocol.
+/// </summary>
 internal sealed class HistoryTarget(IObjectStore store, ReplicationKeyRow key, CancellationToken cancel)
 {
     private const string Reason = "the other site has seen a later state of this site, which was rolled back or cloned";
 
     /// <returns>The token that this cluster holds afterwards; null if it lacks the feature level.</returns>
-    public async Task<HistoryToken?> AnswerAsync(HistoryCall call)
+    public async Task<HistoryToken?> HandleAsync(HistoryCall call)
     {
         HistoryToken token = call.Token ?? throw ReplicationReceiver.Malformed("it has no token");
         token.KeyId = key.Id;
@@ -19,7 +21,7 @@ internal sealed class HistoryTarget(IObjectStore store, ReplicationKeyRow key, C
         if (level < Feature.RollbackDetection)
             return null;
 
-        // A key for some buckets must not be able to pause the whole cluster.
+        // A replication key for some buckets must not be able to pause the whole cluster.
         List<Command> commands = [];
         if (key.Site && (token.ProvesTargetBehind(held, origin) || call.Received.Any(one => IsForgotten(page, one))))
             commands.AddRange(SafetyHolds.AfterRollback(Reason, level, origin, withDisks: true));
@@ -32,7 +34,7 @@ internal sealed class HistoryTarget(IObjectStore store, ReplicationKeyRow key, C
         return commands.Count == 0 ? held : (await ReadAsync(token).ConfigureAwait(false)).Held;
     }
 
-    // A site that was rolled back to a time before it was the primary makes no call that would show it.
+    // A site that was rolled back to before it was the primary sends no token, so the other site's record must reveal it.
     private static bool IsForgotten(QueryResult page, HistoryToken sent) => sent.KeyId == page.Site.Remote?.KeyId
         && HistoryRows.Find(page.Site.History, sent.KeyId, page.Counters.Origin, inbound: false).Token.ProvesSourceForked(sent);
 

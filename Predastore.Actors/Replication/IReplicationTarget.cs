@@ -4,56 +4,59 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Replication;
 
 /// <summary>
-/// The far end of the links to one remote. A member throws <see cref="ReplicationException"/> if nothing can be sent now: the link then
-/// waits, and its rows stay PENDING. Thread-safe.
+/// The target of the replication streams to one remote. A member throws <see cref="ReplicationException"/> if nothing can be sent
+/// now: the stream then backs off, and its versions stay PENDING. Thread-safe.
 /// </summary>
 public interface IReplicationTarget
 {
-    /// <summary>Checks that the target would take a link, before it is made. It changes nothing there.</summary>
+    /// <summary>Checks that the target would accept a stream, before the stream is created. Changes nothing.</summary>
     Task TestAsync(ReplicationView view, CancellationToken cancel);
 
-    /// <summary>Checks that the target takes the link now, and tells it how far the link is.</summary>
-    /// <returns>Null if the target cannot say who it is.</returns>
-    Task<PeerMark?> GreetAsync(ReplicationView view, CancellationToken cancel);
+    /// <summary>Checks that the target accepts the stream now, and reports the recovery point and the low-water mark.</summary>
+    /// <returns>Null if the target cannot identify itself.</returns>
+    Task<PeerMark?> HeartbeatAsync(ReplicationView view, CancellationToken cancel);
 
-    /// <summary>Sends due rows. No two calls at once have the same key of one link.</summary>
-    Task<Delivered> DeliverAsync(ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel);
+    /// <summary>Sends backlog entries. Concurrent calls for one stream never contain the same object key.</summary>
+    Task<DeliveryResult> DeliverAsync(ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel);
 
     /// <summary>Compares a range of versions with the target.</summary>
-    Task<Compared> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel);
+    Task<ComparisonResult> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel);
 }
 
-/// <summary>What has arrived or has failed. A row that is not named stays due, and is read again.</summary>
-/// <param name="Rows">Made by <see cref="ReplicationView.Settle"/>.</param>
-/// <param name="Peer">Who has confirmed them; null if the target cannot say.</param>
-public sealed record Delivered(IReadOnlyList<AcknowledgedEntry> Rows, PeerMark? Peer = null)
+/// <summary>The entries that were replicated or have failed. Any other entry stays in the backlog, and is read again.</summary>
+/// <param name="Rows">Created by <see cref="ReplicationView.Acknowledge"/>.</param>
+/// <param name="Peer">The target that has confirmed them; null if it cannot identify itself.</param>
+public sealed record DeliveryResult(IReadOnlyList<AcknowledgedEntry> Rows, PeerMark? Peer = null)
 {
-    /// <summary>Must succeed before the rows are settled. It needs none of the memory of the delivery.</summary>
+    /// <summary>Must succeed before the entries are acknowledged. It holds none of the delivery's memory.</summary>
     public Func<CancellationToken, Task> ConfirmAsync { get; init; } = static _ => Task.CompletedTask;
 }
 
-/// <summary>The versions that a link covers between two places, by key and newest first.</summary>
+/// <summary>The versions that a stream covers between two cursors, ordered by key and then newest first.</summary>
 /// <param name="After">Exclusive; empty for the beginning.</param>
 /// <param name="Until">Inclusive; empty for the end.</param>
 /// <param name="Versions">
-/// Those that are due may differ. Some are not covered, but have a copy in a third-party store: those are never repaired.
+/// Those with a backlog entry may differ. The list includes uncovered versions that have a replica at a third-party S3 target;
+/// those are never repaired.
 /// </param>
-/// <param name="Deep">True to read the bytes at both ends.</param>
+/// <param name="Deep">True to also read and compare the data at both ends.</param>
 public sealed record ReplicatedRange(ByteString After, ByteString Until, IReadOnlyList<BacklogVersion> Versions, bool Deep)
 {
     /// <summary>True to repair changed and damaged replicas, or to report them as missing or behind.</summary>
     public bool Repair { get; init; }
 
-    /// <summary>The other versions of the range. The target must not learn of them, but may have replicas of some.</summary>
+    /// <summary>
+    /// The versions of the range that no rule covers. They are not revealed to the target, which may have replicas of some.
+    /// </summary>
     public IReadOnlyList<BacklogVersion> Uncovered { get; init; } = [];
 }
 
 /// <summary>The differences in a range.</summary>
 /// <param name="Findings">At most <see cref="ReplicationLimits.ItemsMax"/> beyond those of the range's own versions.</param>
-/// <param name="Until">The place up to which it was compared. It may lie before the end of the range.</param>
-public sealed record Compared(IReadOnlyList<Finding> Findings, ByteString Until)
+/// <param name="Until">The cursor up to which the range was compared. It may lie before the end of the range.</param>
+public sealed record ComparisonResult(IReadOnlyList<Finding> Findings, ByteString Until)
 {
-    /// <summary>One entry for each version that was not compared, apart from those that are due or uncovered.</summary>
+    /// <summary>One item for each version that was not compared, apart from uncovered ones and those in the backlog.</summary>
     public IReadOnlyList<SkipReason> Skipped { get; init; } = [];
 
     /// <summary>Those of <see cref="ReplicatedRange.Uncovered"/> that have a replica, and were compared with it.</summary>

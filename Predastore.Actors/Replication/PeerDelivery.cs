@@ -5,75 +5,80 @@ using Predastore.Shards.Codec;
 
 namespace Predastore.Actors.Replication;
 
-/// <summary>Offers due rows to another Predastore, and sends the bytes that it asks for. For one use.</summary>
-internal sealed class PeerDelivery(IReplicationStore store, IReplicationPeer peer, IReplicationKeyring keys, ReplicationView view, CancellationToken cancel)
+/// <summary>
+/// Delivers one batch of backlog entries to another Predastore. It first offers the metadata, and then sends the data that the
+/// target asks for, so resending a version that the target already has is cheap. Single use.
+/// </summary>
+internal sealed class PeerDelivery(
+    IReplicationStore store, IReplicationPeer peer, IReplicationKeyring keys, ReplicationView view, CancellationToken cancel)
 {
-    private const int ReadsAtOnce = 8;
+    private const int ConcurrentReads = 8;
 
-    private readonly List<AcknowledgedEntry> _settled = [];
+    private readonly List<AcknowledgedEntry> _acknowledged = [];
     private PeerMark? _peer;
 
-    public async Task<Delivered> RunAsync(IReadOnlyList<BacklogVersion> rows)
+    public async Task<DeliveryResult> RunAsync(IReadOnlyList<BacklogVersion> rows)
     {
         List<Item> items = [];
         foreach (BacklogVersion row in rows)
-            await TryAsync(row, async () => items.Add(new Item(row, await OfferedAsync(row).ConfigureAwait(false))))
+            await IsolateAsync(row, async () => items.Add(new Item(row, await CreateOfferAsync(row).ConfigureAwait(false))))
                 .ConfigureAwait(false);
 
-        // The target cannot have what was just written, so those bytes go with the first offer.
+        // The target cannot have a version that was just written, so its data goes with the first offer.
         List<Item> small = items.FindAll(item => item.Row.Version is not { } row || !PeerTarget.IsLarge(row));
-        List<Item> wanted = await OfferAsync(
-            small, item => item.Row.Version?.Inline is not null || item.Row.Backlog is { Again: 0, Tries: 0 } && IsNew(item.Row))
+        List<Item> wanted = await OfferAsync(small, item => item.Row.Version?.Inline is not null || IsNew(item.Row))
             .ConfigureAwait(false);
         await OfferAsync(wanted, _ => true).ConfigureAwait(false);
         foreach (Item item in items.Except(small))
-            await TryAsync(item.Row, () => SendLargeAsync(item)).ConfigureAwait(false);
-        return new Delivered(_settled, _peer);
+            await IsolateAsync(item.Row, () => SendLargeAsync(item)).ConfigureAwait(false);
+        return new DeliveryResult(_acknowledged, _peer);
     }
 
-    private static bool IsNew(BacklogVersion row) => row.Backlog.SlotWasEmpty || row.Version is { Stamps: null, IsNull: true };
+    private static bool IsNew(BacklogVersion row) => row.Backlog is { IsRequeued: false, HasFailed: false }
+        && (row.Backlog.SlotWasEmpty || row.Version is { Stamps: null, IsNull: true });
 
-    private async Task<OfferedVersion> OfferedAsync(BacklogVersion due)
+    private async Task<OfferedVersion> CreateOfferAsync(BacklogVersion entry)
     {
-        var item = new OfferedVersion { Key = due.Backlog.Key, Removed = due.Backlog.Removed };
-        if (due.Version is null)
+        var item = new OfferedVersion { Key = entry.Backlog.Key, Removed = entry.Backlog.Removed };
+        if (entry.Version is null)
             return item;
-        VersionRow row = item.Version = new VersionRow(due.Version) { BucketId = 0 };
+        VersionRow row = item.Version = new VersionRow(entry.Version) { BucketId = 0 };
         row.ClearData();
-        due.Backlog.RaiseStamp(row);
-        (item.ChecksumAlgorithm, item.ChecksumType) = (due.ChecksumAlgorithm, due.ChecksumType);
+        entry.Backlog.RaiseStamp(row);
+        (item.ChecksumAlgorithm, item.ChecksumType) = (entry.ChecksumAlgorithm, entry.ChecksumType);
         ReplicationFilter? rule = view.RuleOf(row);
         if (rule is { StorageClass.Length: > 0 } && !row.DeleteMarker)
             (row.Attributes ??= new Attributes()).StorageClass = rule.StorageClass == "STANDARD" ? "" : rule.StorageClass;
 
         // Both sites have the same keyring.
-        if (row.InnerSeal is not { Kind: InnerSealKind.InnerSealKms } || view.Link.Site)
+        if (row.InnerSeal is not { Kind: InnerSealKind.InnerSealKms } || view.Stream.Site)
             return item;
         row.InnerSeal = await keys.ExportAsync(row.InnerSeal, view.Remote, cancel).ConfigureAwait(false);
         row.InnerSeal.KeyId = rule is { KmsKey.Length: > 0 } ? rule.KmsKey : row.InnerSeal.KeyId;
         return item;
     }
 
-    // Returns the items whose bytes the target asks for.
-    private async Task<List<Item>> OfferAsync(List<Item> items, Func<Item, bool> withBytes)
+    // Returns the items whose data the target asks for.
+    private async Task<List<Item>> OfferAsync(List<Item> items, Func<Item, bool> includesData)
     {
         (List<Item> wanted, List<Item> batch, long bytes) = ([], [], 0);
-        foreach (Item[] some in items.Chunk(ReadsAtOnce))
+        foreach (Item[] group in items.Chunk(ConcurrentReads))
         {
             bool[] read = await Task.WhenAll(
-                some.Select(item => TryAsync(item.Row, () => withBytes(item) ? AddBodyAsync(item) : Task.CompletedTask)))
+                group.Select(item => IsolateAsync(item.Row, () => includesData(item) ? AddBodyAsync(item) : Task.CompletedTask)))
                 .ConfigureAwait(false);
-            batch.AddRange(some.Where((_, at) => read[at]));
-            bytes += some.Sum(item => item.Offered.Body.Length);
-            if (batch.Count == 0 || (bytes <= ReplicationLimits.BodiesBytesMax / 2 && some[^1] != items[^1]))
+            batch.AddRange(group.Where((_, at) => read[at]));
+            bytes += group.Sum(item => item.Offered.Body.Length);
+            if (batch.Count == 0 || (bytes <= ReplicationLimits.BodiesBytesMax / 2 && group[^1] != items[^1]))
                 continue;
-            await view.PaceAsync(bytes, cancel).ConfigureAwait(false);
+            await view.ThrottleAsync(bytes, cancel).ConfigureAwait(false);
             var offer = new LinkOffer { Head = view.Head, Items = { batch.Select(item => item.Offered) } };
-            ReplicationResponse answer = await CallAsync(new ReplicationRequest { Offer = offer }, null, batch.Count).ConfigureAwait(false);
-            foreach ((Item item, MergeOutcome outcome) in batch.Zip(answer.Outcomes))
+            ReplicationResponse response = await CallAsync(new ReplicationRequest { Offer = offer }, null, batch.Count)
+                .ConfigureAwait(false);
+            foreach ((Item item, MergeOutcome outcome) in batch.Zip(response.Outcomes))
             {
                 item.Offered.ClearBody();
-                if (!Settle(item, outcome))
+                if (!TryAcknowledge(item, outcome))
                     wanted.Add(item);
             }
 
@@ -95,36 +100,40 @@ internal sealed class PeerDelivery(IReplicationStore store, IReplicationPeer pee
     private async Task SendLargeAsync(Item item)
     {
         var offer = new LinkOffer { Head = view.Head, Items = { item.Offered } };
-        ReplicationResponse wants = await CallAsync(new ReplicationRequest { Offer = offer }, null, 1).ConfigureAwait(false);
-        if (Settle(item, wants.Outcomes[0]))
+        ReplicationResponse reply = await CallAsync(new ReplicationRequest { Offer = offer }, null, 1).ConfigureAwait(false);
+        if (TryAcknowledge(item, reply.Outcomes[0]))
             return;
         var stored = new StoredVersion(store, view.Bucket!, item.Row.Version);
-        var bytes = new ReplicationBytes { Head = view.Head, Item = item.Offered, UploadId = wants.Outcomes[0].UploadId };
+        var bytes = new ReplicationBytes { Head = view.Head, Item = item.Offered, UploadId = reply.Outcomes[0].UploadId };
         if (bytes.UploadId.IsEmpty)
         {
-            Settle(item, await StreamAsync(stored, bytes).ConfigureAwait(false));
+            TryAcknowledge(item, await StreamAsync(stored, bytes).ConfigureAwait(false));
             return;
         }
 
-        HashSet<uint> there = [.. wants.Parts];
+        HashSet<uint> uploaded = [.. reply.Parts];
         await foreach (PartRow part in stored.PartsAsync(cancel).ConfigureAwait(false))
         {
-            if (!there.Contains(part.Number) && await StreamAsync(stored, new ReplicationBytes(bytes) { Part = part })
-                .ConfigureAwait(false) is { Merged: not Merged.WantsBytes } not)
+            if (uploaded.Contains(part.Number))
+                continue;
+            MergeOutcome outcome = await StreamAsync(stored, new ReplicationBytes(bytes) { Part = part }).ConfigureAwait(false);
+            if (outcome.Merged != Merged.WantsBytes)
             {
-                Settle(item, not);
+                TryAcknowledge(item, outcome);
                 return;
             }
         }
 
-        Settle(item, (await CallAsync(new ReplicationRequest { Bytes = bytes }, null, 1).ConfigureAwait(false)).Outcomes[0]);
+        // A request with an upload and no part completes the upload.
+        ReplicationResponse completed = await CallAsync(new ReplicationRequest { Bytes = bytes }, null, 1).ConfigureAwait(false);
+        TryAcknowledge(item, completed.Outcomes[0]);
     }
 
     private Task<MergeOutcome> StreamAsync(StoredVersion stored, ReplicationBytes bytes) => stored.UseAsync(
         bytes.Part?.Number ?? 0, 0, long.MaxValue,
-        async (stream, length, _) =>
+        async (data, length, _) =>
         {
-            using var body = new ReplicationBody(stream, view.PaceAsync);
+            using var body = new ReplicationBody(data, view.ThrottleAsync);
             var request = new ReplicationRequest { Bytes = bytes, BodyBytes = (ulong)length + ReplicationBody.TrailerBytes };
             return (await CallAsync(request, body, 1).ConfigureAwait(false)).Outcomes[0];
         },
@@ -132,46 +141,48 @@ internal sealed class PeerDelivery(IReplicationStore store, IReplicationPeer pee
 
     private async Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, int outcomes)
     {
-        ReplicationResponse answer = await PeerTarget.CallAsync(peer, request, body, cancel).ConfigureAwait(false);
+        ReplicationResponse response = await PeerTarget.CallAsync(peer, request, body, cancel).ConfigureAwait(false);
 
-        // What an earlier answer has confirmed counts only for the target that gave it.
-        if (answer.Outcomes.Count != outcomes || answer.Peer is null || !answer.Peer.Equals(_peer ??= answer.Peer))
-            throw new ReplicationException(ReplicationFaultKind.Unreachable, "The answers of the target do not fit together. Check its address.");
-        return answer;
+        // What an earlier response has confirmed is valid only for the target that sent it.
+        if (response.Outcomes.Count != outcomes || response.Peer is null || !response.Peer.Equals(_peer ??= response.Peer))
+            throw new ReplicationException(
+                ReplicationFaultKind.Unreachable, "The target sends inconsistent responses. Check its address.");
+        return response;
     }
 
-    // False if the target asks for bytes. A stale row is not named, so it is read again.
-    private bool Settle(Item item, MergeOutcome outcome)
+    // False if the target asks for the data. A stale entry is not acknowledged, so it is read again.
+    private bool TryAcknowledge(Item item, MergeOutcome outcome)
     {
         if (outcome.Merged is Merged.Done or Merged.Kept or Merged.Refused)
         {
             ReplicationError? error = outcome.Merged != Merged.Refused ? null : ReplicationError.Of(
                 outcome.Error?.Fault ?? ReplicationFaultKind.Unsupported, outcome.Error?.Text ?? "");
-            Add(new AcknowledgedEntry(view.Settle(item.Row, error)) { Kept = outcome.Merged == Merged.Kept });
+            Add(new AcknowledgedEntry(view.Acknowledge(item.Row, error)) { Kept = outcome.Merged == Merged.Kept });
         }
 
         return outcome.Merged != Merged.WantsBytes;
     }
 
-    // A row that cannot be read fails alone.
-    private async Task<bool> TryAsync(BacklogVersion row, Func<Task> work)
+    // A version that cannot be read fails alone, and not with its whole batch.
+    private async Task<bool> IsolateAsync(BacklogVersion row, Func<Task> work)
     {
         try
         {
             await work().ConfigureAwait(false);
             return true;
         }
-        catch (ReplicationException fault) when (fault.Error.Fault == ReplicationFaultKind.Key)
+        catch (ReplicationException failure) when (failure.Error.Fault == ReplicationFaultKind.Key)
         {
-            Add(view.Settle(row, fault.Error));
+            Add(view.Acknowledge(row, failure.Error));
         }
-        catch (StoreException fault)
+        catch (StoreException failure)
         {
-            Add(view.Settle(row, ReplicationError.Of(ReplicationFaultKind.Unreadable, $"The source cannot read the version: {fault.Message}")));
+            Add(view.Acknowledge(row, ReplicationError.Of(
+                ReplicationFaultKind.Unreadable, $"The source cannot read the version: {failure.Message}")));
         }
         catch (VersionGoneException)
         {
-            // That change has marked the row again.
+            // The deletion or overwrite has updated the backlog entry, so it is read again.
         }
 
         return false;
@@ -179,8 +190,8 @@ internal sealed class PeerDelivery(IReplicationStore store, IReplicationPeer pee
 
     private void Add(AcknowledgedEntry row)
     {
-        lock (_settled)
-            _settled.Add(row);
+        lock (_acknowledged)
+            _acknowledged.Add(row);
     }
 
     private sealed class Item(BacklogVersion row, OfferedVersion offered)

@@ -4,10 +4,13 @@ using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Replication;
 
-/// <summary>Another Predastore. It takes versions with their stamps, so order and repeats do not matter.</summary>
+/// <summary>
+/// Another Predastore as the target. It merges versions by their hybrid timestamps, so the order of requests does not matter and
+/// repeating one is harmless.
+/// </summary>
 public sealed class PeerTarget(IReplicationStore store, IReplicationPeer peer, IReplicationKeyring keys) : IReplicationTarget
 {
-    private enum Repairs
+    private enum RepairScope
     {
         None,
         Unreadable,
@@ -17,68 +20,84 @@ public sealed class PeerTarget(IReplicationStore store, IReplicationPeer peer, I
     public Task TestAsync(ReplicationView view, CancellationToken cancel)
         => CallAsync(peer, new ReplicationRequest { Test = view.Head }, null, cancel);
 
-    public async Task<PeerMark?> GreetAsync(ReplicationView view, CancellationToken cancel)
+    public async Task<PeerMark?> HeartbeatAsync(ReplicationView view, CancellationToken cancel)
         => (await CallAsync(peer, new ReplicationRequest { Offer = new LinkOffer { Head = view.Head } }, null, cancel)
             .ConfigureAwait(false)).Peer;
 
-    public Task<Delivered> DeliverAsync(ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
+    public Task<DeliveryResult> DeliverAsync(ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
         => new PeerDelivery(store, peer, keys, view, cancel).RunAsync(rows);
 
-    public async Task<Compared> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)
+    public async Task<ComparisonResult> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)
     {
         List<VersionRow> versions = [.. range.Versions.Select(one => one.Version)];
-        var compare =
-            new ReplicationCompare { Head = view.Head, After = range.After, Until = range.Until, Hash = RangeComparer.HashOf(versions) };
-        ReplicationResponse answer = await CallAsync(peer, new ReplicationRequest { Compare = compare }, null, cancel).ConfigureAwait(false);
-        if (!answer.Same)
-        {
-            compare = new ReplicationCompare(compare) { Hash = ByteString.Empty, Repair = range.Repair };
-            compare.Items.AddRange(
-                versions.Select(row => new OfferedVersion { Version = new VersionRow(row) { InnerSeal = null } }));
-            answer = await CallAsync(peer, new ReplicationRequest { Compare = compare }, null, cancel).ConfigureAwait(false);
-        }
-
-        ByteString until = answer.Reached.IsEmpty ? range.Until : answer.Reached;
-        var extras = new ExtraReplicas(range, answer, new Origins(answer.Peer?.Origin ?? 0, view.Head.Origin));
+        ReplicationResponse response = await CompareMetadataAsync(view, range, versions, cancel).ConfigureAwait(false);
+        ByteString until = response.Reached.IsEmpty ? range.Until : response.Reached;
+        var extras = new ExtraReplicas(range, response, new Origins(response.Peer?.Origin ?? 0, view.Head.Origin));
         HashSet<(string, Position?)> replicated = [.. extras.Replicated.Select(one => (one.Version.Key, one.Version.Slot))];
-        List<Finding> findings = [.. answer.Findings.Where(one => !replicated.Contains((one.Key, one.Slot))), .. extras.Findings];
+        List<Finding> findings =
+            [.. response.Findings.Where(one => !replicated.Contains((one.Key, one.Slot))), .. extras.Findings];
         if (range.Deep)
         {
             HashSet<(string, Position?)> found = [.. findings.Select(one => (one.Key, one.Slot))];
-            Repairs repairs = range.Repair ? Repairs.All : Repairs.Unreadable;
-            await CompareBytesAsync(view, versions.Where(IsOpen), repairs, findings, cancel).ConfigureAwait(false);
+            RepairScope scope = range.Repair ? RepairScope.All : RepairScope.Unreadable;
+            await CompareDataAsync(view, versions.Where(NeedsDataCheck), scope, findings, cancel).ConfigureAwait(false);
             IEnumerable<VersionRow> uncovered = extras.Replicated.Select(one => one.Version);
-            await CompareBytesAsync(view, uncovered.Where(IsOpen), Repairs.None, findings, cancel).ConfigureAwait(false);
+            await CompareDataAsync(view, uncovered.Where(NeedsDataCheck), RepairScope.None, findings, cancel)
+                .ConfigureAwait(false);
 
-            bool IsOpen(VersionRow row) => ComparisonWorker.IsWithin(row, until) && !found.Contains((row.Key, row.Slot));
+            bool NeedsDataCheck(VersionRow row) => ComparisonWorker.IsWithin(row, until) && !found.Contains((row.Key, row.Slot));
         }
 
-        // A repaired part makes its version due, and a later finding about another part would then be dropped.
+        // Damage comes first: a repaired part enqueues its version, and a later finding about another part would be dropped.
         findings = [.. findings.OrderBy(one => one.Kind != FindingKind.FindingDamaged)];
-        return new Compared([.. findings.DistinctBy(one => (one.Key, one.Slot, one.Kind))], until)
+        return new ComparisonResult([.. findings.DistinctBy(one => (one.Key, one.Slot, one.Kind))], until)
         {
-            Skipped = [.. Enumerable.Repeat(SkipReason.SkipTargetClients, (int)Math.Min(answer.OwnVersions, ushort.MaxValue))],
+            Skipped = [.. Enumerable.Repeat(SkipReason.SkipTargetClients, (int)Math.Min(response.OwnVersions, ushort.MaxValue))],
             Replicated = extras.Replicated,
         };
     }
 
-    /// <summary>True if the bytes of a version need requests of their own.</summary>
+    /// <summary>True if the data of a version is too large for a batch, and needs requests of its own.</summary>
     internal static bool IsLarge(VersionRow row) => row.Parts > 0 || row.Size > ReplicationLimits.SmallBytesMax;
 
-    internal static async Task<ReplicationResponse> CallAsync(IReplicationPeer peer, ReplicationRequest request, Stream? body, CancellationToken cancel)
-        => await peer.CallAsync(request, body, cancel).ConfigureAwait(false) is var answer && answer.Error is { } error
-            ? throw new ReplicationException(error)
-            : answer;
+    /// <summary>Sends a request, and throws if the target refuses it.</summary>
+    internal static async Task<ReplicationResponse> CallAsync(
+        IReplicationPeer peer, ReplicationRequest request, Stream? body, CancellationToken cancel)
+    {
+        ReplicationResponse response = await peer.CallAsync(request, body, cancel).ConfigureAwait(false);
+        return response.Error is null ? response : throw new ReplicationException(response.Error);
+    }
 
-    // Only a second comparison proves a repair.
+    // Sends a hash of the range first, and the versions themselves only if it differs.
+    private async Task<ReplicationResponse> CompareMetadataAsync(
+        ReplicationView view, ReplicatedRange range, List<VersionRow> versions, CancellationToken cancel)
+    {
+        var bounds = new ReplicationCompare { Head = view.Head, After = range.After, Until = range.Until };
+        var byHash =
+            new ReplicationRequest { Compare = new ReplicationCompare(bounds) { Hash = RangeComparer.HashOf(versions) } };
+        ReplicationResponse response = await CallAsync(peer, byHash, null, cancel).ConfigureAwait(false);
+        if (response.Same)
+            return response;
+
+        var byVersion = new ReplicationCompare(bounds) { Repair = range.Repair };
+        byVersion.Items.AddRange(
+            versions.Select(row => new OfferedVersion { Version = new VersionRow(row) { InnerSeal = null } }));
+        return await CallAsync(peer, new ReplicationRequest { Compare = byVersion }, null, cancel).ConfigureAwait(false);
+    }
+
+    // Compares checksums of the data, and repairs damaged replicas. Only a second comparison proves a repair.
     private async Task<IEnumerable<Finding>> ComparePiecesAsync(
-        ReplicationView view, List<ReplicationPiece> pieces, Repairs repairs, CancellationToken cancel)
+        ReplicationView view, List<ReplicationPiece> pieces, RepairScope scope, CancellationToken cancel)
     {
         var request = new ReplicationRequest { Compare = new ReplicationCompare { Head = view.Head, Pieces = { pieces } } };
         ReplicationResponse first = await CallAsync(peer, request, null, cancel).ConfigureAwait(false);
         bool isRepaired = false;
-        IEnumerable<ReplicationPiece> damaged = repairs == Repairs.None ? []
-            : repairs == Repairs.All ? first.Unreadable.Concat(first.Differing) : first.Unreadable;
+        IEnumerable<ReplicationPiece> damaged = scope switch
+        {
+            RepairScope.All => first.Unreadable.Concat(first.Differing),
+            RepairScope.Unreadable => first.Unreadable,
+            _ => [],
+        };
         foreach (ReplicationPiece piece in pieces.Intersect(damaged).DistinctBy(piece => (piece.Version, piece.Part)))
         {
             var repair = new ReplicationRepair { Head = view.Head, Piece = piece, Differs = first.Differing.Contains(piece) };
@@ -89,15 +108,16 @@ public sealed class PeerTarget(IReplicationStore store, IReplicationPeer peer, I
             return first.Findings;
 
         string text = first.Differing.Count == 0
-            ? "The target could not read its bytes, and they were repaired."
-            : "Its bytes were damaged at the target, and were repaired.";
-        IList<Finding> left = (await CallAsync(peer, request, null, cancel).ConfigureAwait(false)).Findings;
-        return left.Concat(first.Findings.ExceptBy(left.Select(one => (one.Key, one.Slot)), one => (one.Key, one.Slot))
+            ? "The target could not read its data, which has been repaired."
+            : "Its data was corrupt at the target, and has been repaired.";
+        IList<Finding> remaining = (await CallAsync(peer, request, null, cancel).ConfigureAwait(false)).Findings;
+        return remaining.Concat(first.Findings.ExceptBy(remaining.Select(one => (one.Key, one.Slot)), one => (one.Key, one.Slot))
             .Select(one => new Finding(one) { Kind = FindingKind.FindingMissing, Text = text }));
     }
 
-    private async Task CompareBytesAsync(
-        ReplicationView view, IEnumerable<VersionRow> versions, Repairs repairs, List<Finding> findings, CancellationToken cancel)
+    private async Task CompareDataAsync(
+        ReplicationView view, IEnumerable<VersionRow> versions, RepairScope scope, List<Finding> findings,
+        CancellationToken cancel)
     {
         (List<ReplicationPiece> pieces, long bytes) = ([], 0);
         foreach (VersionRow row in versions.Where(one => one.Size > 0))
@@ -113,11 +133,11 @@ public sealed class PeerTarget(IReplicationStore store, IReplicationPeer peer, I
             }
             catch (StoreException error) when (error.Failure == StoreFailure.Damaged)
             {
-                findings.Add(RangeComparer.FindingOf(FindingKind.FindingDamaged, row, "The source cannot read its bytes."));
+                findings.Add(RangeComparer.FindingOf(FindingKind.FindingDamaged, row, "The source cannot read its data."));
             }
             catch (VersionGoneException)
             {
-                // Its deletion is due, or stays local.
+                // Its deletion is in the backlog, or is not replicated.
             }
         }
 
@@ -138,7 +158,7 @@ public sealed class PeerTarget(IReplicationStore store, IReplicationPeer peer, I
         async Task SendAsync()
         {
             if (pieces.Count > 0)
-                findings.AddRange(await ComparePiecesAsync(view, pieces, repairs, cancel).ConfigureAwait(false));
+                findings.AddRange(await ComparePiecesAsync(view, pieces, scope, cancel).ConfigureAwait(false));
             (pieces, bytes) = ([], 0);
         }
     }

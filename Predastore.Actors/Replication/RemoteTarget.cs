@@ -4,20 +4,22 @@ using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Replication;
 
-/// <summary>A remote, with the bounds that all its links share. They outlive a change of its row.</summary>
-internal sealed class RemoteTarget(RemoteRow row, IReplicationTarget target, RemoteTarget? former, TimeProvider time)
+/// <summary>
+/// A remote, with the concurrency and bandwidth limits that all its streams share. The limits survive a change of its row.
+/// </summary>
+internal sealed class RemoteTarget(RemoteRow row, IReplicationTarget target, RemoteTarget? previous, TimeProvider time)
 {
-    private readonly TokenBucket _limit = former?._limit ?? new TokenBucket(time);
+    private readonly TokenBucket _bandwidth = previous?._bandwidth ?? new TokenBucket(time);
 
     public RemoteRow Row => row;
 
     public IReplicationTarget Target => target;
 
-    /// <summary>Batches of small versions that are under way. Each holds its bytes in memory.</summary>
-    public Permits Batches { get; } = former?.Batches ?? new Permits(8);
+    /// <summary>Limits the batches of small versions in flight. Each holds its data in memory.</summary>
+    public Permits Batches { get; } = previous?.Batches ?? new Permits(8);
 
-    /// <summary>Large versions that are under way.</summary>
-    public Permits Streams { get; } = former?.Streams ?? new Permits(8);
+    /// <summary>Limits the large versions in flight.</summary>
+    public Permits LargeTransfers { get; } = previous?.LargeTransfers ?? new Permits(8);
 
-    public Task PaceAsync(long bytes, CancellationToken cancel) => _limit.TakeAsync(bytes, row.BytesPerSecond, cancel);
+    public Task ThrottleAsync(long bytes, CancellationToken cancel) => _bandwidth.TakeAsync(bytes, row.BytesPerSecond, cancel);
 }

@@ -4,10 +4,12 @@ using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Replication;
 
-/// <summary>Replaces the bytes of a replica that is damaged at the target. The version keeps its id and its locks.</summary>
+/// <summary>Replaces the data of a replica that is corrupt at the target. The version keeps its id and its locks.</summary>
 internal static class ReplicaRepair
 {
-    /// <summary>At the source: sends the object or part of a piece. True if the target can read it afterwards.</summary>
+    /// <summary>
+    /// At the source: sends the object or part that contains a piece. True if the target can read it afterwards.
+    /// </summary>
     public static async Task<bool> SendAsync(
         IReplicationStore store, IReplicationPeer peer, ReplicationView view, ReplicationRepair repair, CancellationToken cancel)
     {
@@ -24,15 +26,16 @@ internal static class ReplicaRepair
 
         async Task<bool> StreamAsync(Stream bytes, long length, CancellationToken token)
         {
-            using var body = new ReplicationBody(bytes, view.PaceAsync);
+            using var body = new ReplicationBody(bytes, view.ThrottleAsync);
             var request = new ReplicationRequest { Repair = repair, BodyBytes = (ulong)length + ReplicationBody.TrailerBytes };
             return (await peer.CallAsync(request, body, token).ConfigureAwait(false)).Same;
         }
     }
 
-    /// <summary>At the target. It replaces readable bytes only if the ETag proves them wrong, and the new ones right.</summary>
-    public static async Task<ReplicationResponse> TakeAsync(
-        IReplicationStore store, ReplicationKeyRow key, BucketRow bucket, ReplicationRequest request, Stream body, CancellationToken cancel)
+    /// <summary>At the target. Readable data is replaced only if the ETag proves it wrong and the new data right.</summary>
+    public static async Task<ReplicationResponse> ReceiveAsync(
+        IReplicationStore store, ReplicationKeyRow key, BucketRow bucket, ReplicationRequest request, Stream body,
+        CancellationToken cancel)
     {
         if (request.Repair.Piece is not { Version: { Position: not null } name } piece || store.FeatureLevel < Feature.DataRepair)
             throw ReplicationReceiver.Malformed("it names no version to repair");
@@ -47,19 +50,20 @@ internal static class ReplicaRepair
             return new ReplicationResponse();
         (bool differs, string etag) = (request.Repair.Differs, part?.Row.Etag ?? row.Etag);
         if (await store.IsReadableAsync(bucket, data, cancel).ConfigureAwait(false)
-            && !(differs && await LacksEtagAsync(new StoredVersion(store, bucket, row), piece.Part, etag, cancel)
+            && !(differs && await MismatchesEtagAsync(new StoredVersion(store, bucket, row), piece.Part, etag, cancel)
                 .ConfigureAwait(false)))
             return new ReplicationResponse { Same = true };
 
-        // Disks may only be offline, and locked versions in other buckets may share the data. So a bucket's key needs proof.
+        // The disks may just be offline, and locked versions in other buckets may share the data. So a sender with a replication
+        // key for buckets must always match the ETag.
         using var bytes = new CheckedReplicationBody(body, (long)data.Size, key.Site && !differs ? null : etag);
         CommandResult result = await store.ReplaceDataAsync(bucket, data, bytes, cancel).ConfigureAwait(false);
         await store.Audit.NoteAsync(key, VersionAction.VersionRepaired, bucket, row, result).ConfigureAwait(false);
         return new ReplicationResponse { Same = result.Code == ResultCode.ResultOk };
     }
 
-    // The sender's word is not enough: its own bytes may be the wrong ones, or a prepared collision.
-    private static async Task<bool> LacksEtagAsync(StoredVersion stored, uint part, string etag, CancellationToken cancel)
+    // The sender's claim is not enough: its own data may be the corrupt copy, or a crafted MD5 collision.
+    private static async Task<bool> MismatchesEtagAsync(StoredVersion stored, uint part, string etag, CancellationToken cancel)
     {
         try
         {

@@ -5,10 +5,10 @@ using Predastore.Shards.Codec;
 
 namespace Predastore.Actors.Replication;
 
-/// <summary>Stored bytes on their way out, and then their checksum.</summary>
-/// <param name="bytes">The caller disposes them.</param>
-/// <param name="pace">Waits for the limit of the remote.</param>
-internal sealed class ReplicationBody(Stream bytes, Func<long, CancellationToken, Task> pace) : ForwardStream
+/// <summary>An outgoing request body: stored data, followed by its CRC64NVME.</summary>
+/// <param name="bytes">The data. The caller disposes it.</param>
+/// <param name="throttle">Waits for the bandwidth limit of the remote.</param>
+internal sealed class ReplicationBody(Stream bytes, Func<long, CancellationToken, Task> throttle) : ForwardStream
 {
     public const int TrailerBytes = sizeof(ulong);
 
@@ -21,7 +21,7 @@ internal sealed class ReplicationBody(Stream bytes, Func<long, CancellationToken
         {
             int read = await bytes.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
             _crc.Append(buffer.Span[..read]);
-            await pace(read, cancellationToken).ConfigureAwait(false);
+            await throttle(read, cancellationToken).ConfigureAwait(false);
             if (read > 0)
                 return read;
             byte[] trailer = new byte[TrailerBytes];
@@ -29,44 +29,47 @@ internal sealed class ReplicationBody(Stream bytes, Func<long, CancellationToken
             _trailer = trailer;
         }
 
-        if (_trailer is not { } left)
+        if (_trailer is not { } remaining)
             return 0;
-        int count = Math.Min(buffer.Length, left.Length);
-        left[..count].CopyTo(buffer);
-        _trailer = left[count..];
+        int count = Math.Min(buffer.Length, remaining.Length);
+        remaining[..count].CopyTo(buffer);
+        _trailer = remaining[count..];
         return count;
     }
 }
 
-/// <summary>Stored bytes on their way in. It gives the last of them only if the checksum behind them is right.</summary>
+/// <summary>
+/// An incoming request body. It returns the last bytes only if the trailing checksum is correct, so corrupt data is never stored.
+/// </summary>
 /// <param name="body">The caller disposes it.</param>
 /// <param name="size">Without the checksum.</param>
-/// <param name="etag">If given, it must be the MD5 of the bytes too.</param>
+/// <param name="etag">If given, it must also match the MD5 of the data.</param>
 internal sealed class CheckedReplicationBody(Stream body, long size, string? etag = null) : ForwardStream
 {
     private readonly IncrementalHash? _md5 = etag is null ? null : IncrementalHash.CreateHash(HashAlgorithmName.MD5);
     private Crc _crc = Crc.Start(CrcKind.Crc64Nvme);
-    private long _left = size;
+    private long _remaining = size;
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (_left == 0 || buffer.IsEmpty)
+        if (_remaining == 0 || buffer.IsEmpty)
             return 0;
-        int read = await body.ReadAsync(buffer[..(int)Math.Min(buffer.Length, _left)], cancellationToken).ConfigureAwait(false);
+        int read = await body.ReadAsync(buffer[..(int)Math.Min(buffer.Length, _remaining)], cancellationToken)
+            .ConfigureAwait(false);
         _crc.Append(buffer.Span[..read]);
         _md5?.AppendData(buffer.Span[..read]);
-        if (read > 0 && (_left -= read) > 0)
+        if (read > 0 && (_remaining -= read) > 0)
             return read;
         byte[] trailer = new byte[ReplicationBody.TrailerBytes];
-        bool isWhole = read > 0 && (_md5 is null || Convert.ToHexStringLower(_md5.GetCurrentHash()) == etag)
+        bool isComplete = read > 0 && (_md5 is null || Convert.ToHexStringLower(_md5.GetCurrentHash()) == etag)
             && await body.ReadAtLeastAsync(trailer, trailer.Length, throwOnEndOfStream: false, cancellationToken)
                 .ConfigureAwait(false)
                 == trailer.Length;
-        return isWhole && BinaryPrimitives.ReadUInt64BigEndian(trailer) == _crc.Value ? read : throw Damaged();
+        return isComplete && BinaryPrimitives.ReadUInt64BigEndian(trailer) == _crc.Value ? read : throw Damaged();
     }
 
-    public static ReplicationException Damaged()
-        => new(Metadata.ReplicationFaultKind.Unreachable, "Bytes were damaged or cut off on their way to the target. Check the network.");
+    public static ReplicationException Damaged() => new(
+        Metadata.ReplicationFaultKind.Unreachable, "Data was corrupted or truncated in transit to the target. Check the network.");
 
     protected override void Dispose(bool disposing)
     {

@@ -1,52 +1,56 @@
 using System.Globalization;
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Replication;
 
 /// <summary>
-/// Pauses each link of a bucket once during a safety hold. A restore pauses only the links that exist, but a promotion makes
-/// new ones, and a hold at feature level 3 pauses none. <c>replication resume</c> ends the pause as any other.
+/// Pauses each bucket replication stream exactly once during a safety hold, so that a restored cluster cannot overwrite newer
+/// replicas.
+/// <para>
+/// A restore pauses only the streams that exist. A failover creates new ones, and a hold at feature level 3 pauses none. A flag
+/// ("STREAM_ID HOLD_ID") records the last stream that the hold has paused, so <c>replication resume</c> is not undone.
+/// </para>
 /// </summary>
 public static class ReplicationHolds
 {
-    /// <summary>Lists all links, after it has paused those that the hold has not reached yet.</summary>
+    /// <summary>Pauses the streams that the hold has not reached yet, and lists all streams.</summary>
     public static async Task<List<ReplicationStreamRow>> PauseAndListAsync(IObjectStore store, CancellationToken cancel)
     {
-        (List<ReplicationStreamRow> links, QueryResult page) = await ListAsync(store, cancel).ConfigureAwait(false);
+        (List<ReplicationStreamRow> streams, QueryResult page) = await ListAsync(store, cancel).ConfigureAwait(false);
         (string hold, string flag) = (ReplicationFlags.IdOfHold(page), page.Links?.ReplicationHolds ?? "");
-        ulong reached = flag.Split(' ', 2) is [var id, var of] && of == hold
+        ulong lastPausedId = flag.Split(' ', 2) is [var id, var flagHold] && flagHold == hold
             && ulong.TryParse(id, CultureInfo.InvariantCulture, out ulong last) ? last : 0;
-        string next = hold.Length == 0 ? "" : flag;
-        foreach (ReplicationStreamRow link in links.Where(link => hold.Length > 0 && link.Id > reached && !link.Site))
+        string nextFlag = hold.Length == 0 ? "" : flag;
+        foreach (ReplicationStreamRow stream in streams.Where(
+            stream => hold.Length > 0 && stream.Id > lastPausedId && !stream.Site))
         {
-            var pause = new Command { ChangeLink = new ChangeLink { Link = link.Id, Paused = true } };
-            if (!link.Paused)
+            var pause = new Command { ChangeLink = new ChangeLink { Link = stream.Id, Paused = true } };
+            if (!stream.Paused)
                 await store.ExecuteAsync(pause, cancel).ConfigureAwait(false);
 
-            (link.Paused, next) = (true, FormattableString.Invariant($"{link.Id} {hold}"));
+            (stream.Paused, nextFlag) = (true, FormattableString.Invariant($"{stream.Id} {hold}"));
         }
 
-        if (next != flag)
-            await store.ExecuteAsync(ReplicationFlags.Set(ReplicationFlags.HeldLinksName, next), cancel).ConfigureAwait(false);
+        if (nextFlag != flag)
+            await store.ExecuteAsync(ReplicationFlags.Set(ReplicationFlags.HeldLinksName, nextFlag), cancel)
+                .ConfigureAwait(false);
 
-        return links;
+        return streams;
     }
 
-    internal static async Task<(List<ReplicationStreamRow> Links, QueryResult LastPage)> ListAsync(
+    internal static async Task<(List<ReplicationStreamRow> Streams, QueryResult LastPage)> ListAsync(
         IObjectStore store, CancellationToken cancel)
     {
-        List<ReplicationStreamRow> links = [];
-        var page = new QueryResult { Truncated = true };
-        while (page.Truncated)
+        List<ReplicationStreamRow> streams = [];
+        var last = new QueryResult();
+        var query = new Query { ListLinks = new ListLinks { Ended = true } };
+        await foreach (QueryResult page in store.PagesAsync(query, cancel).ConfigureAwait(false))
         {
-            ByteString after = page.NextCursor;
-            page = await store.QueryAsync(new Query { ListLinks = new ListLinks { After = after, Ended = true } }, cancel)
-                .ConfigureAwait(false);
-            links.AddRange(page.Links?.Links ?? []);
+            streams.AddRange(page.Links?.Links ?? []);
+            last = page;
         }
 
-        return (links, page);
+        return (streams, last);
     }
 }

@@ -5,79 +5,72 @@ using Predastore.Shards.Codec;
 
 namespace Predastore.Actors.Replication;
 
-/// <summary>Stores what one request of a link brings, under the keys and in the code of this cluster. For one use.</summary>
+/// <summary>
+/// At the target: stores the versions of one replication request, with this cluster's encryption keys and erasure coding scheme.
+/// Single use.
+/// </summary>
 internal sealed class ReplicationIntake(
-    IReplicationStore store, IReplicationKeyring keys, ReplicationKeyRow key, ReplicationHeader head, BucketRow bucket, CancellationToken cancel)
+    IReplicationStore store, IReplicationKeyring keys, ReplicationKeyRow key, ReplicationHeader head, BucketRow bucket,
+    CancellationToken cancel)
 {
-    private const int WritesAtOnce = 16;
+    private const int ConcurrentWrites = 16;
 
-    public async Task<ReplicationResponse> TakeAsync(LinkOffer offer)
+    public async Task<ReplicationResponse> ReceiveAsync(LinkOffer offer)
     {
         var outcomes = new MergeOutcome?[offer.Items.Count];
         var bodies = new ByteString?[outcomes.Length];
-        for (int at = 0; at < outcomes.Length; at++)
+        for (int index = 0; index < outcomes.Length; index++)
         {
-            bodies[at] = BodyOf(offer.Items[at]);
-            outcomes[at] = await PrepareAsync(offer.Items[at].Version).ConfigureAwait(false);
-            if (bodies[at] is { } body && store.TrySeal(bucket, body.Span) is { } inline)
-                offer.Items[at].Version.Inline = inline;
+            bodies[index] = DetachBody(offer.Items[index]);
+            outcomes[index] = await PrepareAsync(offer.Items[index].Version).ConfigureAwait(false);
+            if (bodies[index] is { } body && store.TrySeal(bucket, body.Span) is { } inline)
+                offer.Items[index].Version.Inline = inline;
         }
 
-        // Rows and inline bytes go many to an entry of the log.
-        IEnumerable<int> open = Enumerable.Range(0, outcomes.Length).Where(at => outcomes[at] is null);
-        foreach (List<int> chunk in ReplicationMetadata.Chunks(open, at => offer.Items[at]).DefaultIfEmpty([]))
+        await MergeAsync(offer, outcomes).ConfigureAwait(false);
+        await StoreBodiesAsync(offer, bodies, outcomes).ConfigureAwait(false);
+        var response = new ReplicationResponse { Outcomes = { outcomes! } };
+
+        // The sender skips the parts that an interrupted multipart upload already has.
+        if (outcomes is [{ UploadId.IsEmpty: false } only])
         {
-            var merge =
-                new LinkOffer { Head = head, BucketId = bucket.Id, Items = { chunk.Select(at => offer.Items[at].Clone()) } };
-            CommandResult result = await store.ExecuteAsync(new Command { MergeOffer = merge }, cancel).ConfigureAwait(false);
-            for (int at = 0; at < chunk.Count; at++)
-                outcomes[chunk[at]] = result.Code == ResultCode.ResultOk ? result.Links.Outcomes[at] : OutcomeOf(result);
-            if (chunk.Count == 0 && OutcomeOf(result).Error is { } error)
-                throw new ReplicationException(error);
+            List<CompletePart> parts = await PartsAsync(offer.Items[0].Key, only.UploadId).ConfigureAwait(false);
+            response.Parts.AddRange(parts.Select(part => part.Number));
         }
 
-        IEnumerable<int> wanted = Enumerable.Range(0, outcomes.Length)
-            .Where(at => bodies[at] is not null && outcomes[at]!.Merged == Merged.WantsBytes);
-        foreach (int[] some in wanted.Chunk(WritesAtOnce))
-        {
-            await Task.WhenAll(some.Select(async at =>
-            {
-                using var body = new MemoryStream(bodies[at]!.ToByteArray(), writable: false);
-                outcomes[at] = await PutAsync(offer.Items[at].Version, body).ConfigureAwait(false);
-            })).ConfigureAwait(false);
-        }
-
-        var answer = new ReplicationResponse { Outcomes = { outcomes! } };
-        if (outcomes is [{ UploadId.IsEmpty: false } one])
-            answer.Parts.AddRange(
-                (await PartsAsync(offer.Items[0].Key, one.UploadId).ConfigureAwait(false)).Select(part => part.Number));
-        return answer;
+        return response;
     }
 
-    public async Task<ReplicationResponse> TakeAsync(ReplicationBytes bytes, Stream body, ulong bodyBytes)
+    public async Task<ReplicationResponse> ReceiveAsync(ReplicationBytes bytes, Stream body, ulong bodyBytes)
     {
         VersionRow row = bytes.Item?.Version ?? throw ReplicationReceiver.Malformed("it names no version");
         bool completes = bytes is { UploadId.IsEmpty: false, Part: null };
         long size = StoredBytes.CountOf(row, bytes.Part);
-        if (bodyBytes != (completes ? 0 : (ulong)size + ReplicationBody.TrailerBytes) || bytes.UploadId.IsEmpty != (row.Parts == 0)
+        if (bodyBytes != (completes ? 0 : (ulong)size + ReplicationBody.TrailerBytes)
+            || bytes.UploadId.IsEmpty != (row.Parts == 0)
             || size < 0)
-            throw ReplicationReceiver.Malformed("its body does not fit its version");
+            throw ReplicationReceiver.Malformed("its body does not match its version");
         using var checkedBody = new CheckedReplicationBody(body, size);
-        MergeOutcome outcome = bytes is { UploadId.IsEmpty: false, Part: not null }
-            ? await PutPartAsync(bytes, checkedBody, size).ConfigureAwait(false)
-            : await PrepareAsync(row).ConfigureAwait(false)
-                ?? await (completes ? CompleteAsync(row, bytes.UploadId) : PutAsync(row, checkedBody)).ConfigureAwait(false);
+        MergeOutcome outcome;
+        if (bytes is { UploadId.IsEmpty: false, Part: not null })
+            outcome = await PutPartAsync(bytes, checkedBody, size).ConfigureAwait(false);
+        else if (await PrepareAsync(row).ConfigureAwait(false) is { } refusal)
+            outcome = refusal;
+        else if (completes)
+            outcome = await CompleteAsync(row, bytes.UploadId).ConfigureAwait(false);
+        else
+            outcome = await PutAsync(row, checkedBody).ConfigureAwait(false);
         return new ReplicationResponse { Outcomes = { outcome } };
     }
 
-    private static ByteString? BodyOf(OfferedVersion item)
+    private static ByteString? DetachBody(OfferedVersion item)
     {
         if (!item.HasBody)
             return null;
         ByteString body = item.Body;
         if (item.Version is not { Parts: 0, Size: > 0 and <= ReplicationLimits.SmallBytesMax } row
             || body.Length != StoredBytes.CountOf(row))
-            throw ReplicationReceiver.Malformed("a body does not fit its version");
+            throw ReplicationReceiver.Malformed("a body does not match its version");
         if (Checksums.Compute(CrcKind.Crc64Nvme, body.Span) != item.Crc)
             throw CheckedReplicationBody.Damaged();
         item.ClearBody();
@@ -85,7 +78,7 @@ internal sealed class ReplicationIntake(
         return body;
     }
 
-    // A sender must not name data of this cluster. Returns the refusal, or null.
+    // Clears references to stored data, so that a sender cannot name data of this cluster. Returns the refusal, or null.
     private async Task<MergeOutcome?> PrepareAsync(VersionRow? row)
     {
         row?.ClearData();
@@ -95,9 +88,40 @@ internal sealed class ReplicationIntake(
                 row.InnerSeal = await keys.ImportAsync(row.InnerSeal, key, cancel).ConfigureAwait(false);
             return null;
         }
-        catch (ReplicationException fault) when (fault.Error.Fault == ReplicationFaultKind.Key)
+        catch (ReplicationException failure) when (failure.Error.Fault == ReplicationFaultKind.Key)
         {
-            return new MergeOutcome { Merged = Merged.Refused, Error = fault.Error };
+            return new MergeOutcome { Merged = Merged.Refused, Error = failure.Error };
+        }
+    }
+
+    // Merges metadata and inline data, many versions to one log entry. A heartbeat has no items, and still makes one entry.
+    private async Task MergeAsync(LinkOffer offer, MergeOutcome?[] outcomes)
+    {
+        IEnumerable<int> undecided = Enumerable.Range(0, outcomes.Length).Where(index => outcomes[index] is null);
+        foreach (List<int> chunk in ReplicationMetadata.Chunks(undecided, index => offer.Items[index]).DefaultIfEmpty([]))
+        {
+            var merge = new LinkOffer { Head = head, BucketId = bucket.Id };
+            merge.Items.AddRange(chunk.Select(index => offer.Items[index].Clone()));
+            CommandResult result = await store.ExecuteAsync(new Command { MergeOffer = merge }, cancel).ConfigureAwait(false);
+            for (int index = 0; index < chunk.Count; index++)
+                outcomes[chunk[index]] = result.Code == ResultCode.ResultOk ? result.Links.Outcomes[index] : OutcomeOf(result);
+            if (chunk.Count == 0 && OutcomeOf(result).Error is { } error)
+                throw new ReplicationException(error);
+        }
+    }
+
+    // Writes the bodies that are too large to be inline, if the merge has asked for them.
+    private async Task StoreBodiesAsync(LinkOffer offer, ByteString?[] bodies, MergeOutcome?[] outcomes)
+    {
+        IEnumerable<int> wanted = Enumerable.Range(0, outcomes.Length)
+            .Where(index => bodies[index] is not null && outcomes[index]!.Merged == Merged.WantsBytes);
+        foreach (int[] group in wanted.Chunk(ConcurrentWrites))
+        {
+            await Task.WhenAll(group.Select(async index =>
+            {
+                using var body = new MemoryStream(bodies[index]!.ToByteArray(), writable: false);
+                outcomes[index] = await PutAsync(offer.Items[index].Version, body).ConfigureAwait(false);
+            })).ConfigureAwait(false);
         }
     }
 
@@ -137,17 +161,13 @@ internal sealed class ReplicationIntake(
     private async Task<List<CompletePart>> PartsAsync(string name, ByteString upload)
     {
         List<CompletePart> parts = [];
-        QueryResult page;
-        do
+        var query = new ListParts { Bucket = bucket.Name, Key = name, UploadId = upload, Limit = 1000 };
+        await foreach (QueryResult page in store.PagesAsync(new Query { ListParts = query }, cancel).ConfigureAwait(false))
         {
-            var query = new ListParts { Bucket = bucket.Name, Key = name, UploadId = upload, Limit = 1000 };
-            query.After = parts.Count == 0 ? 0 : parts[^1].Number;
-            page = await store.QueryAsync(new Query { ListParts = query }, cancel).ConfigureAwait(false);
-            parts.AddRange(page.Upload?.Linked is null
-                ? []
-                : page.Parts.Select(part => new CompletePart { Number = part.Row.Number, Etag = part.Row.Etag }));
+            if (page.Upload?.Linked is not null)
+                parts.AddRange(page.Parts.Select(part => new CompletePart { Number = part.Row.Number, Etag = part.Row.Etag }));
         }
-        while (page.Truncated);
+
         return parts;
     }
 
@@ -163,7 +183,7 @@ internal sealed class ReplicationIntake(
             Merged = Merged.Refused,
             Error = ReplicationError.Of(
                 result.Code == ResultCode.ResultQuotaExceeded ? ReplicationFaultKind.Quota : ReplicationFaultKind.Unsupported,
-                result.Message.Length > 0 ? result.Message : $"The target answers {result.Code}."),
+                result.Message.Length > 0 ? result.Message : $"The target responds with {result.Code}."),
         },
     };
 }

@@ -3,15 +3,15 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Replication;
 
-/// <summary>Reads and changes the rows of one link. Thread-safe.</summary>
+/// <summary>Reads and changes the metadata of one replication stream. Thread-safe.</summary>
 internal sealed class ReplicationMetadata(ReplicationSender sender, ulong id)
 {
-    // Leaves room in an entry of the log for the rest of the command.
+    // Leaves room in a Raft log entry for the rest of the command.
     private const int ChunkBytesMax = 200 << 10;
 
     public ulong Id => id;
 
-    /// <summary>Cuts a list so that each piece fits into one command.</summary>
+    /// <summary>Splits a list so that each chunk fits into one command.</summary>
     public static IEnumerable<List<T>> Chunks<T>(IEnumerable<T> items, Func<T, IMessage> message)
     {
         (List<T> chunk, int bytes) = ([], 0);
@@ -32,25 +32,25 @@ internal sealed class ReplicationMetadata(ReplicationSender sender, ulong id)
             yield return chunk;
     }
 
-    /// <summary>Null if the link has ended, or must not send now.</summary>
-    /// <exception cref="ReplicationException">The link is no longer allowed.</exception>
+    /// <summary>Returns null if the stream is paused or no longer exists.</summary>
+    /// <exception cref="ReplicationException">The bucket owner is no longer allowed to use the target.</exception>
     public async Task<ReplicationRead?> ReadAsync(Query query, CancellationToken cancel)
     {
         long readMs = sender.NowMs;
         QueryResult page = await sender.Store.QueryAsync(query, cancel).ConfigureAwait(false);
-        if (page is not { Code: ResultCode.ResultOk, Links.Links: [{ Paused: false } link] })
+        if (page is not { Code: ResultCode.ResultOk, Links.Links: [{ Paused: false } stream] })
             return null;
-        ReplicationView view = ReplicationView.Of(page, link, page.Bucket, readMs);
-        if (!link.Site && !view.Remote.Permits(link.Owner, link.Target))
+        ReplicationView view = ReplicationView.Of(page, stream, page.Bucket, readMs);
+        if (!stream.Site && !view.Remote.Permits(stream.Owner, stream.Target))
         {
             throw new ReplicationException(
                 ReplicationFaultKind.NotAllowed,
-                $"The account {link.Owner} may no longer replicate to {link.Remote}/{link.Target}. "
+                $"The account {stream.Owner} may no longer replicate to {stream.Remote}/{stream.Target}. "
                 + "Allow it with 's3d admin remote set --allow', or remove the rule.");
         }
 
-        RemoteTarget end = sender.EndOf(view.Remote);
-        return new ReplicationRead(view with { PaceAsync = end.PaceAsync }, end, page);
+        RemoteTarget remote = sender.RemoteOf(view.Remote);
+        return new ReplicationRead(view with { ThrottleAsync = remote.ThrottleAsync }, remote, page);
     }
 
     public Task<CommandResult> ChangeAsync(ChangeLink change, CancellationToken cancel)
@@ -60,5 +60,5 @@ internal sealed class ReplicationMetadata(ReplicationSender sender, ulong id)
     }
 }
 
-/// <summary>One read of a link's rows.</summary>
-internal sealed record ReplicationRead(ReplicationView View, RemoteTarget End, QueryResult Page);
+/// <summary>One consistent read of a stream's metadata.</summary>
+internal sealed record ReplicationRead(ReplicationView View, RemoteTarget Remote, QueryResult Page);

@@ -4,22 +4,23 @@ using Predastore.Actors.Objects;
 namespace Predastore.Actors.Replication;
 
 /// <summary>
-/// Answers the requests of links. The state machine decides what a key may do, so a revoked key fails from the next command on.
-/// Thread-safe.
+/// At the target: handles replication requests. The state machine decides what a replication key may do, so revoking a key takes
+/// effect from the next command on. Thread-safe.
 /// </summary>
 public sealed class ReplicationReceiver(IReplicationStore store, IReplicationKeyring keys, TimeProvider? time = null)
 {
-    /// <summary>Carries out any call but that of a site. A refusal is in the answer.</summary>
-    /// <param name="key">That has signed the request.</param>
-    /// <param name="request">It is changed.</param>
+    /// <summary>Handles any request but a site call. A refusal is returned in the response.</summary>
+    /// <param name="key">The replication key that has signed the request.</param>
+    /// <param name="request">It is modified in place.</param>
     /// <param name="body">What follows the request.</param>
-    /// <param name="cancel">Ends the work.</param>
-    public async Task<ReplicationResponse> AnswerAsync(ReplicationKeyRow key, ReplicationRequest request, Stream body, CancellationToken cancel)
+    /// <param name="cancel">Cancels the request.</param>
+    public async Task<ReplicationResponse> HandleAsync(
+        ReplicationKeyRow key, ReplicationRequest request, Stream body, CancellationToken cancel)
     {
         try
         {
             if (request.History is { } call)
-                return new() { History = await new HistoryTarget(store, key, cancel).AnswerAsync(call).ConfigureAwait(false) };
+                return new() { History = await new HistoryTarget(store, key, cancel).HandleAsync(call).ConfigureAwait(false) };
             ReplicationHeader head = request.Test ?? request.Offer?.Head ?? request.Bytes?.Head ?? request.Compare?.Head
                 ?? request.Repair?.Head ?? throw Malformed("it has no call that this version knows");
             head.KeyId = key.Id;
@@ -35,28 +36,31 @@ public sealed class ReplicationReceiver(IReplicationStore store, IReplicationKey
             foreach (OfferedVersion? item in request.Offer?.Items.ToArray() ?? (OfferedVersion?[])[request.Bytes?.Item])
                 await guard.EditAsync(item).ConfigureAwait(false);
             var intake = new ReplicationIntake(store, keys, key, head, bucket, cancel);
-            ReplicationResponse answer = await (request.CallCase switch
+            ReplicationResponse response = await (request.CallCase switch
             {
-                ReplicationRequest.CallOneofCase.Offer => intake.TakeAsync(request.Offer!),
-                ReplicationRequest.CallOneofCase.Bytes => intake.TakeAsync(request.Bytes!, body, request.BodyBytes),
-                ReplicationRequest.CallOneofCase.Repair => ReplicaRepair.TakeAsync(store, key, bucket, request, body, cancel),
+                ReplicationRequest.CallOneofCase.Offer => intake.ReceiveAsync(request.Offer!),
+                ReplicationRequest.CallOneofCase.Bytes => intake.ReceiveAsync(request.Bytes!, body, request.BodyBytes),
+                ReplicationRequest.CallOneofCase.Repair => ReplicaRepair.ReceiveAsync(store, key, bucket, request, body, cancel),
                 _ => new RangeComparer(store, key, bucket, request.Compare!, cancel).RunAsync(),
             }).ConfigureAwait(false);
-            answer.Peer = target.Links.Peer;
-            return answer;
+            response.Peer = target.Links.Peer;
+            return response;
         }
-        catch (ReplicationException fault)
+        catch (ReplicationException failure)
         {
-            return new ReplicationResponse { Error = fault.Error };
+            return new ReplicationResponse { Error = failure.Error };
         }
-        catch (StoreException fault)
+        catch (StoreException failure)
         {
-            string why = fault.Failure == StoreFailure.Full ? "is full" : "cannot serve now";
-            ReplicationError error = ReplicationError.Of(ReplicationFaultKind.Unreachable, $"The target {why}. 's3d status' there says why.");
+            string reason = failure.Failure == StoreFailure.Full ? "is full" : "is unavailable";
+            ReplicationError error = ReplicationError.Of(
+                ReplicationFaultKind.Unreachable, $"The target {reason}. Run 's3d status' at the target for the cause.");
             return new ReplicationResponse { Error = error };
         }
     }
 
-    internal static ReplicationException Malformed(string why)
-        => new(ReplicationFaultKind.Unsupported, $"The target cannot use the request: {why}. Upgrade both ends to the same version.");
+    internal static ReplicationException Malformed(string reason)
+        => new(
+            ReplicationFaultKind.Unsupported,
+            $"The target cannot process the request: {reason}. Upgrade both ends to the same version.");
 }

@@ -1,66 +1,95 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Replication;
 
-/// <summary>When a link has its next turn. Nothing is lost with it: a new leader only tries everything once sooner.</summary>
+/// <summary>
+/// Decides when one replication stream needs a worker: for its backlog, a retry, a heartbeat or a comparison, and not before its
+/// backoff has expired. It is kept only in memory. A new leader starts without it, and merely tries everything once sooner.
+/// </summary>
 internal sealed class ReplicationSchedule(TimeProvider time)
 {
-    private const long CheckEveryMs = 7 * 86_400_000L;
-    private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(10), Soon = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(250), Slice = TimeSpan.FromSeconds(5);
+    private const long ComparisonIntervalMs = 7 * 86_400_000L;
+    private static readonly TimeSpan IdleHeartbeatInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BusyHeartbeatInterval = TimeSpan.FromSeconds(1), RetryInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(250), BackoffMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BriefBackoffMax = TimeSpan.FromSeconds(2), TimeSlice = TimeSpan.FromSeconds(5);
 
-    private long? _greetedAt, _failedAt, _retriedAt;
-    private long _sentAtGreeting;
+    private long? _heartbeatAt, _failedAt, _retriedAt;
+    private long _sentAtHeartbeat;
     private TimeSpan _backoff;
-    private volatile bool _hasSent;
+    private volatile bool _hasProgressed;
 
-    public Task Turn { get; private set; } = Task.CompletedTask;
+    /// <summary>The running or the last worker.</summary>
+    public Task Worker { get; private set; } = Task.CompletedTask;
 
-    public long BegunAt { get; private set; }
+    public long WorkerStartedAt { get; private set; }
 
-    /// <summary>True while other links of the remote wait for a turn.</summary>
-    public bool OthersWait { get; set; }
+    /// <summary>True while other streams of the same remote are waiting for a worker.</summary>
+    public bool OthersAreWaiting { get; set; }
 
-    /// <summary>Where the search among the failing rows goes on.</summary>
+    /// <summary>Where the next retry continues among the failing backlog entries.</summary>
     public ByteString FailingCursor { get; set; } = ByteString.Empty;
 
-    public bool MustYield => OthersWait && time.GetElapsedTime(BegunAt) > Slice;
+    /// <summary>True if the worker has used up its time slice and other streams are waiting.</summary>
+    public bool MustYield => OthersAreWaiting && time.GetElapsedTime(WorkerStartedAt) > TimeSlice;
 
-    public static bool IsCheckDue(ReplicationStreamRow link, long nowMs)
-        => link is { State: ReplicationStreamState.Active, Scanning: false, Check: null }
-        && nowMs - (link.Checked?.EndedMs ?? link.CreatedMs) >= CheckEveryMs;
+    /// <summary>True if it is time for the weekly comparison with the target.</summary>
+    public static bool NeedsComparison(ReplicationStreamRow stream, long nowMs)
+        => stream is { State: ReplicationStreamState.Active, Scanning: false, Check: null }
+        && nowMs - (stream.Checked?.EndedMs ?? stream.CreatedMs) >= ComparisonIntervalMs;
 
-    public bool WantsTurn(ReplicationStreamRow link, long nowMs) => Passed(_failedAt, _backoff)
-        && (link.State == ReplicationStreamState.Removed || (!link.Paused
-            && (link.Backlog > link.Failing || link.Scanning || link.Check is not null || IsCheckDue(link, nowMs) || IsRetryDue(link)
-                || IsGreetingDue(link))));
-
-    /// <summary>A site tells its time once for all its links, so those greet only to let the target drop its graves.</summary>
-    public bool IsGreetingDue(ReplicationStreamRow link) => link.Error is not null || _greetedAt is null
-        || (_hasSent || link.Sent != _sentAtGreeting ? Passed(_greetedAt, Soon) : !link.Site && Passed(_greetedAt, Heartbeat));
-
-    public bool IsRetryDue(ReplicationStreamRow link) => link.Failing > 0 && Passed(_retriedAt, Soon);
-
-    public void Begin(Func<Task> turn)
+    public bool NeedsWorker(ReplicationStreamRow stream, long nowMs)
     {
-        (BegunAt, OthersWait) = (time.GetTimestamp(), false);
-        Turn = turn();
+        if (!HasElapsed(_failedAt, _backoff))
+            return false;
+        if (stream.State == ReplicationStreamState.Removed)
+            return true;
+        if (stream.Paused)
+            return false;
+        bool hasWork = stream.Backlog > stream.Failing || stream.Scanning || stream.Check is not null;
+        return hasWork || NeedsComparison(stream, nowMs) || NeedsRetry(stream) || NeedsHeartbeat(stream);
     }
 
-    // The count also tells of what a former leader sends after this greeting.
-    public void Greeted(ReplicationStreamRow link) => (_greetedAt, _hasSent, _sentAtGreeting) = (time.GetTimestamp(), false, link.Sent);
+    public bool NeedsHeartbeat(ReplicationStreamRow stream)
+    {
+        if (stream.Error is not null || _heartbeatAt is null)
+            return true;
+        if (_hasProgressed || stream.Sent != _sentAtHeartbeat)
+            return HasElapsed(_heartbeatAt, BusyHeartbeatInterval);
 
-    public void Sent() => _hasSent = true;
+        // A site reports one recovery point for all its streams. Their heartbeats only let the target drop its tombstones.
+        return !stream.Site && HasElapsed(_heartbeatAt, IdleHeartbeatInterval);
+    }
 
-    public void Retried() => _retriedAt = time.GetTimestamp();
+    public bool NeedsRetry(ReplicationStreamRow stream) => stream.Failing > 0 && HasElapsed(_retriedAt, RetryInterval);
 
-    public void Succeeded() => (_failedAt, _backoff) = (null, TimeSpan.Zero);
+    public void StartWorker(Func<Task> run)
+    {
+        (WorkerStartedAt, OthersAreWaiting) = (time.GetTimestamp(), false);
+        Worker = run();
+    }
 
-    /// <summary>The link rests, each time for twice as long. A switch of sites waits for its links, so they rest less.</summary>
-    public void Failed(bool isSite) => (_failedAt, _backoff) = (
-        time.GetTimestamp(),
-        TimeSpan.FromTicks(Math.Clamp(_backoff.Ticks * 2, BackoffMin.Ticks, (isSite ? 2 * Soon : Heartbeat).Ticks)));
+    // The Sent counter also reveals what a former leader delivers after this heartbeat.
+    public void OnHeartbeat(ReplicationStreamRow stream)
+        => (_heartbeatAt, _hasProgressed, _sentAtHeartbeat) = (time.GetTimestamp(), false, stream.Sent);
 
-    private bool Passed(long? since, TimeSpan span) => since is null || time.GetElapsedTime(since.Value) >= span;
+    /// <summary>The next heartbeat has something new to report.</summary>
+    public void OnProgress() => _hasProgressed = true;
+
+    public void OnRetry() => _retriedAt = time.GetTimestamp();
+
+    public void ResetBackoff() => (_failedAt, _backoff) = (null, TimeSpan.Zero);
+
+    /// <summary>Doubles the backoff. A switchover waits for the streams of a site, so their limit is lower.</summary>
+    public void BackOffAfterError(ReplicationStreamRow stream) => BackOff(stream.Site ? BriefBackoffMax : BackoffMax);
+
+    /// <summary>For a stream that was paused or removed while its worker ran.</summary>
+    public void BackOffBriefly() => BackOff(BriefBackoffMax);
+
+    private void BackOff(TimeSpan max)
+        => (_failedAt, _backoff) = (time.GetTimestamp(), ExponentialBackoff.Next(_backoff, BackoffMin, max));
+
+    private bool HasElapsed(long? since, TimeSpan span) => since is null || time.GetElapsedTime(since.Value) >= span;
 }

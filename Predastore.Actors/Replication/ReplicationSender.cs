@@ -1,33 +1,38 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Replication;
 
 /// <summary>
-/// Gives a turn to each link that has work. Each remote has its own bounds, so a dead one holds up no other. What is owed stands
-/// in the rows, so a new leader goes on where the old one stopped.
+/// The replication job of the leader. It polls the replication streams (one bucket to one target), and starts a
+/// <see cref="ReplicationWorker"/> for each that has work.
+/// <para>
+/// Each remote has its own limits, so an unreachable one holds up no other. The backlog is in the replicated metadata, so a new
+/// leader continues where the old one stopped.
+/// </para>
 /// </summary>
-/// <param name="store">The cluster.</param>
-/// <param name="open">Makes the far end of a remote. It may throw <see cref="ReplicationException"/>.</param>
+/// <param name="store">This cluster.</param>
+/// <param name="open">Creates the target for a remote. It may throw <see cref="ReplicationException"/>.</param>
 /// <param name="time">The clock.</param>
 public sealed class ReplicationSender(IReplicationStore store, Func<RemoteRow, IReplicationTarget> open, TimeProvider time)
 {
-    private const int TurnsOfRemoteMax = 16;
-    private const int LookMinMs = 200;
+    private const int WorkersPerRemoteMax = 16;
+    private const int PollIntervalMinMs = 200;
 
     private readonly Dictionary<string, RemoteTarget> _remotes = [];
 
-    /// <summary>Runs on the leader. Its round lasts as long as the cluster has links.</summary>
+    /// <summary>Runs on the leader. One round lasts as long as the cluster has replication streams.</summary>
     public Job Job => new("replication", JobEffects.ContactsOthers | JobEffects.PausesItself, TimeSpan.FromSeconds(2), RunAsync)
     {
         Place = JobPlace.Leader,
         Tolerates = error => error is StoreException,
     };
 
-    /// <summary>The far end of a remote. It is made anew when the row has changed.</summary>
-    /// <exception cref="ReplicationException">It cannot be made.</exception>
-    public IReplicationTarget TargetOf(RemoteRow remote) => EndOf(remote).Target;
+    /// <summary>The target for a remote. It is recreated when the remote's row has changed.</summary>
+    /// <exception cref="ReplicationException">It cannot be created.</exception>
+    public IReplicationTarget TargetOf(RemoteRow remote) => RemoteOf(remote).Target;
 
     internal IReplicationStore Store => store;
 
@@ -35,13 +40,13 @@ public sealed class ReplicationSender(IReplicationStore store, Func<RemoteRow, I
 
     internal long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    internal RemoteTarget EndOf(RemoteRow remote)
+    internal RemoteTarget RemoteOf(RemoteRow row)
     {
         lock (_remotes)
         {
-            if (!_remotes.TryGetValue(remote.Name, out RemoteTarget? end) || !end.Row.Equals(remote))
-                _remotes[remote.Name] = end = new RemoteTarget(remote, open(remote), end, time);
-            return end;
+            if (!_remotes.TryGetValue(row.Name, out RemoteTarget? remote) || !remote.Row.Equals(row))
+                _remotes[row.Name] = remote = new RemoteTarget(row, open(row), remote, time);
+            return remote;
         }
     }
 
@@ -49,59 +54,69 @@ public sealed class ReplicationSender(IReplicationStore store, Func<RemoteRow, I
     {
         if (store.FeatureLevel < Feature.Links)
             return;
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(round.Cancel);
-        SortedDictionary<ulong, ReplicationSchedule> memos = [];
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(round.Cancel);
+        SortedDictionary<ulong, ReplicationSchedule> schedules = [];
         try
         {
-            while (await LookAsync(memos, round, ending.Token).ConfigureAwait(false) is var links and > 0)
-                await time.PauseAsync(TimeSpan.FromMilliseconds(Math.Max(LookMinMs, links / 10)), round.Cancel)
-                    .ConfigureAwait(false);
+            while (await PollAsync(schedules, round, stopping.Token).ConfigureAwait(false) is var streamCount and > 0)
+            {
+                // A poll reads every stream, so many streams are polled less often.
+                var interval = TimeSpan.FromMilliseconds(Math.Max(PollIntervalMinMs, streamCount / 10));
+                await time.PauseAsync(interval, round.Cancel).ConfigureAwait(false);
+            }
         }
         finally
         {
-            ending.Cancel();
-            await Task.WhenAll(memos.Values.Select(memo => memo.Turn)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stopping.Cancel();
+            await Task.WhenAll(schedules.Values.Select(schedule => schedule.Worker))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    // Returns the number of links.
-    private async Task<int> LookAsync(SortedDictionary<ulong, ReplicationSchedule> memos, JobRound round, CancellationToken cancel)
+    // Returns the number of streams.
+    private async Task<int> PollAsync(
+        SortedDictionary<ulong, ReplicationSchedule> schedules, JobRound round, CancellationToken cancel)
     {
-        List<ReplicationStreamRow> links;
+        List<ReplicationStreamRow> streams;
         try
         {
-            links = await ReplicationHolds.PauseAndListAsync(store, cancel).ConfigureAwait(false);
+            streams = await ReplicationHolds.PauseAndListAsync(store, cancel).ConfigureAwait(false);
         }
-        catch (StoreException) when (memos.Count > 0)
+        catch (StoreException) when (schedules.Count > 0)
         {
-            // A large upload outlasts an election.
-            return memos.Count;
+            // Ending the round would cancel the workers, and a large upload should outlast a Raft election.
+            return schedules.Count;
         }
 
-        HashSet<ulong> ids = [.. links.Select(link => link.Id)];
-        foreach ((ulong id, ReplicationSchedule memo) in memos.Where(one => one.Value.Turn.IsCompleted).ToList())
+        HashSet<ulong> ids = [.. streams.Select(stream => stream.Id)];
+        foreach ((ulong id, ReplicationSchedule schedule) in schedules.Where(pair => pair.Value.Worker.IsCompleted).ToList())
         {
-            // A fault that no turn expects fails the job, which starts again.
-            await memo.Turn.ConfigureAwait(false);
+            // An exception that the worker does not handle fails the job, which then restarts.
+            await schedule.Worker.ConfigureAwait(false);
             if (!ids.Contains(id))
-                memos.Remove(id);
+                schedules.Remove(id);
         }
 
-        foreach (IGrouping<string, ReplicationStreamRow> ofRemote in links.GroupBy(link => link.Remote))
-            Start([.. ofRemote.Select(link => (link, MemoOf(link.Id)))], cancel);
-        round.Progress = links.Count == 0 ? null : new JobProgress($"{links.Sum(link => link.Backlog)} versions wait");
-        return links.Count;
+        foreach (IGrouping<string, ReplicationStreamRow> ofRemote in streams.GroupBy(stream => stream.Remote))
+            StartWorkers([.. ofRemote.Select(stream => (stream, ScheduleOf(stream.Id)))], cancel);
+        round.Progress = streams.Count == 0 ? null : new JobProgress($"{streams.Sum(stream => stream.Backlog)} versions pending");
+        return streams.Count;
 
-        ReplicationSchedule MemoOf(ulong id) => memos.TryGetValue(id, out ReplicationSchedule? memo) ? memo : memos[id] = new(time);
+        ReplicationSchedule ScheduleOf(ulong id)
+            => schedules.TryGetValue(id, out ReplicationSchedule? schedule) ? schedule : schedules[id] = new(time);
     }
 
-    private void Start(List<(ReplicationStreamRow Link, ReplicationSchedule Memo)> links, CancellationToken cancel)
+    // For the streams of one remote. Those whose last worker started longest ago go first.
+    private void StartWorkers(List<(ReplicationStreamRow Row, ReplicationSchedule Schedule)> streams, CancellationToken cancel)
     {
-        List<ReplicationSchedule> running = [.. links.Select(one => one.Memo).Where(memo => !memo.Turn.IsCompleted)];
-        var ready = links.Where(one => one.Memo.Turn.IsCompleted && one.Memo.WantsTurn(one.Link, NowMs)).ToList();
-        int free = TurnsOfRemoteMax - running.Count;
-        running.ForEach(memo => memo.OthersWait = ready.Count > free);
-        foreach ((ReplicationStreamRow link, ReplicationSchedule memo) in ready.OrderBy(one => one.Memo.BegunAt).Take(free))
-            memo.Begin(() => new ReplicationWorker(this, link.Id, memo).RunAsync(link, cancel));
+        List<ReplicationSchedule> running = [.. streams.Select(one => one.Schedule).Where(one => !one.Worker.IsCompleted)];
+        var ready = streams.Where(one => one.Schedule.Worker.IsCompleted && one.Schedule.NeedsWorker(one.Row, NowMs)).ToList();
+        int free = WorkersPerRemoteMax - running.Count;
+        running.ForEach(schedule => schedule.OthersAreWaiting = ready.Count > free);
+        foreach ((ReplicationStreamRow stream, ReplicationSchedule schedule) in
+            ready.OrderBy(one => one.Schedule.WorkerStartedAt).Take(free))
+        {
+            schedule.StartWorker(() => new ReplicationWorker(this, stream.Id, schedule).RunAsync(stream, cancel));
+        }
     }
 }

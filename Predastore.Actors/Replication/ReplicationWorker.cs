@@ -1,146 +1,226 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Replication;
 
 /// <summary>
-/// Passes over the due rows of one link, oldest first, until nothing waits. Each pass also takes a step of the walk and of the
-/// comparison. For one use.
+/// Works off the backlog of one replication stream, oldest entry first, until the stream is idle or must yield to another.
+/// <para>
+/// The backlog is a persistent queue with one entry for each changed version. An entry leaves it only when the target has
+/// acknowledged that state of the version, so a worker may stop at any point: the next one sends the entry again.
+/// </para>
+/// <para>
+/// Two kinds of failure are kept apart. If the target refuses one version, its entry is marked as failing and retried after a
+/// backoff of its own. If the target cannot be used at all, the worker records the error and the whole stream backs off.
+/// </para>
 /// </summary>
-internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, ReplicationSchedule memo)
+internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, ReplicationSchedule schedule)
 {
-    private const uint WalkRows = 500, SweepRows = 1000;
-    private const int WalkStepsMax = 4, FailingPagesMax = 4;
-    private const long RetryAheadMaxMs = 10 * 60_000;
+    private const uint ScanRows = 500, SweepRows = 1000;
+    private const int ScanStepsMax = 4, FailingPagesMax = 4;
+    private const long RetryDelayMaxMs = 10 * 60_000;
 
-    // Lets writes gather, so that a busy bucket needs few commands.
-    private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(100), RestForPage = TimeSpan.FromMilliseconds(20);
+    // Lets writes accumulate, so that a busy bucket needs few Raft commands.
+    private static readonly TimeSpan PassInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan DelayPerPage = TimeSpan.FromMilliseconds(20);
 
-    private readonly ReplicationMetadata _rows = new(sender, id);
+    private readonly ReplicationMetadata _metadata = new(sender, id);
 
-    // As the row has it.
-    private ReplicationError? _error;
+    // The error in the stream's row. A repeated error is not written again.
+    private ReplicationError? _recordedError;
 
-    public async Task RunAsync(ReplicationStreamRow link, CancellationToken cancel)
+    private enum BacklogQueue
+    {
+        /// <summary>Entries that have not failed.</summary>
+        Pending,
+
+        /// <summary>Entries whose last attempt failed.</summary>
+        Failing,
+    }
+
+    public async Task RunAsync(ReplicationStreamRow stream, CancellationToken cancel)
     {
         try
         {
-            await (link.State == ReplicationStreamState.Removed ? SweepAsync(cancel) : SendAsync(link, cancel)).ConfigureAwait(false);
+            if (stream.State == ReplicationStreamState.Removed)
+                await SweepAsync(cancel).ConfigureAwait(false);
+            else
+                await ReplicateAsync(stream, cancel).ConfigureAwait(false);
         }
         catch (StoreException)
         {
-            memo.Failed(link.Site);
+            schedule.BackOffAfterError(stream);
         }
     }
 
+    // The scan of existing versions waits until a migration into the bucket has finished.
+    private static bool CanScan(ReplicationView view) => view.Stream.Scanning && view.Bucket?.Move is null;
+
+    // A retry time too far in the future comes from a wrong clock, and is ignored.
+    private static bool HasBackoffExpired(BacklogEntry entry, long nowMs) => entry.NextMs - nowMs is <= 0 or > RetryDelayMaxMs;
+
+    // Deletes the rows of a removed stream. The command fails once none is left.
     private async Task SweepAsync(CancellationToken cancel)
     {
-        while (!memo.MustYield
-            && (await _rows.ChangeAsync(new ChangeLink { Sweep = SweepRows }, cancel).ConfigureAwait(false))
-                .Code == ResultCode.ResultOk)
-            await sender.Time.PauseAsync(RestForPage, cancel).ConfigureAwait(false);
+        while (!schedule.MustYield)
+        {
+            var sweep = new ChangeLink { Sweep = SweepRows };
+            if ((await _metadata.ChangeAsync(sweep, cancel).ConfigureAwait(false)).Code != ResultCode.ResultOk)
+                return;
+            await sender.Time.PauseAsync(DelayPerPage, cancel).ConfigureAwait(false);
+        }
     }
 
-    private async Task SendAsync(ReplicationStreamRow link, CancellationToken cancel)
+    private async Task ReplicateAsync(ReplicationStreamRow stream, CancellationToken cancel)
     {
-        _error = link.Error;
+        _recordedError = stream.Error;
         try
         {
-            var deliveries = new Deliveries(_rows, memo, sender.Time, cancel);
-            await using (deliveries.ConfigureAwait(false))
+            var inFlight = new InFlightWork(_metadata, schedule, sender.Time, cancel);
+            await using (inFlight.ConfigureAwait(false))
             {
-                while (!memo.MustYield && await PassAsync(deliveries, cancel).ConfigureAwait(false) is { } rest)
-                    await sender.Time.PauseAsync(rest, cancel).ConfigureAwait(false);
-                await deliveries.EndAsync().ConfigureAwait(false);
+                while (!schedule.MustYield && await RunPassAsync(inFlight, cancel).ConfigureAwait(false) is { IsBusy: true } pass)
+                    await sender.Time.PauseAsync(pass.Delay, cancel).ConfigureAwait(false);
+                await inFlight.DrainAsync().ConfigureAwait(false);
             }
         }
-        catch (ReplicationException fault)
+        catch (ReplicationException failure)
         {
-            memo.Failed(link.Site);
-
-            // A bucket that comes back may be empty. Only a Predastore says whether it is still the same one.
-            bool isLost = fault.Error.Fault == ReplicationFaultKind.NoBucket && link is { Peer: null, Site: false };
-            if (!fault.Error.Equals(_error))
-                await _rows.ChangeAsync(new ChangeLink { Error = fault.Error, Rescan = isLost }, cancel).ConfigureAwait(false);
+            schedule.BackOffAfterError(stream);
+            await RecordErrorAsync(stream, failure.Error, cancel).ConfigureAwait(false);
         }
     }
 
-    // Returns the rest before the next pass; null if there is none.
-    private async Task<TimeSpan?> PassAsync(Deliveries deliveries, CancellationToken cancel)
+    private async Task RecordErrorAsync(ReplicationStreamRow stream, ReplicationError error, CancellationToken cancel)
     {
-        await deliveries.ReapAsync().ConfigureAwait(false);
-        if (await _rows.ReadAsync(new Query { ListBacklog = new ListBacklog { Link = id, Limit = 1 } }, cancel)
-            .ConfigureAwait(false) is not { } read)
-        {
-            memo.Failed(isSite: true);
-            return null;
-        }
+        if (error.Equals(_recordedError))
+            return;
 
-        ReplicationStreamRow link = read.View.Link;
-        if (memo.IsGreetingDue(link))
-            await GreetAsync(read, deliveries, cancel).ConfigureAwait(false);
-        bool walks = link.Scanning && read.View.Bucket?.Move is null, checks = link is { Check: not null, Scanning: false };
-        if (ReplicationSchedule.IsCheckDue(link, sender.NowMs))
-            await _rows.ChangeAsync(new ChangeLink { Check = new StreamComparison() }, cancel).ConfigureAwait(false);
-
-        // The link records how far it takes before it sends. What is born and deleted behind that leaves no row.
-        for (int step = 0; step < WalkStepsMax && (walks || (step == 0 && link.Backlog > 0 && link.Changes > link.Taken)); step++)
-        {
-            var take = new ChangeLink { Take = true, ScanLimit = walks ? WalkRows : 0 };
-            walks &= (await _rows.ChangeAsync(take, cancel).ConfigureAwait(false)).Links?.Links[0].Scanning == true;
-        }
-
-        bool waits = link.Backlog > link.Failing || (link.Scanning && read.View.Bucket?.Move is null);
-        int pages = waits ? await PagesAsync(deliveries, isFailing: false, cancel).ConfigureAwait(false) : 0;
-        if (memo.IsRetryDue(link))
-        {
-            await PagesAsync(deliveries, isFailing: true, cancel).ConfigureAwait(false);
-            memo.Retried();
-        }
-
-        if (checks)
-            deliveries.Compare(token => ComparisonWorker.StepAsync(_rows, link.Check!, sender.Time, token));
-        return !waits && !checks && deliveries.IsIdle ? null : deliveries.TakeSkipped() ? Rest + (RestForPage * pages) : Rest;
+        // A missing target bucket may be recreated empty. Only a Predastore target reports whether it is still the same bucket.
+        bool needsRescan = error.Fault == ReplicationFaultKind.NoBucket && stream is { Peer: null, Site: false };
+        await _metadata.ChangeAsync(new ChangeLink { Error = error, Rescan = needsRescan }, cancel).ConfigureAwait(false);
     }
 
-    private async Task GreetAsync(ReplicationRead read, Deliveries deliveries, CancellationToken cancel)
+    private async Task<PassResult> RunPassAsync(InFlightWork inFlight, CancellationToken cancel)
     {
-        ReplicationStreamRow link = read.View.Link;
-        memo.Greeted(link);
-        PeerMark? peer = await read.End.Target.GreetAsync(deliveries.WithFloor(read.View), cancel).ConfigureAwait(false);
-        if (link.Error is null && (peer is null || peer.Equals(link.Peer)))
+        await inFlight.RemoveCompletedAsync().ConfigureAwait(false);
+        var query = new Query { ListBacklog = new ListBacklog { Link = id, Limit = 1 } };
+        if (await _metadata.ReadAsync(query, cancel).ConfigureAwait(false) is not { } read)
         {
-            memo.Succeeded();
+            schedule.BackOffBriefly();
+            return PassResult.Idle;
+        }
+
+        ReplicationStreamRow stream = read.View.Stream;
+        if (schedule.NeedsHeartbeat(stream))
+            await SendHeartbeatAsync(read, inFlight, cancel).ConfigureAwait(false);
+        await BeginPeriodicComparisonAsync(stream, cancel).ConfigureAwait(false);
+        await TakeChangesAsync(read.View, cancel).ConfigureAwait(false);
+
+        bool hasPending = stream.Backlog > stream.Failing || CanScan(read.View);
+        int pages = hasPending ? await DispatchAsync(BacklogQueue.Pending, inFlight, cancel).ConfigureAwait(false) : 0;
+        await RetryFailingAsync(stream, inFlight, cancel).ConfigureAwait(false);
+        bool isComparing = ContinueComparison(stream, inFlight);
+        if (!hasPending && !isComparing && inFlight.IsIdle)
+            return PassResult.Idle;
+
+        // Each pass reads the skipped large versions again, so a long backlog of them is read less often.
+        return PassResult.Busy(inFlight.ResetSkippedLarge() ? PassInterval + (DelayPerPage * pages) : PassInterval);
+    }
+
+    private async Task SendHeartbeatAsync(ReplicationRead read, InFlightWork inFlight, CancellationToken cancel)
+    {
+        ReplicationStreamRow stream = read.View.Stream;
+        schedule.OnHeartbeat(stream);
+        PeerMark? peer = await read.Remote.Target.HeartbeatAsync(inFlight.WithLowWaterMark(read.View), cancel)
+            .ConfigureAwait(false);
+        if (stream.Error is null && (peer is null || peer.Equals(stream.Peer)))
+        {
+            schedule.ResetBackoff();
             return;
         }
 
-        // The target takes the time of the link only from a sender that knows it, so another greeting follows.
-        memo.Sent();
-        _error = null;
-        await _rows.ChangeAsync(new ChangeLink { Peer = peer, Error = new ReplicationError() }, cancel).ConfigureAwait(false);
+        // The target accepts a recovery point only from a sender that names its current peer mark, so another heartbeat follows.
+        schedule.OnProgress();
+        _recordedError = null;
+        await _metadata.ChangeAsync(new ChangeLink { Peer = peer, Error = new ReplicationError() }, cancel).ConfigureAwait(false);
     }
 
-    private async Task<int> PagesAsync(Deliveries deliveries, bool isFailing, CancellationToken cancel)
+    private async Task BeginPeriodicComparisonAsync(ReplicationStreamRow stream, CancellationToken cancel)
     {
-        ByteString after = isFailing ? memo.FailingCursor : ByteString.Empty;
+        if (ReplicationSchedule.NeedsComparison(stream, sender.NowMs))
+            await _metadata.ChangeAsync(new ChangeLink { Check = new StreamComparison() }, cancel).ConfigureAwait(false);
+    }
+
+    // Only changes up to the stream's Taken mark may be sent. The target cannot know a newer version, so deleting one leaves no
+    // backlog entry. The command that advances the mark also enqueues the next existing versions of a running scan.
+    private async Task TakeChangesAsync(ReplicationView view, CancellationToken cancel)
+    {
+        if (CanScan(view))
+        {
+            for (int step = 0; step < ScanStepsMax; step++)
+            {
+                var scan = new ChangeLink { Take = true, ScanLimit = ScanRows };
+                if ((await _metadata.ChangeAsync(scan, cancel).ConfigureAwait(false)).Links?.Links[0].Scanning != true)
+                    return;
+            }
+        }
+        else if (view.Stream.Backlog > 0 && view.Stream.Changes > view.Stream.Taken)
+        {
+            await _metadata.ChangeAsync(new ChangeLink { Take = true }, cancel).ConfigureAwait(false);
+        }
+    }
+
+    private async Task RetryFailingAsync(ReplicationStreamRow stream, InFlightWork inFlight, CancellationToken cancel)
+    {
+        if (!schedule.NeedsRetry(stream))
+            return;
+        await DispatchAsync(BacklogQueue.Failing, inFlight, cancel).ConfigureAwait(false);
+        schedule.OnRetry();
+    }
+
+    // Returns false if no comparison is running, or if it has to wait for the scan.
+    private bool ContinueComparison(ReplicationStreamRow stream, InFlightWork inFlight)
+    {
+        if (stream is not { Check: { } comparison, Scanning: false })
+            return false;
+        inFlight.StartComparisonStep(token => ComparisonWorker.StepAsync(_metadata, comparison, sender.Time, token));
+        return true;
+    }
+
+    // Starts the delivery of the entries of one queue, and returns the number of pages read. The failing queue is read a few
+    // pages at a time, so that it cannot starve the pending one.
+    private async Task<int> DispatchAsync(BacklogQueue queue, InFlightWork inFlight, CancellationToken cancel)
+    {
+        bool isFailing = queue == BacklogQueue.Failing;
+        ByteString cursor = isFailing ? schedule.FailingCursor : ByteString.Empty;
         for (int pages = 1; ; pages++)
         {
-            // A delivery that ends during the read would be sent twice.
-            HashSet<string> busy = deliveries.Keys();
-            var due = new ListBacklog { Link = id, Failing = isFailing, After = after, Limit = ReplicationLimits.ItemsMax };
-            if (await _rows.ReadAsync(new Query { ListBacklog = due }, cancel).ConfigureAwait(false) is not { } read)
+            // Taken before the read: an entry that is acknowledged during the read would otherwise be sent twice.
+            HashSet<string> busyKeys = inFlight.Keys();
+            var list = new ListBacklog { Link = id, Failing = isFailing, After = cursor, Limit = ReplicationLimits.ItemsMax };
+            if (await _metadata.ReadAsync(new Query { ListBacklog = list }, cancel).ConfigureAwait(false) is not { } read)
                 return pages;
-            List<BacklogVersion> taken = [.. read.Page.Links.Versions.Where(row => row.Backlog.First <= read.View.Link.Taken)];
-            await deliveries.StartAsync(read, [.. taken.Where(row => !busy.Contains(row.Backlog.Key) && IsRipe(row.Backlog, read))])
-                .ConfigureAwait(false);
-            after = read.Page.NextCursor;
+
+            List<BacklogVersion> taken = [.. read.Page.Links.Versions.Where(row => row.Backlog.First <= read.View.Stream.Taken)];
+            List<BacklogVersion> ready = taken.FindAll(
+                row => !busyKeys.Contains(row.Backlog.Key) && HasBackoffExpired(row.Backlog, read.View.ReadMs));
+            await inFlight.StartDeliveriesAsync(read, ready).ConfigureAwait(false);
+
+            cursor = read.Page.NextCursor;
             if (isFailing)
-                memo.FailingCursor = after;
-            if (!read.Page.Truncated || taken.Count == 0 || memo.MustYield || (isFailing && pages == FailingPagesMax))
+                schedule.FailingCursor = cursor;
+            if (!read.Page.Truncated || taken.Count == 0 || schedule.MustYield || (isFailing && pages == FailingPagesMax))
                 return pages;
         }
     }
 
-    // A wrong clock must not put a try off for long.
-    private static bool IsRipe(BacklogEntry due, ReplicationRead read) => due.NextMs - read.View.ReadMs is <= 0 or > RetryAheadMaxMs;
+    /// <summary>Busy: another pass follows after the delay. Idle: the worker stops.</summary>
+    private readonly record struct PassResult(bool IsBusy, TimeSpan Delay)
+    {
+        public static PassResult Idle => new(IsBusy: false, TimeSpan.Zero);
+
+        public static PassResult Busy(TimeSpan delay) => new(IsBusy: true, delay);
+    }
 }

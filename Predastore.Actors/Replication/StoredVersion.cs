@@ -6,12 +6,12 @@ using Predastore.Shards.Codec;
 namespace Predastore.Actors.Replication;
 
 /// <summary>
-/// Reads the stored bytes of one version. Each part has a read of its own, because an open read holds up the collection of
-/// garbage in the whole cluster. A member throws <see cref="VersionGoneException"/> if the bucket no longer has the version.
+/// Reads the stored data of one version. Each part is opened separately, because an open read holds up garbage collection in the
+/// whole cluster. A member throws <see cref="VersionGoneException"/> if the bucket no longer has the version.
 /// </summary>
 internal sealed class StoredVersion(IReplicationStore store, BucketRow bucket, VersionRow row)
 {
-    /// <summary>A deep comparison has a checksum for each so many bytes of a part.</summary>
+    /// <summary>A deep comparison splits each part into pieces of this size, with one checksum each.</summary>
     public const long PieceBytes = 64 << 20;
 
     private const uint PartsPage = 1000;
@@ -20,20 +20,14 @@ internal sealed class StoredVersion(IReplicationStore store, BucketRow bucket, V
     {
         var query =
             new ListVersionParts { Bucket = bucket.Name, Key = row.Key, VersionId = VersionId.Format(row), Limit = PartsPage };
-        QueryResult page;
-        do
+        await foreach (QueryResult page in store.PagesAsync(new Query { ListVersionParts = query }, cancel).ConfigureAwait(false))
         {
-            page = Require(await store.QueryAsync(new Query { ListVersionParts = query.Clone() }, cancel).ConfigureAwait(false));
-            foreach (Part part in page.Parts)
-            {
-                query.After = part.Row.Number;
+            foreach (Part part in Require(page).Parts)
                 yield return part.Row;
-            }
         }
-        while (page.Truncated);
     }
 
-    /// <summary>All bytes of a small version without parts.</summary>
+    /// <summary>Reads all data of a small single-part version.</summary>
     public async Task<byte[]> ReadAsync(CancellationToken cancel) => row.Inline is { } inline
         ? store.Open(bucket, inline)
         : await UseAsync(0, 0, long.MaxValue, ReadAllAsync, cancel).ConfigureAwait(false);
@@ -50,7 +44,7 @@ internal sealed class StoredVersion(IReplicationStore store, BucketRow bucket, V
         },
         cancel);
 
-    /// <summary>Hands a range of a part, and its length, to a reader. Part 0 is a version without parts.</summary>
+    /// <summary>Passes a byte range of a part, and its length, to a callback. Part 0 is a single-part version.</summary>
     public async Task<T> UseAsync<T>(
         uint part, long offset, long lengthMax, Func<Stream, long, CancellationToken, Task<T>> use, CancellationToken cancel)
     {

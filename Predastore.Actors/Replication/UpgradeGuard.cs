@@ -4,8 +4,8 @@ using Predastore.Actors.Objects;
 namespace Predastore.Actors.Replication;
 
 /// <summary>
-/// Below <see cref="Feature.Admission"/> the state machine takes ACLs and locks as they are offered. So the target edits the
-/// offer. It misses a change that the target makes at the same moment. For one request.
+/// Below <see cref="Feature.Admission"/> the state machine accepts ACLs and locks as they are offered, so the target edits the
+/// offer before proposing it. Unlike the state machine, this can miss a concurrent change at the target. For one request.
 /// </summary>
 internal sealed class UpgradeGuard(
     IReplicationStore store, ReplicationHeader head, BucketRow bucket, uint origin, TimeProvider time, CancellationToken cancel)
@@ -15,10 +15,10 @@ internal sealed class UpgradeGuard(
     /// <summary>Edits an offered version and its tombstone.</summary>
     public async Task EditAsync(OfferedVersion? item)
     {
-        bool isInForce = store.FeatureLevel >= Feature.Admission;
+        bool hasAdmission = store.FeatureLevel >= Feature.Admission;
 
-        // Only the other site may say what the target set.
-        if (!isInForce || !head.Site)
+        // Only the other site may send the locks that the target has set itself.
+        if (!hasAdmission || !head.Site)
         {
             item?.Version?.Local = null;
             item?.Removed?.Local = null;
@@ -26,7 +26,7 @@ internal sealed class UpgradeGuard(
 
         if (store.FeatureLevel < Feature.DegradedReplicas)
             item?.Version?.Attributes?.SseS3 = false;
-        if (isInForce || head.Site || item is null)
+        if (hasAdmission || head.Site || item is null)
             return;
         long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         if (item.Version is { } version)

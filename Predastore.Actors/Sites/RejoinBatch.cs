@@ -122,7 +122,7 @@ internal sealed class RejoinBatch(
         }
 
         var peer = new PeerTarget(context.Store, context.Open(stream.Remote), context.Keys);
-        Delivered sent = await peer.DeliverAsync(stream, rows, cancel).ConfigureAwait(false);
+        DeliveryResult sent = await peer.DeliverAsync(stream, rows, cancel).ConfigureAwait(false);
         List<Write> delivered = [];
         foreach (Write write in writes)
         {

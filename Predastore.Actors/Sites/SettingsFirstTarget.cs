@@ -11,19 +11,20 @@ internal sealed class SettingsFirstTarget(SettingsSender settings, IReplicationT
 {
     public Task TestAsync(ReplicationView view, CancellationToken cancel) => target.TestAsync(view, cancel);
 
-    public async Task<PeerMark?> GreetAsync(ReplicationView view, CancellationToken cancel)
+    public async Task<PeerMark?> HeartbeatAsync(ReplicationView view, CancellationToken cancel)
     {
         await WaitAsync(view, cancel).ConfigureAwait(false);
-        return await target.GreetAsync(view, cancel).ConfigureAwait(false);
+        return await target.HeartbeatAsync(view, cancel).ConfigureAwait(false);
     }
 
-    public async Task<Delivered> DeliverAsync(ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
+    public async Task<DeliveryResult> DeliverAsync(
+        ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
     {
         await WaitAsync(view, cancel).ConfigureAwait(false);
         return await target.DeliverAsync(view, rows, cancel).ConfigureAwait(false);
     }
 
-    public async Task<Compared> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)
+    public async Task<ComparisonResult> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)
     {
         await WaitAsync(view, cancel).ConfigureAwait(false);
         return await target.CompareAsync(view, range, cancel).ConfigureAwait(false);
@@ -33,7 +34,7 @@ internal sealed class SettingsFirstTarget(SettingsSender settings, IReplicationT
     {
         try
         {
-            if (view.Link.Site)
+            if (view.Stream.Site)
                 view.Head.Era = await settings.WaitForIndexAsync(view.Head.ReadIndex, cancel).ConfigureAwait(false);
         }
         catch (SiteException error)

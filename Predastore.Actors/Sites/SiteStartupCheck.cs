@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
+using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Sites;
 

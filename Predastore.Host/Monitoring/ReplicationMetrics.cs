@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Sites;
 using Predastore.Http.Admin.Replication;
+using Predastore.Http.Replication;
 
 namespace Predastore.Host.Monitoring;
 

@@ -8,6 +8,7 @@ using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Console;
 using Predastore.Http.Migration;
+using Predastore.Http.Remotes;
 using Predastore.Http.Replication;
 using Predastore.Http.Requests;
 using Predastore.Http.Sites;
@@ -23,7 +24,7 @@ internal static class NodeAdmin
         .. new PublicAccessAdmin(gate, new MinioOrigins(gate)).Actions(),
         .. new QuotaAdmin(gate).Actions(),
         .. Events(gate, node).Actions(),
-        .. new RemoteAdmin(gate).Actions(),
+        .. new RemoteAdmin(gate, new ReplicationPeers(gate.Masters, gate.Time).TestKeyAsync).Actions(),
         .. new ReplicationAdmin(gate).Actions(),
         .. new SiteAdmin(gate, site).Actions(),
         .. new MigrationAdmin(gate, current.Now.Auths[0].AccountId).Actions(),

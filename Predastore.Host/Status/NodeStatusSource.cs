@@ -6,6 +6,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Replication;
+using Predastore.Http.Replication;
 
 namespace Predastore.Host.Status;
 

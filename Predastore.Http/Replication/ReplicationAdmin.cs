@@ -7,10 +7,11 @@ using Predastore.Http.Requests;
 
 namespace Predastore.Http.Replication;
 
-/// <summary>The actions of the area <c>replication</c>. The leader's job does the work that they ask for.</summary>
+/// <summary>The <c>replication</c> admin actions. They only change metadata; the leader's job does the work.</summary>
 public sealed partial class ReplicationAdmin(Gate gate)
 {
-    private const int FailuresMax = 100, FailuresOfLineMin = 5, FindingsMax = 1000, ChangesAtOnce = 32, TargetCharsMax = 255;
+    private const int FailuresMax = 100, FailuresPerGroupMin = 5, FindingsMax = 1000, ConcurrentChanges = 32;
+    private const int TargetCharsMax = 255;
 
     private readonly AdminRows _rows = new(gate, Feature.Links, "replication");
 
@@ -19,11 +20,11 @@ public sealed partial class ReplicationAdmin(Gate gate)
         ReplicationActions.Status.By(StatusAsync),
         ReplicationActions.Verify.By(VerifyAsync),
         ReplicationActions.Findings.By(FindingsAsync),
-        ReplicationActions.Pause.By((asked, cancel) => ChangeAsync(
-            asked, link => !link.Paused, new ChangeLink { Paused = true }, "PauseReplication", cancel)),
+        ReplicationActions.Pause.By((request, cancel) => ChangeAsync(
+            request, stream => !stream.Paused, new ChangeLink { Paused = true }, "PauseReplication", cancel)),
         ReplicationActions.Resume.By(ResumeAsync),
-        ReplicationActions.Resend.By((asked, cancel) => ChangeAsync(
-            asked, IsActive, new ChangeLink { Rescan = true }, "ResendReplication", cancel)),
+        ReplicationActions.Resend.By((request, cancel) => ChangeAsync(
+            request, IsActive, new ChangeLink { Rescan = true }, "ResendReplication", cancel)),
         ReplicationActions.Remove.By(RemoveAsync),
         ReplicationActions.Share.By(ShareAsync),
     ];
@@ -31,173 +32,183 @@ public sealed partial class ReplicationAdmin(Gate gate)
     /// <summary>Resumes all paused replication, if there is any.</summary>
     public async Task ResumeAllAsync(CancellationToken cancel)
     {
-        if ((await ReadAsync(new ReplicationChoice(), cancel)).Links.Count > 0)
+        if ((await ReadAsync(new ReplicationChoice(), cancel)).Streams.Count > 0)
             await ResumeAsync(new ReplicationChoice(), cancel);
     }
 
-    private Task<ReplicationReport> ResumeAsync(ReplicationChoice asked, CancellationToken cancel)
-        => ChangeAsync(asked, link => link.Paused, new ChangeLink { Paused = false }, "ResumeReplication", cancel);
+    private Task<ReplicationReport> ResumeAsync(ReplicationChoice request, CancellationToken cancel)
+        => ChangeAsync(request, stream => stream.Paused, new ChangeLink { Paused = false }, "ResumeReplication", cancel);
 
-    private static bool IsActive(ReplicationStreamRow link) => link.State == ReplicationStreamState.Active;
+    private static bool IsActive(ReplicationStreamRow stream) => stream.State == ReplicationStreamState.Active;
 
-    private static string NameOf(ReplicationStreamRow link) => $"replication of {link.Bucket} to {link.Remote}/{link.Target}";
+    private static string NameOf(ReplicationStreamRow stream)
+        => $"replication of {stream.Bucket} to {stream.Remote}/{stream.Target}";
 
-    private static AdminException NoneFor(ReplicationChoice asked) => new(
+    private static AdminException NoneFor(ReplicationChoice request) => new(
         AdminFault.NotFound,
-        $"There is no replication{(asked.Bucket is null ? "" : $" of the bucket {asked.Bucket}")}"
-            + $"{(asked.Remote is null ? "" : $" to {asked.Remote}")}. 's3d admin replication status' shows what there is.");
+        $"There is no replication{(request.Bucket is null ? "" : $" of the bucket {request.Bucket}")}"
+            + $"{(request.Remote is null ? "" : $" to {request.Remote}")}. "
+            + "Run 's3d admin replication status' to list all replication.");
 
-    private async Task<ReplicationRows> ReadAsync(ReplicationChoice asked, CancellationToken cancel)
+    private async Task<ReplicationRows> ReadAsync(ReplicationChoice request, CancellationToken cancel)
     {
-        if (asked.Bucket is "" || asked.Remote is "")
-            throw new AdminException(AdminFault.Invalid, "The bucket or the remote is empty. Leave it out to choose all.");
-        return await new ReplicationRows(gate.Time.GetUtcNow().ToUnixTimeMilliseconds(), asked)
+        if (request.Bucket is "" || request.Remote is "")
+            throw new AdminException(AdminFault.Invalid, "The bucket or the remote name is empty. Omit it to select all.");
+        return await new ReplicationRows(gate.Time.GetUtcNow().ToUnixTimeMilliseconds(), request)
             .ReadAsync(query => _rows.QueryAsync(query, cancel));
     }
 
-    private async Task<ReplicationRows> ChosenAsync(ReplicationChoice asked, CancellationToken cancel)
-        => await ReadAsync(asked, cancel) is { Links.Count: > 0 } rows ? rows : throw NoneFor(asked);
+    private async Task<ReplicationRows> SelectedAsync(ReplicationChoice request, CancellationToken cancel)
+        => await ReadAsync(request, cancel) is { Streams.Count: > 0 } rows ? rows : throw NoneFor(request);
 
-    private async Task<ReplicationReport> StatusAsync(ReplicationChoice asked, CancellationToken cancel)
+    private async Task<ReplicationReport> StatusAsync(ReplicationChoice request, CancellationToken cancel)
     {
-        ReplicationRows rows = await ReadAsync(asked, cancel);
-        if (rows is { Links: [], InboundStreams: [] } && asked != new ReplicationChoice())
-            throw NoneFor(asked);
-        bool sumsSite = asked.Bucket is null;
-        ReplicationStreamRow[][] lines = [.. ReplicationViews.Lines(rows, sumsSite)];
-        int failingLines = lines.Count(line => line.Any(link => link.Failing > 0));
-        int share = Math.Max(FailuresOfLineMin, FailuresMax / Math.Max(1, failingLines));
-        int room = FailuresMax, degradedRoom = FailuresMax;
-        int degradedShare = Math.Max(FailuresOfLineMin, FailuresMax / Math.Max(1, rows.Links.Count(link => link.Degraded > 0)));
+        ReplicationRows rows = await ReadAsync(request, cancel);
+        if (rows is { Streams: [], InboundStreams: [] } && request != new ReplicationChoice())
+            throw NoneFor(request);
+        bool sumsSite = request.Bucket is null;
+        ReplicationStreamRow[][] groups = [.. ReplicationViews.Groups(rows, sumsSite)];
+        int failingGroups = groups.Count(group => group.Any(stream => stream.Failing > 0));
+        int perGroup = Math.Max(FailuresPerGroupMin, FailuresMax / Math.Max(1, failingGroups));
+        int failuresLeft = FailuresMax, degradedLeft = FailuresMax;
+        int degradedPerGroup = Math.Max(
+            FailuresPerGroupMin, FailuresMax / Math.Max(1, rows.Streams.Count(stream => stream.Degraded > 0)));
         List<OutgoingReplication> outgoing = [];
-        foreach (ReplicationStreamRow[] line in lines)
+        foreach (ReplicationStreamRow[] group in groups)
         {
-            List<UnsentVersion> failures = await UnsentAsync(line, failing: true, Math.Min(share, room), cancel);
-            room -= failures.Count;
-            List<DegradedVersion> degraded = await DegradedAsync(line[0], Math.Min(degradedShare, degradedRoom), cancel);
-            degradedRoom -= degraded.Count;
-            outgoing.Add(ReplicationViews.Outgoing(line, rows, sumsSite && line[0].Site)
-                with
-            { Failures = failures, DegradedVersions = degraded });
+            List<UnsentVersion> failures = await UnsentAsync(group, failing: true, Math.Min(perGroup, failuresLeft), cancel);
+            failuresLeft -= failures.Count;
+            List<DegradedVersion> degraded = await DegradedAsync(group[0], Math.Min(degradedPerGroup, degradedLeft), cancel);
+            degradedLeft -= degraded.Count;
+            OutgoingReplication status = ReplicationViews.Outgoing(group, rows, sumsSite && group[0].Site);
+            outgoing.Add(status with { Failures = failures, DegradedVersions = degraded });
         }
 
         return ReplicationViews.Report(rows, outgoing, key => sumsSite && key.Site);
     }
 
-    private async Task<List<DegradedVersion>> DegradedAsync(ReplicationStreamRow link, int max, CancellationToken cancel)
+    // The status shows only a sample, so one page is enough.
+    private async Task<List<DegradedVersion>> DegradedAsync(ReplicationStreamRow stream, int max, CancellationToken cancel)
     {
-        if (link.Degraded == 0 || max == 0)
+        if (stream.Degraded == 0 || max == 0)
             return [];
-        var list = new ListBacklog { Link = link.Id, Degraded = true, Limit = (uint)max };
+        var list = new ListBacklog { Link = stream.Id, Degraded = true, Limit = (uint)max };
         QueryResult page = await _rows.QueryAsync(new Query { ListBacklog = list }, cancel);
-        return [.. page.Links?.Versions.Select(one => ReplicationViews.Degraded(link, one)) ?? []];
+        return [.. page.Links?.Versions.Select(one => ReplicationViews.Degraded(stream, one)) ?? []];
     }
 
     private async Task<List<UnsentVersion>> UnsentAsync(
-        IEnumerable<ReplicationStreamRow> links, bool failing, int max, CancellationToken cancel)
+        IEnumerable<ReplicationStreamRow> streams, bool failing, int max, CancellationToken cancel)
     {
         List<UnsentVersion> found = [];
-        foreach (ReplicationStreamRow link in links.Where(link => (failing ? link.Failing : link.Backlog - link.Failing) > 0))
+        foreach (ReplicationStreamRow stream in streams.Where(
+            stream => (failing ? stream.Failing : stream.Backlog - stream.Failing) > 0))
         {
-            for (QueryResult page = new() { Truncated = true }; page.Truncated && found.Count < max;)
-            {
-                uint limit = (uint)(max - found.Count);
-                var list = new ListBacklog { Link = link.Id, Failing = failing, After = page.NextCursor, Limit = limit };
-                page = await _rows.QueryAsync(new Query { ListBacklog = list }, cancel);
-                found.AddRange(page.Links?.Versions.Select(one => ReplicationViews.Unsent(link, one)) ?? []);
-            }
+            if (found.Count >= max)
+                break;
+            var list = new ListBacklog { Link = stream.Id, Failing = failing, Limit = (uint)(max - found.Count) };
+            found.AddRange(await new Query { ListBacklog = list }.PagesAsync(next => _rows.QueryAsync(next, cancel))
+                .SelectMany(page => page.Links?.Versions ?? [])
+                .Take(max - found.Count)
+                .Select(one => ReplicationViews.Unsent(stream, one))
+                .ToListAsync(cancel));
         }
 
         return found;
     }
 
-    private async Task<ReplicationReport> VerifyAsync(ReplicationCheck asked, CancellationToken cancel)
+    private async Task<ReplicationReport> VerifyAsync(ReplicationCheck request, CancellationToken cancel)
     {
-        if (asked.Repair && gate.Store.FeatureLevel < Feature.FullComparisons)
+        if (request.Repair && gate.Store.FeatureLevel < Feature.FullComparisons)
         {
             throw new AdminException(
                 AdminFault.Refused, "A repair needs feature level 4. Finish the upgrade with 's3d admin upgrade finish'.");
         }
 
         return await ChangeAsync(
-            new ReplicationChoice(asked.Bucket, asked.Remote), IsActive,
-            new ChangeLink { Check = new StreamComparison { Deep = asked.Deep, Repair = asked.Repair } },
-            asked.Repair ? "RepairReplication" : "VerifyReplication", cancel);
+            new ReplicationChoice(request.Bucket, request.Remote), IsActive,
+            new ChangeLink { Check = new StreamComparison { Deep = request.Deep, Repair = request.Repair } },
+            request.Repair ? "RepairReplication" : "VerifyReplication", cancel);
     }
 
-    private async Task<ReplicationShare> ShareAsync(ReplicationShare asked, CancellationToken cancel)
+    private async Task<ReplicationShare> ShareAsync(ReplicationShare request, CancellationToken cancel)
     {
-        if (asked is not { Bucket.Length: > 0, Remote.Length: > 0, Target.Length: > 0 and <= TargetCharsMax })
-            throw new AdminException(AdminFault.Invalid, "Name the bucket, the remote, and the target bucket there.");
-        var share = new ShareTarget { Bucket = asked.Bucket, Remote = asked.Remote, Target = asked.Target };
-        share.Revoke = asked.Revoke;
+        if (request is not { Bucket.Length: > 0, Remote.Length: > 0, Target.Length: > 0 and <= TargetCharsMax })
+            throw new AdminException(AdminFault.Invalid, "Specify the bucket, the remote and the target bucket.");
+        var consent = new ShareTarget { Bucket = request.Bucket, Remote = request.Remote, Target = request.Target };
+        consent.Revoke = request.Revoke;
         await new AdminRows(gate, Feature.TargetClaims, "shared replication targets").ChangeAsync(
-            new Command { ShareTarget = share }, asked.Revoke ? "UnshareReplicationTarget" : "ShareReplicationTarget",
-            $"bucket {asked.Bucket} to replicate to {asked.Remote}/{asked.Target}", cancel);
-        return asked;
+            new Command { ShareTarget = consent }, request.Revoke ? "UnshareReplicationTarget" : "ShareReplicationTarget",
+            $"bucket {request.Bucket} to replicate to {request.Remote}/{request.Target}", cancel);
+        return request;
     }
 
     private async Task<ReplicationReport> ChangeAsync(
-        ReplicationChoice asked, Func<ReplicationStreamRow, bool> needs, ChangeLink change, string action, CancellationToken cancel)
+        ReplicationChoice request, Func<ReplicationStreamRow, bool> needsChange, ChangeLink change, string action,
+        CancellationToken cancel)
     {
-        // Otherwise a safety hold could still pause a link that is resumed now.
+        // Otherwise a safety hold could later pause a stream that is being resumed now.
         if (change.HasPaused && gate.Store.FeatureLevel >= Feature.Links)
             await ReplicationHolds.PauseAndListAsync(gate.Store, cancel);
 
-        foreach (ReplicationStreamRow[] some in (await ChosenAsync(asked, cancel)).Links.Where(needs).Chunk(ChangesAtOnce))
-            await Task.WhenAll(some.Select(link => ChangeAsync(link, change, action, cancel)));
-        return await StatusAsync(asked, cancel);
+        foreach (ReplicationStreamRow[] batch in (await SelectedAsync(request, cancel)).Streams.Where(needsChange)
+            .Chunk(ConcurrentChanges))
+            await Task.WhenAll(batch.Select(stream => ChangeAsync(stream, change, action, cancel)));
+        return await StatusAsync(request, cancel);
     }
 
-    private async Task ChangeAsync(ReplicationStreamRow link, ChangeLink change, string action, CancellationToken cancel)
+    private async Task ChangeAsync(ReplicationStreamRow stream, ChangeLink change, string action, CancellationToken cancel)
     {
         try
         {
-            var command = new Command { ChangeLink = new ChangeLink(change) { Link = link.Id } };
+            var command = new Command { ChangeLink = new ChangeLink(change) { Link = stream.Id } };
 
-            // A record at the target does not prove its bytes. A deep comparison with a Predastore repairs unreadable ones.
-            if (change.Rescan && link.Peer is not null)
+            // Metadata at the target does not prove that its data is intact. A deep comparison with a Predastore repairs
+            // unreadable replicas.
+            if (change.Rescan && stream.Peer is not null)
                 command.ChangeLink.Check = new StreamComparison { Deep = true };
-            await _rows.ChangeAsync(command, action, NameOf(link), cancel);
+            await _rows.ChangeAsync(command, action, NameOf(stream), cancel);
         }
-        catch (AdminException gone) when (gone.Fault == AdminFault.NotFound)
+        catch (AdminException error) when (error.Fault == AdminFault.NotFound)
         {
             // Its owner has removed it meanwhile. The other buckets must still get the change.
         }
     }
 
-    // The cursor is the id of a link, and the cursor of its findings in hex.
-    private async Task<FindingList> FindingsAsync(FindingsRequest asked, CancellationToken cancel)
+    // The cursor is the id of a stream, a colon, and the cursor of its findings in hex.
+    private async Task<FindingList> FindingsAsync(FindingsRequest request, CancellationToken cancel)
     {
-        if ((asked.After ?? "0:").Split(':') is not [var id, var hex] || !ulong.TryParse(id, out ulong first)
+        if ((request.After ?? "0:").Split(':') is not [var id, var hex] || !ulong.TryParse(id, out ulong first)
             || hex.Length % 2 != 0 || !hex.All(char.IsAsciiHexDigit))
-            throw new AdminException(AdminFault.Invalid, "'after' must be 'next' of the page before.");
-        List<ReplicationStreamRow> links = (await ChosenAsync(new ReplicationChoice(asked.Bucket, asked.Remote), cancel)).Links;
-        long counted = links.Sum(CountOf);
+            throw new AdminException(AdminFault.Invalid, "'after' must be the 'next' value of the previous page.");
+        List<ReplicationStreamRow> streams =
+            (await SelectedAsync(new ReplicationChoice(request.Bucket, request.Remote), cancel)).Streams;
+        long counted = streams.Sum(CountOf);
         List<ReplicationFinding> found = [];
         var all = new FindingList(found, counted, null)
         {
-            Comparison = ReplicationViews.Comparison([.. links.Select(link => link.Check ?? link.Checked).OfType<StreamComparison>()]),
+            Comparison = ReplicationViews.Comparison(
+                [.. streams.Select(stream => stream.Check ?? stream.Checked).OfType<StreamComparison>()]),
         };
-        foreach (ReplicationStreamRow link in links.Where(link => link.Id >= first && CountOf(link) > 0))
+        foreach (ReplicationStreamRow stream in streams.Where(stream => stream.Id >= first && CountOf(stream) > 0))
         {
             if (found.Count == FindingsMax)
-                return all with { Next = $"{link.Id}:" };
+                return all with { Next = $"{stream.Id}:" };
             var list = new ListFindings
             {
-                Link = link.Id,
-                After = ByteString.CopyFrom(link.Id == first ? Convert.FromHexString(hex) : []),
+                Link = stream.Id,
+                After = ByteString.CopyFrom(stream.Id == first ? Convert.FromHexString(hex) : []),
                 Limit = (uint)(FindingsMax - found.Count),
             };
             QueryResult page = await _rows.QueryAsync(new Query { ListFindings = list }, cancel);
-            found.AddRange(page.Links?.Findings.Select(one => ReplicationViews.Finding(link, one)) ?? []);
+            found.AddRange(page.Links?.Findings.Select(one => ReplicationViews.Finding(stream, one)) ?? []);
             if (page.Truncated)
-                return all with { Next = $"{link.Id}:{Convert.ToHexStringLower(page.NextCursor.Span)}" };
+                return all with { Next = $"{stream.Id}:{Convert.ToHexStringLower(page.NextCursor.Span)}" };
         }
 
         return all;
 
-        static long CountOf(ReplicationStreamRow link)
-            => (link.Check ?? link.Checked) is { } check ? check.Mended + check.Left + check.Extra : 0;
+        static long CountOf(ReplicationStreamRow stream)
+            => (stream.Check ?? stream.Checked) is { } check ? check.Mended + check.Left + check.Extra : 0;
     }
 }

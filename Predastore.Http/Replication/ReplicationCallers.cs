@@ -7,16 +7,18 @@ using Predastore.Http.Requests;
 
 namespace Predastore.Http.Replication;
 
-/// <summary>Finds the link key that has signed a request. It reads the key each time, so a revoked key ends at once.</summary>
+/// <summary>
+/// Authenticates a replication request. The key is read for every request, so revoking it takes effect at once.
+/// </summary>
 internal sealed class ReplicationCallers(Gate gate)
 {
     private static readonly Account Nobody = new("", "", "");
 
-    // It knows no key of the cluster file, so none of those can pass, whatever its id looks like.
+    // It knows no key of the cluster file, so none of those is accepted, whatever its id looks like.
     private readonly Authenticator _authenticator = new(new FixedAccounts([]), gate.Region, gate.Time);
 
     /// <returns>The key, and the hash of the request that it has signed.</returns>
-    /// <exception cref="S3Exception">AccessDenied for whoever may not ask, whatever the reason.</exception>
+    /// <exception cref="S3Exception">AccessDenied for every unauthorized caller, whatever the reason.</exception>
     public async Task<(ReplicationKeyRow Key, byte[] Sha256)> FindAsync(
         HttpContext http, RawTarget target, Func<CancellationToken, Task> requireReady)
     {
@@ -39,7 +41,7 @@ internal sealed class ReplicationCallers(Gate gate)
         }
         catch (S3Exception error) when (error.Error.Code != S3Error.RequestTimeTooSkewed.Code)
         {
-            // One answer for an unknown key and a wrong signature: nothing is learned by trying.
+            // An unknown key and a wrong signature get the same response, so that probing reveals nothing.
         }
 
         throw new S3Exception(S3Error.AccessDenied);

@@ -4,16 +4,18 @@ using System.Runtime.ExceptionServices;
 
 namespace Predastore.Http.Replication;
 
-/// <summary>What is sent to a link door: the frame, and then the body as it is read.</summary>
+/// <summary>The content of a replication request: the frame, followed by the streamed body.</summary>
 /// <param name="frame">From <see cref="ReplicationFrame.Of"/>.</param>
-/// <param name="body">It stays the caller's.</param>
-/// <param name="bodyBytes">So many are read.</param>
-/// <param name="waitForTarget">Is told true whenever a new wait for the target begins, and false while the body is read.</param>
-internal sealed class ReplicationContent(byte[] frame, Stream? body, long bodyBytes, Action<bool> waitForTarget) : HttpContent
+/// <param name="body">The caller disposes it.</param>
+/// <param name="bodyBytes">The number of bytes to read from it.</param>
+/// <param name="setIdleTimer">
+/// Called with true to restart the idle timeout, and with false to suspend it while the body is read.
+/// </param>
+internal sealed class ReplicationContent(byte[] frame, Stream? body, long bodyBytes, Action<bool> setIdleTimer) : HttpContent
 {
-    private const int PieceBytes = 128 << 10;
+    private const int BufferBytes = 128 << 10;
 
-    /// <summary>What the body has thrown. The HTTP client would report it as a fault of the line.</summary>
+    /// <summary>The exception that the body has thrown. The HTTP client would report it as a network error.</summary>
     public ExceptionDispatchInfo? BodyFault { get; private set; }
 
     protected override bool TryComputeLength(out long length)
@@ -28,40 +30,40 @@ internal sealed class ReplicationContent(byte[] frame, Stream? body, long bodyBy
     protected override async Task SerializeToStreamAsync(
         Stream stream, TransportContext? context, CancellationToken cancellationToken)
     {
-        for (int at = 0; at < frame.Length; at += PieceBytes)
-            await WriteAsync(stream, frame.AsMemory(at, Math.Min(PieceBytes, frame.Length - at)), cancellationToken);
-        byte[] piece = ArrayPool<byte>.Shared.Rent(PieceBytes);
+        for (int offset = 0; offset < frame.Length; offset += BufferBytes)
+            await WriteAsync(stream, frame.AsMemory(offset, Math.Min(BufferBytes, frame.Length - offset)), cancellationToken);
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         try
         {
-            for (long left = bodyBytes; left > 0;)
+            for (long remaining = bodyBytes; remaining > 0;)
             {
-                int count = await ReadAsync(piece.AsMemory(0, (int)Math.Min(PieceBytes, left)), cancellationToken);
-                await WriteAsync(stream, piece.AsMemory(0, count), cancellationToken);
-                left -= count;
+                int count = await ReadAsync(buffer.AsMemory(0, (int)Math.Min(BufferBytes, remaining)), cancellationToken);
+                await WriteAsync(stream, buffer.AsMemory(0, count), cancellationToken);
+                remaining -= count;
             }
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(piece);
+            ArrayPool<byte>.Shared.Return(buffer);
         }
 
-        waitForTarget(true);
+        setIdleTimer(true);
     }
 
-    // Without the flush, the target would hear nothing while a slow body is read.
+    // Without the flush, the target would receive nothing while a slow body is read.
     private async Task WriteAsync(Stream to, ReadOnlyMemory<byte> bytes, CancellationToken cancel)
     {
-        waitForTarget(true);
+        setIdleTimer(true);
         await to.WriteAsync(bytes, cancel);
         await to.FlushAsync(cancel);
     }
 
-    private async Task<int> ReadAsync(Memory<byte> piece, CancellationToken cancel)
+    private async Task<int> ReadAsync(Memory<byte> buffer, CancellationToken cancel)
     {
-        waitForTarget(false);
+        setIdleTimer(false);
         try
         {
-            return await body!.ReadAtLeastAsync(piece, 1, throwOnEndOfStream: true, cancel);
+            return await body!.ReadAtLeastAsync(buffer, 1, throwOnEndOfStream: true, cancel);
         }
         catch (Exception error) when (!cancel.IsCancellationRequested)
         {

@@ -7,93 +7,101 @@ using Predastore.Http.Requests;
 
 namespace Predastore.Http.Replication;
 
-/// <summary>The door through which another Predastore sends its versions. Only link keys open it. Thread-safe.</summary>
+/// <summary>The HTTP endpoint to which another Predastore replicates. It accepts only replication keys. Thread-safe.</summary>
 /// <param name="gate">The node's services.</param>
-/// <param name="links">Answers all calls but those of a site; null in a gate that takes none.</param>
-/// <param name="site">Answers the calls of a site; likewise.</param>
-internal sealed class ReplicationEndpoint(Gate gate, ReplicationHandler? links, ReplicationHandler? site)
+/// <param name="buckets">Handles all calls except site calls; null in an S3 gateway that accepts none.</param>
+/// <param name="site">Handles site calls; likewise.</param>
+internal sealed class ReplicationEndpoint(Gate gate, ReplicationHandler? buckets, ReplicationHandler? site)
 {
     public const string Path = "/_/link/1";
 
-    /// <summary>Each answer has this header, so a sender can tell a refusal from a store that has no such door.</summary>
-    public const string Mark = "x-predastore-link";
+    /// <summary>Every response has this header, so a sender can tell a refusal from a server without this endpoint.</summary>
+    public const string MarkerHeader = "x-predastore-link";
 
     /// <summary>
-    /// Requests at once. One with a long <see cref="ReplicationRequest"/> counts once more for each <see cref="PlaceBytes"/>.
+    /// Limits concurrent requests and their memory. A request takes one permit, and one more for each
+    /// <see cref="BytesPerPermit"/> of its <see cref="ReplicationRequest"/>.
     /// </summary>
-    public const int PlacesMax = 256, PlaceBytes = 512 << 10;
+    public const int PermitsMax = 256, BytesPerPermit = 512 << 10;
 
-    /// <summary>While the work goes on, the sender gets a sign of life this often.</summary>
-    public static readonly TimeSpan Beat = TimeSpan.FromSeconds(5);
+    /// <summary>While a request is being processed, the sender gets a keep-alive this often.</summary>
+    public static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan WorkMax = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromMinutes(10);
 
     // The field "same" with the value false. A ReplicationResponse means the same with any number of these before it.
-    private static readonly byte[] SignOfLife = [ReplicationResponse.SameFieldNumber << 3, 0];
+    private static readonly byte[] KeepAlive = [ReplicationResponse.SameFieldNumber << 3, 0];
 
     private readonly ReplicationCallers _callers = new(gate);
-    private int _places;
+    private int _permitsInUse;
 
-    /// <exception cref="S3Exception">The caller may not ask, the request is damaged, or too many are under way.</exception>
+    /// <exception cref="S3Exception">
+    /// The caller is not authorized, the request is malformed, or too many are in flight.
+    /// </exception>
     public async Task HandleAsync(HttpContext http, RawTarget target, Func<CancellationToken, Task> requireReady)
     {
-        http.Response.Headers[Mark] = "1";
+        http.Response.Headers[MarkerHeader] = "1";
         (ReplicationKeyRow key, byte[] sha256) = await _callers.FindAsync(http, target, requireReady);
         long contentBytes = http.Request.ContentLength ?? throw new S3Exception(S3Error.MissingContentLength);
         int length = await ReplicationFrame.ReadLengthAsync(http.Request.Body, contentBytes, http.RequestAborted);
-        int places = 1 + (length / PlaceBytes);
-        byte[] answer;
+        int permits = 1 + (length / BytesPerPermit);
+        byte[] response;
         try
         {
-            if (Interlocked.Add(ref _places, places) > PlacesMax)
-                throw S3Error.SlowDown.Because("This node takes too many requests of other clusters at once.");
-            ReplicationRequest request = await ReplicationFrame.ReadAsync(http.Request.Body, length, contentBytes, sha256, http.RequestAborted);
-            answer = (await WorkAsync(http, key, request)).ToByteArray();
+            if (Interlocked.Add(ref _permitsInUse, permits) > PermitsMax)
+                throw S3Error.SlowDown.Because("This node is handling too many replication requests.");
+            ReplicationRequest request = await ReplicationFrame.ReadAsync(
+                http.Request.Body, length, contentBytes, sha256, http.RequestAborted);
+            response = (await RunWithKeepAliveAsync(http, key, request)).ToByteArray();
 
-            // The sender reads the answer only when it has sent everything.
+            // The sender reads the response only after it has sent everything.
             if (request.BodyBytes > 0)
                 await http.Request.Body.CopyToAsync(Stream.Null, http.RequestAborted);
         }
         finally
         {
-            Interlocked.Add(ref _places, -places);
+            Interlocked.Add(ref _permitsInUse, -permits);
         }
 
         if (!http.Response.HasStarted)
-            http.Response.ContentLength = answer.Length;
-        await http.Response.Body.WriteAsync(answer, http.RequestAborted);
+            http.Response.ContentLength = response.Length;
+        await http.Response.Body.WriteAsync(response, http.RequestAborted);
     }
 
-    // A request with a body needs no sign of life and no limit: its bytes show that it moves, and each read has a timeout.
-    private async Task<ReplicationResponse> WorkAsync(HttpContext http, ReplicationKeyRow key, ReplicationRequest request)
+    // A request with a body needs no keep-alive and no time limit: its data shows progress, and each read has a timeout.
+    private async Task<ReplicationResponse> RunWithKeepAliveAsync(
+        HttpContext http, ReplicationKeyRow key, ReplicationRequest request)
     {
         if (request.BodyBytes > 0)
-            return await AnswerAsync(key, request, http.Request.Body, http.RequestAborted);
-        using var limit = new CancellationTokenSource(WorkMax, gate.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, limit.Token);
-        Task<ReplicationResponse> work = AnswerAsync(key, request, Stream.Null, either.Token);
+            return await DispatchAsync(key, request, http.Request.Body, http.RequestAborted);
+        using var timeout = new CancellationTokenSource(RequestTimeout, gate.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, timeout.Token);
+        Task<ReplicationResponse> work = DispatchAsync(key, request, Stream.Null, linked.Token);
         while (true)
         {
-            await ((Task)work.WaitAsync(Beat, gate.Time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)work.WaitAsync(KeepAliveInterval, gate.Time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (work.IsCompleted)
                 return await work;
-            await http.Response.Body.WriteAsync(SignOfLife, either.Token);
+            await http.Response.Body.WriteAsync(KeepAlive, linked.Token);
         }
     }
 
-    private async Task<ReplicationResponse> AnswerAsync(ReplicationKeyRow key, ReplicationRequest request, Stream body, CancellationToken cancel)
+    private async Task<ReplicationResponse> DispatchAsync(
+        ReplicationKeyRow key, ReplicationRequest request, Stream body, CancellationToken cancel)
     {
         try
         {
             return request switch
             {
-                { Test.Target: "" } when request.History is null || links is null => new ReplicationResponse(),
+                { Test.Target: "" } when request.History is null || buckets is null => new ReplicationResponse(),
                 { Site: not null } when !key.Site => throw new ReplicationException(
-                    ReplicationFaultKind.Denied, "The key is for buckets. Issue one for a site with 's3d admin remote accept --site'."),
+                    ReplicationFaultKind.Denied,
+                    "The key is for buckets. Issue one for a site with 's3d admin remote accept --site'."),
                 { Site: not null } when site is not null => await site(key, request, body, cancel),
-                { Site: null, CallCase: not ReplicationRequest.CallOneofCase.None } when links is not null
-                    => await links(key, request, body, cancel),
-                _ => throw new ReplicationException(ReplicationFaultKind.Unsupported, "The target does not know this call. Upgrade it."),
+                { Site: null, CallCase: not ReplicationRequest.CallOneofCase.None } when buckets is not null
+                    => await buckets(key, request, body, cancel),
+                _ => throw new ReplicationException(
+                    ReplicationFaultKind.Unsupported, "The target does not know this call. Upgrade it."),
             };
         }
         catch (ReplicationException error)

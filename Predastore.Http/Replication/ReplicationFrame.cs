@@ -8,7 +8,7 @@ using Predastore.Http.Protocol;
 namespace Predastore.Http.Replication;
 
 /// <summary>
-/// The beginning of the body of a request to the link door.
+/// The start of the body of a replication request.
 /// <code>
 ///   0   4  n, big-endian
 ///   4   n  ReplicationRequest; x-amz-content-sha256 is its hash
@@ -19,7 +19,7 @@ internal static class ReplicationFrame
 {
     public const int LengthBytes = 4;
 
-    /// <summary>A part or an object of 5 GiB, with room for its inner seal and its checksum.</summary>
+    /// <summary>A part or an object of 5 GiB, with room for the encryption overhead and the checksum.</summary>
     public const long BodyBytesMax = 6L << 30;
 
     public static byte[] Of(ReplicationRequest request)
@@ -33,7 +33,7 @@ internal static class ReplicationFrame
     }
 
     /// <summary>Reads n.</summary>
-    /// <exception cref="S3Exception">It is too large, or does not fit the Content-Length.</exception>
+    /// <exception cref="S3Exception">It is too large, or does not match the Content-Length.</exception>
     public static async Task<int> ReadLengthAsync(Stream from, long contentBytes, CancellationToken cancel)
     {
         byte[] bytes = new byte[LengthBytes];
@@ -41,11 +41,11 @@ internal static class ReplicationFrame
         uint length = BinaryPrimitives.ReadUInt32BigEndian(bytes);
         return length <= ReplicationLimits.RequestBytesMax && contentBytes - LengthBytes - length is >= 0 and <= BodyBytesMax
             ? (int)length
-            : throw Bad($"it says that it has {length} bytes, in a body of {contentBytes}");
+            : throw Malformed($"it declares {length} bytes, in a body of {contentBytes}");
     }
 
     /// <summary>Reads the request that follows n. It is parsed only if it is what was signed.</summary>
-    /// <exception cref="S3Exception">It is cut short, was changed, or makes no sense.</exception>
+    /// <exception cref="S3Exception">It is truncated, was changed, or cannot be parsed.</exception>
     public static async Task<ReplicationRequest> ReadAsync(
         Stream from, int length, long contentBytes, byte[] sha256, CancellationToken cancel)
     {
@@ -54,15 +54,15 @@ internal static class ReplicationFrame
         {
             await FillAsync(from, bytes.AsMemory(0, length), cancel);
             if (!SHA256.HashData(bytes.AsSpan(0, length)).AsSpan().SequenceEqual(sha256))
-                throw Bad("it is not the one that was signed");
+                throw Malformed("it is not the one that was signed");
             ReplicationRequest request = ReplicationRequest.Parser.ParseFrom(bytes, 0, length);
             return request.BodyBytes == (ulong)(contentBytes - LengthBytes - length)
                 ? request
-                : throw Bad($"the Content-Length does not fit the {request.BodyBytes} bytes that it announces");
+                : throw Malformed($"the Content-Length does not match the {request.BodyBytes} bytes that it announces");
         }
         catch (InvalidProtocolBufferException)
         {
-            throw Bad("it cannot be decoded");
+            throw Malformed("it cannot be decoded");
         }
         finally
         {
@@ -76,5 +76,6 @@ internal static class ReplicationFrame
             throw new S3Exception(S3Error.IncompleteBody);
     }
 
-    private static S3Exception Bad(string why) => S3Error.InvalidRequest.Because($"The request is damaged: {why}.");
+    private static S3Exception Malformed(string reason)
+        => S3Error.InvalidRequest.Because($"The replication request is malformed: {reason}.");
 }

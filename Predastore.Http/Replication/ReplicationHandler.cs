@@ -3,10 +3,11 @@ using Predastore.Actors.Replication;
 
 namespace Predastore.Http.Replication;
 
-/// <summary>Answers a request of another Predastore, whose signature was checked.</summary>
-/// <param name="key">That has signed it.</param>
+/// <summary>Handles an authenticated request from another Predastore.</summary>
+/// <param name="key">The replication key that has signed it.</param>
 /// <param name="request">The request.</param>
 /// <param name="body">Has <see cref="ReplicationRequest.BodyBytes"/> bytes. The signature does not cover them.</param>
-/// <param name="cancel">Ends the work.</param>
-/// <exception cref="ReplicationException">The sender gets it as the error of the answer.</exception>
-internal delegate Task<ReplicationResponse> ReplicationHandler(ReplicationKeyRow key, ReplicationRequest request, Stream body, CancellationToken cancel);
+/// <param name="cancel">Cancels the request.</param>
+/// <exception cref="ReplicationException">It is returned to the sender as the error of the response.</exception>
+internal delegate Task<ReplicationResponse> ReplicationHandler(
+    ReplicationKeyRow key, ReplicationRequest request, Stream body, CancellationToken cancel);

@@ -7,7 +7,7 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Http.Replication;
 
 /// <summary>
-/// The ways to other Predastores. It keeps their connections, which close by themselves when idle. Thread-safe.
+/// Creates clients for other Predastores, and pools their connections. Idle connections close by themselves. Thread-safe.
 /// </summary>
 public sealed class ReplicationPeers(MasterKeys masters, TimeProvider time)
 {
@@ -16,11 +16,21 @@ public sealed class ReplicationPeers(MasterKeys masters, TimeProvider time)
     private readonly ConcurrentDictionary<(string Address, string Ca, RemoteProxy? Proxy), HttpMessageInvoker> _pools = new();
 
     /// <summary>The peer connects only when it is called.</summary>
-    public IReplicationPeer Of(RemoteRow remote) => new ReplicationClient(remote, secrets => PoolOf(remote, secrets), masters, time);
+    public IReplicationPeer Of(RemoteRow remote)
+        => new ReplicationClient(remote, secrets => PoolOf(remote, secrets), masters, time);
+
+    /// <summary>Tests that a remote is reachable and accepts its replication key.</summary>
+    /// <exception cref="ReplicationException">It is not, or does not.</exception>
+    public async Task TestKeyAsync(RemoteRow remote, CancellationToken cancel)
+    {
+        var test = new ReplicationRequest { Test = new ReplicationHeader() };
+        if (await Of(remote).CallAsync(test, null, cancel) is { Error: { } error })
+            throw new ReplicationException(error);
+    }
 
     private HttpMessageInvoker PoolOf(RemoteRow remote, RemoteSecrets secrets)
     {
-        // Calls may still use the pools, so they are left to the collector.
+        // Running calls may still use the pools, so they are left to the garbage collector.
         if (_pools.Count >= PoolsMax)
             _pools.Clear();
         return _pools.GetOrAdd(

@@ -7,12 +7,12 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Replication;
 
-/// <summary>The secret of a link key, which both ends hold under their own master key.</summary>
+/// <summary>The secret of a replication key, which both ends hold under their own master key.</summary>
 public static class ReplicationSecrets
 {
     /// <summary>32 bytes that both ends share, for a <see cref="KeyWrap"/> with a purpose of its own.</summary>
     /// <param name="masters">Of this node.</param>
-    /// <param name="wrapped">The secret of a remote, or of a link key.</param>
+    /// <param name="wrapped">The secret of a remote, or of a replication key.</param>
     /// <exception cref="ReplicationException">This node cannot unwrap it.</exception>
     public static byte[] Of(MasterKeys masters, ByteString wrapped)
         => HMACSHA256.HashData(Unwrap(masters, wrapped), "predastore/1/link-secret"u8);
@@ -31,7 +31,8 @@ public static class ReplicationSecrets
         }
         catch (KeyUnwrapException error)
         {
-            throw new ReplicationException(ReplicationFaultKind.Key, $"This node cannot read the secret of the link key: {error.Message}", error);
+            throw new ReplicationException(
+                ReplicationFaultKind.Key, $"This node cannot read the secret of the replication key: {error.Message}", error);
         }
     }
 }

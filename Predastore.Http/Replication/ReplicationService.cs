@@ -7,18 +7,19 @@ using Predastore.Http.Requests;
 
 namespace Predastore.Http.Replication;
 
-/// <summary>A node's two ends of replication, joined to its keyring and to HTTP.</summary>
+/// <summary>Wires a node's replication sender and receiver to its keyring and to HTTP.</summary>
 public sealed class ReplicationService
 {
     private readonly Gate _gate;
     private readonly IReplicationStore _store;
-    private readonly Func<IReplicationTarget, IReplicationTarget> _ofSite;
+    private readonly Func<IReplicationTarget, IReplicationTarget> _wrapForSite;
     private readonly ReplicationKeyring _keys;
     private readonly ReplicationPeers _peers;
 
-    internal ReplicationService(Gate gate, IReplicationStore store, Func<IReplicationTarget, IReplicationTarget>? ofSite = null)
+    internal ReplicationService(
+        Gate gate, IReplicationStore store, Func<IReplicationTarget, IReplicationTarget>? wrapForSite = null)
     {
-        (_gate, _store, _ofSite) = (gate, store, ofSite ?? (target => target));
+        (_gate, _store, _wrapForSite) = (gate, store, wrapForSite ?? (target => target));
         _keys = new ReplicationKeyring(gate.Keyring, gate.Masters);
         _peers = new ReplicationPeers(gate.Masters, gate.Time);
         Receiver = new ReplicationReceiver(store, _keys, gate.Time);
@@ -30,7 +31,7 @@ public sealed class ReplicationService
     public ReplicationSender Sender { get; }
 
     private IReplicationTarget Open(RemoteRow remote) => remote.Merges
-        ? _ofSite(new HistoryCheckedTarget(_store, remote, _peers.Of(remote), _keys, _gate.Time))
+        ? _wrapForSite(new HistoryCheckedTarget(_store, remote, _peers.Of(remote), _keys, _gate.Time))
         : new S3Target(_store, S3TargetStore.Open(remote, _gate.Masters, _gate.Time), _keys, _gate.Time)
         {
             HasDefaultEncryption = bucket => _gate.Rules.Of(bucket).Encryption is { HasDefault: true },

@@ -83,12 +83,12 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     [MemberData(nameof(BugsOfLinks))]
     public void Planted_bug_of_links_should_be_found(string bug) => Hunt(
         bug, LinkHints.GetValueOrDefault(bug, 2UL),
-        (seed, planted) => TwoClusters.Run(LinkSettings.Draw(seed, Enum.Parse<PlantedBug>(bug), planted)));
+        (seed, planted) => TwoClusters.Run(ReplicationSettings.Draw(seed, Enum.Parse<PlantedBug>(bug), planted)));
 
     [Theory]
     [MemberData(nameof(BugsOfLaws))]
     public void Planted_bug_of_links_should_break_the_laws_of_merge(string bug) => Hunt(
-        bug, 1, (seed, planted) => MergeLaws.Check(LinkSettings.Draw(seed, Enum.Parse<PlantedBug>(bug), planted), 30, []));
+        bug, 1, (seed, planted) => MergeLaws.Check(ReplicationSettings.Draw(seed, Enum.Parse<PlantedBug>(bug), planted), 30, []));
 
     private static bool IsOfLinks(string bug) => Enum.TryParse(bug, out PlantedBug planted) && planted >= PlantedBug.CompleteNotDue;
 

@@ -24,7 +24,7 @@ public sealed class RepeatSpecs
 
     [Fact]
     public void Seeds_of_two_clusters_should_run_the_same_way_twice()
-        => AssertRepeats(3, seed => TwoClusters.Run(LinkSettings.Draw(seed)).Digest);
+        => AssertRepeats(3, seed => TwoClusters.Run(ReplicationSettings.Draw(seed)).Digest);
 
     [Fact]
     public void Raft_seeds_should_run_the_same_way_twice() => AssertRepeats(20, seed =>

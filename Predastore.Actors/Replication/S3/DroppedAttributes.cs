@@ -3,7 +3,7 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Replication.S3;
 
 /// <summary>
-/// The attributes that a replica may go without, by the names that the status shows: <c>tag:NAME</c>, <c>metadata:NAME</c>,
+/// The attributes that may be dropped if a target rejects them, named as in the status: <c>tag:NAME</c>, <c>metadata:NAME</c>,
 /// <c>header:NAME</c>, <c>checksum</c> and <c>part-sizes</c>. Locks and encryption have no name, so they are never dropped.
 /// </summary>
 internal static class DroppedAttributes
@@ -39,7 +39,7 @@ internal static class DroppedAttributes
         return
         [
             .. Headers.Where(header => header.Get(attributes).Length > 0).Select(header => header.Name),
-            .. attributes.UserMetadata.Where(entry => !CopyLabel.IsEntry(entry)).Select(OfMetadata),
+            .. attributes.UserMetadata.Where(entry => !ReplicaLabel.IsEntry(entry)).Select(OfMetadata),
             .. row.Tags.Select(OfTag),
         ];
     }
@@ -47,18 +47,21 @@ internal static class DroppedAttributes
     /// <summary>A copy of a row without some attributes, and without a label.</summary>
     public static VersionRow Without(VersionRow row, IReadOnlySet<string> names)
     {
-        var less = new VersionRow(row) { Attributes = row.Attributes?.Clone() ?? new Attributes() };
+        var reduced = new VersionRow(row) { Attributes = row.Attributes?.Clone() ?? new Attributes() };
         foreach ((_, _, Action<Attributes> clear) in Headers.Where(header => names.Contains(header.Name)))
-            clear(less.Attributes);
-        less.Attributes.UserMetadata.Clear();
-        less.Attributes.UserMetadata.AddRange(
-            row.Attributes?.UserMetadata.Where(entry => !CopyLabel.IsEntry(entry) && !names.Contains(OfMetadata(entry))) ?? []);
-        less.Tags.Clear();
-        less.Tags.AddRange(row.Tags.Where(tag => !names.Contains(OfTag(tag))));
-        return less;
+            clear(reduced.Attributes);
+        reduced.Attributes.UserMetadata.Clear();
+        reduced.Attributes.UserMetadata.AddRange(
+            row.Attributes?.UserMetadata.Where(entry => !ReplicaLabel.IsEntry(entry) && !names.Contains(OfMetadata(entry)))
+                ?? []);
+        reduced.Tags.Clear();
+        reduced.Tags.AddRange(row.Tags.Where(tag => !names.Contains(OfTag(tag))));
+        return reduced;
     }
 
-    /// <summary>What the head of a replica shows to be missing. It serves where the record of the write was lost.</summary>
+    /// <summary>
+    /// The attributes that a HEAD of the replica shows to be missing, for when the record of the write was lost.
+    /// </summary>
     public static IEnumerable<string> MissingIn(VersionRow head, VersionRow version, ReplicationFilter? rule)
     {
         bool wantsClass = rule is not { StorageClass.Length: > 0 } && version.Attributes?.StorageClass != "STANDARD";
@@ -75,28 +78,29 @@ internal static class DroppedAttributes
     }
 
     /// <summary>Finds by bisection the candidates that a target rejects. It has rejected all of them together.</summary>
-    /// <param name="accepted">What the target is known to take. The candidates that it takes are added.</param>
+    /// <param name="accepted">What the target is known to accept. The candidates that it accepts are added.</param>
     /// <param name="candidates">The earlier ones are preferred.</param>
-    /// <param name="takesAsync">Tries a set at the target.</param>
-    public static async Task<List<T>> RejectedAsync<T>(List<T> accepted, List<T> candidates, Func<List<T>, Task<bool>> takesAsync)
+    /// <param name="acceptsAsync">Tries a set at the target.</param>
+    public static async Task<List<T>> RejectedAsync<T>(
+        List<T> accepted, List<T> candidates, Func<List<T>, Task<bool>> acceptsAsync)
     {
         List<T> rejected = [];
         int trials = 0;
         await SplitAsync(candidates).ConfigureAwait(false);
         return rejected;
 
-        async Task SplitAsync(List<T> some)
+        async Task SplitAsync(List<T> subset)
         {
-            if (some.Count <= 1 || trials >= TrialsMax)
+            if (subset.Count <= 1 || trials >= TrialsMax)
             {
-                rejected.AddRange(some);
+                rejected.AddRange(subset);
                 return;
             }
 
-            foreach (List<T> half in (List<T>[])[some[..(some.Count / 2)], some[(some.Count / 2)..]])
+            foreach (List<T> half in (List<T>[])[subset[..(subset.Count / 2)], subset[(subset.Count / 2)..]])
             {
                 trials++;
-                if (await takesAsync([.. accepted, .. half]).ConfigureAwait(false))
+                if (await acceptsAsync([.. accepted, .. half]).ConfigureAwait(false))
                     accepted.AddRange(half);
                 else
                     await SplitAsync(half).ConfigureAwait(false);

@@ -4,43 +4,45 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Replication.S3;
 
 /// <summary>
-/// Compares the versions of one key with what the store lists, and asks the store again before it names a loss.
+/// Compares the versions of one key with the target's listing. A listing may be stale, so a version is reported as missing only
+/// after a HEAD request has confirmed it.
 /// </summary>
 /// <param name="key">The key.</param>
-/// <param name="rows">Its versions here, newest first.</param>
-/// <param name="lines">Its versions there, newest first.</param>
+/// <param name="rows">Its versions at the source, newest first.</param>
+/// <param name="listed">Its versions at the target, newest first.</param>
 /// <param name="range">Says whether to compare tags, locks and bytes too, and whether to repair.</param>
-internal sealed class KeyComparison(S3TargetKey key, List<BacklogVersion> rows, List<ListedVersion> lines, ReplicatedRange range)
+internal sealed class KeyComparison(S3TargetKey key, List<BacklogVersion> rows, List<ListedVersion> listed, ReplicatedRange range)
 {
     private const int BufferBytes = 64 << 10;
 
-    // No slot would name the null version.
+    // For extra versions. A finding without a slot would refer to the null version.
     private static readonly Position NoSlot = Stamp.At(ulong.MaxValue);
 
-    private readonly ILookup<string, int> _places = lines.Index()
+    private readonly ILookup<string, int> _listingIndexes = listed.Index()
         .ToLookup(one => one.Item.Id, one => one.Index, StringComparer.Ordinal);
 
     private readonly KeyAliases _aliases = new(key);
 
-    /// <summary>One entry for each covered version that has arrived, and was not compared.</summary>
+    /// <summary>One item for each covered version that was replicated, but not compared.</summary>
     public List<SkipReason> Skipped { get; } = [];
 
-    private S3TargetPair Link => key.Link;
+    private S3TargetContext Context => key.Context;
 
-    /// <summary>For rows that begin with the newest one.</summary>
-    public async Task<List<Finding>> OfVersionsAsync()
+    /// <summary>Compares the history and the current version. The rows must begin with the newest version.</summary>
+    public async Task<List<Finding>> CompareAllAsync()
     {
-        // Release 0.3.0 has sent keys that the target stores under other ones. Sent again, they fail with that reason.
-        List<Slot> arrived = [.. rows.Take(Link.State.HasVersions ? rows.Count : 1).Select(row => new Slot(row))
-            .Where(slot => slot is { Row.Backlog: null, HasCopy: true })];
-        if (lines.Count == 0 && arrived.Count > 0 && await _aliases.RenamingAsync().ConfigureAwait(false) is { } renaming)
-            return arrived.ConvertAll(slot => Found(slot, FindingKind.FindingBehind, renaming.Error.Text));
+        // Release 0.3.0 sent keys that the target stores under other names. When resent, they fail with that reason.
+        List<VersionSlot> replicated =
+            [.. rows.Take(Context.TargetBucket.HasVersions ? rows.Count : 1).Select(row => new VersionSlot(row))
+            .Where(slot => slot is { Row.Backlog: null, HasReplica: true })];
+        if (listed.Count == 0 && replicated.Count > 0 && await _aliases.RenamingAsync().ConfigureAwait(false) is { } renaming)
+            return replicated.ConvertAll(slot => FindingOf(slot, FindingKind.FindingBehind, renaming.Error.Text));
 
-        List<Finding> findings = await OfOlderAsync(beginsKey: true).ConfigureAwait(false);
+        List<Finding> findings = await CompareHistoryAsync(beginsKey: true).ConfigureAwait(false);
         if (rows is [var newest, ..] && rows.TrueForAll(row => row.Backlog is null)
             && !findings.Exists(
                 one => one.VersionId == VersionId.Format(newest.Version) && one.Kind != FindingKind.FindingChanged)
-            && await TryAsync(new Slot(newest), OfCurrentAsync).ConfigureAwait(false) is { } finding)
+            && await CatchRefusalAsync(new VersionSlot(newest), CompareCurrentAsync).ConfigureAwait(false) is { } finding)
         {
             findings.RemoveAll(one => one.VersionId == finding.VersionId);
             findings.Add(finding);
@@ -49,39 +51,41 @@ internal sealed class KeyComparison(S3TargetKey key, List<BacklogVersion> rows, 
         return findings;
     }
 
-    /// <summary>For any rows.</summary>
+    /// <summary>Compares each version with its replica, and checks their order.</summary>
     /// <param name="beginsKey">False if the newest version belongs to an earlier range.</param>
-    public async Task<List<Finding>> OfOlderAsync(bool beginsKey)
+    public async Task<List<Finding>> CompareHistoryAsync(bool beginsKey)
     {
         List<Finding> findings = [];
-        if (!Link.State.HasVersions)
+        if (!Context.TargetBucket.HasVersions)
         {
-            // Only the current version is there. It is compared apart, unless another version of the key waits.
-            bool waits = rows.Exists(row => row.Backlog is not null);
-            foreach (BacklogVersion row in rows.Skip(beginsKey && !waits ? 1 : 0).Where(row => row.Backlog is null))
+            // The target has only the current version. It is compared separately, unless the key has a backlog entry.
+            bool hasBacklog = rows.Exists(row => row.Backlog is not null);
+            foreach (BacklogVersion row in rows.Skip(beginsKey && !hasBacklog ? 1 : 0).Where(row => row.Backlog is null))
                 Skip(row, beginsKey && row == rows[0] ? SkipReason.SkipWaiting : SkipReason.SkipNotCurrent);
             return findings;
         }
 
-        int above = -1;
-        foreach (Slot slot in rows.Where(row => row.Backlog is null).Select(row => new Slot(row)))
+        int highestIndex = -1;
+        foreach (VersionSlot slot in rows.Where(row => row.Backlog is null).Select(row => new VersionSlot(row)))
         {
             // MinIO keeps one version of a key that ends with a slash.
-            if (slot.Copy.Id == VersionId.Null && slot.HasCopy && !slot.Row.IsLatest)
+            if (slot.Replica.Id == VersionId.Null && slot.HasReplica && !slot.Row.IsLatest)
             {
                 Skip(slot.Row, SkipReason.SkipNotCurrent);
                 continue;
             }
 
-            // MinIO makes no marker for a key that it does not have.
-            if (slot is { Version.DeleteMarker: true, Copy.Id: "", WasSent: true })
+            // MinIO creates no delete marker for a key that it does not have.
+            if (slot is { Version.DeleteMarker: true, Replica.Id: "", WasSent: true })
                 continue;
-            int[] places = slot.HasCopy ? [.. slot.Ids.SelectMany(id => _places[id]).Order()] : [];
-            Finding? finding = await TryAsync(slot, one => OfCopyAsync(one, places.Length > 0 ? lines[places[0]] : null))
+            int[] indexes = slot.HasReplica ? [.. slot.Ids.SelectMany(id => _listingIndexes[id]).Order()] : [];
+            Finding? finding = await CatchRefusalAsync(
+                slot, one => CompareReplicaAsync(one, indexes.Length > 0 ? listed[indexes[0]] : null))
                 .ConfigureAwait(false);
-            if (finding is null && places.Length > 0 && places[0] < above)
-                finding = Found(slot, FindingKind.FindingChanged, "It came late, so it lies above a newer version there.");
-            above = Math.Max(above, places.FirstOrDefault(-1));
+            if (finding is null && indexes.Length > 0 && indexes[0] < highestIndex)
+                finding = FindingOf(
+                    slot, FindingKind.FindingChanged, "It was replicated late, so it lies above a newer version at the target.");
+            highestIndex = Math.Max(highestIndex, indexes.FirstOrDefault(-1));
             if (finding is not null)
                 findings.Add(finding);
         }
@@ -89,43 +93,43 @@ internal sealed class KeyComparison(S3TargetKey key, List<BacklogVersion> rows, 
         return findings;
     }
 
-    /// <summary>What only the store has.</summary>
-    public async Task<List<Finding>> OfExtrasAsync(int countMax)
+    /// <summary>Finds the versions that only the target has.</summary>
+    public async Task<List<Finding>> FindExtrasAsync(int countMax)
     {
-        BucketLink? rules = Link.View.Bucket?.Links.FirstOrDefault(one => one.Id == Link.View.Link.Id);
-        List<ListedVersion> extras = Link.State.HasVersions ? [.. lines]
-            : [.. lines.Take(rows.Count == 0 ? 1 : 0).Where(line => !line.DeleteMarker)];
-        HashSet<string> known = [.. rows.SelectMany(row => new Slot(row).Ids)];
-        if (extras.TrueForAll(line => known.Contains(line.Id)) || rules is not { SkipsImported: false }
+        BucketLink? rules = Context.View.Bucket?.Links.FirstOrDefault(one => one.Id == Context.View.Stream.Id);
+        List<ListedVersion> extras = Context.TargetBucket.HasVersions ? [.. listed]
+            : [.. listed.Take(rows.Count == 0 ? 1 : 0).Where(listedVersion => !listedVersion.DeleteMarker)];
+        HashSet<string> known = [.. rows.SelectMany(row => new VersionSlot(row).Ids)];
+        if (extras.TrueForAll(listedVersion => known.Contains(listedVersion.Id)) || rules is not { SkipsImported: false }
             || !rules.Rules.Any(rule => key.Key.StartsWith(rule.Prefix, StringComparison.Ordinal)))
             return [];
 
-        // The range may lack some rows of the key, and the link may have sent more since it was read.
-        if (await key.DueAsync().AnyAsync(Link.Cancel).ConfigureAwait(false))
+        // The range may lack some rows of the key, and the stream may have sent more since it was read.
+        if (await key.BacklogAsync().AnyAsync(Context.Cancel).ConfigureAwait(false))
             return [];
         await foreach ((BacklogVersion row, _) in key.CoveredAsync().ConfigureAwait(false))
-            known.UnionWith(Link.State.HasVersions ? new Slot(row).Ids : [extras[0].Id]);
+            known.UnionWith(Context.TargetBucket.HasVersions ? new VersionSlot(row).Ids : [extras[0].Id]);
         return
         [
-            .. extras.Where(line => !known.Contains(line.Id)).Take(countMax).Select(line => new Finding
+            .. extras.Where(listedVersion => !known.Contains(listedVersion.Id)).Take(countMax).Select(listedVersion => new Finding
             {
                 Kind = FindingKind.FindingExtra,
                 Key = key.Key,
                 Slot = NoSlot,
-                VersionId = line.Id,
-                Text = $"Only the target has this {(line.DeleteMarker ? "delete marker" : "version")}.",
+                VersionId = listedVersion.Id,
+                Text = $"Only the target has this {(listedVersion.DeleteMarker ? "delete marker" : "version")}.",
             }),
         ];
     }
 
-    private Finding Found(Slot slot, FindingKind kind, string text)
+    private Finding FindingOf(VersionSlot slot, FindingKind kind, string text)
         => new() { Kind = kind, Key = key.Key, Slot = slot.Name, VersionId = VersionId.Format(slot.Version!), Text = text };
 
-    // A repair writes the version again. With versioning the faulty replica stays below the new one.
-    private Finding Faulty(Slot slot, FindingKind kind, string text)
+    // A repair writes the version again. With versioning, the faulty replica stays below the new one.
+    private Finding RepairableFindingOf(VersionSlot slot, FindingKind kind, string text)
         => range.Repair && slot is { Row.IsCovered: true, Version.DeleteMarker: false }
-            ? new Finding(Found(slot, FindingKind.FindingBehind, $"{text} It is written again.")) { Rewrite = true }
-            : Found(slot, kind, text);
+            ? new Finding(FindingOf(slot, FindingKind.FindingBehind, $"{text} It is written again.")) { Rewrite = true }
+            : FindingOf(slot, kind, text);
 
     private void Skip(BacklogVersion row, SkipReason reason)
     {
@@ -133,7 +137,7 @@ internal sealed class KeyComparison(S3TargetKey key, List<BacklogVersion> rows, 
             Skipped.Add(reason);
     }
 
-    private async Task<Finding?> TryAsync(Slot slot, Func<Slot, Task<Finding?>> compare)
+    private async Task<Finding?> CatchRefusalAsync(VersionSlot slot, Func<VersionSlot, Task<Finding?>> compare)
     {
         try
         {
@@ -141,131 +145,146 @@ internal sealed class KeyComparison(S3TargetKey key, List<BacklogVersion> rows, 
         }
         catch (S3TargetRefusalException refusal)
         {
-            return refusal.IsStale ? null : Found(slot, FindingKind.FindingDamaged, refusal.Error.Text);
+            return refusal.IsStale ? null : FindingOf(slot, FindingKind.FindingDamaged, refusal.Error.Text);
         }
     }
 
-    private async Task<Finding?> OfCurrentAsync(Slot slot)
+    private async Task<Finding?> CompareCurrentAsync(VersionSlot slot)
     {
-        (VersionRow version, ListedVersion? line) = (slot.Version!, lines.FirstOrDefault());
-        if (version.DeleteMarker && line is not { DeleteMarker: false })
+        (VersionRow version, ListedVersion? listedVersion) = (slot.Version!, listed.FirstOrDefault());
+        if (version.DeleteMarker && listedVersion is not { DeleteMarker: false })
             return null;
-        if (line is { DeleteMarker: false } && slot.HasCopy && slot.Ids.Contains(line.Id) && line.Etag == slot.Copy.Etag
-            && (Link.State.HasVersions || !range.Deep))
-            return Link.State.HasVersions ? null : await OfCopyAsync(slot, line).ConfigureAwait(false);
+        if (listedVersion is { DeleteMarker: false } && slot.HasReplica && slot.Ids.Contains(listedVersion.Id)
+            && listedVersion.Etag == slot.Replica.Etag
+            && (Context.TargetBucket.HasVersions || !range.Deep))
+            return Context.TargetBucket.HasVersions ? null : await CompareReplicaAsync(slot, listedVersion).ConfigureAwait(false);
 
-        VersionRow? top = await key.HeadAsync().ConfigureAwait(false);
-        if (await _aliases.CollisionAsync(top, [slot]).ConfigureAwait(false) is not null)
+        return await CompareCurrentByHeadAsync(slot).ConfigureAwait(false);
+    }
+
+    private async Task<Finding?> CompareCurrentByHeadAsync(VersionSlot slot)
+    {
+        VersionRow version = slot.Version!;
+        VersionRow? current = await key.HeadAsync().ConfigureAwait(false);
+        if (await _aliases.CollisionAsync(current, [slot]).ConfigureAwait(false) is not null)
         {
             return version.DeleteMarker
                 ? null
-                : Found(slot, FindingKind.FindingBehind, "The target holds the replica of another key in its place.");
+                : FindingOf(slot, FindingKind.FindingBehind, "The target holds the replica of another key in its place.");
         }
 
-        CopyLabel? label = key.LabelOf(top);
-        if (top is null || (top.DeleteMarker && !Link.State.HasVersions))
-            return version.DeleteMarker ? null : Found(slot, FindingKind.FindingMissing, "The target does not have it.");
+        ReplicaLabel? label = key.LabelOf(current);
+        if (current is null || (current.DeleteMarker && !Context.TargetBucket.HasVersions))
+            return version.DeleteMarker ? null : FindingOf(slot, FindingKind.FindingMissing, "It is missing at the target.");
         bool isOlder = label is null
-            ? top.DeleteMarker && rows.Skip(1).Any(row => new Slot(row).Ids.Contains(top.ForeignId))
+            ? current.DeleteMarker && rows.Skip(1).Any(row => new VersionSlot(row).Ids.Contains(current.ForeignId))
             : Stamp.IsBelow(label.Stamp, version.Position);
         if (isOlder)
-            return Found(slot, FindingKind.FindingBehind, "An older version is the current one there.");
-        if (version.Position.Equals(label?.Stamp) && slot.HasCopy && top.Etag == slot.Copy.Etag && range.Deep
-            && !Link.State.HasVersions)
-            return await OfHeadAsync(slot, top).ConfigureAwait(false);
-        if (version.Position.Equals(label?.Stamp) && slot.HasCopy && top.Etag != slot.Copy.Etag)
-            return Faulty(slot, FindingKind.FindingChanged, "Its ETag has changed there.");
+            return FindingOf(slot, FindingKind.FindingBehind, "An older version is current at the target.");
+        if (version.Position.Equals(label?.Stamp) && slot.HasReplica && current.Etag == slot.Replica.Etag && range.Deep
+            && !Context.TargetBucket.HasVersions)
+            return await CompareHeadAsync(slot, current).ConfigureAwait(false);
+        if (version.Position.Equals(label?.Stamp) && slot.HasReplica && current.Etag != slot.Replica.Etag)
+            return RepairableFindingOf(slot, FindingKind.FindingChanged, "Its ETag has changed at the target.");
 
-        // Sending again would only start a race between the two sources, so it is not repaired.
-        if (Link.State.HasVersions && CopyLabel.Of(top) is { } other && other.Source != Link.Source)
-            return Found(slot, FindingKind.FindingChanged, $"The version {top.ForeignId} of another source hides it there.");
+        // Resending would only start a race between the two sources, so this is not repaired.
+        if (Context.TargetBucket.HasVersions && ReplicaLabel.Of(current) is { } other && other.Source != Context.SourceId)
+            return FindingOf(
+                slot, FindingKind.FindingChanged, $"The version {current.ForeignId} of another source hides it at the target.");
 
-        // With versioning, what lies on top is named as an extra version.
-        if (Link.State.HasVersions || version.Position.Equals(label?.Stamp))
+        // With versioning, whatever lies on top is reported as an extra version.
+        if (Context.TargetBucket.HasVersions || version.Position.Equals(label?.Stamp))
             return null;
         if (label is null)
-            return Faulty(slot, FindingKind.FindingChanged, "Somebody has written another object there.");
+            return RepairableFindingOf(slot, FindingKind.FindingChanged, "It was overwritten at the target.");
         if (label.KeyHash is null)
         {
-            return Faulty(
+            return RepairableFindingOf(
                 slot, FindingKind.FindingChanged,
-                "The target holds a newer version that was deleted here, or the replica of a key that it takes for this one.");
+                "The target holds a newer version that was deleted at the source, "
+                + "or the replica of a key that it confuses with this one.");
         }
 
-        // The deletion of a newer version was not meant to go there.
+        // The deletion of a newer version was not meant to be replicated.
         Skip(slot.Row, SkipReason.SkipNotCurrent);
         return null;
     }
 
-    private async Task<Finding?> OfCopyAsync(Slot slot, ListedVersion? line)
+    private async Task<Finding?> CompareReplicaAsync(VersionSlot slot, ListedVersion? listedVersion)
     {
         VersionRow version = slot.Version!;
-        VersionRow? head = slot.HasCopy && (line is null || (range.Deep && !version.DeleteMarker))
-            ? await key.HeadAsync(line?.Id ?? slot.Copy.Id).ConfigureAwait(false)
+        bool needsHead = listedVersion is null || (range.Deep && !version.DeleteMarker);
+        VersionRow? head = needsHead && slot.HasReplica
+            ? await key.HeadAsync(listedVersion?.Id ?? slot.Replica.Id).ConfigureAwait(false)
             : null;
-        if (head is null && (line is null || (range.Deep && !version.DeleteMarker)))
-            return Found(slot, FindingKind.FindingMissing, "The target does not have it.");
+        if (needsHead && head is null)
+            return FindingOf(slot, FindingKind.FindingMissing, "It is missing at the target.");
         if (version.DeleteMarker)
             return null;
-        return head is not null ? await OfHeadAsync(slot, head).ConfigureAwait(false) : OfSize(slot, line!.Size);
+        return head is not null
+            ? await CompareHeadAsync(slot, head).ConfigureAwait(false)
+            : CompareSize(slot, listedVersion!.Size);
     }
 
-    private Finding? OfSize(Slot slot, ulong size)
-        => size == slot.Version!.Size ? null : Faulty(slot, FindingKind.FindingChanged, "It has another size there.");
+    private Finding? CompareSize(VersionSlot slot, ulong size)
+        => size == slot.Version!.Size
+            ? null
+            : RepairableFindingOf(slot, FindingKind.FindingChanged, "Its size differs at the target.");
 
-    private async Task<Finding?> OfHeadAsync(Slot slot, VersionRow head)
+    private async Task<Finding?> CompareHeadAsync(VersionSlot slot, VersionRow head)
     {
         VersionRow version = slot.Version!;
-        if (OfSize(slot, head.Size) is var finding && (finding is not null || !range.Deep))
+        if (CompareSize(slot, head.Size) is var finding && (finding is not null || !range.Deep))
             return finding;
-        if (await DamageAsync(version, head).ConfigureAwait(false) is { } damage)
-            return Faulty(slot, FindingKind.FindingDamaged, damage);
-        bool isBehind = CopyFields.IsWeaker(head.Retention, CopyFields.RunningOf(version, Link.NowMs))
+        if (await CompareDataAsync(version, head).ConfigureAwait(false) is { } damage)
+            return RepairableFindingOf(slot, FindingKind.FindingDamaged, damage);
+        bool isBehind = ReplicaFields.IsWeaker(head.Retention, ReplicaFields.ActiveRetentionOf(version, Context.NowMs))
             || (version.LegalHold && !head.LegalHold)
-            || await new ReplicaTags(Link, key.Name(head.ForeignId)).AreBehindAsync(slot).ConfigureAwait(false);
+            || await new ReplicaTags(Context, key.Name(head.ForeignId)).AreBehindAsync(slot).ConfigureAwait(false);
         if (isBehind)
-            return Found(slot, FindingKind.FindingBehind, "Its tags or locks differ there.");
-        return ReplicaEncryption.IsMissing(Link, version, head)
-            ? Faulty(slot, FindingKind.FindingChanged, "It is not encrypted there.")
+            return FindingOf(slot, FindingKind.FindingBehind, "Its tags or locks differ at the target.");
+        return ReplicaEncryption.IsMissing(Context, version, head)
+            ? RepairableFindingOf(slot, FindingKind.FindingChanged, "It is not encrypted at the target.")
             : null;
     }
 
-    // It throws if the bytes here cannot be read, so that a repair never replaces the only good copy.
-    private async Task<string?> DamageAsync(VersionRow version, VersionRow head)
+    // Returns a description of the damage, or null. It throws if the source's data cannot be read, so that a repair never
+    // replaces the only good copy.
+    private async Task<string?> CompareDataAsync(VersionRow version, VersionRow head)
     {
         const ulong ReadBytesMax = 256 << 20;
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         for (ulong offset = 0; offset < version.Size; offset += ReadBytesMax)
         {
-            await using Stream own = await PlainBytes.OpenAsync(
-                Link, version, offset, Math.Min(ReadBytesMax, version.Size - offset), isPaced: false)
+            await using Stream source = await PlaintextStream.OpenAsync(
+                Context, version, offset, Math.Min(ReadBytesMax, version.Size - offset), isThrottled: false)
                 .ConfigureAwait(false);
-            await AppendAsync(own, isPaced: false).ConfigureAwait(false);
+            await AppendAsync(source, isThrottled: false).ConfigureAwait(false);
         }
 
-        byte[] here = hash.GetHashAndReset();
+        byte[] sourceHash = hash.GetHashAndReset();
         try
         {
-            await using Stream theirs = version.Size == 0
+            await using Stream replica = version.Size == 0
                 ? Stream.Null
-                : await Link.Other.ReadAsync(Link.View.Link.Target, head, Link.Cancel).ConfigureAwait(false);
-            await AppendAsync(theirs, isPaced: true).ConfigureAwait(false);
+                : await Context.Client.ReadAsync(Context.View.Stream.Target, head, Context.Cancel).ConfigureAwait(false);
+            await AppendAsync(replica, isThrottled: true).ConfigureAwait(false);
         }
         catch (S3TargetRefusalException refusal) when (head.Attributes?.StorageClass is not ("GLACIER" or "DEEP_ARCHIVE"))
         {
             return refusal.Error.Text;
         }
 
-        return here.AsSpan().SequenceEqual(hash.GetHashAndReset()) ? null : "Its bytes differ there.";
+        return sourceHash.AsSpan().SequenceEqual(hash.GetHashAndReset()) ? null : "Its data differs at the target.";
 
-        async Task AppendAsync(Stream from, bool isPaced)
+        async Task AppendAsync(Stream from, bool isThrottled)
         {
             byte[] buffer = new byte[Math.Min(BufferBytes, version.Size)];
-            for (int count; (count = await from.ReadAsync(buffer, Link.Cancel).ConfigureAwait(false)) > 0;)
+            for (int count; (count = await from.ReadAsync(buffer, Context.Cancel).ConfigureAwait(false)) > 0;)
             {
                 hash.AppendData(buffer, 0, count);
-                if (isPaced)
-                    await Link.View.PaceAsync(count, Link.Cancel).ConfigureAwait(false);
+                if (isThrottled)
+                    await Context.View.ThrottleAsync(count, Context.Cancel).ConfigureAwait(false);
             }
         }
     }

@@ -3,15 +3,19 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Replication.S3;
 
 /// <summary>
-/// Sends what is due of one key. The cluster stores each copy before the next version is written. So after a kill only the
-/// current version of the store can be unknown here, and its label tells what it is. Not thread-safe.
+/// Delivers the backlog entries of one key to a third-party S3 target.
+/// <para>
+/// A PUT is not idempotent: repeating it adds a version. So the source records each replica before it writes the next one. After
+/// a crash, only the target's current version can be unrecorded, and its <see cref="ReplicaLabel"/> identifies it. Not
+/// thread-safe.
+/// </para>
 /// </summary>
 internal abstract class KeyDelivery(S3TargetKey key)
 {
-    /// <summary>A version that has failed fewer times holds the newer ones of its key back.</summary>
-    protected const int TriesInOrder = 3;
+    /// <summary>Until a version has failed this often, it blocks the newer versions of its key, to keep their order.</summary>
+    protected const int OrderedAttemptsMax = 3;
 
-    /// <summary>Of one delivery. The other rows of the key stay due.</summary>
+    /// <summary>The limit for one delivery. Further entries of the key stay in the backlog.</summary>
     protected const int SlotsMax = 256;
 
     private const int ReadsMax = 3;
@@ -21,147 +25,151 @@ internal abstract class KeyDelivery(S3TargetKey key)
 
     protected S3TargetKey Key => key;
 
-    protected S3TargetPair Link => key.Link;
+    protected S3TargetContext Context => key.Context;
 
     /// <summary>Oldest first.</summary>
-    protected List<Slot> Slots { get; } = [];
+    protected List<VersionSlot> Slots { get; } = [];
 
-    /// <summary>True if newer rows wait for the next delivery.</summary>
+    /// <summary>True if newer entries wait for the next delivery.</summary>
     protected bool HasMore { get; set; }
 
-    /// <summary>The current version or marker of the store; null also if it belongs to another key.</summary>
-    protected VersionRow? Top { get; set; }
+    /// <summary>The target's current version or delete marker; null if there is none, or if it belongs to another key.</summary>
+    protected VersionRow? Current { get; set; }
 
-    /// <param name="asked">The rows that the sender has read. The key may have more.</param>
-    public async Task<IReadOnlyList<AcknowledgedEntry>> RunAsync(IEnumerable<BacklogVersion> asked)
+    /// <param name="requested">The entries that the worker has read. The key may have more.</param>
+    public async Task<IReadOnlyList<AcknowledgedEntry>> RunAsync(IEnumerable<BacklogVersion> requested)
     {
-        HashSet<ulong> firsts = [.. asked.Select(row => row.Backlog.First)];
-        for (int reads = 1; !await TryReadAsync(firsts).ConfigureAwait(false) && reads < ReadsMax; reads++)
-            await Link.ChangeAsync(new ChangeLink { Take = true }).ConfigureAwait(false);
+        HashSet<ulong> requestedFirsts = [.. requested.Select(row => row.Backlog.First)];
+        for (int reads = 1; !await TryReadSlotsAsync(requestedFirsts).ConfigureAwait(false) && reads < ReadsMax; reads++)
+            await Context.ChangeAsync(new ChangeLink { Take = true }).ConfigureAwait(false);
         try
         {
             if (Slots.Count > 0)
             {
-                await ReadTopAsync().ConfigureAwait(false);
+                await ReadCurrentAsync().ConfigureAwait(false);
                 await SendAsync().ConfigureAwait(false);
             }
         }
         catch (S3TargetRefusalException refusal)
         {
-            // The current object is wrong there, so no row of the key has arrived.
-            foreach (Slot slot in Slots.Where(slot => slot.Error is null))
+            // The target's current object is wrong, so no entry of the key counts as replicated.
+            foreach (VersionSlot slot in Slots.Where(slot => slot.Error is null))
                 Fail(slot, refusal);
         }
 
-        return Reports(settles: true);
+        return [.. Slots.Select(slot => slot.FlushResult(Context.View, key.Key)).OfType<AcknowledgedEntry>()];
     }
 
-    protected static void Fail(Slot slot, S3TargetRefusalException refusal)
-        => (slot.Error, slot.IsLeft) = (refusal.Error, slot.IsLeft || refusal.IsStale);
+    protected static void Fail(VersionSlot slot, S3TargetRefusalException refusal)
+        => (slot.Error, slot.IsDeferred) = (refusal.Error, slot.IsDeferred || refusal.IsStale);
 
-    /// <summary>Such a version leaves no row if it is deleted, so its copy would stay for ever.</summary>
-    protected static bool IsTooNew(BacklogVersion row, ReplicationStreamRow link) => row.Backlog is { SlotWasEmpty: true } due && due.First > link.Taken;
+    /// <summary>Deleting such a version leaves no backlog entry, so a replica of it would never be deleted.</summary>
+    protected static bool IsTooNew(BacklogVersion row, ReplicationStreamRow stream)
+        => row.Backlog?.IsUnknownToTarget(stream) == true;
 
     protected abstract Task SendAsync();
 
-    /// <summary>The slot of a version that the link covers. It is one of <see cref="Slots"/> if it is due.</summary>
-    protected Slot SlotOf(BacklogVersion row)
-        => Slots.Find(slot => row.Version.Position.Equals(slot.Version?.Position)) ?? new Slot(row) { IsLeft = true };
+    /// <summary>
+    /// The slot of a version that the stream covers. It is one of <see cref="Slots"/> if it has a backlog entry.
+    /// </summary>
+    protected VersionSlot SlotOf(BacklogVersion row)
+        => Slots.Find(slot => row.Version.Position.Equals(slot.Version?.Position)) ?? new VersionSlot(row) { IsDeferred = true };
 
-    protected void Add(Slot slot)
+    protected void Add(VersionSlot slot)
     {
         if (!Slots.Contains(slot))
             Slots.Add(slot);
     }
 
-    /// <summary>True if the copy of an earlier null version goes when this slot has a new one.</summary>
-    protected bool Erases(Slot slot) => Link.State.HasVersions
+    /// <summary>True if the replica of an earlier null version is deleted once this slot has a new one.</summary>
+    protected bool DeletesReplaced(VersionSlot slot) => Context.TargetBucket.HasVersions
         && (slot.Removed is not null
-            || (Link.View.Remote.Deletes && slot.Version is { } row && Link.View.RuleOf(row)?.Deletes == true));
+            || (Context.View.Remote.Deletes && slot.Version is { } row && Context.View.RuleOf(row)?.Deletes == true));
 
-    protected async Task ReadTopAsync()
+    protected async Task ReadCurrentAsync()
     {
-        VersionRow? top = await key.HeadAsync().ConfigureAwait(false);
-        _collision = await _aliases.CollisionAsync(top, Slots).ConfigureAwait(false);
-        Top = _collision is null ? top : null;
+        VersionRow? current = await key.HeadAsync().ConfigureAwait(false);
+        _collision = await _aliases.CollisionAsync(current, Slots).ConfigureAwait(false);
+        Current = _collision is null ? current : null;
     }
 
-    /// <summary>Throws if the target stores this key under another one. A replica there does not count as arrived.</summary>
+    /// <summary>Throws if the target stores this key under another one. Such a replica does not count as replicated.</summary>
     protected async Task RequireSameKeyAsync()
     {
         if (await _aliases.RenamingAsync().ConfigureAwait(false) is { } refusal)
             throw refusal;
     }
 
-    /// <summary>Writes the version of a slot on top.</summary>
-    protected async Task PutAsync(Slot slot)
+    /// <summary>Writes the version of a slot, which becomes the target's current version.</summary>
+    protected async Task PutAsync(VersionSlot slot)
     {
         VersionRow version = slot.Version!;
         if (_collision?.Refusal is { } refusal)
             throw refusal;
         await RequireSameKeyAsync().ConfigureAwait(false);
-        await StoreCopiesAsync().ConfigureAwait(false);
+        await SaveReplicasAsync().ConfigureAwait(false);
         if (version.DeleteMarker)
         {
-            string id = await Link.Other.DeleteAsync(key.Name(), bypasses: false, Link.Cancel).ConfigureAwait(false);
-            slot.Take(version.Position, new S3TargetVersion(id, ""), Erases(slot));
+            string id = await Context.Client.DeleteAsync(key.Name(), bypassGovernance: false, Context.Cancel)
+                .ConfigureAwait(false);
+            slot.RecordWrite(version.Position, new S3TargetVersion(id, ""), DeletesReplaced(slot));
             if (id.Length > 0)
-                Top = new VersionRow { DeleteMarker = true, ForeignId = id };
+                Current = new VersionRow { DeleteMarker = true, ForeignId = id };
             else
-                await ReadTopAsync().ConfigureAwait(false);
+                await ReadCurrentAsync().ConfigureAwait(false);
             return;
         }
 
-        var upload = new VersionUpload(key, slot, StoreCopiesAsync);
-        slot.Take(version.Position, await upload.RunAsync().ConfigureAwait(false), Erases(slot));
-        slot.NoteDropped(Link, upload.Dropped);
-        var label = new Attributes { UserMetadata = { CopyLabel.EntriesFor(version, Link.Source, LabelForm.IdOnly) } };
-        Top = new VersionRow { ForeignId = slot.Copy.Id, Attributes = label };
+        var upload = new VersionUpload(key, slot, SaveReplicasAsync);
+        slot.RecordWrite(version.Position, await upload.RunAsync().ConfigureAwait(false), DeletesReplaced(slot));
+        slot.RecordDropped(Context, upload.Dropped);
+        var label = new Attributes { UserMetadata = { ReplicaLabel.EntriesFor(version, Context.SourceId, LabelForm.IdOnly) } };
+        Current = new VersionRow { ForeignId = slot.Replica.Id, Attributes = label };
         if (upload.WasResumed)
         {
-            // The upload has the tags and locks of its beginning, and AWS orders it by that time too.
-            await new CopyFields(key, slot).TryUpdateAsync(null).ConfigureAwait(false);
-            await ReadTopAsync().ConfigureAwait(false);
+            // A resumed upload has the tags and locks from when it was created, and AWS orders it by that time too.
+            await new ReplicaFields(key, slot).TryUpdateAsync(null).ConfigureAwait(false);
+            await ReadCurrentAsync().ConfigureAwait(false);
         }
 
-        slot.TakeFields();
+        slot.RecordFields();
     }
 
-    private Task StoreCopiesAsync() => Link.StoreAsync(Reports(settles: false));
+    private Task SaveReplicasAsync()
+        => Context.StoreAsync([.. Slots.Select(slot => slot.FlushReplica(key.Key)).OfType<AcknowledgedEntry>()]);
 
-    private List<AcknowledgedEntry> Reports(bool settles)
-        => [.. Slots.Select(slot => slot.Report(Link.View, key.Key, settles)).OfType<AcknowledgedEntry>()];
-
-    // False if a version that is too new lies below one that would go. An old row of the null version may name the newest write.
-    private async Task<bool> TryReadAsync(HashSet<ulong> asked)
+    // False if a version that is too new to send precedes one that would be sent. An old entry of the null version may refer to
+    // the newest write.
+    private async Task<bool> TryReadSlotsAsync(HashSet<ulong> requested)
     {
         Slots.Clear();
         HasMore = false;
         Position? skipped = null;
         int taken = 0;
-        await foreach ((BacklogVersion row, ReplicationStreamRow link) in key.DueAsync().ConfigureAwait(false))
+        await foreach ((BacklogVersion row, ReplicationStreamRow stream) in key.BacklogAsync().ConfigureAwait(false))
         {
-            bool isAsked = asked.Contains(row.Backlog.First);
-            if (!isAsked && IsTooNew(row, link))
+            bool isRequested = requested.Contains(row.Backlog.First);
+            if (!isRequested && IsTooNew(row, stream))
             {
-                if (row.Version?.Position is { } at && (skipped is null || Stamp.IsBelow(at, skipped)))
-                    skipped = at;
+                if (row.Version?.Position is { } position && (skipped is null || Stamp.IsBelow(position, skipped)))
+                    skipped = position;
                 continue;
             }
 
-            if (HasMore = taken == SlotsMax || Slots.Count == S3TargetKey.VersionsMax)
+            HasMore = taken == SlotsMax || Slots.Count == S3TargetKey.VersionsMax;
+            if (HasMore)
                 break;
 
-            bool rests = !isAsked && row.Backlog.Tries >= TriesInOrder && row.Backlog.NextMs > Link.NowMs;
-            if (rests)
+            bool isBackingOff = !isRequested && row.Backlog.Tries >= OrderedAttemptsMax && row.Backlog.NextMs > Context.NowMs;
+            if (isBackingOff)
                 row.Version?.ClearData();
             else
                 taken++;
-            Slots.Add(new Slot(row) { IsLeft = rests });
+            Slots.Add(new VersionSlot(row) { IsDeferred = isBackingOff });
         }
 
-        // The row of the null version comes first, whatever its position is.
-        if (HasMore && Slots is [{ Name: null } first, .., var last] && Stamp.IsBelow(last.Position, first.Position))
+        // The entry of the null version is listed first, whatever its position is.
+        if (HasMore && Slots is [{ IsNullSlot: true } first, .., var last] && Stamp.IsBelow(last.Position, first.Position))
             Slots.RemoveAt(0);
         return skipped is null || !Slots.Exists(slot => Stamp.IsBelow(skipped, slot.Position));
     }

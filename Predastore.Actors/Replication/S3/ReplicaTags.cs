@@ -2,40 +2,42 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Replication.S3;
 
-/// <summary>Compares and updates the tags of one replica, as far as the target takes them.</summary>
-internal sealed class ReplicaTags(S3TargetPair link, S3TargetObjectName name)
+/// <summary>Compares and updates the tags of one replica, as far as the target accepts them.</summary>
+internal sealed class ReplicaTags(S3TargetContext context, S3TargetObjectName name)
 {
     /// <summary>True if tags differ that the target has not rejected.</summary>
-    public async Task<bool> AreBehindAsync(Slot slot) => await ReadAsync().ConfigureAwait(false) is { } there
-        && Differing(there, slot.Version!.Tags).Except(slot.Copy.Dropped).Any();
+    public async Task<bool> AreBehindAsync(VersionSlot slot) => await ReadAsync().ConfigureAwait(false) is { } atTarget
+        && Differing(atTarget, slot.Version!.Tags).Except(slot.Replica.Dropped).Any();
 
     /// <returns>The names of the tags that still differ, because the target rejects them.</returns>
     public async Task<IEnumerable<string>> UpdateAsync(IReadOnlyList<Pair> wanted)
     {
-        if (await ReadAsync().ConfigureAwait(false) is not { } there)
+        if (await ReadAsync().ConfigureAwait(false) is not { } atTarget)
             return Differing([], wanted);
-        if (!Differing(there, wanted).Any() || await TrySetAsync(wanted).ConfigureAwait(false))
+        if (!Differing(atTarget, wanted).Any() || await TrySetAsync(wanted).ConfigureAwait(false))
             return [];
 
-        // Tags that are right there stay in every trial, because policies of the target may depend on them.
-        List<Pair> accepted = [.. wanted.Intersect(there)];
-        if (accepted.Count < there.Count && !await TrySetAsync(accepted).ConfigureAwait(false))
-            return Differing(there, wanted);
-        await DroppedAttributes.RejectedAsync(accepted, [.. wanted.Except(there)], TrySetAsync).ConfigureAwait(false);
+        // Tags that are already correct stay in every trial, because policies at the target may depend on them.
+        List<Pair> accepted = [.. wanted.Intersect(atTarget)];
+        if (accepted.Count < atTarget.Count && !await TrySetAsync(accepted).ConfigureAwait(false))
+            return Differing(atTarget, wanted);
+        await DroppedAttributes.RejectedAsync(accepted, [.. wanted.Except(atTarget)], TrySetAsync).ConfigureAwait(false);
         return Differing(accepted, wanted);
     }
 
     private static IEnumerable<string> Differing(IReadOnlyList<Pair> left, IReadOnlyList<Pair> right)
         => left.Except(right).Concat(right.Except(left)).Select(DroppedAttributes.OfTag);
 
-    // Null if the target has no tags.
+    // Null if the target does not support tags.
     private async Task<IReadOnlyList<Pair>?> ReadAsync()
     {
         try
         {
-            return link.State.HasTags ? await link.Other.TagsAsync(name, link.Cancel).ConfigureAwait(false) : null;
+            return context.TargetBucket.HasTags
+                ? await context.Client.TagsAsync(name, context.Cancel).ConfigureAwait(false)
+                : null;
         }
-        catch (S3TargetRefusalException refusal) when (refusal.Objection != Objection.None && link.MayDegrade)
+        catch (S3TargetRefusalException refusal) when (refusal.Rejection != Rejection.None && context.MayDegrade)
         {
             return null;
         }
@@ -45,10 +47,10 @@ internal sealed class ReplicaTags(S3TargetPair link, S3TargetObjectName name)
     {
         try
         {
-            await link.Other.SetTagsAsync(name, tags, link.Cancel).ConfigureAwait(false);
+            await context.Client.SetTagsAsync(name, tags, context.Cancel).ConfigureAwait(false);
             return true;
         }
-        catch (S3TargetRefusalException refusal) when (refusal.Objection != Objection.None && link.MayDegrade)
+        catch (S3TargetRefusalException refusal) when (refusal.Rejection != Rejection.None && context.MayDegrade)
         {
             return false;
         }

@@ -5,20 +5,20 @@ using Predastore.Actors.Remotes;
 namespace Predastore.Actors.Replication.S3;
 
 /// <summary>
-/// Goes through a range of versions and the listing of the store side by side. A key belongs to the range in which it begins, and
-/// a later range checks only its own versions of it. Not thread-safe.
+/// Merges a range of source versions with the target's listing, key by key. A key belongs to the range in which it begins; a
+/// later range checks only its own versions of that key. Not thread-safe.
 /// </summary>
-internal sealed class S3TargetComparison(S3TargetPair link, ReplicatedRange range)
+internal sealed class S3TargetComparison(S3TargetContext context, ReplicatedRange range)
 {
-    // A store may hold far more than the link has sent, so a range ends early.
-    private const int LinesMax = 10_000;
+    // The target may hold far more than the stream has sent, so a range may end early.
+    private const int ListedMax = 10_000;
 
-    private readonly Queue<ListedVersion> _lines = [];
+    private readonly Queue<ListedVersion> _listed = [];
     private readonly string _after = S3TargetKey.KeyAt(range.After), _until = S3TargetKey.KeyAt(range.Until);
     private SourcePage? _page;
-    private int _read;
+    private int _listedCount;
 
-    public async Task<Compared> RunAsync()
+    public async Task<ComparisonResult> RunAsync()
     {
         List<Finding> findings = [];
         List<SkipReason> skipped = [];
@@ -26,52 +26,55 @@ internal sealed class S3TargetComparison(S3TargetPair link, ReplicatedRange rang
             range.Versions.GroupBy(row => row.Version.Key, StringComparer.Ordinal));
         if (keys.TryPeek(out IGrouping<string, BacklogVersion>? first) && first.Key == _after && keys.TryDequeue(out _))
         {
-            var key = new S3TargetKey(link, _after);
-            List<ListedVersion> listed = link.State.HasVersions ? await key.ListedAsync().ConfigureAwait(false) : [];
-            var older = new KeyComparison(key, [.. first], listed, range);
-            findings.AddRange(await older.OfOlderAsync(beginsKey: false).ConfigureAwait(false));
+            var key = new S3TargetKey(context, _after);
+            List<ListedVersion> history = context.TargetBucket.HasVersions ? await key.ListedAsync().ConfigureAwait(false) : [];
+            var older = new KeyComparison(key, [.. first], history, range);
+            findings.AddRange(await older.CompareHistoryAsync(beginsKey: false).ConfigureAwait(false));
             skipped.AddRange(older.Skipped);
         }
 
         int extras = 0;
         while (true)
         {
-            string? there = await PeekAsync().ConfigureAwait(false), here = keys.TryPeek(out first) ? first.Key : null;
-            if ((there is null || (here is not null && KeyRange.Compare(here, there) < 0) ? here : there) is not { } name)
-                return new Compared(findings, range.Until) { Skipped = skipped };
+            string? targetKey = await PeekAsync().ConfigureAwait(false), sourceKey = keys.TryPeek(out first) ? first.Key : null;
+            bool isSourceFirst = targetKey is null || (sourceKey is not null && KeyRange.Compare(sourceKey, targetKey) < 0);
+            if ((isSourceFirst ? sourceKey : targetKey) is not { } name)
+                return new ComparisonResult(findings, range.Until) { Skipped = skipped };
 
-            List<ListedVersion> lines = [];
-            for (; await PeekAsync().ConfigureAwait(false) == name; _lines.Dequeue())
+            List<ListedVersion> listed = [];
+            for (; await PeekAsync().ConfigureAwait(false) == name; _listed.Dequeue())
             {
-                if (lines.Count < S3TargetKey.VersionsMax)
-                    lines.Add(_lines.Peek());
+                if (listed.Count < S3TargetKey.VersionsMax)
+                    listed.Add(_listed.Peek());
             }
 
-            var key = new S3TargetKey(link, name);
-            var comparison = new KeyComparison(key, name == here ? [.. keys.Dequeue()] : [], lines, range);
-            findings.AddRange(await comparison.OfVersionsAsync().ConfigureAwait(false));
+            var key = new S3TargetKey(context, name);
+            var comparison = new KeyComparison(key, name == sourceKey ? [.. keys.Dequeue()] : [], listed, range);
+            findings.AddRange(await comparison.CompareAllAsync().ConfigureAwait(false));
             skipped.AddRange(comparison.Skipped);
-            List<Finding> more = await comparison.OfExtrasAsync(ReplicationLimits.ItemsMax / 2).ConfigureAwait(false);
+            List<Finding> more = await comparison.FindExtrasAsync(ReplicationLimits.ItemsMax / 2).ConfigureAwait(false);
             findings.AddRange(more);
-            if (((extras += more.Count) >= ReplicationLimits.ItemsMax / 2 || _read >= LinesMax) && IsBeforeEnd(key.End))
-                return new Compared(findings, key.End) { Skipped = skipped };
+            extras += more.Count;
+            if ((extras >= ReplicationLimits.ItemsMax / 2 || _listedCount >= ListedMax) && IsBeforeEnd(key.End))
+                return new ComparisonResult(findings, key.End) { Skipped = skipped };
         }
     }
 
-    private bool IsBeforeEnd(ByteString place) => range.Until.IsEmpty || place.Span.SequenceCompareTo(range.Until.Span) < 0;
+    private bool IsBeforeEnd(ByteString cursor) => range.Until.IsEmpty || cursor.Span.SequenceCompareTo(range.Until.Span) < 0;
 
-    // The next key of the store in the range.
+    // The target's next key in the range.
     private async Task<string?> PeekAsync()
     {
-        while (_lines.Count == 0 && _page is not { Next: null })
+        while (_listed.Count == 0 && _page is not { Next: null })
         {
-            _page = await link.Other.ListAsync(link.View.Link.Target, "", _after, _page?.Next, link.Cancel).ConfigureAwait(false);
-            _read += _page.Versions.Count;
-            foreach (ListedVersion line in _page.Versions)
-                _lines.Enqueue(line);
+            _page = await context.Client.ListAsync(context.View.Stream.Target, "", _after, _page?.Next, context.Cancel)
+                .ConfigureAwait(false);
+            _listedCount += _page.Versions.Count;
+            foreach (ListedVersion listedVersion in _page.Versions)
+                _listed.Enqueue(listedVersion);
         }
 
-        return _lines.TryPeek(out ListedVersion? next) && (range.Until.IsEmpty || KeyRange.Compare(next.Key, _until) <= 0)
+        return _listed.TryPeek(out ListedVersion? next) && (range.Until.IsEmpty || KeyRange.Compare(next.Key, _until) <= 0)
             ? next.Key
             : null;
     }

@@ -2,10 +2,10 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Replication.S3;
 
-/// <summary>What a store has refused of a write, if another way to write may help.</summary>
-public enum Objection
+/// <summary>Why a target has rejected a write, if writing it differently may help.</summary>
+public enum Rejection
 {
-    /// <summary>No other way helps.</summary>
+    /// <summary>Writing it differently does not help.</summary>
     None,
 
     /// <summary>It does not know the storage class.</summary>
@@ -23,25 +23,28 @@ public enum Objection
     /// <summary>It does not accept some tag.</summary>
     Tag,
 
-    /// <summary>It takes no tags at all.</summary>
+    /// <summary>It does not support tags.</summary>
     Tagging,
 
-    /// <summary>It cannot join the parts: their sizes differ, or it does not understand their checksums.</summary>
+    /// <summary>It cannot complete the upload: the part sizes differ, or it does not support their checksums.</summary>
     Parts,
 }
 
-/// <summary>One version cannot be sent. The link goes on with the others.</summary>
-/// <param name="fault">Why.</param>
+/// <summary>One version cannot be replicated. The stream continues with the others.</summary>
+/// <param name="fault">The class of the cause.</param>
 /// <param name="message">For administrators: where, why, and what to do.</param>
 /// <param name="inner">The cause.</param>
-public sealed class S3TargetRefusalException(ReplicationFaultKind fault, string message, Exception? inner = null) : Exception(message, inner)
+public sealed class S3TargetRefusalException(ReplicationFaultKind fault, string message, Exception? inner = null) : Exception(
+    message, inner)
 {
-    /// <summary>As rows hold it.</summary>
+    /// <summary>The error as it is stored in the metadata.</summary>
     public ReplicationError Error { get; } = ReplicationError.Of(fault, message);
 
-    /// <summary>What the store has refused.</summary>
-    public Objection Objection { get; init; }
+    /// <summary>What the target has rejected.</summary>
+    public Rejection Rejection { get; init; }
 
-    /// <summary>The version was deleted or replaced here while it was sent, so its row must be read again.</summary>
+    /// <summary>
+    /// The version was deleted or replaced at the source while it was being sent, so its entry must be read again.
+    /// </summary>
     internal bool IsStale { get; init; }
 }

@@ -1,163 +1,180 @@
 using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Replication.S3;
 
 /// <summary>
-/// Writes one object to the store. It keeps the sizes of the parts, so the ETag stays, and goes on with an upload that was begun.
-/// If the store rejects an attribute, the checksum or the sizes of the parts, the object goes without. Not thread-safe.
+/// Writes one version to a third-party S3 target. It keeps the part sizes, so that the ETag stays the same, and resumes an
+/// interrupted multipart upload. If the target rejects an attribute, the checksum or the part sizes, it retries without them and
+/// lists them in <see cref="Dropped"/>. Not thread-safe.
 /// </summary>
 /// <param name="key">Its key.</param>
-/// <param name="slot">Its version. The copy gets the id of the upload.</param>
-/// <param name="storeCopies">Makes the cluster store the copy.</param>
-internal sealed class VersionUpload(S3TargetKey key, Slot slot, Func<Task> storeCopies)
+/// <param name="slot">Its version. The record of the replica gets the id of the upload.</param>
+/// <param name="saveReplicas">Saves the record of the replica in the metadata.</param>
+internal sealed class VersionUpload(S3TargetKey key, VersionSlot slot, Func<Task> saveReplicas)
 {
-    // S3 takes no larger body. A move may have stored an object in one piece that had parts.
+    // S3 accepts no larger body. A migration may have stored a multipart object as a single part.
     private const ulong BodyBytesMax = 5UL << 30, PieceBytes = 1UL << 30;
     private const int Md5Digits = 32;
     private const uint PartsPage = 1000;
 
     private readonly VersionRow _version = slot.Version!;
     private VersionRow _sent = new();
+    private List<PartRow> _parts = [];
     private bool _trustsEtags, _hasEqualParts;
+
+    // The rejection after which the checksum was dropped. A rejected header is blamed on it until another cause is found.
+    private Rejection _checksumDroppedFor;
 
     public bool WasResumed { get; private set; }
 
     /// <summary>What the replica lacks, after <see cref="RunAsync"/>.</summary>
     public List<string> Dropped { get; private set; } = [];
 
-    private S3TargetPair Link => key.Link;
+    private S3TargetContext Context => key.Context;
 
     public static bool CanSend(VersionRow version) => version.InnerSeal?.Kind != InnerSealKind.InnerSealCustomer;
 
-    /// <summary>Ends the upload that a slot has begun there, if there is one.</summary>
-    public static async Task AbortAsync(S3TargetKey key, Slot slot)
+    /// <summary>Aborts the slot's multipart upload at the target, if it has one.</summary>
+    public static async Task AbortAsync(S3TargetKey key, VersionSlot slot)
     {
-        if (slot.Copy.Upload is { } upload)
-            await key.Link.Other.AbortAsync(key.Name(), upload.Id, key.Link.Cancel).ConfigureAwait(false);
-        slot.Copy.Upload = null;
+        if (slot.Replica.Upload is { } upload)
+            await key.Context.Client.AbortAsync(key.Name(), upload.Id, key.Context.Cancel).ConfigureAwait(false);
+        slot.Replica.Upload = null;
     }
 
     public async Task<S3TargetVersion> RunAsync()
     {
         var headers = new ReplicaHeaders(key, _version, await DescribeAsync().ConfigureAwait(false));
-        List<PartRow> parts = await PartsAsync().ConfigureAwait(false);
-        Checksum? checksum = _version.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } own
-            && parts.TrueForAll(part => part.Checksum?.Algorithm == own.Algorithm) ? own : null;
+        _parts = await PartsAsync().ConfigureAwait(false);
+        Checksum? checksum = _version.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } original
+            && _parts.TrueForAll(part => part.Checksum?.Algorithm == original.Algorithm) ? original : null;
         (ChecksumAlgorithm, ChecksumType, bool) kind =
-            (checksum?.Algorithm ?? default, checksum?.Type ?? default, parts.Count > 0);
-        if (Link.Checks.WantsEqualParts || slot.Copy.Upload is { HasEqualParts: true })
-            TryEqualize(ref parts);
+            (checksum?.Algorithm ?? default, checksum?.Type ?? default, _parts.Count > 0);
+        if (Context.Checks.WantsEqualParts || slot.Replica.Upload is { HasEqualParts: true })
+            TryEqualizeParts();
         _trustsEtags = _version.InnerSeal is null && !Stamp.IsImported(_version.Position);
 
-        // After which objection the checksum was given up. A refused header is blamed on it until another cause is found.
-        for (Objection blamed = Objection.None; ;)
+        while (true)
         {
-            bool hasChecksum = blamed == Objection.None && !_hasEqualParts && !Link.Checks.RefusedChecksums.ContainsKey(kind);
-            _sent = headers.Row();
-            _sent.Checksum = hasChecksum ? checksum : null;
-            Dropped = [.. headers.Dropped];
-            if (checksum is not null && !hasChecksum)
-                Dropped.Add(DroppedAttributes.Checksum);
-            if (_hasEqualParts)
-                Dropped.Add(DroppedAttributes.PartSizes);
+            PrepareAttempt(headers, checksum, Context.Checks.RefusedChecksums.ContainsKey(kind));
             try
             {
-                S3TargetVersion written = await (parts.Count > 0 ? PutPartsAsync(parts) : PutWholeAsync()).ConfigureAwait(false);
-                if (blamed is Objection.Header or Objection.Parts)
-                    Link.Checks.RefusedChecksums[kind] = true;
+                S3TargetVersion written = await (_parts.Count > 0 ? PutPartsAsync() : PutWholeAsync()).ConfigureAwait(false);
+                if (_checksumDroppedFor is Rejection.Header or Rejection.Parts)
+                    Context.Checks.RefusedChecksums[kind] = true;
                 await ReplicaEncryption.ConfirmAsync(key, _version, written).ConfigureAwait(false);
                 return written;
             }
-            catch (S3TargetRefusalException refusal) when (refusal.Objection != Objection.None)
+            catch (S3TargetRefusalException refusal) when (refusal.Rejection != Rejection.None)
             {
-                Objection objection = refusal.Objection;
-                if (objection == Objection.Digest && _trustsEtags)
-                {
-                    _trustsEtags = false;
-                }
-                else if (objection == Objection.Parts && TryEqualize(ref parts))
-                {
-                    // With a checksum, that may have been the cause.
-                    Link.Checks.WantsEqualParts |= _sent.Checksum is null;
-                }
-                else if (objection is Objection.Digest or Objection.Header or Objection.Parts && _sent.Checksum is not null)
-                {
-                    blamed = objection;
-                }
-                else if (await headers.TryReduceAsync(objection).ConfigureAwait(false))
-                {
-                    blamed = objection == Objection.Header ? Objection.None : blamed;
-                    await AbortAsync(key, slot).ConfigureAwait(false);
-                }
-                else
-                {
+                if (!await TryAdaptAsync(refusal.Rejection, headers).ConfigureAwait(false))
                     throw;
-                }
             }
         }
     }
 
+    private void PrepareAttempt(ReplicaHeaders headers, Checksum? checksum, bool isChecksumUnsupported)
+    {
+        bool hasChecksum = _checksumDroppedFor == Rejection.None && !_hasEqualParts && !isChecksumUnsupported;
+        _sent = headers.Row();
+        _sent.Checksum = hasChecksum ? checksum : null;
+        Dropped = [.. headers.Dropped];
+        if (checksum is not null && !hasChecksum)
+            Dropped.Add(DroppedAttributes.Checksum);
+        if (_hasEqualParts)
+            Dropped.Add(DroppedAttributes.PartSizes);
+    }
+
+    // Changes one thing for the next attempt. False if nothing is left to change.
+    private async Task<bool> TryAdaptAsync(Rejection rejection, ReplicaHeaders headers)
+    {
+        if (rejection == Rejection.Digest && _trustsEtags)
+        {
+            _trustsEtags = false;
+            return true;
+        }
+
+        if (rejection == Rejection.Parts && TryEqualizeParts())
+        {
+            // If a checksum was sent, that may have been the cause instead.
+            Context.Checks.WantsEqualParts |= _sent.Checksum is null;
+            return true;
+        }
+
+        if (rejection is Rejection.Digest or Rejection.Header or Rejection.Parts && _sent.Checksum is not null)
+        {
+            _checksumDroppedFor = rejection;
+            return true;
+        }
+
+        if (!await headers.TryReduceAsync(rejection).ConfigureAwait(false))
+            return false;
+        if (rejection == Rejection.Header)
+            _checksumDroppedFor = Rejection.None;
+        await AbortAsync(key, slot).ConfigureAwait(false);
+        return true;
+    }
+
     private async Task<VersionRow> DescribeAsync()
     {
-        ReplicationFilter? rule = Link.View.RuleOf(_version);
+        ReplicationFilter? rule = Context.View.RuleOf(_version);
         if (!CanSend(_version))
         {
             throw new S3TargetRefusalException(
                 ReplicationFaultKind.Unsupported,
-                "A client has encrypted it with its own key (SSE-C), so the cluster cannot open it for another store. "
-                + "Only a Predastore with a link key can take it.");
+                "It is encrypted with a customer key (SSE-C), so the cluster cannot decrypt it for a third-party S3 target. "
+                + "Only a Predastore target with a replication key can store it.");
         }
 
-        if (CopyLabel.HasReturned(_version, Link.Source))
+        if (ReplicaLabel.HasReturned(_version, Context.SourceId))
         {
             throw new S3TargetRefusalException(
-                ReplicationFaultKind.TwoWay, "This bucket has sent it before, and replication has brought it back. Remove one direction.");
+                ReplicationFaultKind.TwoWay,
+                "This bucket has sent it before, and replication has brought it back. Remove one direction.");
         }
 
         var sent = new VersionRow
         {
             Attributes = new Attributes(_version.Attributes ?? new Attributes()) { SseS3 = false },
             Tags = { _version.Tags },
-            Retention = CopyFields.RunningOf(_version, Link.NowMs),
+            Retention = ReplicaFields.ActiveRetentionOf(_version, Context.NowMs),
             LegalHold = _version.LegalHold,
-            InnerSeal = _version.InnerSeal is { } seal ? S3TargetChecks.SealOf(seal, rule) : null,
+            InnerSeal = _version.InnerSeal is { } seal ? S3TargetChecks.KmsSettingsOf(seal, rule) : null,
         };
         if (rule is { StorageClass.Length: > 0 })
             sent.Attributes.StorageClass = rule.StorageClass;
         if (sent.InnerSeal is not null)
-            await Link.Checks.RequireKmsAsync(key.Name(), sent.InnerSeal, Link.Cancel).ConfigureAwait(false);
-        else if (ReplicaEncryption.IsRequired(Link, _version))
-            sent.Attributes.SseS3 = await Link.Checks.RequireSseS3Async(key.Name(), Link.Cancel).ConfigureAwait(false);
+            await Context.Checks.RequireKmsAsync(key.Name(), sent.InnerSeal, Context.Cancel).ConfigureAwait(false);
+        else if (ReplicaEncryption.IsRequired(Context, _version))
+            sent.Attributes.SseS3 = await Context.Checks.RequireSseS3Async(key.Name(), Context.Cancel).ConfigureAwait(false);
         return sent;
     }
 
-    // They are numbered anew, because stores with checksums take no gaps. The ETag does not depend on the numbers.
+    // The parts are renumbered, because targets with checksums accept no gaps. The ETag does not depend on the numbers.
     private async Task<List<PartRow>> PartsAsync()
     {
+        if (_version.Parts == 0)
+            return _version.Size > BodyBytesMax ? Split(PieceBytes) : [];
+
         List<PartRow> parts = [];
         var list = new ListVersionParts
         {
-            Bucket = Link.View.Link.Bucket,
+            Bucket = Context.View.Stream.Bucket,
             Key = key.Key,
             VersionId = VersionId.Format(_version),
             Limit = PartsPage,
         };
-        for (bool hasMore = _version.Parts > 0; hasMore;)
+        var query = new Query { ListVersionParts = list };
+        await foreach (QueryResult page in Context.Store.PagesAsync(query, Context.Cancel).ConfigureAwait(false))
         {
-            QueryResult page = await Link.Store.QueryAsync(new Query { ListVersionParts = list }, Link.Cancel)
-                .ConfigureAwait(false);
-            PlainBytes.RequireSame(_version, page);
+            PlaintextStream.RequireSame(_version, page);
             foreach (PartRow part in page.Parts.Select(one => one.Row))
-            {
                 Add(part.Size, part.Etag, part.Checksum);
-                list.After = part.Number;
-            }
-
-            hasMore = page.Truncated;
         }
 
-        return parts.Count == 0 && _version.Size > BodyBytesMax ? Cut(PieceBytes) : parts;
+        return parts;
 
         void Add(ulong size, string etag, Checksum? checksum) => parts.Add(new PartRow
         {
@@ -169,22 +186,23 @@ internal sealed class VersionUpload(S3TargetKey key, Slot slot, Func<Task> store
         });
     }
 
-    private List<PartRow> Cut(ulong bytes)
+    private List<PartRow> Split(ulong bytes)
     {
         List<PartRow> parts = [];
-        for (ulong at = 0; at < _version.Size; at += bytes)
-            parts.Add(new PartRow { Number = (uint)parts.Count + 1, Offset = at, Size = Math.Min(bytes, _version.Size - at) });
+        for (ulong offset = 0; offset < _version.Size; offset += bytes)
+            parts.Add(
+                new PartRow { Number = (uint)parts.Count + 1, Offset = offset, Size = Math.Min(bytes, _version.Size - offset) });
         return parts;
     }
 
     // With the size of the largest part there are no more parts than before, and none but the last is too small.
-    private bool TryEqualize(ref List<PartRow> parts)
+    private bool TryEqualizeParts()
     {
-        ulong partBytes = parts.Select(part => part.Size).DefaultIfEmpty().Max();
-        if (!Link.MayDegrade || parts.SkipLast(1).All(part => part.Size == partBytes))
+        ulong partBytes = _parts.Select(part => part.Size).DefaultIfEmpty().Max();
+        if (!Context.MayDegrade || _parts.SkipLast(1).All(part => part.Size == partBytes))
             return false;
-        parts = Cut(partBytes);
-        return _hasEqualParts = true;
+        (_parts, _hasEqualParts) = (Split(partBytes), true);
+        return true;
     }
 
     private async Task<S3TargetVersion> PutWholeAsync()
@@ -193,64 +211,75 @@ internal sealed class VersionUpload(S3TargetKey key, Slot slot, Func<Task> store
         Checksum? checksum = _sent.Checksum?.Type == ChecksumType.ChecksumFullObject ? _sent.Checksum : null;
         var whole = new PartRow { Size = _version.Size, Etag = _version.Etag, Checksum = checksum };
         await using Stream body = await OpenAsync(whole).ConfigureAwait(false);
-        return await Link.Other.PutAsync(key.Name(), _sent, whole, body, Link.Cancel).ConfigureAwait(false);
+        return await Context.Client.PutAsync(key.Name(), _sent, whole, body, Context.Cancel).ConfigureAwait(false);
     }
 
-    private async Task<S3TargetVersion> PutPartsAsync(List<PartRow> parts)
+    // Returns the parts that the target already has.
+    private async Task<IReadOnlyList<PartRow>> ResumeOrCreateUploadAsync()
     {
         IReadOnlyList<PartRow>? stored = null;
-        if (slot.Copy.Upload is { } begun && begun.Position.Equals(_version.Position) && begun.HasEqualParts == _hasEqualParts
-            && (!begun.HasChecksums || _sent.Checksum is not null))
-            stored = await Link.Other.PartsAsync(key.Name(), begun.Id, Link.Cancel).ConfigureAwait(false);
-        if (WasResumed = stored is not null)
+        if (slot.Replica.Upload is { } previous && previous.Position.Equals(_version.Position)
+            && previous.HasEqualParts == _hasEqualParts
+            && (!previous.HasChecksums || _sent.Checksum is not null))
+            stored = await Context.Client.PartsAsync(key.Name(), previous.Id, Context.Cancel).ConfigureAwait(false);
+        WasResumed = stored is not null;
+        if (WasResumed)
         {
-            // The upload has the attributes of its beginning.
-            _sent.Checksum = slot.Copy.Upload!.HasChecksums ? _sent.Checksum : null;
-            Dropped = [.. Dropped.Union(slot.Copy.Upload.Dropped)];
+            // The upload keeps the attributes that it was created with.
+            _sent.Checksum = slot.Replica.Upload!.HasChecksums ? _sent.Checksum : null;
+            Dropped = [.. Dropped.Union(slot.Replica.Upload.Dropped)];
         }
         else
         {
             await AbortAsync(key, slot).ConfigureAwait(false);
-            string id = await Link.Other.BeginAsync(key.Name(), _sent, Link.Cancel).ConfigureAwait(false);
-            slot.Copy.Upload = new S3ReplicaUpload
+            string id = await Context.Client.BeginAsync(key.Name(), _sent, Context.Cancel).ConfigureAwait(false);
+            slot.Replica.Upload = new S3ReplicaUpload
             {
                 Position = _version.Position,
                 Id = id,
                 HasChecksums = _sent.Checksum is not null,
                 HasEqualParts = _hasEqualParts,
-                Dropped = { Link.MayDegrade ? DroppedAttributes.Bounded(Dropped) : [] },
+                Dropped = { Context.MayDegrade ? DroppedAttributes.Bounded(Dropped) : [] },
             };
-            await storeCopies().ConfigureAwait(false);
+            await saveReplicas().ConfigureAwait(false);
         }
 
-        string upload = slot.Copy.Upload!.Id;
-        ILookup<(uint, ulong), string> etags = (stored ?? []).ToLookup(part => (part.Number, part.Size), part => part.Etag);
-        List<PartRow> sent = [.. parts.Select(
+        return stored ?? [];
+    }
+
+    private async Task<S3TargetVersion> PutPartsAsync()
+    {
+        IReadOnlyList<PartRow> stored = await ResumeOrCreateUploadAsync().ConfigureAwait(false);
+        string upload = slot.Replica.Upload!.Id;
+        ILookup<(uint, ulong), string> etags = stored.ToLookup(part => (part.Number, part.Size), part => part.Etag);
+        List<PartRow> sent = [.. _parts.Select(
             part => new PartRow(part) { Checksum = _sent.Checksum is null ? null : part.Checksum })];
         foreach (PartRow part in sent)
             part.Etag = etags[(part.Number, part.Size)].FirstOrDefault()
                 ?? await PutPartAsync(upload, part).ConfigureAwait(false);
-        S3TargetVersion written = await Link.Other.CompleteAsync(key.Name(), upload, _sent, sent, Link.Cancel)
+        S3TargetVersion written = await Context.Client.CompleteAsync(key.Name(), upload, _sent, sent, Context.Cancel)
             .ConfigureAwait(false);
-        slot.Copy.Upload = null;
+        slot.Replica.Upload = null;
         return written;
     }
 
     private async Task<string> PutPartAsync(string upload, PartRow part)
     {
         await using Stream body = await OpenAsync(part).ConfigureAwait(false);
-        return await Link.Other.PutPartAsync(key.Name(), upload, part, body, Link.Cancel).ConfigureAwait(false);
+        return await Context.Client.PutPartAsync(key.Name(), upload, part, body, Context.Cancel).ConfigureAwait(false);
     }
 
-    // The store checks the bytes against their MD5. If the ETag may be none, they are read twice.
+    // The target checks the data against its MD5. If the ETag may not be the MD5, the data is read twice.
     private async Task<Stream> OpenAsync(PartRow part)
     {
         if (!_trustsEtags || part.Etag.Length != Md5Digits || !part.Etag.All(char.IsAsciiHexDigit))
         {
             part.Etag = Convert.ToHexStringLower(
-                await PlainBytes.HashAsync(Link, _version, part.Offset, part.Size, HashAlgorithmName.MD5).ConfigureAwait(false));
+                await PlaintextStream.HashAsync(Context, _version, part.Offset, part.Size, HashAlgorithmName.MD5)
+                    .ConfigureAwait(false));
         }
 
-        return await PlainBytes.OpenAsync(Link, _version, part.Offset, part.Size, isPaced: true).ConfigureAwait(false);
+        return await PlaintextStream.OpenAsync(Context, _version, part.Offset, part.Size, isThrottled: true)
+            .ConfigureAwait(false);
     }
 }

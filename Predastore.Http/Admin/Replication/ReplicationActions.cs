@@ -2,16 +2,16 @@ using System.Text.Json.Serialization;
 
 namespace Predastore.Http.Admin.Replication;
 
-/// <summary>Shows how far replication is, and steers it.</summary>
+/// <summary>Shows the status of replication, and controls it.</summary>
 public static class ReplicationActions
 {
     public static readonly AdminContract<ReplicationChoice, ReplicationReport> Status = new(
         "replication/status", AdminEffect.Reads, ReplicationJson.Default.ReplicationChoice,
-        ReplicationJson.Default.ReplicationReport, "Show up to when everything has arrived, what waits, and what has failed.");
+        ReplicationJson.Default.ReplicationReport, "Show the recovery point, the backlog and the failed versions.");
 
     public static readonly AdminContract<ReplicationCheck, ReplicationReport> Verify = new(
         "replication/verify", AdminEffect.Converges, ReplicationJson.Default.ReplicationCheck,
-        ReplicationJson.Default.ReplicationReport, "Begin to compare buckets with their destinations, and send what is missing.");
+        ReplicationJson.Default.ReplicationReport, "Start comparing buckets with their targets, and resend what is missing.");
 
     public static readonly AdminContract<FindingsRequest, FindingList> Findings = new(
         "replication/findings", AdminEffect.Reads, ReplicationJson.Default.FindingsRequest,
@@ -19,21 +19,21 @@ public static class ReplicationActions
 
     public static readonly AdminContract<ReplicationChoice, ReplicationReport> Pause = new(
         "replication/pause", AdminEffect.Converges, ReplicationJson.Default.ReplicationChoice,
-        ReplicationJson.Default.ReplicationReport, "Stop sending. Changes wait, and none is dropped.");
+        ReplicationJson.Default.ReplicationReport, "Pause replication. Changes stay in the backlog; none is lost.");
 
     public static readonly AdminContract<ReplicationChoice, ReplicationReport> Resume = new(
         "replication/resume", AdminEffect.Converges, ReplicationJson.Default.ReplicationChoice,
-        ReplicationJson.Default.ReplicationReport, "Send again, after a pause or a restore.");
+        ReplicationJson.Default.ReplicationReport, "Resume replication after a pause or a restore.");
 
     public static readonly AdminContract<ReplicationChoice, ReplicationReport> Resend = new(
         "replication/resend", AdminEffect.Converges, ReplicationJson.Default.ReplicationChoice,
         ReplicationJson.Default.ReplicationReport,
-        "Offer all versions to the destination once more, and repair the copies that a Predastore cannot read.");
+        "Resend all versions to the target, and repair the replicas that a Predastore target cannot read.");
 
     public static readonly AdminContract<ReplicationChoice, ReplicationRemoved> Remove = new(
         "replication/remove", AdminEffect.Changes, ReplicationJson.Default.ReplicationChoice,
         ReplicationJson.Default.ReplicationRemoved,
-        "End replication, remove its rules, and name what has not arrived. The destination need not answer.");
+        "Remove replication and its rules, and list the unreplicated versions. The target may be offline.");
 
     public static readonly AdminContract<ReplicationShare, ReplicationShare> Share = new(
         "replication/share", AdminEffect.Changes, ReplicationJson.Default.ReplicationShare,
@@ -41,33 +41,33 @@ public static class ReplicationActions
         "Let a bucket replicate to a target bucket that has or had another source. Each can overwrite the other's replicas.");
 }
 
-// A misspelt member is refused, because a request without "bucket" means all buckets.
+// A misspelt field is refused, because a request without "bucket" means all buckets.
 
-/// <summary>Chooses buckets and destinations. Without a member it means all.</summary>
+/// <summary>Selects buckets and remotes. An omitted field means all.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ReplicationChoice(string? Bucket = null, string? Remote = null);
 
-/// <summary>Asks for a comparison.</summary>
-/// <param name="Deep">True to read the bytes at both ends too.</param>
-/// <param name="Repair">True to repair changed replicas, and with <c>deep</c> those whose bytes differ.</param>
+/// <summary>Starts a comparison.</summary>
+/// <param name="Deep">True to also read and compare the data at both ends.</param>
+/// <param name="Repair">True to repair changed replicas, and with <c>deep</c> those whose data differs.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ReplicationCheck(
     string? Bucket = null, string? Remote = null, bool Deep = false,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Repair = false);
 
-/// <summary>The consent to a further source for a target bucket.</summary>
+/// <summary>Allows an additional source for a target bucket.</summary>
 /// <param name="Bucket">The source.</param>
 /// <param name="Target">The bucket of the remote.</param>
-/// <param name="Revoke">True to take the consent back. The bucket must not replicate there any more.</param>
+/// <param name="Revoke">True to revoke the permission. The bucket must no longer replicate to the target.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ReplicationShare(string Bucket, string Remote, string Target, bool Revoke = false);
 
-/// <summary>Asks for a page of findings.</summary>
-/// <param name="After"><c>next</c> of the page before.</param>
+/// <summary>Requests a page of findings.</summary>
+/// <param name="After"><c>next</c> of the previous page.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record FindingsRequest(string? Bucket = null, string? Remote = null, string? After = null);
 
-/// <summary>The JSON form of what the actions for replication take and give, made without reflection.</summary>
+/// <summary>Source-generated JSON serialization for the replication actions.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
 [JsonSerializable(typeof(ReplicationChoice))]
 [JsonSerializable(typeof(ReplicationCheck))]

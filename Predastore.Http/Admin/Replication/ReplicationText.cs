@@ -3,12 +3,16 @@ using Predastore.Actors.Sites;
 
 namespace Predastore.Http.Admin.Replication;
 
-/// <summary>Numbers and times in the sentences about replication.</summary>
+/// <summary>Formats numbers and times in messages about replication.</summary>
 public static class ReplicationText
 {
     /// <summary>A number with its noun, such as "2 versions".</summary>
     public static string Count(long number, string noun)
         => string.Create(CultureInfo.InvariantCulture, $"{number:N0} {noun}{(number == 1 ? "" : "s")}");
+
+    /// <summary>Converts Unix milliseconds. Some times come from the other cluster, so they may be out of range.</summary>
+    internal static DateTimeOffset TimeOf(long ms)
+        => DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(ms, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
 
     /// <inheritdoc cref="SiteView.TextOf"/>
     public static string Moment(DateTimeOffset time) => SiteView.TextOf(time.ToUnixTimeMilliseconds());

@@ -38,7 +38,7 @@ public sealed record SiteStatus(
         view.Row.Era,
         OrNull(view.Row.Remote),
         OrNull(view.Address),
-        view.UntilMs is { } untilMs ? ReplicationViews.TimeOf(untilMs) : null,
+        view.UntilMs is { } untilMs ? ReplicationText.TimeOf(untilMs) : null,
         view.Progress.Backlog,
         view.Progress.BacklogBytes,
         view.Progress.Failing,

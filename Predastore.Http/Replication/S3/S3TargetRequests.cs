@@ -9,13 +9,14 @@ using Predastore.Http.Settings;
 namespace Predastore.Http.Replication.S3;
 
 /// <summary>
-/// The headers and documents with which a version goes to another store. ACLs name accounts, so they stay here.
+/// The headers and XML documents with which a version is written to a third-party S3 target. ACLs name accounts of the source, so
+/// they are not replicated.
 /// </summary>
 internal static class S3TargetRequests
 {
     public static RemoteCall CallOf(S3TargetObjectName name) => RemoteCall.Of(name.Bucket, name.Key).With("versionId", name.Id);
 
-    /// <summary>Adds what describes an object.</summary>
+    /// <summary>Adds the headers that describe an object.</summary>
     public static RemoteCall WithRow(this RemoteCall call, VersionRow row)
     {
         Attributes attributes = row.Attributes ?? new Attributes();
@@ -34,7 +35,7 @@ internal static class S3TargetRequests
             ("x-amz-object-lock-retain-until-date", row.Retention is null ? null : HttpDate.FormatIsoExact(
                 row.Retention.UntilMs)),
             ("x-amz-object-lock-legal-hold", row.LegalHold ? "ON" : null),
-            (KmsHeaders.Method, row.InnerSeal is not null ? KmsHeaders.Kms : attributes.SseS3 ? KmsHeaders.Aes256 : null),
+            (KmsHeaders.Method, EncryptionOf(row)),
             (KeyName.Header, row.InnerSeal?.KeyId),
             (KmsHeaders.ContextHeader, row.InnerSeal?.Context.ToBase64()),
         ];
@@ -49,17 +50,24 @@ internal static class S3TargetRequests
         };
 
         static string Encode(string text) => PercentCoding.Encode(text, keepSlash: false);
+
+        static string? EncryptionOf(VersionRow version) => version switch
+        {
+            { InnerSeal: not null } => KmsHeaders.Kms,
+            { Attributes.SseS3: true } => KmsHeaders.Aes256,
+            _ => null,
+        };
     }
 
-    /// <summary>Adds what the store checks a body against.</summary>
+    /// <summary>Adds the digests that the target checks the body against.</summary>
     public static RemoteCall WithDigests(this RemoteCall call, PartRow body)
         => call.WithHeader("content-md5", Convert.ToBase64String(Convert.FromHexString(body.Etag))).WithChecksum(body.Checksum);
 
     public static RemoteCall WithChecksum(this RemoteCall call, Checksum? checksum)
         => checksum is null ? call : call.WithHeader(ChecksumNames.Header(checksum.Algorithm), checksum.Value.ToBase64());
 
-    public static RemoteCall WithBypass(this RemoteCall call, bool bypasses)
-        => bypasses ? call.WithHeader("x-amz-bypass-governance-retention", "true") : call;
+    public static RemoteCall WithBypass(this RemoteCall call, bool bypassGovernance)
+        => bypassGovernance ? call.WithHeader("x-amz-bypass-governance-retention", "true") : call;
 
     public static RemoteCall WithPart(this RemoteCall call, string upload, uint number)
         => call.With("uploadId", upload).With("partNumber", number.ToString(CultureInfo.InvariantCulture));

@@ -16,18 +16,18 @@ public sealed partial class S3TargetStore
     /// <inheritdoc/>
     public async Task<VersionRow?> HeadAsync(S3TargetObjectName name, CancellationToken cancel)
     {
-        RemoteResponse answer = await AskAsync(S3TargetRequests.CallOf(name) with { IsHead = true }, cancel);
-        if (answer.Status is 404 or 405 && answer["x-amz-delete-marker"] == "true")
-            return new VersionRow { Key = name.Key, DeleteMarker = true, ForeignId = name.Id ?? IdOf(answer) };
+        RemoteResponse response = await AskAsync(S3TargetRequests.CallOf(name) with { IsHead = true }, cancel);
+        if (response.Status is 404 or 405 && response["x-amz-delete-marker"] == "true")
+            return new VersionRow { Key = name.Key, DeleteMarker = true, ForeignId = name.Id ?? IdOf(response) };
 
-        // A store that has taken the place of another may refuse the form of the old ids.
-        if (answer.Status == 404 || RemoteStore.IsBadName(answer) || (answer.Status == 400 && name.Id is not null))
+        // A target that has replaced another may reject the format of the old version ids.
+        if (response.Status == 404 || RemoteStore.IsBadName(response) || (response.Status == 400 && name.Id is not null))
             return null;
 
-        // A store refuses the head of an object with SSE-C, so somebody else has written this one.
-        if (answer.Status == 400)
-            return new VersionRow { Key = name.Key, ForeignId = IdOf(answer) };
-        return answer.IsOk ? RowOf(answer, name) : throw await FaultAsync(answer, name, "read an object", cancel);
+        // A target refuses HEAD for an object with SSE-C, so another writer has created this one.
+        if (response.Status == 400)
+            return new VersionRow { Key = name.Key, ForeignId = IdOf(response) };
+        return response.IsOk ? RowOf(response, name) : throw await FaultAsync(response, name, "read an object", cancel);
     }
 
     /// <inheritdoc/>
@@ -41,8 +41,8 @@ public sealed partial class S3TargetStore
     /// <inheritdoc/>
     public async Task<IReadOnlyList<Pair>> TagsAsync(S3TargetObjectName name, CancellationToken cancel)
     {
-        RemoteResponse answer = await AskAsync(S3TargetRequests.CallOf(name).With("tagging"), cancel);
-        return TagsOf(answer) ?? throw await FaultAsync(answer, name, "read the tags of an object", cancel);
+        RemoteResponse response = await AskAsync(S3TargetRequests.CallOf(name).With("tagging"), cancel);
+        return TagsOf(response) ?? throw await FaultAsync(response, name, "read the tags of an object", cancel);
     }
 
     /// <inheritdoc/>
@@ -52,11 +52,11 @@ public sealed partial class S3TargetStore
         RemoteCall call = S3TargetRequests.CallOf(name).With("uploadId", upload) with { BytesMax = PartsBytesMax };
         for (uint after = 0; ; after = parts[^1].Number)
         {
-            RemoteResponse answer = await AskAsync(call.With("part-number-marker", after == 0 ? null : $"{after}"), cancel);
-            if (answer.Code is "NoSuchUpload" or "NoSuchKey" || answer.IsUnsupported)
+            RemoteResponse response = await AskAsync(call.With("part-number-marker", after == 0 ? null : $"{after}"), cancel);
+            if (response.Code is "NoSuchUpload" or "NoSuchKey" || response.IsUnsupported)
                 return null;
-            if (answer is not { IsOk: true, Document: { Name: "ListPartsResult" } page })
-                throw await FaultAsync(answer, name, "list the parts of an upload", cancel);
+            if (response is not { IsOk: true, Document: { Name: "ListPartsResult" } page })
+                throw await FaultAsync(response, name, "list the parts of an upload", cancel);
 
             AddParts(page, parts);
             if (page.TextOf("IsTruncated") != "true" || (parts.LastOrDefault()?.Number ?? 0) == after)
@@ -64,14 +64,14 @@ public sealed partial class S3TargetStore
         }
     }
 
-    /// <summary>Null if the answer does not tell them.</summary>
-    internal static List<Pair>? TagsOf(RemoteResponse answer)
-        => answer is { IsOk: true, Document.Name: "Tagging" } or { Code: "NoSuchTagSet" }
-            ? [.. (answer.Document?["TagSet"]?.All("Tag") ?? [])
+    /// <summary>Null if the response does not contain them.</summary>
+    internal static List<Pair>? TagsOf(RemoteResponse response)
+        => response is { IsOk: true, Document.Name: "Tagging" } or { Code: "NoSuchTagSet" }
+            ? [.. (response.Document?["TagSet"]?.All("Tag") ?? [])
                 .Select(tag => new Pair { Name = tag.TextOf("Key") ?? "", Value = tag.TextOf("Value") ?? "" })]
             : null;
 
-    /// <summary>Leaves out a part that cannot be read, so it is sent again.</summary>
+    /// <summary>Skips a part that cannot be parsed, so that it is sent again.</summary>
     internal void AddParts(XmlNode page, List<PartRow> parts)
     {
         foreach (XmlNode part in page.All("Part"))
@@ -83,15 +83,15 @@ public sealed partial class S3TargetStore
         }
     }
 
-    /// <summary>What the head of an object says.</summary>
-    internal VersionRow RowOf(RemoteResponse answer, S3TargetObjectName name)
+    /// <summary>Parses the response to HEAD.</summary>
+    internal VersionRow RowOf(RemoteResponse response, S3TargetObjectName name)
     {
-        VersionRow row = RemoteHeaders.Read(answer, NumberOf(answer["Content-Length"]) ?? 0).Headers;
-        (row.Key, row.ForeignId, row.Etag) = (name.Key, name.Id ?? IdOf(answer), EtagOf(answer["ETag"]));
-        row.Attributes.SseS3 = IsEncrypted(answer);
-        row.LegalHold = string.Equals(answer["x-amz-object-lock-legal-hold"], "ON", StringComparison.OrdinalIgnoreCase);
-        if (LockModes.Parse(answer["x-amz-object-lock-mode"]?.ToUpperInvariant()) is { } mode
-            && HttpDate.TryParse(answer["x-amz-object-lock-retain-until-date"], out long untilMs))
+        VersionRow row = RemoteHeaders.Read(response, NumberOf(response["Content-Length"]) ?? 0).Headers;
+        (row.Key, row.ForeignId, row.Etag) = (name.Key, name.Id ?? IdOf(response), EtagOf(response["ETag"]));
+        row.Attributes.SseS3 = IsEncrypted(response);
+        row.LegalHold = string.Equals(response["x-amz-object-lock-legal-hold"], "ON", StringComparison.OrdinalIgnoreCase);
+        if (LockModes.Parse(response["x-amz-object-lock-mode"]?.ToUpperInvariant()) is { } mode
+            && HttpDate.TryParse(response["x-amz-object-lock-retain-until-date"], out long untilMs))
             row.Retention = new Retention { Mode = mode, UntilMs = untilMs };
         return row;
     }

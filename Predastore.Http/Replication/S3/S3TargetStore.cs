@@ -10,7 +10,7 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Http.Replication.S3;
 
 /// <summary>
-/// Another S3 store as the target of replication, over HTTP. This file asks for its buckets and names its faults. Thread-safe.
+/// The HTTP client for a third-party S3 target. This file reads bucket capabilities and classifies errors. Thread-safe.
 /// </summary>
 public sealed partial class S3TargetStore : IS3TargetStore
 {
@@ -19,12 +19,12 @@ public sealed partial class S3TargetStore : IS3TargetStore
     private readonly RemoteStore _reader;
     private readonly S3TargetWriter _writer;
 
-    internal S3TargetStore(RemoteRow row, RemoteSecrets secret, RemoteConnection line, Func<IPAddress, bool> isRefused)
-        => (_reader, _writer) = (new RemoteStore(line), new S3TargetWriter(row, secret, line, isRefused));
+    internal S3TargetStore(RemoteRow row, RemoteSecrets secret, RemoteConnection connection, Func<IPAddress, bool> isRefused)
+        => (_reader, _writer) = (new RemoteStore(connection), new S3TargetWriter(row, secret, connection, isRefused));
 
     private RemoteConnection Line => _reader.Line;
 
-    /// <summary>Connects only when it is asked something.</summary>
+    /// <summary>Connects only when the first request is sent.</summary>
     /// <exception cref="ReplicationException">This node cannot unwrap the secret.</exception>
     public static S3TargetStore Open(RemoteRow row, MasterKeys masters, TimeProvider time)
     {
@@ -48,7 +48,7 @@ public sealed partial class S3TargetStore : IS3TargetStore
         RemoteCall call = RemoteCall.Of(bucket);
         RemoteCall tagging = RemoteCall.Of(bucket, "predastore-probe").With("tagging");
         RemoteCall[] calls = [call.With("versioning"), call.With("object-lock"), call.With("replication"), tagging];
-        return StateOf(bucket, isPredastore, await Task.WhenAll(calls.Select(one => AskAsync(one, cancel))));
+        return CapabilitiesOf(bucket, isPredastore, await Task.WhenAll(calls.Select(one => AskAsync(one, cancel))));
     }
 
     /// <inheritdoc/>
@@ -62,37 +62,37 @@ public sealed partial class S3TargetStore : IS3TargetStore
         _writer.Dispose();
     }
 
-    /// <summary>Reads the answers about versioning, Object Lock, replication and tags, in that order.</summary>
-    internal S3TargetBucket StateOf(string bucket, bool isPredastore, RemoteResponse[] answers)
+    /// <summary>Parses the responses about versioning, Object Lock, replication and tags, in that order.</summary>
+    internal S3TargetBucket CapabilitiesOf(string bucket, bool isPredastore, RemoteResponse[] responses)
     {
-        if (answers.FirstOrDefault(answer => IsBusy(answer) || answer.Status == 500) is { } busy)
+        if (responses.FirstOrDefault(response => IsBusy(response) || response.Status == 500) is { } busy)
             throw Unusable(busy, $"read the settings of the bucket {bucket}");
 
         // Only a Predastore names a remote in the destination, also behind a proxy that hides its name.
-        bool namesRemote = answers[2].Document?.All("Rule").Any(rule => rule["Destination"]?.TextOf("Bucket") is { } arn
+        bool namesRemote = responses[2].Document?.All("Rule").Any(rule => rule["Destination"]?.TextOf("Bucket") is { } arn
             && arn.StartsWith("arn:aws:s3:::", StringComparison.Ordinal) && arn.Contains('/')) == true;
         return new S3TargetBucket(
-            IsEnabled(answers[0], "Status", "s3:GetBucketVersioning"),
-            IsEnabled(answers[1], "ObjectLockEnabled", "s3:GetBucketObjectLockConfiguration"),
-            !answers[3].IsUnsupported,
-            namesRemote || (isPredastore && answers[2].Status == 403));
+            IsEnabled(responses[0], "Status", "s3:GetBucketVersioning"),
+            IsEnabled(responses[1], "ObjectLockEnabled", "s3:GetBucketObjectLockConfiguration"),
+            !responses[3].IsUnsupported,
+            namesRemote || (isPredastore && responses[2].Status == 403));
 
-        bool IsEnabled(RemoteResponse answer, string element, string right)
-            => answer.IsOk || answer.IsUnsupported || answer.Status == 404
-                ? answer.Document?.TextOf(element) == "Enabled"
-                : throw Unusable(answer, $"read the settings of the bucket {bucket} ({right})");
+        bool IsEnabled(RemoteResponse response, string element, string permission)
+            => response.IsOk || response.IsUnsupported || response.Status == 404
+                ? response.Document?.TextOf(element) == "Enabled"
+                : throw Unusable(response, $"read the settings of the bucket {bucket} ({permission})");
     }
 
-    /// <summary>The fault of one object.</summary>
-    internal S3TargetRefusalException RefusalOf(RemoteResponse answer, string what)
+    /// <summary>Classifies an error that concerns only one object.</summary>
+    internal S3TargetRefusalException RefusalOf(RemoteResponse response, string what)
     {
-        RemoteStoreException told = answer.Code.Length > 0 || answer.Status == 403
-            ? Line.Refusal(answer, what)
-            : Line.Unusable($"does not {what}: {answer.Words}");
-        return new S3TargetRefusalException(FaultOf(answer), told.Message) { Objection = ObjectionOf(answer) };
+        RemoteStoreException described = response.Code.Length > 0 || response.Status == 403
+            ? Line.Refusal(response, what)
+            : Line.Unusable($"does not {what}: {response.Words}");
+        return new S3TargetRefusalException(FaultOf(response), described.Message) { Rejection = ObjectionOf(response) };
     }
 
-    private static bool IsBusy(RemoteResponse answer) => answer.Status is 408 or 429 or (> 501 and not 507);
+    private static bool IsBusy(RemoteResponse response) => response.Status is 408 or 429 or (> 501 and not 507);
 
     private static async Task<T> GuardAsync<T>(Task<T> work)
     {
@@ -110,12 +110,12 @@ public sealed partial class S3TargetStore : IS3TargetStore
         }
     }
 
-    private static ReplicationFaultKind FaultOf(RemoteResponse answer) => answer switch
+    private static ReplicationFaultKind FaultOf(RemoteResponse response) => response switch
     {
         { Code: "NoSuchBucket" } => ReplicationFaultKind.NoBucket,
         { Status: 507 } => ReplicationFaultKind.Quota,
-        _ when answer.Words.Contains("quota", StringComparison.OrdinalIgnoreCase) => ReplicationFaultKind.Quota,
-        _ when answer.Code.Contains("KMS", StringComparison.OrdinalIgnoreCase) => ReplicationFaultKind.Key,
+        _ when response.Words.Contains("quota", StringComparison.OrdinalIgnoreCase) => ReplicationFaultKind.Quota,
+        _ when response.Code.Contains("KMS", StringComparison.OrdinalIgnoreCase) => ReplicationFaultKind.Key,
         { Code: "RequestTimeTooSkewed" } => ReplicationFaultKind.Clock,
         { Status: 401 or 403 } => ReplicationFaultKind.Denied,
         { Status: 400 or 405 or 411 or 413 or 501 } and not { Code: "RequestTimeout" or "IncompleteBody" or "BadDigest" }
@@ -123,54 +123,64 @@ public sealed partial class S3TargetStore : IS3TargetStore
         _ => ReplicationFaultKind.Unreachable,
     };
 
-    private static Objection ObjectionOf(RemoteResponse answer) => answer switch
+    private static Rejection ObjectionOf(RemoteResponse response) => response switch
     {
-        { Code: "InvalidStorageClass" } => Objection.StorageClass,
-        { Code: "BadDigest" or "InvalidDigest" or "XAmzContentChecksumMismatch" } => Objection.Digest,
-        { Code: "MetadataTooLarge" } => Objection.MetadataSize,
-        { Code: "InvalidTag" } => Objection.Tag,
-        { Code: "InvalidPart" or "EntityTooSmall" } => Objection.Parts,
-        { Status: 400 or 501 } when answer.Words.Contains("x-amz-tagging", StringComparison.OrdinalIgnoreCase)
-            => Objection.Tagging,
+        { Code: "InvalidStorageClass" } => Rejection.StorageClass,
+        { Code: "BadDigest" or "InvalidDigest" or "XAmzContentChecksumMismatch" } => Rejection.Digest,
+        { Code: "MetadataTooLarge" } => Rejection.MetadataSize,
+        { Code: "InvalidTag" } => Rejection.Tag,
+        { Code: "InvalidPart" or "EntityTooSmall" } => Rejection.Parts,
+        { Status: 400 or 501 } when response.Words.Contains("x-amz-tagging", StringComparison.OrdinalIgnoreCase)
+            => Rejection.Tagging,
         { Code: "InvalidArgument" or "InvalidRequest" or "BadRequest" or "InvalidRedirectLocation" or "UnsupportedArgument" }
             or { Code: "NotImplemented" or "XNotImplemented" or "RequestHeaderSectionTooLarge" } or { Status: 431 or 501 }
-            => Objection.Header,
-        _ => Objection.None,
+            => Rejection.Header,
+        _ => Rejection.None,
     };
 
     private Task<RemoteResponse> AskAsync(RemoteCall call, CancellationToken cancel) => GuardAsync(Line.SendAsync(call, cancel));
 
-    private ReplicationException Unusable(RemoteResponse answer, string what) => answer.Code == "NoSuchBucket"
-        ? new(ReplicationFaultKind.NoBucket, Line.Unusable($"cannot {what}, because it has no such bucket. Make the bucket there").Message)
-        : new(
-            FaultOf(answer) is not ReplicationFaultKind.Unsupported and var fault ? fault : ReplicationFaultKind.Unreachable,
-            Line.Refusal(answer, what).Message);
+    private ReplicationException Unusable(RemoteResponse response, string what)
+    {
+        if (response.Code == "NoSuchBucket")
+        {
+            string problem = $"cannot {what}, because it has no such bucket. Create the target bucket";
+            return new ReplicationException(ReplicationFaultKind.NoBucket, Line.Unusable(problem).Message);
+        }
+
+        ReplicationFaultKind fault = FaultOf(response);
+        if (fault == ReplicationFaultKind.Unsupported)
+            fault = ReplicationFaultKind.Unreachable;
+        return new ReplicationException(fault, Line.Refusal(response, what).Message);
+    }
 
     private async Task<RemoteResponse> RequireBucketAsync(string bucket, CancellationToken cancel)
     {
-        RemoteResponse answer = await AskAsync(RemoteCall.Of(bucket).With("list-type", "2").With("max-keys", "1"), cancel);
-        return answer is { IsOk: true, Document.Name: RemoteListing.OfObjects }
-            ? answer
-            : throw Unusable(answer, $"list the bucket {bucket}");
+        RemoteResponse response = await AskAsync(RemoteCall.Of(bucket).With("list-type", "2").With("max-keys", "1"), cancel);
+        return response is { IsOk: true, Document.Name: RemoteListing.OfObjects }
+            ? response
+            : throw Unusable(response, $"list the bucket {bucket}");
     }
 
-    // A fault is one of this object only if the store still lists the bucket.
-    private async Task<Exception> FaultAsync(RemoteResponse answer, S3TargetObjectName name, string what, CancellationToken cancel)
+    // An error concerns only this object if the target can still list the bucket.
+    private async Task<Exception> FaultAsync(
+        RemoteResponse response, S3TargetObjectName name, string what, CancellationToken cancel)
     {
         what = $"{what} in the bucket {name.Bucket}";
-        if (IsBusy(answer))
-            return Unusable(answer, what);
+        if (IsBusy(response))
+            return Unusable(response, what);
         await RequireBucketAsync(name.Bucket, cancel);
-        return RefusalOf(answer, what);
+        return RefusalOf(response, what);
     }
 
-    // Rows and requests carry the ids and ETags of the store.
+    // The target's ids and ETags are stored in the metadata and sent in requests, so they are validated.
     private string Plain(string text) => RemoteListing.IsPlain(text, 1024)
         ? text
         : throw new ReplicationException(
-            ReplicationFaultKind.Unsupported, Line.Unusable("gives an id or ETag that is too long, or no ASCII").Message);
+            ReplicationFaultKind.Unsupported, Line.Unusable("returns an id or ETag that is too long or not ASCII").Message);
 
-    private string IdOf(RemoteResponse answer) => answer["x-amz-version-id"] is { Length: > 0 } id ? Plain(id) : VersionId.Null;
+    private string IdOf(RemoteResponse response)
+        => response["x-amz-version-id"] is { Length: > 0 } id ? Plain(id) : VersionId.Null;
 
     private string EtagOf(string? text) => Plain(ETags.Bare(text ?? ""));
 }

@@ -11,21 +11,21 @@ public sealed partial class FuzzSpecs
     public Task Foreign_label_should_name_a_version_or_be_passed_over()
     {
         const string Source = "0123456789ab";
-        Pair[] valid = CopyLabel.EntriesFor(new VersionRow { Position = Stamp.At(77), IsNull = true }, Source, LabelForm.Full);
+        Pair[] valid = ReplicaLabel.EntriesFor(new VersionRow { Position = Stamp.At(77), IsNull = true }, Source, LabelForm.Full);
         string lines = string.Join('\n', valid.Select(pair => $"{pair.Name}:{pair.Value}"));
         return FuzzAsync(Encoding.Latin1.GetBytes(lines), bytes =>
         {
             IEnumerable<Pair> pairs = Encoding.Latin1.GetString(bytes).Split('\n').Select(line => line.Split(':', 2))
                 .Select(line => new Pair { Name = line[0], Value = line[^1] });
             var copy = new VersionRow { Attributes = new Attributes { UserMetadata = { pairs } } };
-            if (CopyLabel.Of(copy) is not { } label)
+            if (ReplicaLabel.Of(copy) is not { } label)
                 return Task.FromResult(false);
 
             (copy.Position, copy.IsNull) = (label.Stamp, label.IsNull);
             foreach (LabelForm form in Enum.GetValues<LabelForm>())
             {
-                var attributes = new Attributes { UserMetadata = { CopyLabel.EntriesFor(copy, Source, form) } };
-                CopyLabel next = CopyLabel.Of(new VersionRow { Attributes = attributes })!;
+                var attributes = new Attributes { UserMetadata = { ReplicaLabel.EntriesFor(copy, Source, form) } };
+                ReplicaLabel next = ReplicaLabel.Of(new VersionRow { Attributes = attributes })!;
                 Assert.Equal((label.Stamp, label.IsNull, Source), (next.Stamp, next.IsNull, next.Source));
                 Assert.Equal((false, form != LabelForm.WithoutId), (next.IsOfOtherKey(""), next.IsOfOtherKey("/")));
             }

@@ -89,7 +89,7 @@ internal sealed class ReplicaBench : IReplicationPeer, IDisposable
     {
         Links.Change(new ChangeLink { ScanLimit = 100 });
         StreamBench.Read read = Links.Take();
-        Delivered sent = await _sender.DeliverAsync(read.View, read.Rows, default);
+        DeliveryResult sent = await _sender.DeliverAsync(read.View, read.Rows, default);
         Links.Change(new ChangeLink { Peer = sent.Peer, Acknowledged = { sent.Rows } });
         Assert.Equal((0, false), (Links.Link.Backlog, Links.Link.Scanning));
     }
@@ -110,7 +110,7 @@ internal sealed class ReplicaBench : IReplicationPeer, IDisposable
     }
 
     public Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
-        => new ReplicationReceiver(_target, _target, _time).AnswerAsync(
+        => new ReplicationReceiver(_target, _target, _time).HandleAsync(
             Target.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys[0], request.Clone(), Stream.Null, cancel);
 
     public void Dispose() => Links.Dispose();

@@ -134,7 +134,7 @@ internal sealed class RulePair : IReplicationPeer, IDisposable
         ulong link = Link(bucket).Id;
         Must(Source, new Command { ChangeLink = new ChangeLink { Link = link, Take = true, ScanLimit = 2 } });
         (ReplicationView view, QueryResult page) = Read(bucket);
-        Delivered sent = await new PeerTarget(_source, this, _source).DeliverAsync(view, page.Links.Versions, default);
+        DeliveryResult sent = await new PeerTarget(_source, this, _source).DeliverAsync(view, page.Links.Versions, default);
         Must(Source, new Command { ChangeLink = new() { Link = link, Acknowledged = { sent.Rows }, Peer = sent.Peer } });
     }
 
@@ -152,7 +152,7 @@ internal sealed class RulePair : IReplicationPeer, IDisposable
     public Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
     {
         Requests.Add(request.ToString());
-        return new ReplicationReceiver(_target, _target).AnswerAsync(Key, request.Clone(), body ?? Stream.Null, cancel);
+        return new ReplicationReceiver(_target, _target).HandleAsync(Key, request.Clone(), body ?? Stream.Null, cancel);
     }
 
     public void Dispose()

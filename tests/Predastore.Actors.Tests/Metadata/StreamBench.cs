@@ -105,7 +105,7 @@ internal sealed class StreamBench : IDisposable
     {
         PeerMark peer = Target.Ask(new Query { ListLinked = new ListLinked { Head = read.View.Head } }).Links.Peer;
         IEnumerable<AcknowledgedEntry> rows = read.Rows.Zip(
-            answer.Links.Outcomes, (row, outcome) => read.View.Settle(row, outcome.Error));
+            answer.Links.Outcomes, (row, outcome) => read.View.Acknowledge(row, outcome.Error));
         Change(new ChangeLink { Peer = peer, Acknowledged = { rows } });
     }
 

@@ -272,7 +272,7 @@ public sealed class SiteRollbackSpecs : IDisposable
         West.Must(new Command { PutLinkKey = key });
         var call = new HistoryCall { Token = new() { Origin = 9, Number = 9, TargetOrigin = West.View.Origin } };
 
-        HistoryToken? held = await new HistoryTarget(West.Store, key, default).AnswerAsync(call);
+        HistoryToken? held = await new HistoryTarget(West.Store, key, default).HandleAsync(call);
         Assert.Equal((_pair.NowMs, false), (held?.TargetBehindMs, West.View.IsOnSafetyHold));
         AssertWarns(West, "This cluster was found to be rolled back");
     }

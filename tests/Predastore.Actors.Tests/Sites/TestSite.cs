@@ -143,11 +143,12 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
             ReplicationView view = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, _pair.NowMs);
             try
             {
-                Delivered sent = await TargetOf(view.Remote).DeliverAsync(view, page.Links.Versions, CancellationToken.None);
+                DeliveryResult sent = await TargetOf(view.Remote).DeliverAsync(view, page.Links.Versions, CancellationToken.None);
                 Task confirmed = sent.ConfirmAsync(CancellationToken.None);
                 _pair.Time.Advance(TimeSpan.FromSeconds(confirmed.IsCompleted ? 0 : 1));
                 await confirmed;
-                Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Acknowledged = { sent.Rows }, Peer = sent.Peer } });
+                Must(
+                    new Command { ChangeLink = new ChangeLink { Link = link.Id, Acknowledged = { sent.Rows }, Peer = sent.Peer } });
             }
             catch (ReplicationException)
             {
@@ -184,7 +185,7 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
 
         return request.Site is { } call
             ? new SiteReceiver(Parts).AnswerAsync(key, call, cancel)
-            : new ReplicationReceiver(Store, Store).AnswerAsync(key, request, body ?? Stream.Null, cancel);
+            : new ReplicationReceiver(Store, Store).HandleAsync(key, request, body ?? Stream.Null, cancel);
     }
 
     public void Dispose()

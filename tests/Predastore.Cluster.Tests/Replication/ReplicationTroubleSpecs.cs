@@ -33,7 +33,7 @@ public sealed class ReplicationTroubleSpecs(ITestOutputHelper output)
         {
             for (; kills < wanted; rounds++)
             {
-                // Each kill meets a link that has just sent something.
+                // Each kill meets a stream that has just sent something.
                 long sent = await SentAsync(here, above: -1);
                 await SentAsync(here, above: sent);
                 await Task.Delay(random.Next(500));

@@ -14,14 +14,14 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
 {
     private static readonly ReplicationChoice All = new(), OneToDr = new("one", "dr");
 
-    private WireDoor _door = null!;
+    private WireDoor _gateway = null!;
     private string _owner = "";
 
-    private IEnumerable<AdminAction> Admin => new ReplicationAdmin(_door.Gate).Actions();
+    private IEnumerable<AdminAction> Admin => new ReplicationAdmin(_gateway.Gate).Actions();
 
     public async Task InitializeAsync()
     {
-        _door = await WireDoor.StartAsync();
+        _gateway = await WireDoor.StartAsync();
         await SendAsync("PUT", "/one");
         await SendAsync("PUT", "/two");
         _owner = (await BucketAsync()).Owner;
@@ -29,17 +29,17 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
         await RunAsync(new Command { PutRemote = Remote("far") });
         await ReplicateAsync("one", "dr/first", "far/first");
         await ReplicateAsync("two", "dr/second");
-        foreach (ReplicationStreamRow link in await LinksAsync())
-            await RunAsync(new Command { ChangeLink = new ChangeLink { Link = link.Id, ScanLimit = 100 } });
+        foreach (ReplicationStreamRow stream in await LinksAsync())
+            await RunAsync(new Command { ChangeLink = new ChangeLink { Link = stream.Id, ScanLimit = 100 } });
     }
 
-    public async Task DisposeAsync() => await _door.DisposeAsync();
+    public async Task DisposeAsync() => await _gateway.DisposeAsync();
 
     [Fact]
-    public async Task Status_should_hold_its_time_at_the_oldest_change_and_name_a_bounded_number_of_failures()
+    public async Task Status_should_hold_its_recovery_point_at_the_oldest_change_and_name_a_bounded_number_of_failures()
     {
         long firstMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 60_000;
-        _door.Store.NowMs = () => firstMs;
+        _gateway.Store.NowMs = () => firstMs;
         for (int i = 0; i < 103; i++)
             await SendAsync("PUT", $"/one/k{i:000}", "12345");
         await FailAsync(102);
@@ -68,7 +68,7 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
             [("paused", null), ("listing", null), ("current", (bool?)true)],
             (await Admin.AskAsync(Status, All)).Outgoing.Select(one => (one.State, one.Comparing?.Deep)));
         await Admin.AskAsync(Remove, OneToDr);
-        QueryResult audit = await _door.Store.QueryAsync(new Query { ListAudit = new ListAudit { Limit = 7 } }, default);
+        QueryResult audit = await _gateway.Store.QueryAsync(new Query { ListAudit = new ListAudit { Limit = 7 } }, default);
         Assert.Equal(
             "RemoveRules Remove Resend Verify Resume Pause Pause",
             string.Join(' ', audit.Audit.Select(row => row.Action.Replace("Replication", "", StringComparison.Ordinal))));
@@ -96,9 +96,9 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     public async Task Remove_should_keep_a_rule_that_the_owner_adds_meanwhile()
     {
         // The second command is the one that writes the document.
-        _door.Store.BeforeCommand = () =>
+        _gateway.Store.BeforeCommand = () =>
         {
-            _door.Store.BeforeCommand = () => ReplicateAsync("one", "far/other");
+            _gateway.Store.BeforeCommand = () => ReplicateAsync("one", "far/other");
             return Task.CompletedTask;
         };
 
@@ -128,12 +128,12 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     public async Task Findings_should_come_in_pages_across_buckets()
     {
         await Admin.AskAsync(Verify, new ReplicationCheck());
-        foreach (ReplicationStreamRow link in await LinksAsync())
+        foreach (ReplicationStreamRow stream in await LinksAsync())
         {
-            var range = new ComparedRange { StartedMs = link.Check.StartedMs };
+            var range = new ComparedRange { StartedMs = stream.Check.StartedMs };
             range.Findings.AddRange(
                 Enumerable.Range(0, 400).Select(i => new Finding { Kind = FindingKind.FindingExtra, Key = $"{i}" }));
-            await RunAsync(new Command { ChangeLink = new ChangeLink { Link = link.Id, Compared = range } });
+            await RunAsync(new Command { ChangeLink = new ChangeLink { Link = stream.Id, Compared = range } });
         }
 
         FindingList first = await Admin.AskAsync(Findings, new FindingsRequest());
@@ -144,7 +144,7 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Choice_that_fits_nothing_or_may_be_a_slip_should_be_refused()
+    public async Task Choice_that_fits_nothing_or_may_be_a_mistake_should_be_refused()
     {
         Assert.Equal(AdminFault.NotFound, await RefusalAsync(Pause, new ReplicationChoice("two", "far")));
         Assert.Equal(AdminFault.NotFound, await RefusalAsync(Status, new ReplicationChoice("none")));
@@ -152,7 +152,7 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
         Assert.Equal(AdminFault.Invalid, await RefusalAsync(Remove, All));
         Assert.Equal(AdminFault.Invalid, await RefusalAsync(Findings, new FindingsRequest(After: "1:x")));
         Assert.All((await Admin.AskAsync(Status, All)).Outgoing, one => Assert.Equal("current", one.State));
-        _door.Store.FeatureLevel = 2;
+        _gateway.Store.FeatureLevel = 2;
         Assert.Equal(AdminFault.Refused, await RefusalAsync(Status, All));
     }
 
@@ -160,13 +160,13 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     public async Task Second_source_should_be_refused_until_it_is_shared_and_the_consent_should_be_audited()
     {
         byte[] document = Encoding.UTF8.GetBytes(Documents.Of(Documents.Rule(to: "arn:aws:s3:::dr/first")));
-        Assert.Equal(400, (await (_door.Call("PUT", "/two", document) with { Query = ["replication"] }).SendAsync()).Status);
+        Assert.Equal(400, (await (_gateway.Call("PUT", "/two", document) with { Query = ["replication"] }).SendAsync()).Status);
         Assert.Equal(AdminFault.Refused, await RefusalAsync(Share, new ReplicationShare("two", "none", "first")));
         Assert.Equal(AdminFault.NotFound, await RefusalAsync(Share, new ReplicationShare("none", "dr", "first")));
 
         await Admin.AskAsync(Share, new ReplicationShare("two", "dr", "first"));
 
-        QueryResult audit = await _door.Store.QueryAsync(new Query { ListAudit = new ListAudit { Limit = 1 } }, default);
+        QueryResult audit = await _gateway.Store.QueryAsync(new Query { ListAudit = new ListAudit { Limit = 1 } }, default);
         Assert.Equal("ShareReplicationTarget", audit.Audit[0].Action);
         await ReplicateAsync("two", "dr/first");
         Assert.Empty((await Admin.AskAsync(Status, All)).Warnings);
@@ -193,11 +193,11 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     public async Task Comparison_of_no_version_should_count_as_unverified_unless_the_bucket_is_empty()
     {
         await Admin.AskAsync(Verify, new ReplicationCheck(Remote: "dr"));
-        foreach (ReplicationStreamRow link in (await LinksAsync()).Where(link => link.Check is not null))
+        foreach (ReplicationStreamRow stream in (await LinksAsync()).Where(stream => stream.Check is not null))
         {
-            var range = new ComparedRange { StartedMs = link.Check.StartedMs, Skipped = new SkipCounts() };
-            range.Skipped.Add(link.Bucket == "one" ? SkipReason.SkipOlderThanRule : SkipReason.SkipTargetClients, 3);
-            await RunAsync(new Command { ChangeLink = new ChangeLink { Link = link.Id, Compared = range } });
+            var range = new ComparedRange { StartedMs = stream.Check.StartedMs, Skipped = new SkipCounts() };
+            range.Skipped.Add(stream.Bucket == "one" ? SkipReason.SkipOlderThanRule : SkipReason.SkipTargetClients, 3);
+            await RunAsync(new Command { ChangeLink = new ChangeLink { Link = stream.Id, Compared = range } });
         }
 
         ReplicationReport report = await Admin.AskAsync(Status, new ReplicationChoice(Remote: "dr"));
@@ -231,37 +231,38 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
 
     private async Task SendAsync(string method, string path, string body = "", params string[] query)
     {
-        S3Call call = _door.Call(method, path, Encoding.UTF8.GetBytes(body)) with { Query = query };
+        S3Call call = _gateway.Call(method, path, Encoding.UTF8.GetBytes(body)) with { Query = query };
         Assert.InRange((await call.SendAsync()).Status, 200, 204);
     }
 
     private async Task RunAsync(Command command)
-        => Assert.Equal(ResultCode.ResultOk, (await _door.Store.ExecuteAsync(command, default)).Code);
+        => Assert.Equal(ResultCode.ResultOk, (await _gateway.Store.ExecuteAsync(command, default)).Code);
 
     private Task ReplicateAsync(string bucket, params string[] destinations) => SendAsync(
         "PUT", $"/{bucket}", Documents.Of([.. destinations.Select(to => Documents.Rule(to: $"arn:aws:s3:::{to}"))]),
         "replication");
 
     private async Task<IList<ReplicationStreamRow>> LinksAsync()
-        => (await _door.Store.QueryAsync(new Query { ListLinks = new ListLinks() }, default)).Links.Links;
+        => (await _gateway.Store.QueryAsync(new Query { ListLinks = new ListLinks() }, default)).Links.Links;
 
     private async Task<BucketRow> BucketAsync()
-        => (await _door.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = "one" } }, default)).Bucket;
+        => (await _gateway.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = "one" } }, default)).Bucket;
 
     private async Task<string?> DocumentAsync()
         => (await BucketAsync()).Documents.GetValueOrDefault("replication")?.ToStringUtf8();
 
-    // The oldest versions of the first link fail.
+    // The oldest versions of the first stream fail.
     private async Task FailAsync(uint count)
     {
-        ulong link = (await LinksAsync())[0].Id;
-        QueryResult due = await _door.Store.QueryAsync(new Query { ListBacklog = new() { Link = link, Limit = count } }, default);
-        IEnumerable<AcknowledgedEntry> failed = due.Links.Versions.Select(one => new AcknowledgedEntry
+        ulong stream = (await LinksAsync())[0].Id;
+        QueryResult entry = await _gateway.Store.QueryAsync(
+            new Query { ListBacklog = new() { Link = stream, Limit = count } }, default);
+        IEnumerable<AcknowledgedEntry> failed = entry.Links.Versions.Select(one => new AcknowledgedEntry
         {
             Key = one.Backlog.Key,
             Last = one.Backlog.Last,
             Error = ReplicationError.Of(ReplicationFaultKind.Quota, "It is full."),
         });
-        await RunAsync(new Command { ChangeLink = new ChangeLink { Link = link, Acknowledged = { failed } } });
+        await RunAsync(new Command { ChangeLink = new ChangeLink { Link = stream, Acknowledged = { failed } } });
     }
 }

@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Replication;
 using Predastore.Http.Admin.Sites;
+using Predastore.Http.Replication;
 
 namespace Predastore.Http.Tests.Admin;
 
@@ -16,7 +17,8 @@ public sealed class ReplicationViewsSpecs
         ["late"] = new() { Backlog = 2, WaitingSinceMs = NowMs - 301_000 },
         ["listing"] = new() { Scanning = true, Backlog = 1, WaitingSinceMs = NowMs - 7_000 },
         ["failing"] = new() { Backlog = 1, Failing = 1, FailingSinceMs = NowMs - 9_000 },
-        ["blocked"] = new() { Error = ReplicationError.Of(ReplicationFaultKind.NoBucket, "It has no bucket b."), ErrorSinceMs = NowMs },
+        ["blocked"] =
+            new() { Error = ReplicationError.Of(ReplicationFaultKind.NoBucket, "It has no bucket b."), ErrorSinceMs = NowMs },
         ["paused"] = new() { Paused = true, CreatedMs = NowMs },
         ["restored"] = new() { Paused = true, CreatedMs = NowMs - 2000 },
         ["differs"] = new() { Checked = new StreamComparison { StartedMs = 1, EndedMs = 2, Left = 3 } },
@@ -27,10 +29,11 @@ public sealed class ReplicationViewsSpecs
     {
         var rows = new ReplicationRows(NowMs, new ReplicationChoice());
         var site = new SiteRow { Role = SiteRole.SiteStandby, UntilMs = long.MaxValue, HeardMs = NowMs };
-        var inlet = new InboundStreamRow { KeyId = "id", Bucket = "b", UntilMs = long.MaxValue };
+        var inbound = new InboundStreamRow { KeyId = "id", Bucket = "b", UntilMs = long.MaxValue };
         rows.Take(new QueryResult());
         rows.Take(new QueryResult { Site = new SitePage { Row = site } });
-        rows.Take(new QueryResult { Links = new ReplicationPage { Keys = { new ReplicationKeyRow { Id = "id" } }, InboundStreams = { inlet } } });
+        rows.Take(
+            new QueryResult { Links = new ReplicationPage { Keys = { new ReplicationKeyRow { Id = "id" } }, InboundStreams = { inbound } } });
 
         ReplicationReport sums = ReplicationViews.Sums(rows);
 
@@ -41,20 +44,21 @@ public sealed class ReplicationViewsSpecs
     [Theory]
     [InlineData("current", "current", 0, 0, null)]
     [InlineData("current sending", "sending", 300, 300, null)]
-    [InlineData("late current", "sending", 301, 301, "is 5 minutes behind, with 2 versions still to send")]
+    [InlineData("late current", "sending", 301, 301, "is 5 minutes behind, with 2 versions pending")]
     [InlineData("current listing", "listing", null, 7, null)]
     [InlineData("failing current", "failing", 9, 9, "fails for 1 version.")]
-    [InlineData("current blocked", "blocked", 0, 0, "The reason is no bucket: It has no bucket b. Create the bucket there.")]
-    [InlineData("current paused", "paused", 0, 0, "is paused for 1 bucket. 's3d admin replication resume --remote dr'")]
+    [InlineData("current blocked", "blocked", 0, 0, "Cause: no bucket: It has no bucket b. Create the target bucket.")]
+    [InlineData("current paused", "paused", 0, 0, "is paused for 1 bucket. Resume it with 's3d admin replication resume --remote dr'")]
     [InlineData("restored", "paused", 0, 0, "A restore pauses all replication")]
-    [InlineData("current differs", "current", 0, 0, "has left 3 differences")]
-    public void Sum_should_show_its_worst_bucket(string links, string state, int? ageOfPromise, double lag, string? warning)
+    [InlineData("current differs", "current", 0, 0, "left 3 differences")]
+    public void Total_should_show_its_worst_bucket(string streams, string state, int? ageOfPromise, double lag, string? warning)
     {
         var rows = new ReplicationRows(NowMs, new ReplicationChoice());
         rows.Take(new QueryResult
         {
             Cluster = new ClusterRow { RestoredMs = NowMs - 1000 },
-            Links = new ReplicationPage { Links = { links.Split(' ').Select(name => new ReplicationStreamRow(Links[name]) { Remote = "dr" }) } },
+            Links = new ReplicationPage { Links = { streams.Split(' ')
+                .Select(name => new ReplicationStreamRow(Links[name]) { Remote = "dr" }) } },
         });
 
         ReplicationReport sums = ReplicationViews.Sums(rows);
@@ -68,7 +72,7 @@ public sealed class ReplicationViewsSpecs
     }
 
     [Fact]
-    public void Source_should_have_no_time_while_one_of_its_buckets_has_none()
+    public void Source_should_have_no_recovery_point_while_one_of_its_buckets_has_none()
     {
         var rows = new ReplicationRows(NowMs, new ReplicationChoice());
         rows.Take(new QueryResult());
@@ -87,22 +91,23 @@ public sealed class ReplicationViewsSpecs
     }
 
     [Fact]
-    public void Primary_should_have_one_line_whose_time_waits_for_settings_and_nothing_incoming()
+    public void Primary_should_have_one_line_whose_recovery_point_waits_for_settings_and_nothing_incoming()
     {
         var rows = new ReplicationRows(NowMs, new ReplicationChoice());
         var site = new SiteRow { Role = SiteRole.SitePrimary, Era = 2, Settings = new() { Number = 1 } };
         site.ChangedSinceMs = NowMs - 5000;
-        var links = Enumerable.Range(1, 3).Select(id => new ReplicationStreamRow { Id = (ulong)id, Remote = "b", Site = true });
-        rows.Take(new QueryResult { Links = new ReplicationPage { Links = { links } } });
+        var streams = Enumerable.Range(1, 3).Select(id => new ReplicationStreamRow { Id = (ulong)id, Remote = "b", Site = true });
+        rows.Take(new QueryResult { Links = new ReplicationPage { Links = { streams } } });
         rows.Take(new QueryResult { Counters = new Counters(), Site = new SitePage { Row = site, Progress = new() } });
         rows.Take(new QueryResult
         {
-            Links = new() { Keys = { new ReplicationKeyRow { Id = "1", Site = true } }, InboundStreams = { new InboundStreamRow { KeyId = "1" } } },
+            Links =
+                new() { Keys = { new ReplicationKeyRow { Id = "1", Site = true } }, InboundStreams = { new InboundStreamRow { KeyId = "1" } } },
         });
 
         ReplicationReport sums = ReplicationViews.Sums(rows);
 
-        Assert.Equal(3, Assert.Single(ReplicationViews.Lines(rows, sumsSite: true)).Length);
+        Assert.Equal(3, Assert.Single(ReplicationViews.Groups(rows, sumsSite: true)).Length);
         Assert.Equal(new ReplicationSite("primary", 2, "", DateTimeOffset.FromUnixTimeMilliseconds(NowMs - 5000)), sums.Site);
         Assert.Equal((sums.Site!.CompleteUntil, 5.0), (sums.Outgoing[0].CompleteUntil, sums.Outgoing[0].LagSeconds));
         Assert.Empty(sums.Incoming);

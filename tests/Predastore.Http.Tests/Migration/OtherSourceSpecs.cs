@@ -5,6 +5,7 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Admin.Remotes;
 using Predastore.Http.Migration;
+using Predastore.Http.Remotes;
 using Predastore.Http.Replication;
 using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Remotes;
@@ -120,7 +121,8 @@ public sealed class OtherSourceSpecs
             : Error(501, "NotImplemented"));
         await using WireDoor gateway = await WireDoor.StartAsync();
         AdminAction[] actions =
-            [.. new RemoteAdmin(gateway.Gate).Actions(), .. new MigrationAdmin(gateway.Gate, WireDoor.Main.Account.Id).Actions()];
+            [.. new RemoteAdmin(gateway.Gate, new ReplicationPeers(gateway.Gate.Masters, gateway.Gate.Time).TestKeyAsync)
+                .Actions(), .. new MigrationAdmin(gateway.Gate, WireDoor.Main.Account.Id).Actions()];
         await actions.AskAsync(
             RemoteActions.Set, new RemoteChange("old", store.Address, "key", "secret") { PlainHttp = true, SkipTest = true });
         var start = new MigrationStart("old", ["photos"]) { NoUsers = true };

@@ -17,35 +17,35 @@ using static Predastore.Http.Tests.Replication.Documents;
 
 namespace Predastore.Http.Tests.Replication;
 
-/// <summary>Put, Get and DeleteBucketReplication, with the real metadata and a target that answers as it is told.</summary>
+/// <summary>Put, Get and DeleteBucketReplication, with the real metadata and a target that responds as it is told.</summary>
 public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
 {
     private const string Bucket = "photos", Secret = "connect to hidden.test failed";
 
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
     private readonly List<ReplicationView> _asked = [];
-    private Func<CancellationToken, Task> _answer = _ => Task.CompletedTask;
-    private WireDoor _door = null!;
+    private Func<CancellationToken, Task> _response = _ => Task.CompletedTask;
+    private WireDoor _gateway = null!;
 
     public async Task InitializeAsync()
     {
-        _door = await WireDoor.StartAsync(time: _time);
-        _door.Gate.LinkTargets = _ => this;
-        await AllowAsync(_door);
-        Assert.Equal(200, (await _door.Call("PUT", $"/{Bucket}").SendAsync()).Status);
+        _gateway = await WireDoor.StartAsync(time: _time);
+        _gateway.Gate.LinkTargets = _ => this;
+        await AllowAsync(_gateway);
+        Assert.Equal(200, (await _gateway.Call("PUT", $"/{Bucket}").SendAsync()).Status);
     }
 
-    public async Task DisposeAsync() => await _door.DisposeAsync();
+    public async Task DisposeAsync() => await _gateway.DisposeAsync();
 
     [Fact]
-    public async Task Rules_should_become_links_come_back_as_they_were_sent_and_go_with_their_links()
+    public async Task Rules_should_become_streams_come_back_as_they_were_sent_and_go_with_their_streams()
     {
         Assert.Equal(200, (await PutAsync(Of(Rule("<Prefix>a/</Prefix>"), Rule("<ID>two</ID>", Copies + "-2")))).Status);
 
-        ReplicationConfiguration shown = (await _door.AsMain().GetBucketReplicationAsync(
+        ReplicationConfiguration shown = (await _gateway.AsMain().GetBucketReplicationAsync(
             new GetBucketReplicationRequest { BucketName = Bucket })).Configuration;
         Assert.Equal(("arn:aws:iam::1:role/r", 32, "two"), (shown.Role, shown.Rules[0].Id.Length, shown.Rules[1].Id));
-        Assert.Equal(["copies", "copies-2"], (await LinksAsync()).Select(link => link.Target));
+        Assert.Equal(["copies", "copies-2"], (await LinksAsync()).Select(stream => stream.Target));
         Assert.Equal(["copies", "copies-2"], _asked.Select(view => view.Head.Target));
         Assert.Equal(200, (await PutAsync((await SendAsync("GET")).Body)).Status);
         Assert.Equal(2, _asked.Count);
@@ -56,42 +56,42 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     }
 
     [Fact]
-    public async Task Rule_should_not_be_shown_after_an_administrator_has_removed_its_link()
+    public async Task Rule_should_not_be_shown_after_an_administrator_has_removed_its_stream()
     {
         await PutAsync(Of(Rule("<ID>one</ID>"), Rule("<ID>two</ID>", Copies + "-2")));
         var update = new UpdateBucket { Name = Bucket, Links = new BucketLinks { Items = { (await LinksAsync())[1] } } };
-        await _door.Store.ExecuteAsync(new Command { UpdateBucket = update }, default);
+        await _gateway.Store.ExecuteAsync(new Command { UpdateBucket = update }, default);
         Assert.Equal("two", (await SendAsync("GET")).Element("ID"));
 
         update.Links.Items.Clear();
-        await _door.Store.ExecuteAsync(new Command { UpdateBucket = update }, default);
+        await _gateway.Store.ExecuteAsync(new Command { UpdateBucket = update }, default);
         Assert.Equal(404, (await SendAsync("GET")).Status);
     }
 
     [Fact]
-    public async Task Owner_should_learn_the_class_of_a_fault_and_only_the_log_its_words()
+    public async Task Owner_should_learn_the_class_of_a_fault_and_only_the_log_its_text()
     {
         ReplicationFaultKind[] faults = Enum.GetValues<ReplicationFaultKind>();
         Assert.Distinct(faults.Select(ReplicationFaultTexts.Advice));
         foreach (ReplicationFaultKind fault in faults)
         {
-            _answer = _ => throw new ReplicationException(fault, Secret);
-            RawAnswer answer = await PutAsync(Of(Rule()));
+            _response = _ => throw new ReplicationException(fault, Secret);
+            RawAnswer response = await PutAsync(Of(Rule()));
             Assert.Equal(
                 (400, $"The bucket cannot replicate to dr/copies. {ReplicationFaultTexts.Advice(fault)}"),
-                (answer.Status, answer.Element("Message")));
-            Assert.DoesNotContain("hidden", answer.Body, StringComparison.Ordinal);
+                (response.Status, response.Element("Message")));
+            Assert.DoesNotContain("hidden", response.Body, StringComparison.Ordinal);
         }
 
         Assert.Empty(await LinksAsync());
-        Assert.Contains(_door.News, line => line.Contains(Secret, StringComparison.Ordinal));
+        Assert.Contains(_gateway.News, line => line.Contains(Secret, StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task Silent_target_should_refuse_only_a_new_destination()
     {
         await PutAsync(Of(Rule()));
-        _answer = cancel =>
+        _response = cancel =>
         {
             _time.Advance(BucketReplication.TestTimeout);
             return Task.Delay(Timeout.Infinite, cancel);
@@ -107,7 +107,7 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     public async Task Target_that_refuses_should_not_keep_the_owner_from_disabling_its_rule()
     {
         await PutAsync(Of(Rule()));
-        _answer = _ => throw new ReplicationException(ReplicationFaultKind.Denied, Secret);
+        _response = _ => throw new ReplicationException(ReplicationFaultKind.Denied, Secret);
 
         Assert.Equal(400, (await PutAsync(Of(Rule("<Prefix>a/</Prefix>")))).Status);
         Assert.Equal(200, (await PutAsync(Of(Rule(status: "Disabled")))).Status);
@@ -119,11 +119,11 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     {
         string document = Of(Rule(to: "arn:aws:s3:::far/copies"));
         RawAnswer missing = await PutAsync(document);
-        await AllowAsync(_door, "far", WireDoor.Other);
-        RawAnswer foreign = await PutAsync(document);
+        await AllowAsync(_gateway, "far", WireDoor.Other);
+        RawAnswer thirdParty = await PutAsync(document);
 
-        Assert.Equal((400, missing.Element("Message")), (foreign.Status, foreign.Element("Message")));
-        Assert.EndsWith("It may use dr/copies*.", foreign.Element("Message"), StringComparison.Ordinal);
+        Assert.Equal((400, missing.Element("Message")), (thirdParty.Status, thirdParty.Element("Message")));
+        Assert.EndsWith("It may use dr/copies*.", thirdParty.Element("Message"), StringComparison.Ordinal);
         Assert.Equal(400, (await PutAsync(Of(Rule(to: "arn:aws:s3:::dr/others")))).Status);
         Assert.Empty(_asked);
     }
@@ -133,7 +133,7 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     {
         string document = Of(Rule(Status("DeleteReplication", "Enabled")));
         Assert.Contains("--deletes", (await PutAsync(document)).Element("Message"), StringComparison.Ordinal);
-        await AllowAsync(_door, deletes: true);
+        await AllowAsync(_gateway, deletes: true);
         Assert.Equal(200, (await PutAsync(document)).Status);
     }
 
@@ -147,7 +147,7 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
         await SetPolicyAsync("Deny", action, $"{Bucket}/{keys}", more);
 
         Assert.Equal("AccessDenied", (await PutAsync(Of(Rule("<Prefix>b/</Prefix>"), Rule("<Prefix>a/</Prefix>")))).Code);
-        Assert.Contains(_door.News, line => line.Contains("statement 1", StringComparison.Ordinal));
+        Assert.Contains(_gateway.News, line => line.Contains("statement 1", StringComparison.Ordinal));
         Assert.Empty(_asked);
         Assert.Equal(beside, (await PutAsync(Of(Rule("<Prefix>a/open/</Prefix>")))).Status);
     }
@@ -182,12 +182,12 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     [InlineData(ReplicationStatus.ReplicationReplica, "REPLICA")]
     public async Task Get_and_head_should_say_the_status(ReplicationStatus status, string? header)
     {
-        await _door.Call("PUT", $"/{Bucket}/k").SendAsync();
-        _door.Store.Bend = (_, answer) => answer.Replication = status;
+        await _gateway.Call("PUT", $"/{Bucket}/k").SendAsync();
+        _gateway.Store.Bend = (_, response) => response.Replication = status;
         foreach (string method in (string[])["GET", "HEAD"])
         {
-            RawAnswer answer = await _door.Call(method, $"/{Bucket}/k").SendAsync();
-            Assert.Equal(header, answer.Headers.GetValueOrDefault("x-amz-replication-status"));
+            RawAnswer response = await _gateway.Call(method, $"/{Bucket}/k").SendAsync();
+            Assert.Equal(header, response.Headers.GetValueOrDefault("x-amz-replication-status"));
         }
     }
 
@@ -196,12 +196,12 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     [InlineData("s3:Replication:OperationFailedReplication")]
     public async Task Rules_and_their_event_should_wait_for_the_upgrade(string name)
     {
-        await _door.Store.ExecuteAsync(new Command { PutTarget = new TargetRow { Name = "hook" } }, default);
+        await _gateway.Store.ExecuteAsync(new Command { PutTarget = new TargetRow { Name = "hook" } }, default);
         string document = "<NotificationConfiguration><QueueConfiguration><Queue>arn:aws:sqs:::hook</Queue>"
             + $"<Event>{name}</Event></QueueConfiguration></NotificationConfiguration>";
         Assert.Equal(200, (await SendAsync("PUT", document, setting: "notification")).Status);
 
-        _door.Store.FeatureLevel = Feature.Links - 1;
+        _gateway.Store.FeatureLevel = Feature.Links - 1;
         Assert.Equal(501, (await SendAsync("PUT", document, setting: "notification")).Status);
         Assert.Equal((501, 404, 204), ((await PutAsync(Of(Rule()))).Status, (await SendAsync("GET")).Status,
             (await SendAsync("DELETE")).Status));
@@ -210,7 +210,8 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     [Fact]
     public void Event_of_a_failure_should_name_the_destination_and_the_class_of_the_fault()
     {
-        var row = new EventRow { Name = EventNames.ReplicationFailed, Destination = "dr/copies", Fault = (uint)ReplicationFaultKind.Quota };
+        var row =
+            new EventRow { Name = EventNames.ReplicationFailed, Destination = "dr/copies", Fault = (uint)ReplicationFaultKind.Quota };
         Assert.Contains(
             """ "replicationEventData":{"destinationBucket":"arn:aws:s3:::dr/copies","failureReason":"Quota"}""".Trim(),
             Encoding.UTF8.GetString(EventMessage.Of(new ClusterRow(), "hook", [row]).Body), StringComparison.Ordinal);
@@ -219,8 +220,8 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     [Fact]
     public async Task Tiering_should_be_refused_with_what_to_do_instead()
     {
-        RawAnswer answer = await SendAsync("PUT", "<IntelligentTieringConfiguration/>", setting: "intelligent-tiering");
-        Assert.Equal((501, StorageClasses.NoTiering), (answer.Status, answer.Element("Message")));
+        RawAnswer response = await SendAsync("PUT", "<IntelligentTieringConfiguration/>", setting: "intelligent-tiering");
+        Assert.Equal((501, StorageClasses.NoTiering), (response.Status, response.Element("Message")));
     }
 
     [Fact]
@@ -242,21 +243,24 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     {
         lock (_asked)
             _asked.Add(view);
-        return _answer(cancel);
+        return _response(cancel);
     }
 
-    Task<PeerMark?> IReplicationTarget.GreetAsync(ReplicationView view, CancellationToken cancel) => throw new NotSupportedException();
-
-    Task<Delivered> IReplicationTarget.DeliverAsync(ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
+    Task<PeerMark?> IReplicationTarget.HeartbeatAsync(ReplicationView view, CancellationToken cancel)
         => throw new NotSupportedException();
 
-    Task<Compared> IReplicationTarget.CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)
+    Task<DeliveryResult> IReplicationTarget.DeliverAsync(
+        ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
+        => throw new NotSupportedException();
+
+    Task<ComparisonResult> IReplicationTarget.CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)
         => throw new NotSupportedException();
 
     private Task<RawAnswer> PutAsync(string document) => SendAsync("PUT", document);
 
     private Task<RawAnswer> SendAsync(string method, string body = "", AccessKey? who = null, string setting = "replication")
-        => (_door.Call(method, $"/{Bucket}", Encoding.UTF8.GetBytes(body)) with { Query = [setting], Key = who ?? WireDoor.Main })
+        => (_gateway.Call(
+            method, $"/{Bucket}", Encoding.UTF8.GetBytes(body)) with { Query = [setting], Key = who ?? WireDoor.Main })
             .SendAsync();
 
     private async Task<AccessKey> UserAsync(string policy)
@@ -272,7 +276,7 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     }
 
     private async Task<IReadOnlyList<ImportResult>> ImportAsync(IReadOnlyList<ImportedItem> items)
-        => (await new IdentityAdmin(_door.Gate, WireDoor.Main.Account.Id).Actions()
+        => (await new IdentityAdmin(_gateway.Gate, WireDoor.Main.Account.Id).Actions()
             .AskAsync(IdentityActions.Import, new ImportRequest { Items = items })).Results;
 
     private async Task SetPolicyAsync(string effect, string action, string resource, string more = "")
@@ -285,5 +289,5 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     }
 
     private async Task<IList<BucketLink>> LinksAsync()
-        => (await _door.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = Bucket } }, default)).Bucket.Links;
+        => (await _gateway.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = Bucket } }, default)).Bucket.Links;
 }

@@ -21,7 +21,8 @@ public sealed class DifferingBytesSpecs
         using ModelStore source = new(), target = new();
         var key = new ReplicationKeyRow { Id = "LINK-00000000000000000001", Name = "a", Buckets = { "*" }, Deletes = true };
         await target.ExecuteAsync(new Command { PutLinkKey = key }, default);
-        var head = new ReplicationHeader { KeyId = key.Id, Source = "a", Target = "b", Origin = 77, ClusterId = ByteString.CopyFrom(1) };
+        var head =
+            new ReplicationHeader { KeyId = key.Id, Source = "a", Target = "b", Origin = 77, ClusterId = ByteString.CopyFrom(1) };
         (BucketRow bucket, VersionRow row) = await PutAsync(source, here, null, null);
         await PutAsync(target, there, row, head);
         var receiving = new SendingStore(target)
@@ -37,14 +38,16 @@ public sealed class DifferingBytesSpecs
         var peer = new PeerTarget(new SendingStore(source), new Peer(new ReplicationReceiver(receiving, null!), key), null!);
         var range = new ReplicatedRange(ByteString.Empty, ByteString.Empty, [new BacklogVersion { Version = row }], Deep: true);
 
-        Compared compared = await peer.CompareAsync(
-            new ReplicationView(new ReplicationStreamRow(), bucket, new RemoteRow(), head, 0), range with { Repair = repairs }, default);
+        ComparisonResult compared = await peer.CompareAsync(
+            new ReplicationView(new ReplicationStreamRow(), bucket, new RemoteRow(), head, 0), range with { Repair = repairs },
+            default);
 
         Assert.Equal((after, kind), (Encoding.UTF8.GetString(target.Stored.Single()), Assert.Single(compared.Findings).Kind));
     }
 
     // The ETag is always that of the text "right". With a head, the version is a replica.
-    private static async Task<(BucketRow, VersionRow)> PutAsync(ModelStore store, string text, VersionRow? row, ReplicationHeader? head)
+    private static async Task<(BucketRow, VersionRow)> PutAsync(
+        ModelStore store, string text, VersionRow? row, ReplicationHeader? head)
     {
         var create = new Command { CreateBucket = new CreateBucket { Name = "b", Owner = "me" } };
         BucketRow bucket = (await store.ExecuteAsync(create, default)).Bucket;
@@ -61,6 +64,6 @@ public sealed class DifferingBytesSpecs
     private sealed class Peer(ReplicationReceiver receiver, ReplicationKeyRow key) : IReplicationPeer
     {
         public Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
-            => receiver.AnswerAsync(key, request.Clone(), body ?? Stream.Null, cancel);
+            => receiver.HandleAsync(key, request.Clone(), body ?? Stream.Null, cancel);
     }
 }

@@ -22,7 +22,7 @@ internal static class Documents
     public static string Status(string element, string status) => $"<{element}><Status>{status}</Status></{element}>";
 
     /// <summary>Adds a remote on which an account may use all buckets that begin with "copies".</summary>
-    public static async Task AllowAsync(WireDoor door, string name = "dr", AccessKey? who = null, bool deletes = false)
+    public static async Task AllowAsync(WireDoor gateway, string name = "dr", AccessKey? who = null, bool deletes = false)
     {
         var remote = new RemoteRow
         {
@@ -33,7 +33,7 @@ internal static class Documents
             Allows = { new RemoteAllowance { Account = (who ?? WireDoor.Main).Account.Id, Pattern = "copies*" } },
             Deletes = deletes,
         };
-        CommandResult result = await door.Store.ExecuteAsync(new Command { PutRemote = remote }, default);
+        CommandResult result = await gateway.Store.ExecuteAsync(new Command { PutRemote = remote }, default);
         Assert.Equal((ResultCode.ResultOk, ""), (result.Code, result.Message));
     }
 }

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Predastore.Http.Tests.Replication;
 
-/// <summary>A server on loopback that gives one answer to everything.</summary>
+/// <summary>A server on loopback that gives one response to everything.</summary>
 internal sealed class OtherServer(WebApplication server) : IAsyncDisposable
 {
     public string Address => server.Urls.Single();

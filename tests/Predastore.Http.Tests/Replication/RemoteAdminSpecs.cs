@@ -3,23 +3,24 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Admin.Remotes;
 using Predastore.Http.Migration;
+using Predastore.Http.Remotes;
 using Predastore.Http.Replication;
 using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Replication;
 
-/// <summary>The gate is its own remote, so one is enough for both ends.</summary>
+/// <summary>The gateway is its own remote, so one is enough for both ends.</summary>
 public sealed class RemoteAdminSpecs : IAsyncLifetime
 {
     private static readonly Acceptance Photos = new("main") { Buckets = ["photos-*"] };
     private static readonly Allowance Allowed = new(WireDoor.Main.Account.Id, "photos-*");
 
-    private WireDoor _door = null!;
+    private WireDoor _gateway = null!;
 
-    public async Task InitializeAsync() => _door = await WireDoor.StartAsync();
+    public async Task InitializeAsync() => _gateway = await WireDoor.StartAsync();
 
-    public async Task DisposeAsync() => await _door.DisposeAsync();
+    public async Task DisposeAsync() => await _gateway.DisposeAsync();
 
     [Fact]
     public async Task Key_should_be_shown_once_and_work_until_it_is_revoked()
@@ -50,8 +51,8 @@ public sealed class RemoteAdminSpecs : IAsyncLifetime
 
         known = (await AskAsync(RemoteActions.Set, new RemoteChange("dr") { Allow = [], Deletes = false })).Remotes[0];
         Assert.Equal((0, false, remote.KeyId), (known.Allow.Count, known.Deletes, known.KeyId));
-        RemoteRow row = (await _door.Store.QueryAsync(new Query { ListMoves = new ListMoves() }, default)).Moves.Remotes[0];
-        Assert.Equal(remote.Secret, System.Text.Encoding.UTF8.GetString(_door.Gate.Masters.UnwrapSecret(row.Secret.Span)));
+        RemoteRow row = (await _gateway.Store.QueryAsync(new Query { ListMoves = new ListMoves() }, default)).Moves.Remotes[0];
+        Assert.Equal(remote.Secret, System.Text.Encoding.UTF8.GetString(_gateway.Gate.Masters.UnwrapSecret(row.Secret.Span)));
     }
 
     [Fact]
@@ -65,22 +66,22 @@ public sealed class RemoteAdminSpecs : IAsyncLifetime
         await RefusedAsync(RemoteActions.Set, remote with { Allow = [Allowed with { Pattern = "Photos?" }] }, "A bucket pattern");
         await RefusedAsync(RemoteActions.Set, remote with { Allow = [null!] }, "Each --allow");
         await RefusedAsync(RemoteActions.Set, remote with { BytesPerSecond = -1 }, "bytes per second");
-        await RefusedAsync(RemoteActions.Accept, new Acceptance("other"), "Say what the key is for");
-        await RefusedAsync(RemoteActions.Accept, new Acceptance("main") { Deletes = true }, "Say what the key is for");
+        await RefusedAsync(RemoteActions.Accept, new Acceptance("other"), "Specify the scope of the key");
+        await RefusedAsync(RemoteActions.Accept, new Acceptance("main") { Deletes = true }, "Specify the scope of the key");
         await RefusedAsync(RemoteActions.Accept, new Acceptance("main") { Site = true }, "Revoke it first");
-        await RefusedAsync(RemoteActions.Accept, Photos with { Site = true }, "leave --bucket out");
+        await RefusedAsync(RemoteActions.Accept, Photos with { Site = true }, "omit --bucket");
         await RefusedAsync(RemoteActions.Accept, Photos with { Buckets = [""] }, "A bucket pattern");
         await RefusedAsync(RemoteActions.Accept, Photos with { Name = "a b" }, "The name");
         RemoteList list = await AskAsync(RemoteActions.List, new NoArguments());
         Assert.Empty(list.Remotes);
         Assert.False(Assert.Single(list.Accepted).Deletes);
 
-        _door.Store.FeatureLevel = Feature.Links - 1;
+        _gateway.Store.FeatureLevel = Feature.Links - 1;
         await RefusedAsync(RemoteActions.Accept, Photos, "being upgraded");
     }
 
     [Fact]
-    public async Task Move_should_refuse_a_remote_with_a_link_key()
+    public async Task Migration_should_refuse_a_remote_with_a_replication_key()
     {
         await AskAsync(RemoteActions.Set, await IssueAsync());
         await RefusedAsync(MigrationActions.Start, new MigrationStart("dr"), "cannot read");
@@ -91,20 +92,22 @@ public sealed class RemoteAdminSpecs : IAsyncLifetime
     {
         RemoteChange remote = await IssueAsync();
         await AskAsync(RemoteActions.Set, remote with { Allow = [Allowed] });
-        var link = new BucketLink { Remote = "dr", Target = "photos-1", Rules = { new ReplicationFilter() } };
-        var update = new UpdateBucket { Name = await _door.BucketAsync(true), Links = new BucketLinks { Items = { link } } };
-        Assert.Equal(ResultCode.ResultOk, (await _door.Store.ExecuteAsync(new Command { UpdateBucket = update }, default)).Code);
+        var stream = new BucketLink { Remote = "dr", Target = "photos-1", Rules = { new ReplicationFilter() } };
+        var update = new UpdateBucket { Name = await _gateway.BucketAsync(true), Links = new BucketLinks { Items = { stream } } };
+        Assert.Equal(
+            ResultCode.ResultOk, (await _gateway.Store.ExecuteAsync(new Command { UpdateBucket = update }, default)).Code);
         await RefusedAsync(RemoteActions.Set, remote with { KeyId = "AKIAOTHER", SkipTest = true }, "another kind of key");
     }
 
     private async Task<RemoteChange> IssueAsync()
     {
         Accepted issued = await AskAsync(RemoteActions.Accept, Photos);
-        return new RemoteChange("dr", $"http://{_door.Plain}", issued.Key.KeyId, issued.Secret) { PlainHttp = true };
+        return new RemoteChange("dr", $"http://{_gateway.Plain}", issued.Key.KeyId, issued.Secret) { PlainHttp = true };
     }
 
     private Task<TAnswer> AskAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> contract, TRequest request)
-        => new RemoteAdmin(_door.Gate).Actions().Concat(new MigrationAdmin(_door.Gate, Allowed.Account!).Actions())
+        => new RemoteAdmin(_gateway.Gate, new ReplicationPeers(_gateway.Gate.Masters, _gateway.Gate.Time).TestKeyAsync).Actions()
+            .Concat(new MigrationAdmin(_gateway.Gate, Allowed.Account!).Actions())
             .AskAsync(contract, request);
 
     private async Task RefusedAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> contract, TRequest request, string words)

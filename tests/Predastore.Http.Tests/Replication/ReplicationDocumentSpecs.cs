@@ -63,10 +63,11 @@ public sealed class ReplicationDocumentSpecs
     [InlineData("<Filter/><DeleteReplication><Status>Enabled</Status></DeleteReplication>" + NoMarkers, false, true)]
     [InlineData("<Filter><Prefix/><And/><Tag/></Filter><DeleteReplication><Status/></DeleteReplication>" + Markers, true, true)]
     public void Deletions_should_follow_the_markers_unless_the_rule_says_otherwise(string parts, bool markers, bool deletes)
-        => Assert.Equal(new ReplicationFilter { Markers = markers, Deletes = deletes }, Update(Of(Rule(parts))).Links.Items[0].Rules[0]);
+        => Assert.Equal(
+            new ReplicationFilter { Markers = markers, Deletes = deletes }, Update(Of(Rule(parts))).Links.Items[0].Rules[0]);
 
     [Fact]
-    public void Rule_should_carry_what_it_says_of_the_copies_and_accept_what_holds_anyway()
+    public void Rule_should_carry_what_it_says_of_the_replicas_and_accept_what_holds_anyway()
     {
         string parts = $"<Filter><And><Prefix>p/</Prefix>{Tag}</And></Filter>{NoMarkers}"
             + Status("ExistingObjectReplication", "Enabled") + Criteria("SseKmsEncryptedObjects", "Enabled");
@@ -99,12 +100,12 @@ public sealed class ReplicationDocumentSpecs
             var version = new VersionRow { Key = prefixes[random.Next(prefixes.Length)] + "x" };
             version.Tags.Add(new Pair { Name = "k", Value = random.Next(2) == 0 ? "v" : "w" });
 
-            Assert.Equal(rules.Select(rule => rule.Target).Distinct(), update.Links.Items.Select(link => link.Target));
-            Assert.All(update.Links.Items, link => Assert.Equal(
-                rules.Where(rule => rule.Enabled && rule.Target == link.Target && (!rule.Tagged || version.Tags[0].Value == "v")
+            Assert.Equal(rules.Select(rule => rule.Target).Distinct(), update.Links.Items.Select(stream => stream.Target));
+            Assert.All(update.Links.Items, stream => Assert.Equal(
+                rules.Where(rule => rule.Enabled && rule.Target == stream.Target && (!rule.Tagged || version.Tags[0].Value == "v")
                         && version.Key.StartsWith(rule.Prefix, StringComparison.Ordinal))
                     .OrderBy(rule => rule.Priority).LastOrDefault().Class,
-                link.RuleOf(version)?.StorageClass));
+                stream.RuleOf(version)?.StorageClass));
             Assert.Equal(update, ReplicationDocument.Read(update.PutDocuments["replication"].Memory).ToUpdate());
         });
     }

@@ -3,13 +3,13 @@ using Predastore.Simulation.Tests.Raft;
 
 namespace Predastore.Simulation.Tests.Replication;
 
-/// <summary>The bound of the due rows, and the counts that the row of their link shows.</summary>
+/// <summary>The bound of the backlog entries, and the counts that the row of their stream shows.</summary>
 internal static class BacklogEntries
 {
-    public static List<BacklogVersion> Of(SimCluster cluster, ulong link, bool failing)
+    public static List<BacklogVersion> Of(SimCluster cluster, ulong stream, bool failing)
     {
         List<BacklogVersion> rows = [];
-        var query = new ListBacklog { Link = link, Failing = failing, Limit = 1_000 };
+        var query = new ListBacklog { Link = stream, Failing = failing, Limit = 1_000 };
         QueryResult page;
         do
         {
@@ -21,21 +21,21 @@ internal static class BacklogEntries
         return rows;
     }
 
-    public static void Check(SimCluster cluster, ReplicationStreamRow link)
+    public static void Check(SimCluster cluster, ReplicationStreamRow stream)
     {
-        List<BacklogVersion> failing = Of(cluster, link.Id, failing: true);
-        List<BacklogVersion> rows = [.. Of(cluster, link.Id, failing: false), .. failing];
+        List<BacklogVersion> failing = Of(cluster, stream.Id, failing: true);
+        List<BacklogVersion> rows = [.. Of(cluster, stream.Id, failing: false), .. failing];
         (long, long, long) counted = (rows.Count, failing.Count, rows.Sum(row => (long)row.Backlog.Size));
         InvariantException.Check(
-            counted == (link.Backlog, link.Failing, link.BacklogBytes),
-            $"The due rows, failing rows and bytes are {counted} in {Brief.Of(link)}");
+            counted == (stream.Backlog, stream.Failing, stream.BacklogBytes),
+            $"The due rows, failing rows and bytes are {counted} in {Brief.Of(stream)}");
         InvariantException.Check(
             rows.DistinctBy(row => (row.Backlog.Key, row.Backlog.Slot)).Count() == rows.Count,
-            $"A version is due twice on link {link.Id}");
+            $"A version is due twice on link {stream.Id}");
         foreach (BacklogVersion row in rows.Where(row => row.Version is null))
         {
             InvariantException.Check(
-                !row.Backlog.SlotWasEmpty || row.Backlog.First <= link.Taken,
+                !row.Backlog.SlotWasEmpty || row.Backlog.First <= stream.Taken,
                 $"A version that came and went unsent has left {Brief.Of(row.Backlog)}");
         }
     }

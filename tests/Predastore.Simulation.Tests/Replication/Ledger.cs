@@ -31,7 +31,7 @@ internal sealed record SlotState(VersionRow Row, string? Print, Cause Cause, lon
 internal sealed record SlotChange(Slot Slot, SlotState? Before, SlotState After);
 
 /// <summary>
-/// All that the versions of a cluster have been. It reads the batches of the database, and asks no code of links.
+/// All that the versions of a cluster have been. It reads the batches of the database, and asks no code of streams.
 /// </summary>
 internal sealed class Ledger(SimCluster cluster)
 {

@@ -9,7 +9,7 @@ using Predastore.Simulation.Tests.Raft;
 namespace Predastore.Simulation.Tests.Replication;
 
 /// <summary>
-/// The shards and the keyring of a cluster. A key is the name of the cluster, so one that was not wrapped anew shows.
+/// The shards and the keyring of a cluster. A key is the name of the cluster, so one that was not rewrapped shows.
 /// </summary>
 internal sealed class MemoryBytes(string cluster) : IReplicationKeyring
 {

@@ -14,9 +14,9 @@ internal static class MergeLaws
     /// Clients make some requests. Their offers arrive in the given order, and then all of them in a random one.
     /// </summary>
     /// <exception cref="InvariantException">The target has other rows than the source.</exception>
-    public static void Check(LinkSettings settings, int requests, int[] order)
+    public static void Check(ReplicationSettings settings, int requests, int[] order)
     {
-        using var world = new LinkWorld(settings with { Keys = 2 });
+        using var world = new ReplicationWorld(settings with { Keys = 2 });
         int kind = world.Random.Next(4);
         using SimCluster source = new(world, "east"), target = new(world, "west");
         var client = new SimClient(world, source);
@@ -24,17 +24,17 @@ internal static class MergeLaws
             maker.Make(Bucket, (Versioning)(kind % 3), locks: kind == 3);
         target.Must(
             new Command { PutLinkKey = new ReplicationKeyRow { Id = KeyId, Name = "east", Buckets = { Bucket }, Deletes = true } });
-        ulong link = Link(source);
+        ulong stream = Link(source);
         List<LinkOffer> offers = [];
         for (int i = 0; i < requests; i++)
         {
             world.Leap(100);
             client.Work(source.Rows.Bucket(Bucket)!);
-            offers.AddRange(Take(world, source, target, link));
+            offers.AddRange(Take(world, source, target, stream));
         }
 
         // By then no retention holds, so that no deletion has to wait for the clock.
-        world.Leap(LinkWorld.DayMs);
+        world.Leap(ReplicationWorld.DayMs);
         IEnumerable<LinkOffer> repeats = order.Where(_ => offers.Count > 0).Select(number => offers[number % offers.Count]);
         foreach (LinkOffer offer in repeats.Concat(offers.OrderBy(_ => world.Random.Next())))
             target.Must(new Command { MergeOffer = offer.Clone() });
@@ -46,23 +46,24 @@ internal static class MergeLaws
         var allowed = new RemoteAllowance { Account = SimClient.Owner, Pattern = "*" };
         source.Must(
             new Command { PutRemote = new RemoteRow { Name = "west", KeyId = KeyId, Deletes = true, Allows = { allowed } } });
-        var link =
+        var stream =
             new BucketLink { Remote = "west", Target = Bucket, Rules = { new ReplicationFilter { Markers = true, Deletes = true } } };
-        var update = new UpdateBucket { Name = Bucket, Links = new BucketLinks { Items = { link } } };
+        var update = new UpdateBucket { Name = Bucket, Links = new BucketLinks { Items = { stream } } };
         return source.Must(new Command { UpdateBucket = update }).Bucket.Links[0].Id;
     }
 
-    // One offer for each due row. The rows are settled, as if the offers had arrived.
-    private static IEnumerable<LinkOffer> Take(LinkWorld world, SimCluster source, SimCluster target, ulong link)
+    // One offer for each backlog entry. The entries are acknowledged, as if the offers had arrived.
+    private static IEnumerable<LinkOffer> Take(ReplicationWorld world, SimCluster source, SimCluster target, ulong stream)
     {
-        source.Must(new Command { ChangeLink = new ChangeLink { Link = link, Take = true } });
-        QueryResult page = source.Answer(new Query { ListBacklog = new ListBacklog { Link = link, Limit = 100 } });
+        source.Must(new Command { ChangeLink = new ChangeLink { Link = stream, Take = true } });
+        QueryResult page = source.Answer(new Query { ListBacklog = new ListBacklog { Link = stream, Limit = 100 } });
         ReplicationView view = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, world.NowMs);
         foreach (BacklogVersion row in page.Links.Versions)
         {
-            var item = new OfferedVersion { Key = row.Backlog.Key, Removed = row.Backlog.Removed, Version = Shrunk(row.Version, target) };
+            var item = new OfferedVersion { Key = row.Backlog.Key, Removed = row.Backlog.Removed, Version = Shrunk(
+                row.Version, target) };
             yield return new LinkOffer { Head = new ReplicationHeader(view.Head) { KeyId = KeyId }, Items = { item } };
-            source.Must(new Command { ChangeLink = new ChangeLink { Link = link, Acknowledged = { view.Settle(row) } } });
+            source.Must(new Command { ChangeLink = new ChangeLink { Link = stream, Acknowledged = { view.Acknowledge(row) } } });
         }
     }
 

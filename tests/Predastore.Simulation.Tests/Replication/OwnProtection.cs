@@ -4,7 +4,7 @@ using static Predastore.Simulation.Tests.Raft.InvariantException;
 
 namespace Predastore.Simulation.Tests.Replication;
 
-/// <summary>No link weakens a legal hold, a retention or a private ACL that a client of the target has set.</summary>
+/// <summary>No stream weakens a legal hold, a retention or a private ACL that a client of the target has set.</summary>
 internal sealed class OwnProtection
 {
     // It follows the states of the ledger, so a restore takes it back too.

@@ -6,9 +6,9 @@ using Predastore.Actors.Replication;
 namespace Predastore.Simulation.Tests.Replication;
 
 /// <summary>
-/// The clients and the lifecycle of one cluster. Each call is one request, at some moment between the steps of a link.
+/// The clients and the lifecycle of one cluster. Each call is one request, at some moment between the steps of a stream.
 /// </summary>
-internal sealed class SimClient(LinkWorld world, SimCluster cluster)
+internal sealed class SimClient(ReplicationWorld world, SimCluster cluster)
 {
     public const int PartNumberMax = 5;
     public const string Owner = "owner";
@@ -81,7 +81,7 @@ internal sealed class SimClient(LinkWorld world, SimCluster cluster)
         return new Checksum { Algorithm = hash.Algorithm, Value = ByteString.CopyFrom(hash.Finish()) };
     }
 
-    // Mostly a version that has just changed: that is the one which a link is sending.
+    // Mostly a version that has just changed: that is the one which a stream is sending.
     private VersionRow? AnyVersion(BucketRow bucket)
     {
         List<SlotState> live = cluster.Ledger.Live(bucket);

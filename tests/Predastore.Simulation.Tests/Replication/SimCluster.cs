@@ -18,7 +18,7 @@ internal enum Cause
     Client,
     Lifecycle,
 
-    /// <summary>The production code of links and sites.</summary>
+    /// <summary>The production code of streams and sites.</summary>
     Link,
 }
 
@@ -30,13 +30,13 @@ internal sealed class SimCluster : IDisposable
 {
     private static readonly OrderedKvOptions NoLog = new(WriteAheadLog: false);
 
-    private readonly LinkWorld _world;
+    private readonly ReplicationWorld _world;
     private WatchedKv _database = new(new MemoryKvFactory().Open("/state", NoLog));
     private MetadataStore _rows;
     private CancellationTokenSource _term = new();
     private long _latestMs;
 
-    public SimCluster(LinkWorld world, string name)
+    public SimCluster(ReplicationWorld world, string name)
     {
         (_world, Name, Bytes, _rows) = (world, name, new MemoryBytes(name), new MetadataStore(_database));
         Nodes = [new(world, this), new(world, this)];
@@ -109,7 +109,7 @@ internal sealed class SimCluster : IDisposable
 
     public CommandResult Apply(Command command, Cause cause = Cause.Client)
     {
-        // A command is applied a moment after its gate has read the clock.
+        // A command is applied a moment after its gateway has read the clock.
         if (command.TimeMs == 0)
             command.TimeMs = Saw(AnyNode.NowMs) - _world.Random.Next(50);
         command.FeatureLevel = CommandLevel.Of(command);

@@ -8,17 +8,17 @@ namespace Predastore.Simulation.Tests.Replication;
 /// </summary>
 internal sealed class SimNode : TimeProvider
 {
-    private readonly LinkWorld _world;
+    private readonly ReplicationWorld _world;
 
-    public SimNode(LinkWorld world, SimCluster cluster)
+    public SimNode(ReplicationWorld world, SimCluster cluster)
     {
         (_world, Cluster) = (world, cluster);
-        Store = new MemoryLinkStore(world, this);
+        Store = new MemoryReplicationStore(world, this);
     }
 
     public SimCluster Cluster { get; }
 
-    public MemoryLinkStore Store { get; }
+    public MemoryReplicationStore Store { get; }
 
     public bool Alive { get; set; } = true;
 

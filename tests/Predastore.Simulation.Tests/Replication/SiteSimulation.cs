@@ -22,7 +22,7 @@ internal sealed class SiteSimulation : TwoClusters
     private readonly SiteJudge _judge;
     private int _leaderless;
 
-    public SiteSimulation(LinkSettings settings)
+    public SiteSimulation(ReplicationSettings settings)
         : base(settings)
     {
         _masters = Both.ToDictionary(site => site, site => new MasterKeys(new MasterKey(SHA256.HashData(site.Bytes.Key.Span))));
@@ -38,7 +38,8 @@ internal sealed class SiteSimulation : TwoClusters
         }
     }
 
-    public override Task<ReplicationResponse> AnswerAsync(SimNode gate, ReplicationKeyRow key, ReplicationRequest request, Stream body)
+    public override Task<ReplicationResponse> AnswerAsync(
+        SimNode gate, ReplicationKeyRow key, ReplicationRequest request, Stream body)
         => request.Site is { } call
             ? new SiteReceiver(PartsOf(gate)).AnswerAsync(key, call, CancellationToken.None)
             : base.AnswerAsync(gate, key, request, body);
@@ -57,27 +58,28 @@ internal sealed class SiteSimulation : TwoClusters
         Join();
         World.Repeat(World.Settings.ClientMs / 2, () => Work(AnyCluster));
         World.Repeat(1_500, () => ChangeSettings(AnyCluster));
-        World.Repeat(4_000, () => Ask(AnyCluster, "switch", control => control.SwitchAsync(new SwitchoverOptions(true, 10), default)));
+        World.Repeat(
+            4_000, () => Ask(AnyCluster, "switch", control => control.SwitchAsync(new SwitchoverOptions(true, 10), default)));
         World.Repeat(20_000, () => Ask(AnyCluster, "cancel", control => control.CancelSwitchAsync(default)));
-        World.Repeat(3_000, Mend);
-        Every(LinkTrouble.Admin, 8_000, () => Promote(AnyCluster));
-        Every(LinkTrouble.Lifecycle, 2 * World.Settings.ClientMs, () => WithBucket(AnyCluster, client => client.Expire));
-        Every(LinkTrouble.Buckets, 4_000, () => WithBucket(AnyCluster, client => client.Remove));
+        World.Repeat(3_000, Repair);
+        Every(ReplicationTrouble.Admin, 8_000, () => Promote(AnyCluster));
+        Every(ReplicationTrouble.Lifecycle, 2 * World.Settings.ClientMs, () => WithBucket(AnyCluster, client => client.Expire));
+        Every(ReplicationTrouble.Buckets, 4_000, () => WithBucket(AnyCluster, client => client.Remove));
     }
 
     protected override void Restored(SimCluster cluster) => _judge.Restored(Other(cluster));
 
     protected override void Finish()
     {
-        World.Run(LinkWorld.MinuteMs, () => LineFrom(East).Late + LineFrom(West).Late == 0);
+        World.Run(ReplicationWorld.MinuteMs, () => WanFrom(East).Late + WanFrom(West).Late == 0);
 
         // Commands of unknown outcome are applied for up to 20 seconds.
-        World.Run(World.Settings.Has(LinkTrouble.Store) ? 20_000 : 4_000);
+        World.Run(World.Settings.Has(ReplicationTrouble.Store) ? 20_000 : 4_000);
         Await(Unsettled);
         foreach (SimCluster site in Both)
         {
-            foreach (ReplicationStreamRow link in LinksOf(site).Links)
-                site.Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Check = new StreamComparison() } });
+            foreach (ReplicationStreamRow stream in StreamsOf(site).Links)
+                site.Must(new Command { ChangeLink = new ChangeLink { Link = stream.Id, Check = new StreamComparison() } });
         }
 
         Await(Unsettled);
@@ -119,7 +121,7 @@ internal sealed class SiteSimulation : TwoClusters
 
         // Each step of a switch or a rejoin is a row. A site dies just after some of them.
         if (applied.Command.ChangeSite is { Piece: null, Confirm: null, HasProblem: false }
-            && World.Strikes(LinkTrouble.Crashes, 400))
+            && World.Strikes(ReplicationTrouble.Crashes, 400))
         {
             SimCluster site = AnyCluster;
             World.Note($"{site.Name} dies after {applied.Command.ChangeSite.StepCase}");
@@ -182,7 +184,7 @@ internal sealed class SiteSimulation : TwoClusters
     private void Promote(SimCluster site) => Ask(site, "promote", control => control.PromoteAsync(default));
 
     // What the status of each site tells its administrator to do.
-    private void Mend()
+    private void Repair()
     {
         foreach (SimCluster site in Both)
         {
@@ -202,7 +204,7 @@ internal sealed class SiteSimulation : TwoClusters
 
     private string? Unsettled()
     {
-        Mend();
+        Repair();
         SiteView[] views = [.. Both.Select(SiteJudge.ViewOf).OrderBy(view => view.Row.Role)];
         if (views[0] is not { Row: { Role: SiteRole.SitePrimary, HasUnconfirmed: false }, UntilMs: not null, Progress.Backlog: 0 }
             || views[1].Row.Role != SiteRole.SiteStandby
@@ -212,10 +214,11 @@ internal sealed class SiteSimulation : TwoClusters
         {
             if (site.IsSecretlyBehind)
                 return $"the rollback of {site.Name} is not noticed";
-            if (site.Rows.Streams().Find(link => link is not { Backlog: 0, Check: null, State: ReplicationStreamState.Active }) is { } busy)
+            if (site.Rows.Streams()
+                .Find(stream => stream is not { Backlog: 0, Check: null, State: ReplicationStreamState.Active }) is { } busy)
                 return $"a link of {site.Name} is not done: {Brief.Of(busy)}";
-            if (site.Rows.InboundStreams().Find(inlet => inlet.InboundTombstones > 0) is { } inlet)
-                return $"tombstones are left at {site.Name}: {Brief.Of(inlet)}";
+            if (site.Rows.InboundStreams().Find(inbound => inbound.InboundTombstones > 0) is { } inbound)
+                return $"tombstones are left at {site.Name}: {Brief.Of(inbound)}";
         }
 
         return null;

@@ -17,17 +17,17 @@ internal abstract class TwoClusters : IDisposable
 
     // Made since the last rollback. Whoever confirms one must have noticed it.
     private readonly HashSet<ulong> _freshTokens = [];
-    private readonly SimLine _fromEast;
-    private readonly SimLine _fromWest;
+    private readonly SimWan _fromEast;
+    private readonly SimWan _fromWest;
 
-    protected TwoClusters(LinkSettings settings)
+    protected TwoClusters(ReplicationSettings settings)
     {
-        World = new LinkWorld(settings);
+        World = new ReplicationWorld(settings);
         (East, West) = (new SimCluster(World, "east"), new SimCluster(World, "west"));
-        (_fromEast, _fromWest) = (new SimLine(World), new SimLine(World));
+        (_fromEast, _fromWest) = (new SimWan(World), new SimWan(World));
     }
 
-    public LinkWorld World { get; }
+    public ReplicationWorld World { get; }
 
     public SimCluster East { get; }
 
@@ -38,11 +38,11 @@ internal abstract class TwoClusters : IDisposable
     protected SimCluster AnyCluster => World.Random.Chance(500) ? East : West;
 
     /// <summary>Runs a seed to its end.</summary>
-    /// <returns>Its digest, and how many changes of versions a link has brought.</returns>
+    /// <returns>Its digest, and how many changes of versions a stream has brought.</returns>
     /// <exception cref="InvariantException">Something did not hold.</exception>
-    public static (ulong Digest, int Brought) Run(LinkSettings settings)
+    public static (ulong Digest, int Brought) Run(ReplicationSettings settings)
     {
-        using TwoClusters pair = settings.Sites ? new SiteSimulation(settings) : new BucketLinkSimulation(settings);
+        using TwoClusters pair = settings.Sites ? new SiteSimulation(settings) : new BucketReplicationSimulation(settings);
         try
         {
             pair.Run();
@@ -59,11 +59,12 @@ internal abstract class TwoClusters : IDisposable
 
     public SimCluster Other(SimCluster cluster) => (cluster.Original ?? cluster) == East ? West : East;
 
-    public SimLine LineFrom(SimCluster cluster) => (cluster.Original ?? cluster) == East ? _fromEast : _fromWest;
+    public SimWan WanFrom(SimCluster cluster) => (cluster.Original ?? cluster) == East ? _fromEast : _fromWest;
 
-    /// <summary>What a gate does with a request whose signature is right.</summary>
-    public virtual Task<ReplicationResponse> AnswerAsync(SimNode gate, ReplicationKeyRow key, ReplicationRequest request, Stream body)
-        => new ReplicationReceiver(gate.Store, gate.Cluster.Bytes).AnswerAsync(key, request, body, CancellationToken.None);
+    /// <summary>What a gateway does with a request whose signature is right.</summary>
+    public virtual Task<ReplicationResponse> AnswerAsync(
+        SimNode gate, ReplicationKeyRow key, ReplicationRequest request, Stream body)
+        => new ReplicationReceiver(gate.Store, gate.Cluster.Bytes).HandleAsync(key, request, body, CancellationToken.None);
 
     public virtual void Dispose()
     {
@@ -73,7 +74,8 @@ internal abstract class TwoClusters : IDisposable
         World.Dispose();
     }
 
-    protected static ReplicationPage LinksOf(SimCluster cluster) => cluster.Answer(new Query { ListLinks = new ListLinks() }).Links;
+    protected static ReplicationPage StreamsOf(SimCluster cluster)
+        => cluster.Answer(new Query { ListLinks = new ListLinks() }).Links;
 
     protected ReplicationSender SenderOf(SimNode node, Func<IReplicationTarget, IReplicationTarget> wrap) => new(
         node.Store,
@@ -90,7 +92,7 @@ internal abstract class TwoClusters : IDisposable
     /// <summary>A cluster has just gone back to a backup.</summary>
     protected abstract void Restored(SimCluster cluster);
 
-    /// <summary>Checks what holds for sites and for links of buckets alike.</summary>
+    /// <summary>Checks what holds for sites and for streams of buckets alike.</summary>
     protected void Check(Applied applied)
     {
         OwnWrites.Check(applied);
@@ -98,7 +100,7 @@ internal abstract class TwoClusters : IDisposable
             || applied.Command.ChangeHistory?.Confirm is { TargetBehindMs: not 0 };
         InvariantException.Check(
             !isAlarm || East.Rollbacks + West.Rollbacks > 0
-                || (applied.Command.MarkRollback is null && World.Settings.Has(LinkTrouble.Keys)),
+                || (applied.Command.MarkRollback is null && World.Settings.Has(ReplicationTrouble.Keys)),
             $"{applied.Cluster.Name} reports a rollback, and there was none");
         if (applied.Command.ChangeHistory?.Begin is { } begun)
             _freshTokens.Add(begun.Nonce);
@@ -106,7 +108,7 @@ internal abstract class TwoClusters : IDisposable
             East.IsSecretlyBehind = West.IsSecretlyBehind = false;
     }
 
-    protected void Every(LinkTrouble trouble, int meanMs, Action action)
+    protected void Every(ReplicationTrouble trouble, int meanMs, Action action)
     {
         if (World.Settings.Has(trouble))
             World.Repeat(meanMs, action);
@@ -119,7 +121,7 @@ internal abstract class TwoClusters : IDisposable
         {
             InvariantException.Check(round < RepairRoundsMax, $"After the repair {what}");
             World.Run(1_000);
-            World.Leap(LinkWorld.MinuteMs);
+            World.Leap(ReplicationWorld.MinuteMs);
         }
     }
 
@@ -138,31 +140,32 @@ internal abstract class TwoClusters : IDisposable
         }
 
         // Stamps and retentions of wrong clocks lie in the past afterwards.
-        World.Leap(LinkWorld.DayMs);
+        World.Leap(ReplicationWorld.DayMs);
         Finish();
         World.Run(0);
     }
 
     private void Disturb()
     {
-        Every(LinkTrouble.Cuts, 8_000,
-            () => At(AnyCluster, "reaches nobody", cluster => LineFrom(cluster).Cut(World.Random.Next(8_000))));
-        Every(LinkTrouble.Month, 40_000, () => At(AnyCluster, "is away for a month", GoAway));
-        Every(LinkTrouble.Clocks, 8_000, () => At(AnyCluster, "gets a wrong clock", SetClock));
-        Every(LinkTrouble.Crashes, 4_000, () => At(AnyCluster, "loses a node", cluster => cluster.Crash(World.Random.Next(2))));
-        Every(LinkTrouble.Leaders, 4_000, () => At(AnyCluster, "gets another leader", cluster =>
+        Every(ReplicationTrouble.Cuts, 8_000,
+            () => At(AnyCluster, "reaches nobody", cluster => WanFrom(cluster).Cut(World.Random.Next(8_000))));
+        Every(ReplicationTrouble.Month, 40_000, () => At(AnyCluster, "is away for a month", GoAway));
+        Every(ReplicationTrouble.Clocks, 8_000, () => At(AnyCluster, "gets a wrong clock", SetClock));
+        Every(ReplicationTrouble.Crashes, 4_000, () => At(
+            AnyCluster, "loses a node", cluster => cluster.Crash(World.Random.Next(2))));
+        Every(ReplicationTrouble.Leaders, 4_000, () => At(AnyCluster, "gets another leader", cluster =>
         {
             Array.Reverse(cluster.Nodes);
             cluster.Lead(overlapMs: World.Random.Next(8_000));
         }));
-        Every(LinkTrouble.Keys, 20_000, () => At(AnyCluster, "disables its keyring", cluster =>
+        Every(ReplicationTrouble.Keys, 20_000, () => At(AnyCluster, "disables its keyring", cluster =>
         {
             cluster.Bytes.KeyringIsAway = true;
             World.Clock.After(World.Random.Next(5_000), () => cluster.Bytes.KeyringIsAway = false);
         }));
-        Every(LinkTrouble.Restores, 25_000, () => At(AnyCluster, "takes a backup", Restore));
-        Every(LinkTrouble.Rollbacks, 20_000, () => At(AnyCluster, "gets a snapshot", RollBack));
-        Every(LinkTrouble.Clones, 15_000, () => At(AnyCluster, "gets a snapshot for a clone", Clone));
+        Every(ReplicationTrouble.Restores, 25_000, () => At(AnyCluster, "takes a backup", Restore));
+        Every(ReplicationTrouble.Rollbacks, 20_000, () => At(AnyCluster, "gets a snapshot", RollBack));
+        Every(ReplicationTrouble.Clones, 15_000, () => At(AnyCluster, "gets a snapshot for a clone", Clone));
     }
 
     private void At(SimCluster cluster, string what, Action<SimCluster> action)
@@ -173,10 +176,10 @@ internal abstract class TwoClusters : IDisposable
 
     private void GoAway(SimCluster cluster)
     {
-        LineFrom(cluster).Cut(10_000);
-        LineFrom(Other(cluster)).Cut(10_000);
+        WanFrom(cluster).Cut(10_000);
+        WanFrom(Other(cluster)).Cut(10_000);
         for (int step = 1; step <= 30; step++)
-            World.Clock.After(step * 300, () => World.Leap(LinkWorld.DayMs));
+            World.Clock.After(step * 300, () => World.Leap(ReplicationWorld.DayMs));
     }
 
     private void SetClock(SimCluster cluster)
@@ -195,8 +198,8 @@ internal abstract class TwoClusters : IDisposable
         World.Clock.After(World.Random.Next(10_000), () =>
         {
             // Machines take longer to come back than a request waits.
-            LineFrom(East).Cut(OutageMs + World.Random.Next(3_000));
-            LineFrom(West).Cut(OutageMs + World.Random.Next(3_000));
+            WanFrom(East).Cut(OutageMs + World.Random.Next(3_000));
+            WanFrom(West).Cut(OutageMs + World.Random.Next(3_000));
             World.Clock.After(OutageMs, () =>
             {
                 if (World.Calm || cluster.Restores != restores)

@@ -12,7 +12,7 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
 
     private int _ids;
 
-    public S3TargetBucket State { get; set; } = new(HasVersions: true, HasLocks: true, HasTags: true, MaySendOn: false);
+    public S3TargetBucket State { get; set; } = new(HasVersions: true, HasLocks: true, HasTags: true, MayReplicateOnward: false);
 
     public bool HasKms { get; set; } = true;
 
@@ -84,7 +84,8 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
     public Task<IReadOnlyList<Pair>> TagsAsync(S3TargetObjectName name, CancellationToken cancel)
         => CallAsync<IReadOnlyList<Pair>>("tags", () => [.. Find(name)!.Row.Tags]);
 
-    public Task<S3TargetTrial> TryWriteAsync(S3TargetObjectName name, VersionRow row, bool asksEncryption, CancellationToken cancel)
+    public Task<S3TargetTrial> TryWriteAsync(
+        S3TargetObjectName name, VersionRow row, bool asksEncryption, CancellationToken cancel)
         => CallAsync("try", () =>
     {
         Admit(row);
@@ -111,7 +112,8 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
             .Select(
                 part => new PartRow { Number = part.Key, Size = (ulong)part.Value.Length, Etag = EtagOf(part.Value) }).ToList());
 
-    public async Task<string> PutPartAsync(S3TargetObjectName name, string upload, PartRow part, Stream body, CancellationToken cancel)
+    public async Task<string> PutPartAsync(
+        S3TargetObjectName name, string upload, PartRow part, Stream body, CancellationToken cancel)
     {
         byte[] bytes = await BytesAsync(part, body);
         return await CallAsync("part", () => EtagOf(Uploads[upload].Parts[part.Number] = bytes));
@@ -122,7 +124,8 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
             => CallAsync("complete", () =>
     {
         if (WantsEqualParts && parts.SkipLast(1).Any(part => part.Size != parts[0].Size || part.Size < parts[^1].Size))
-            throw new S3TargetRefusalException(ReplicationFaultKind.Unsupported, "The parts differ.") { Objection = Objection.Parts };
+            throw new S3TargetRefusalException(
+                ReplicationFaultKind.Unsupported, "The parts differ.") { Rejection = Rejection.Parts };
         Assert.True(Uploads.Remove(upload, out var begun));
         byte[][] bytes = [.. parts.Select(part => begun.Parts[part.Number])];
         Assert.Equal(parts.Select(part => part.Etag), bytes.Select(part => EtagOf(part)));
@@ -147,7 +150,8 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
         return "";
     });
 
-    public Task SetTagsAsync(S3TargetObjectName name, IReadOnlyList<Pair> tags, CancellationToken cancel) => CallAsync("set tags", () =>
+    public Task SetTagsAsync(S3TargetObjectName name, IReadOnlyList<Pair> tags, CancellationToken cancel)
+        => CallAsync("set tags", () =>
     {
         Admit(new VersionRow { Attributes = new Attributes(), Tags = { tags } });
         Find(name)!.Row.Tags.Clear();
@@ -179,7 +183,8 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
         Assert.Equal((long)part.Size, copy.Length);
         return part.Etag == EtagOf(copy.ToArray())
             ? copy.ToArray()
-            : throw new S3TargetRefusalException(ReplicationFaultKind.Unreachable, "The MD5 differs.") { Objection = Objection.Digest };
+            : throw new S3TargetRefusalException(
+                ReplicationFaultKind.Unreachable, "The MD5 differs.") { Rejection = Rejection.Digest };
     }
 
     private bool Holds(VersionRow row, bool bypasses)

@@ -33,8 +33,9 @@ public sealed class RecreatedTargetSpecs : IDisposable
         _other.Step = _ => throw new ReplicationException(ReplicationFaultKind.NoBucket, "There is no such bucket.");
         _source.Time.Advance(TimeSpan.FromMinutes(1));
         using var stop = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        Task sending = new ReplicationSender(_source.Sender, _ => _source.Target, _source.Time).Job.Round(new JobRound(stop.Token));
-        while ((await _source.ViewAsync()).Link.Error is null)
+        Task sending = new ReplicationSender(_source.Sender, _ => _source.Target, _source.Time).Job.Round(
+            new JobRound(stop.Token));
+        while ((await _source.ViewAsync()).Stream.Error is null)
             await Task.Delay(10, stop.Token);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);
@@ -47,17 +48,17 @@ public sealed class RecreatedTargetSpecs : IDisposable
     public async Task Bucket_that_was_recreated_between_two_requests_should_get_everything_again()
     {
         await FillAsync();
-        await GreetAsync();
-        Assert.False((await _source.ViewAsync()).Link.Scanning);
+        await HeartbeatAsync();
+        Assert.False((await _source.ViewAsync()).Stream.Scanning);
 
         _other.Versions.Clear();
-        await GreetAsync();
+        await HeartbeatAsync();
         await AssertResentAsync();
 
         // A target that consumes its copies does not get them again and again.
         _other.Versions.Clear();
-        await GreetAsync();
-        Assert.False((await _source.ViewAsync()).Link.Scanning);
+        await HeartbeatAsync();
+        Assert.False((await _source.ViewAsync()).Stream.Scanning);
     }
 
     private async Task FillAsync()
@@ -69,15 +70,15 @@ public sealed class RecreatedTargetSpecs : IDisposable
         await _source.DrainAsync();
     }
 
-    private async Task GreetAsync()
+    private async Task HeartbeatAsync()
     {
         _source.Time.Advance(TimeSpan.FromMinutes(1));
-        await _source.Target.GreetAsync(await _source.ViewAsync(), default);
+        await _source.Target.HeartbeatAsync(await _source.ViewAsync(), default);
     }
 
     private async Task AssertResentAsync()
     {
-        Assert.Null((await _source.ViewAsync()).Link.CompleteUntilMs(_source.NowMs));
+        Assert.Null((await _source.ViewAsync()).Stream.CompleteUntilMs(_source.NowMs));
         await _source.DrainAsync();
         Assert.Equal(10, _other.Versions.Count);
     }

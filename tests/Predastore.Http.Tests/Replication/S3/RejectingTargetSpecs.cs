@@ -15,18 +15,18 @@ public sealed class RejectingTargetSpecs
     private const string NoTagging = "Unsupported header 'x-amz-tagging' received for this API call.";
 
     [Theory]
-    [InlineData(400, "InvalidPart", "All non-trailing parts must have the same length.", Objection.Parts)]
-    [InlineData(400, "InvalidArgument", NoTagging, Objection.Tagging)]
-    [InlineData(501, "NotImplemented", "Header 'x-amz-website-redirect-location' not implemented", Objection.Header)]
-    [InlineData(403, "AccessDenied", "No permission for x-amz-tagging", Objection.None)]
-    public void Error_response_should_show_what_the_target_rejects(int status, string code, string message, Objection wanted)
+    [InlineData(400, "InvalidPart", "All non-trailing parts must have the same length.", Rejection.Parts)]
+    [InlineData(400, "InvalidArgument", NoTagging, Rejection.Tagging)]
+    [InlineData(501, "NotImplemented", "Header 'x-amz-website-redirect-location' not implemented", Rejection.Header)]
+    [InlineData(403, "AccessDenied", "No permission for x-amz-tagging", Rejection.None)]
+    public void Error_response_should_show_what_the_target_rejects(int status, string code, string message, Rejection wanted)
     {
         using var target = new ScriptedStore(_ => null);
         using S3TargetStore store = Open(target);
-        using var answer = new RemoteResponse(
+        using var response = new RemoteResponse(
             new HttpResponseMessage((HttpStatusCode)status), Encoding.UTF8.GetBytes(ErrorOf(code, message)));
 
-        Assert.Equal(wanted, store.RefusalOf(answer, "write").Objection);
+        Assert.Equal(wanted, store.RefusalOf(response, "write").Rejection);
     }
 
     [Fact]

@@ -9,8 +9,8 @@ using Xunit.Abstractions;
 namespace Predastore.Http.Tests.Replication.S3;
 
 /// <summary>
-/// Clients write and the sender is killed between any two of its requests, also when the store has acted and the answer is lost.
-/// FOREIGN_SEEDS is the number of seeds of each case.
+/// Clients write and the sender is killed between any two of its requests, also when the store has acted and the response is
+/// lost. FOREIGN_SEEDS is the number of seeds of each case.
 /// </summary>
 public sealed class S3TargetSeedSpecs(ITestOutputHelper output)
 {
@@ -21,7 +21,7 @@ public sealed class S3TargetSeedSpecs(ITestOutputHelper output)
     [InlineData(true, true, true)]
     [InlineData(true, false, false)]
     [InlineData(false, true, true)]
-    public async Task Store_should_get_the_versions_through_kills(bool hasVersions, bool deletes, bool refuses)
+    public async Task Target_should_get_the_versions_through_kills(bool hasVersions, bool deletes, bool refuses)
     {
         int seeds = int.Parse(Environment.GetEnvironmentVariable("FOREIGN_SEEDS") ?? "20", CultureInfo.InvariantCulture),
         kills = 0;
@@ -67,7 +67,9 @@ public sealed class S3TargetSeedSpecs(ITestOutputHelper output)
 
             (source.Sender.Step, other.Step) = (StepAsync, StepAsync);
             other.Admit = _
-                => _ = refuses && random.Next(2) == 0 ? throw new S3TargetRefusalException(ReplicationFaultKind.Quota, "It is full.") : _;
+                => _ = refuses && random.Next(2) == 0
+                    ? throw new S3TargetRefusalException(ReplicationFaultKind.Quota, "It is full.")
+                    : _;
             for (int pass = 0; pass < 25; pass++)
             {
                 await WriteAsync();

@@ -9,11 +9,11 @@ using Predastore.Http.Tests.Door;
 
 namespace Predastore.Http.Tests.Replication.S3;
 
-/// <summary>A bucket in the real state machine with one link. It sends and compares only when a test says so.</summary>
+/// <summary>A bucket in the real state machine with one stream. It sends and compares only when a test says so.</summary>
 internal sealed class S3TargetSource(ModelStore store, string bucket = "source") : IDisposable
 {
     private BucketRow _bucket = new();
-    private ulong _link;
+    private ulong _stream;
 
     public FakeTimeProvider Time { get; } = new(DateTimeOffset.UtcNow);
 
@@ -41,9 +41,10 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
     public Task VersioningAsync(Versioning versioning)
         => RunAsync(new Command { UpdateBucket = new UpdateBucket { Name = bucket, Versioning = versioning } });
 
-    public void Connect(IS3TargetStore other, IReplicationKeyring? keys = null) => Target = new S3Target(Sender, other, keys!, Time);
+    public void Connect(IS3TargetStore other, IReplicationKeyring? keys = null)
+        => Target = new S3Target(Sender, other, keys!, Time);
 
-    /// <summary>Makes a new link, which covers all versions.</summary>
+    /// <summary>Makes a new stream, which covers all versions.</summary>
     public async Task LinkAsync(bool deletes, string target = "target", Action<ReplicationFilter>? change = null)
     {
         _bucket = (await store.QueryAsync(new Query { GetBucket = new GetBucket { Name = bucket } }, default)).Bucket;
@@ -52,19 +53,21 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
         var allowed = new RemoteAllowance { Account = _bucket.Owner, Pattern = "*" };
         await RunAsync(
             new Command { PutRemote = new RemoteRow { Name = "far", KeyId = "key", Deletes = deletes, Allows = { allowed } } });
-        var link = new BucketLink { Remote = "far", Target = target, Rules = { rule } };
-        foreach (BucketLink[] links in (BucketLink[][])[[], [link]])
+        var stream = new BucketLink { Remote = "far", Target = target, Rules = { rule } };
+        foreach (BucketLink[] streams in (BucketLink[][])[[], [stream]])
             await RunAsync(
-                new Command { UpdateBucket = new UpdateBucket { Name = bucket, Links = new BucketLinks { Items = { links } } } });
-        _link = (await store.QueryAsync(new Query { ListLinks = new ListLinks { Bucket = bucket } }, default)).Links.Links[0].Id;
+                new Command { UpdateBucket = new UpdateBucket { Name = bucket, Links = new BucketLinks { Items = { streams } } } });
+        _stream =
+            (await store.QueryAsync(new Query { ListLinks = new ListLinks { Bucket = bucket } }, default)).Links.Links[0].Id;
     }
 
-    /// <summary>Gives the link a rule for each prefix, without existing versions. Without a prefix it is disabled.</summary>
+    /// <summary>Gives the stream a rule for each prefix, without existing versions. Without a prefix it is disabled.</summary>
     public Task EditAsync(params string[] prefixes)
     {
-        var link = new BucketLink { Remote = "far", Target = "target" };
-        link.Rules.AddRange(prefixes.Select(prefix => new ReplicationFilter { Prefix = prefix, Markers = true, Deletes = true }));
-        return RunAsync(new Command { UpdateBucket = new() { Name = bucket, Links = new BucketLinks { Items = { link } } } });
+        var stream = new BucketLink { Remote = "far", Target = "target" };
+        stream.Rules.AddRange(
+            prefixes.Select(prefix => new ReplicationFilter { Prefix = prefix, Markers = true, Deletes = true }));
+        return RunAsync(new Command { UpdateBucket = new() { Name = bucket, Links = new BucketLinks { Items = { stream } } } });
     }
 
     /// <summary>Writes an object, in parts if there are several texts.</summary>
@@ -131,40 +134,43 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
         return [.. page.Entries.Select(entry => entry.Version).Where(row => row.Key == key).Reverse()];
     }
 
-    public async Task<ReplicationView> ViewAsync() => (await ReadAsync(new Query { ListBacklog = new ListBacklog { Link = _link } })).View;
+    public async Task<ReplicationView> ViewAsync()
+        => (await ReadAsync(new Query { ListBacklog = new ListBacklog { Link = _stream } })).View;
 
     public async Task<List<BacklogEntry>> FailedAsync()
-        => [.. (await ReadAsync(new Query { ListBacklog = new ListBacklog { Link = _link, Failing = true } })).Page.Links.Versions.Select(
+        => [.. (await ReadAsync(
+            new Query { ListBacklog = new ListBacklog { Link = _stream, Failing = true } })).Page.Links.Versions.Select(
             row => row.Backlog)];
 
     /// <summary>"KEY: NAMES" for each replica that lacks something.</summary>
     public async Task<List<string>> DroppedAsync()
     {
-        (ReplicationView view, QueryResult page) = await ReadAsync(new Query { ListBacklog = new() { Link = _link, Degraded = true } });
-        Assert.Equal(view.Link.Degraded, page.Links.Versions.Count);
+        (ReplicationView view, QueryResult page) = await ReadAsync(
+            new Query { ListBacklog = new() { Link = _stream, Degraded = true } });
+        Assert.Equal(view.Stream.Degraded, page.Links.Versions.Count);
         return [.. page.Links.Versions.Select(row => $"{row.Backlog.Key}: {string.Join(' ', row.Copy.Dropped)}")];
     }
 
-    /// <summary>Makes all versions due again.</summary>
+    /// <summary>Enqueues all versions again.</summary>
     public Task ResendAsync() => ChangeAsync(new ChangeLink { Rescan = true });
 
-    /// <summary>Takes a step of the walk, and sends the oldest rows that wait and that have failed.</summary>
+    /// <summary>Takes a step of the scan, and sends the oldest rows that wait and that have failed.</summary>
     public async Task PassAsync(uint rows = 256)
     {
         await ChangeAsync(new ChangeLink { Take = true, ScanLimit = rows });
         foreach (bool isFailing in (bool[])[true, false])
         {
             (ReplicationView view, QueryResult page) = await ReadAsync(
-                new Query { ListBacklog = new ListBacklog { Link = _link, Failing = isFailing, Limit = rows } });
-            if (page.Links.Versions.Where(row => row.Backlog.First <= view.Link.Taken).ToList() is { Count: > 0 } taken)
+                new Query { ListBacklog = new ListBacklog { Link = _stream, Failing = isFailing, Limit = rows } });
+            if (page.Links.Versions.Where(row => row.Backlog.First <= view.Stream.Taken).ToList() is { Count: > 0 } taken)
                 await ChangeAsync(new ChangeLink { Acknowledged = { (await Target.DeliverAsync(view, taken, default)).Rows } });
         }
     }
 
-    /// <summary>Sends until nothing is due.</summary>
+    /// <summary>Sends until the backlog is empty.</summary>
     public async Task DrainAsync(uint rows = 256)
     {
-        for (int pass = 0; (await ViewAsync()).Link is not { Backlog: 0, Scanning: false }; pass++)
+        for (int pass = 0; (await ViewAsync()).Stream is not { Backlog: 0, Scanning: false }; pass++)
         {
             if (pass == 200)
                 Assert.Fail(string.Join('\n', await FailedAsync()));
@@ -172,7 +178,7 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
         }
     }
 
-    /// <summary>Compares all, so that what is missing becomes due.</summary>
+    /// <summary>Compares all, so that what is missing is enqueued.</summary>
     public async Task<List<Finding>> CompareAsync(bool isDeep, uint rows = 3, bool repairs = false)
     {
         Skipped.Clear();
@@ -183,8 +189,8 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
         do
         {
             (ReplicationView view, QueryResult page) = await ReadAsync(
-                new Query { ListLinked = new ListLinked { Link = _link, After = after, Limit = rows } });
-            Compared compared = await Target.CompareAsync(
+                new Query { ListLinked = new ListLinked { Link = _stream, After = after, Limit = rows } });
+            ComparisonResult compared = await Target.CompareAsync(
                 view, new ReplicatedRange(after, page.NextCursor, page.Links.Versions, isDeep) { Repair = repairs }, default);
             var range = new ComparedRange
             {
@@ -208,7 +214,7 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
         => store.StageAsync(_bucket, new MemoryStream(bytes), bytes.Length, default);
 
     private Task<CommandResult> ChangeAsync(ChangeLink change)
-        => Sender.ExecuteAsync(new Command { ChangeLink = new ChangeLink(change) { Link = _link } }, default);
+        => Sender.ExecuteAsync(new Command { ChangeLink = new ChangeLink(change) { Link = _stream } }, default);
 
     private async Task<CommandResult> RunAsync(Command command)
     {
@@ -220,12 +226,13 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
     private async Task<(ReplicationView View, QueryResult Page)> ReadAsync(Query query)
     {
         QueryResult page = await store.QueryAsync(query, default);
-        ReplicationStreamRow link = page.Links.Links[0];
-        var head = new ReplicationHeader { Source = bucket, ClusterId = page.Cluster.ClusterId, ObjectLock = page.Bucket.ObjectLock };
+        ReplicationStreamRow stream = page.Links.Links[0];
+        var head =
+            new ReplicationHeader { Source = bucket, ClusterId = page.Cluster.ClusterId, ObjectLock = page.Bucket.ObjectLock };
         return (new ReplicationView(
-            link, page.Bucket, page.Links.Remotes[0], head, NowMs)
+            stream, page.Bucket, page.Links.Remotes[0], head, NowMs)
         {
-            PaceAsync = (bytes, _) => Task.FromResult(
+            ThrottleAsync = (bytes, _) => Task.FromResult(
                 Paced += bytes)
         }, page);
     }

@@ -50,7 +50,7 @@ public sealed partial class S3TargetSpecs
     }
 
     [Fact]
-    public async Task Aliasing_keys_of_one_batch_should_not_both_find_the_place_empty()
+    public async Task Aliasing_keys_of_one_batch_should_not_both_find_the_key_unoccupied()
     {
         await StartAliasingAsync(hasVersions: false);
         await _source.PutAsync("k", ["k"]);

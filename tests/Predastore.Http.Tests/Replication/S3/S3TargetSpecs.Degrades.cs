@@ -20,7 +20,7 @@ public sealed partial class S3TargetSpecs
     {
         await StartAsync();
         Reject(
-            Objection.MetadataSize,
+            Rejection.MetadataSize,
             row => row.Attributes.UserMetadata.Sum(one => 11 + one.Name.Length + one.Value.Length) > 2048);
         var attributes = new Attributes
         {
@@ -43,7 +43,7 @@ public sealed partial class S3TargetSpecs
     public async Task Only_rejected_tags_should_be_dropped_until_the_target_takes_them()
     {
         await StartAsync();
-        Reject(Objection.Tag, row => row.Tags.Any(tag => tag.Name.StartsWith('x')));
+        Reject(Rejection.Tag, row => row.Tags.Any(tag => tag.Name.StartsWith('x')));
         string id = await _source.PutAsync("k", ["1"], new VersionRow { Tags = { Tags("a x1 b c x2") } });
         await _source.DrainAsync();
         await RequireTagsAsync("a b c", "k: tag:x1 tag:x2");
@@ -73,7 +73,7 @@ public sealed partial class S3TargetSpecs
     public async Task Unexplained_refusal_should_drop_only_its_cause()
     {
         await StartAsync();
-        Reject(Objection.Header, row => row.Attributes.WebsiteRedirect.Length > 0);
+        Reject(Rejection.Header, row => row.Attributes.WebsiteRedirect.Length > 0);
         var sum = new Checksum { Algorithm = ChecksumAlgorithm.ChecksumCrc32, Value = ByteString.CopyFrom(1, 2, 3, 4) };
         var attributes = new Attributes { ContentType = "a/b", WebsiteRedirect = "/x", UserMetadata = { Tags("m") } };
         await _source.PutAsync("k", ["1"], new VersionRow { Attributes = attributes, Checksum = sum, Tags = { Tags("a") } });
@@ -87,7 +87,7 @@ public sealed partial class S3TargetSpecs
     public async Task Rejected_lock_should_fail_the_version()
     {
         await StartAsync(hasLocks: true);
-        Reject(Objection.Header, row => row.LegalHold);
+        Reject(Rejection.Header, row => row.LegalHold);
         await _source.PutAsync("k", ["1"], new VersionRow { LegalHold = true, Tags = { Tags("a") } });
         await _source.PassAsync();
 
@@ -98,7 +98,7 @@ public sealed partial class S3TargetSpecs
     public async Task Dropped_attributes_should_be_recorded_although_the_sender_dies_after_the_write()
     {
         await StartAsync();
-        Reject(Objection.Header, row => row.Tags.Concat(row.Attributes.UserMetadata).Any(pair => pair.Name == "x"));
+        Reject(Rejection.Header, row => row.Tags.Concat(row.Attributes.UserMetadata).Any(pair => pair.Name == "x"));
         await _source.PutAsync(
             "k", ["1"], new VersionRow { Tags = { Tags("a x") }, Attributes = new() { UserMetadata = { Tags("m x") } } });
         await KillAsync("after put");
@@ -111,7 +111,7 @@ public sealed partial class S3TargetSpecs
     public async Task Nothing_should_be_dropped_before_the_cluster_can_record_it()
     {
         await StartAsync();
-        Reject(Objection.Tag, row => row.Tags.Count > 0);
+        Reject(Rejection.Tag, row => row.Tags.Count > 0);
         await _source.PutAsync("k", ["1"], new VersionRow { Tags = { Tags("x") } });
         _store.FeatureLevel = Feature.DegradedReplicas - 1;
         await _source.PassAsync();
@@ -147,7 +147,7 @@ public sealed partial class S3TargetSpecs
     {
         await StartAsync();
         _other.Encrypts = (_, isTrial) => isTrial && target == "only promises";
-        Reject(Objection.Header, row => row.Attributes.SseS3 && target == "refuses");
+        Reject(Rejection.Header, row => row.Attributes.SseS3 && target == "refuses");
         await _source.PutAsync("k", ["secret"], Encrypted);
         await _source.PutAsync("k", ["ordinary"]);
         await _source.PassAsync();
@@ -173,7 +173,7 @@ public sealed partial class S3TargetSpecs
     {
         await StartAsync();
         _other.Encrypts = (_, _) => true;
-        Reject(Objection.None, row => row.Attributes.SseS3);
+        Reject(Rejection.None, row => row.Attributes.SseS3);
         await _source.PutAsync("k", ["secret"], Encrypted);
         await _source.DrainAsync();
 
@@ -182,10 +182,10 @@ public sealed partial class S3TargetSpecs
 
     private static IEnumerable<Pair> Tags(string names) => names.Split(' ').Select(name => new Pair { Name = name, Value = "v" });
 
-    private void Reject(Objection objection, Func<VersionRow, bool> rejects) => _other.Admit = row =>
+    private void Reject(Rejection rejection, Func<VersionRow, bool> rejects) => _other.Admit = row =>
     {
         if (rejects(row))
-            throw new S3TargetRefusalException(ReplicationFaultKind.Unsupported, "No.") { Objection = objection };
+            throw new S3TargetRefusalException(ReplicationFaultKind.Unsupported, "No.") { Rejection = rejection };
     };
 
     private async Task RequireTagsAsync(string there, string? dropped)

@@ -42,7 +42,7 @@ public sealed partial class S3TargetSpecs
     [Theory]
     [InlineData(Versioning.Enabled)]
     [InlineData(Versioning.Suspended)]
-    public async Task Marker_that_went_again_before_a_kill_should_go_with_its_first_copy(Versioning versioning)
+    public async Task Marker_that_was_resent_before_a_kill_should_go_with_its_first_replica(Versioning versioning)
     {
         await StartAsync();
         await _source.PutAsync("k", ["late"]);
@@ -69,7 +69,7 @@ public sealed partial class S3TargetSpecs
     }
 
     [Fact]
-    public async Task Older_version_should_not_go_again_over_a_null_marker_that_waits_for_its_deletion()
+    public async Task Older_version_should_not_be_resent_over_a_null_marker_that_waits_for_its_deletion()
     {
         await StartAsync();
         await _source.VersioningAsync(Versioning.Suspended);
@@ -90,7 +90,7 @@ public sealed partial class S3TargetSpecs
     }
 
     [Fact]
-    public async Task Version_that_went_again_after_a_deletion_and_before_a_kill_should_go_with_its_first_copy()
+    public async Task Version_that_was_resent_after_a_deletion_and_before_a_kill_should_go_with_its_first_replica()
     {
         await StartAsync();
         await _source.PutAsync("k", ["late"], Marked);
@@ -113,7 +113,8 @@ public sealed partial class S3TargetSpecs
 
     private async Task KillAsync(string at)
     {
-        _other.Step = step => step == at ? throw new ReplicationException(ReplicationFaultKind.Unreachable, "It is dead.") : Task.CompletedTask;
+        _other.Step = step
+            => step == at ? throw new ReplicationException(ReplicationFaultKind.Unreachable, "It is dead.") : Task.CompletedTask;
         await Assert.ThrowsAsync<ReplicationException>(() => _source.PassAsync());
         _other.Step = _ => Task.CompletedTask;
     }

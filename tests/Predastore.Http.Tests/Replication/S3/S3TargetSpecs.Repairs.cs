@@ -22,7 +22,7 @@ public sealed partial class S3TargetSpecs
         _other.Of("resized")[0].Row.Size++;
 
         Assert.Equal(keys.Except(["fine"]), (await _source.CompareAsync(isDeep: true)).Select(one => one.Key).Distinct());
-        Assert.Equal(0, (await _source.ViewAsync()).Link.Backlog);
+        Assert.Equal(0, (await _source.ViewAsync()).Stream.Backlog);
         await _source.CompareAsync(isDeep: true, repairs: true);
         await _source.DrainAsync();
 

@@ -7,7 +7,7 @@ using Predastore.Http.Tests.Door;
 
 namespace Predastore.Http.Tests.Replication.S3;
 
-/// <summary>A link to a model of a foreign store.</summary>
+/// <summary>A stream to a model of a third-party S3 target.</summary>
 public sealed partial class S3TargetSpecs : IDisposable
 {
     private static readonly VersionRow Marked = new() { Attributes = new Attributes { ContentType = "refused" } };
@@ -23,7 +23,7 @@ public sealed partial class S3TargetSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Broken_upload_should_go_on_with_its_next_part()
+    public async Task Interrupted_upload_should_resume_with_its_next_part()
     {
         await StartAsync();
         await _source.PutAsync("k", ["one", "two", "three"]);
@@ -65,7 +65,7 @@ public sealed partial class S3TargetSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Marker_should_not_take_the_copy_of_one_that_is_deleted_meanwhile()
+    public async Task Marker_should_not_take_the_replica_of_one_that_is_deleted_meanwhile()
     {
         await StartAsync();
         await _source.PutAsync("k", ["1"]);
@@ -83,7 +83,7 @@ public sealed partial class S3TargetSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Version_that_becomes_due_during_a_delivery_should_go_before_newer_ones()
+    public async Task Version_that_is_enqueued_during_a_delivery_should_go_before_newer_ones()
     {
         await _source.CreateAsync();
         string old = await _source.PutAsync("k", ["1"]);
@@ -99,7 +99,7 @@ public sealed partial class S3TargetSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Broken_upload_should_end_when_a_marker_replaces_its_version_in_a_store_without_versioning()
+    public async Task Interrupted_upload_should_end_when_a_marker_replaces_its_version_in_a_target_without_versioning()
     {
         _other.State = _other.State with { HasVersions = false };
         await StartAsync();
@@ -115,7 +115,7 @@ public sealed partial class S3TargetSpecs : IDisposable
     [Theory]
     [InlineData("1 - 2 -")]
     [InlineData("- 1 - -")]
-    public async Task New_link_should_find_the_copies_of_an_earlier_one(string history)
+    public async Task New_stream_should_find_the_replicas_of_an_earlier_one(string history)
     {
         await StartAsync();
         foreach (string text in history.Split(' '))
@@ -129,7 +129,7 @@ public sealed partial class S3TargetSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Lock_of_the_store_should_keep_a_deleted_version()
+    public async Task Lock_at_the_target_should_keep_a_deleted_version()
     {
         await StartAsync(hasLocks: true);
         var retention = new Retention { Mode = LockMode.LockGovernance, UntilMs = _source.NowMs + 60_000 };
@@ -141,7 +141,7 @@ public sealed partial class S3TargetSpecs : IDisposable
             await _source.DeleteAsync("k", id);
         await _source.DrainAsync();
 
-        Assert.Equal(("longer held", 2), (Texts(), (await _source.ViewAsync()).Link.Kept));
+        Assert.Equal(("longer held", 2), (Texts(), (await _source.ViewAsync()).Stream.Kept));
 
         Task<string> PutAsync(string text) => _source.PutAsync("k", [text], new VersionRow { Retention = retention });
     }
@@ -167,14 +167,14 @@ public sealed partial class S3TargetSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Object_should_go_without_a_class_or_checksum_that_the_store_refuses()
+    public async Task Object_should_go_without_a_class_or_checksum_that_the_target_refuses()
     {
         await StartAsync();
         int tries = 0;
         _other.Admit = row => _ = (++tries, row) switch
         {
-            (_, { Attributes.StorageClass.Length: > 0 }) => throw Refusal(Objection.StorageClass),
-            (_, { Checksum: not null }) => throw Refusal(Objection.Header),
+            (_, { Attributes.StorageClass.Length: > 0 }) => throw Refusal(Rejection.StorageClass),
+            (_, { Checksum: not null }) => throw Refusal(Rejection.Header),
             _ => 0,
         };
         var sum = new Checksum { Algorithm = ChecksumAlgorithm.ChecksumCrc32, Value = ByteString.CopyFrom(1, 2, 3, 4) };
@@ -191,12 +191,12 @@ public sealed partial class S3TargetSpecs : IDisposable
         Assert.Equal(("1 2", 5), (Texts(), tries));
         Assert.Equal(["k: checksum header:x-amz-storage-class", "k: checksum"], await _source.DroppedAsync());
 
-        static S3TargetRefusalException Refusal(Objection objection)
-            => new(ReplicationFaultKind.Unsupported, "No.") { Objection = objection };
+        static S3TargetRefusalException Refusal(Rejection rejection)
+            => new(ReplicationFaultKind.Unsupported, "No.") { Rejection = rejection };
     }
 
     [Fact]
-    public async Task Version_that_has_come_back_should_not_go_again()
+    public async Task Version_that_has_come_back_should_not_be_resent()
     {
         await StartAsync();
         await _source.PutAsync("k", ["1"]);
@@ -207,7 +207,8 @@ public sealed partial class S3TargetSpecs : IDisposable
         await _source.PutAsync("k", ["echo"], new VersionRow { Attributes = label });
         await _source.PassAsync();
 
-        Assert.Equal(("1 restored by hand", ReplicationFaultKind.TwoWay), (Texts(), Assert.Single(await _source.FailedAsync()).Error.Fault));
+        Assert.Equal(("1 restored by hand", ReplicationFaultKind.TwoWay), (Texts(), Assert.Single(
+            await _source.FailedAsync()).Error.Fault));
     }
 
     [Theory]
@@ -225,7 +226,7 @@ public sealed partial class S3TargetSpecs : IDisposable
     [Theory]
     [InlineData(true, "Missing gone,Extra other,Extra stranger,Behind tagged,Damaged wrong")]
     [InlineData(false, "Missing gone,Changed other,Extra stranger,Behind tagged,Damaged wrong")]
-    public async Task Comparison_should_name_each_difference_and_mend_what_it_can(bool hasVersions, string wanted)
+    public async Task Comparison_should_name_each_difference_and_repair_what_it_can(bool hasVersions, string wanted)
     {
         _other.State = _other.State with { HasVersions = hasVersions };
         await StartAsync();
@@ -248,7 +249,7 @@ public sealed partial class S3TargetSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Comparison_should_end_a_range_early_among_many_strangers()
+    public async Task Comparison_should_end_a_range_early_among_many_extra_objects()
     {
         await StartAsync();
         await _source.PutAsync("z", ["1"]);

@@ -12,7 +12,7 @@ using ChecksumAlgorithm = Amazon.S3.ChecksumAlgorithm;
 
 namespace Predastore.Http.Tests.Replication.S3;
 
-/// <summary>A link over HTTP to a second gate, which it enters with an ordinary key.</summary>
+/// <summary>A stream over HTTP to a second gateway, which it enters with an ordinary key.</summary>
 public sealed class S3TargetStoreSpecs : IAsyncLifetime, IDisposable
 {
     private WireDoor _here = null!, _there = null!;
@@ -38,7 +38,7 @@ public sealed class S3TargetStoreSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Copies_should_have_the_headers_tags_locks_checksums_and_encryption()
+    public async Task Replicas_should_have_the_headers_tags_locks_checksums_and_encryption()
     {
         const string Key = "a b+c/../grün?&";
         AmazonS3Client here = _here.AsMain(), there = _there.AsMain();
@@ -137,7 +137,7 @@ public sealed class S3TargetStoreSpecs : IAsyncLifetime, IDisposable
     [InlineData("s3:PutObject", ReplicationFaultKind.Denied, "permission to write an object")]
     [InlineData("s3:GetObject", ReplicationFaultKind.Denied, "permission to read an object")]
     [InlineData("s3:GetReplicationConfiguration", ReplicationFaultKind.TwoWay, "back and forth")]
-    public async Task Test_should_name_the_right_that_the_key_lacks(string action, ReplicationFaultKind fault, string words)
+    public async Task Test_should_name_the_permission_that_the_key_lacks(string action, ReplicationFaultKind fault, string words)
     {
         string resources = $"""["arn:aws:s3:::{_target}","arn:aws:s3:::{_target}/*"]""";
         await _there.AsMain().PutBucketPolicyAsync(_target, $$"""
@@ -163,13 +163,14 @@ public sealed class S3TargetStoreSpecs : IAsyncLifetime, IDisposable
         await RequireRefusalAsync(ReplicationFaultKind.TwoWay, "s3d admin remote accept");
 
         await _source.LinkAsync(deletes: true, "absent");
-        await RequireRefusalAsync(ReplicationFaultKind.NoBucket, "Make the bucket there");
+        await RequireRefusalAsync(ReplicationFaultKind.NoBucket, "Create the target bucket");
     }
 
     private async Task RequireRefusalAsync(ReplicationFaultKind fault, string words)
     {
         ReplicationView view = await _source.ViewAsync();
-        ReplicationException error = await Assert.ThrowsAsync<ReplicationException>(() => _source.Target.TestAsync(view, default));
+        ReplicationException error = await Assert.ThrowsAsync<ReplicationException>(
+            () => _source.Target.TestAsync(view, default));
         Assert.Contains(words, error.Message, StringComparison.Ordinal);
         Assert.Equal(fault, error.Error.Fault);
     }
@@ -181,6 +182,7 @@ public sealed class S3TargetStoreSpecs : IAsyncLifetime, IDisposable
         _source.Dispose();
         _source.Connect(
             new S3TargetStore(
-                row, key.Secret, line, RemoteSockets.IsLinkLocal), new ReplicationKeyring(_here.Gate.Keyring, _here.Gate.Masters));
+                row, key.Secret, line, RemoteSockets.IsLinkLocal), new ReplicationKeyring(
+                    _here.Gate.Keyring, _here.Gate.Masters));
     }
 }

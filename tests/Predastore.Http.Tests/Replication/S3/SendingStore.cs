@@ -4,7 +4,7 @@ using Predastore.Http.Tests.Door;
 
 namespace Predastore.Http.Tests.Replication.S3;
 
-/// <summary>A store as the sender of a link uses it, with a step before and after each call. No row has inline bytes.</summary>
+/// <summary>A store as the sender of a stream uses it, with a step before and after each call. No row has inline bytes.</summary>
 internal sealed class SendingStore(ModelStore store) : IReplicationStore
 {
     public Func<string, Task> Step { get; set; } = _ => Task.CompletedTask;

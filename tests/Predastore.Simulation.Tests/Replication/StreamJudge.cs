@@ -6,12 +6,13 @@ using static Predastore.Simulation.Tests.Raft.InvariantException;
 namespace Predastore.Simulation.Tests.Replication;
 
 /// <summary>
-/// Judges the links from one cluster to the other after each command: all that was acknowledged before T is there.
+/// Judges the streams from one cluster to the other after each command: all that was acknowledged before the recovery point is at
+/// the target.
 /// </summary>
-internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
+internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
 {
-    private readonly SortedDictionary<ulong, LinkTerms> _terms = [];
-    private readonly List<LinkTerms> _allTerms = [];
+    private readonly SortedDictionary<ulong, StreamRules> _terms = [];
+    private readonly List<StreamRules> _allTerms = [];
     private readonly OwnProtection _protection = new();
 
     // Up to this log index of the source, the target took no deletions.
@@ -22,7 +23,7 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
         if (applied.Cluster == source)
         {
             _keptUntil = TargetTakesDeletes ? _keptUntil : applied.Result.Index;
-            ReadLinks();
+            ReadStreams();
             CheckLifecycleWaited(applied);
         }
         else
@@ -31,38 +32,41 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
             _protection.Observe(applied);
         }
 
-        List<InboundStreamRow> inlets = target.Rows.InboundStreams();
-        foreach (LinkTerms terms in _terms.Values)
+        List<InboundStreamRow> inbounds = target.Rows.InboundStreams();
+        foreach (StreamRules terms in _terms.Values)
         {
-            ReplicationStreamRow link = terms.Link;
-            long promised = KnowsTarget(link) ? link.CompleteUntilMs(long.MaxValue) ?? 0 : 0;
-            long heard = inlets.Where(inlet => IsOf(inlet, terms)).Max(inlet => (long?)inlet.UntilMs) ?? 0;
+            ReplicationStreamRow stream = terms.Link;
+            long promised = KnowsTarget(stream) ? stream.CompleteUntilMs(long.MaxValue) ?? 0 : 0;
+            long heard = inbounds.Where(inbound => IsOf(inbound, terms)).Max(inbound => (long?)inbound.UntilMs) ?? 0;
             CheckArrived(terms, Math.Max(promised, heard), promised >= heard ? source.Name : target.Name);
         }
     }
 
-    public void ReadLinks()
+    public void ReadStreams()
     {
         MetadataReader rows = source.Rows;
-        List<ReplicationStreamRow> links = rows.Streams().FindAll(link => link.State != ReplicationStreamState.Removed);
-        foreach (ulong ended in _terms.Keys.Except(links.Select(link => link.Id)).ToList())
+        List<ReplicationStreamRow> streams = rows.Streams().FindAll(stream => stream.State != ReplicationStreamState.Removed);
+        foreach (ulong ended in _terms.Keys.Except(streams.Select(stream => stream.Id)).ToList())
             _terms.Remove(ended);
-        foreach (ReplicationStreamRow link in links)
+        foreach (ReplicationStreamRow stream in streams)
         {
-            LinkTerms? terms = _terms.GetValueOrDefault(link.Id);
-            if (rows.Bucket(link.BucketId)?.Links.FirstOrDefault(one => one.Id == link.Id) is { } wanted
+            StreamRules? terms = _terms.GetValueOrDefault(stream.Id);
+            if (rows.Bucket(stream.BucketId)?.Links.FirstOrDefault(one => one.Id == stream.Id) is { } wanted
                 && !wanted.Equals(terms?.Wanted))
             {
                 // A restore may take the source back to before any of them.
-                LinkTerms? earlier = source.Restores > 0 ? null : _allTerms.FindLast(one => one.Link.BucketId == link.BucketId);
-                terms = new LinkTerms(link, wanted, rows.Remote(link.Remote)!.Deletes, rows.Applied().Index, source.LatestMs);
+                StreamRules? earlier = source.Restores > 0
+                    ? null
+                    : _allTerms.FindLast(one => one.Link.BucketId == stream.BucketId);
+                terms = new StreamRules(
+                    stream, wanted, rows.Remote(stream.Remote)!.Deletes, rows.Applied().Index, source.LatestMs);
                 _allTerms.Add(terms = terms with { Earlier = earlier });
             }
 
-            if (!link.Equals(terms?.Link))
-                BacklogEntries.Check(source, link);
+            if (!stream.Equals(terms?.Link))
+                BacklogEntries.Check(source, stream);
             if (terms is not null)
-                _terms[link.Id] = terms with { Link = link };
+                _terms[stream.Id] = terms with { Link = stream };
         }
     }
 
@@ -71,9 +75,9 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
     /// </summary>
     public void CheckCompared()
     {
-        foreach ((LinkTerms terms, Slot slot, ImmutableArray<SlotState> states) in _terms.Values.SelectMany(SlotsOf))
+        foreach ((StreamRules terms, Slot slot, ImmutableArray<SlotState> states) in _terms.Values.SelectMany(SlotsOf))
         {
-            if (!states[^1].IsLive || !terms.Owes(states, states.Length - 1))
+            if (!states[^1].IsLive || !terms.MustReplicate(states, states.Length - 1))
                 continue;
             SlotState? copy = target.Ledger.Last(At(terms, slot));
             Check(
@@ -82,24 +86,25 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
         }
     }
 
-    private static Slot At(LinkTerms terms, Slot slot) => slot with { Bucket = terms.Link.Target };
+    private static Slot At(StreamRules terms, Slot slot) => slot with { Bucket = terms.Link.Target };
 
-    private IEnumerable<(LinkTerms, Slot, ImmutableArray<SlotState>)> SlotsOf(LinkTerms terms)
+    private IEnumerable<(StreamRules, Slot, ImmutableArray<SlotState>)> SlotsOf(StreamRules terms)
         => source.Ledger.Slots.Where(slot => slot.Key.Bucket == terms.Link.Bucket).Select(slot => (terms, slot.Key, slot.Value));
 
     // Until the source learns that the target is another one, it cannot know what is missing there.
-    private bool KnowsTarget(ReplicationStreamRow link)
+    private bool KnowsTarget(ReplicationStreamRow stream)
     {
         MetadataReader rows = target.Rows;
-        return !target.IsSecretlyBehind && (link.Peer is null
-            || (link.Peer.Origin == rows.Counters().Origin && link.Peer.BucketId == rows.Bucket(link.Target)?.Id));
+        return !target.IsSecretlyBehind && (stream.Peer is null
+            || (stream.Peer.Origin == rows.Counters().Origin && stream.Peer.BucketId == rows.Bucket(stream.Target)?.Id));
     }
 
-    private bool IsOf(InboundStreamRow inlet, LinkTerms terms) => inlet.Source == terms.Link.Bucket && inlet.Bucket == terms.Link.Target
-        && inlet.UntilMs > terms.SinceMs && terms.Link.State == ReplicationStreamState.Active
-        && inlet.Origin == source.Rows.Counters().Origin;
+    private bool IsOf(InboundStreamRow inbound, StreamRules terms)
+        => inbound.Source == terms.Link.Bucket && inbound.Bucket == terms.Link.Target
+        && inbound.UntilMs > terms.SinceMs && terms.Link.State == ReplicationStreamState.Active
+        && inbound.Origin == source.Rows.Counters().Origin;
 
-    private void CheckArrived(LinkTerms terms, long untilMs, string who)
+    private void CheckArrived(StreamRules terms, long untilMs, string who)
     {
         foreach ((_, Slot slot, ImmutableArray<SlotState> states) in SlotsOf(terms))
         {
@@ -114,11 +119,11 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
     }
 
     // The copy is this state or a later one, or one of them is not to be sent.
-    private bool IsThere(LinkTerms terms, Slot slot, ImmutableArray<SlotState> states, int from, SlotState? copy)
+    private bool IsThere(StreamRules terms, Slot slot, ImmutableArray<SlotState> states, int from, SlotState? copy)
     {
         for (int at = from; at < states.Length; at++)
         {
-            if (states[at].Print == copy?.Print || !terms.Owes(states, at))
+            if (states[at].Print == copy?.Print || !terms.MustReplicate(states, at))
                 return true;
             if (!states[at].IsLive && (MayKeep(At(terms, slot), states[at]) || !Removes(terms, states, at, copy!)))
                 return true;
@@ -127,7 +132,7 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
         return IsTouched(At(terms, slot)) || source.Ledger.Forked.Contains(slot);
     }
 
-    // A link promises nothing for what the target has changed itself.
+    // A stream promises nothing for what the target has changed itself.
     private bool IsTouched(Slot slot) => target.Rows.Bucket(slot.Bucket) is { } bucket
         && target.Ledger.Slots.GetValueOrDefault(slot, [])
             .Any(state => state.Cause != Cause.Link && state.Row.BucketId == bucket.Id);
@@ -135,9 +140,9 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
     private bool MayKeep(Slot slot, SlotState removal) => removal.Index <= _keptUntil || target.Ledger.Forked.Contains(slot);
 
     // The deletion of a null version is also that of those which it has replaced.
-    private static bool Removes(LinkTerms terms, ImmutableArray<SlotState> states, int removal, SlotState copy)
+    private static bool Removes(StreamRules terms, ImmutableArray<SlotState> states, int removal, SlotState copy)
     {
-        for (int at = removal; at >= 0 && terms.Owes(states, at); at--)
+        for (int at = removal; at >= 0 && terms.MustReplicate(states, at); at--)
         {
             if (states[at].Row.Position.Equals(copy.Row.Position))
                 return true;
@@ -151,7 +156,7 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
         foreach (SlotChange change in applied.Changes.Where(change => applied.Cause == Cause.Lifecycle && !change.After.IsLive))
         {
             ImmutableArray<SlotState> states = source.Ledger.Slots[change.Slot];
-            foreach (LinkTerms terms in _terms.Values.Where(terms => !terms.Link.Scanning && KnowsTarget(terms.Link)))
+            foreach (StreamRules terms in _terms.Values.Where(terms => !terms.Link.Scanning && KnowsTarget(terms.Link)))
             {
                 Check(
                     IsThere(terms, change.Slot, states[..^1], states.Length - 2, target.Ledger.Last(At(terms, change.Slot))),

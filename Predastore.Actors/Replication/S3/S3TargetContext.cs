@@ -3,13 +3,16 @@ using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Replication.S3;
 
-/// <summary>Both ends of a link, for one delivery or comparison.</summary>
-internal sealed record S3TargetPair(
-    IReplicationStore Store, IS3TargetStore Other, IReplicationKeyring Keys, TimeProvider Time, S3TargetChecks Checks, ReplicationView View,
-    S3TargetBucket State, CancellationToken Cancel)
+/// <summary>
+/// What one delivery or comparison needs: the source's metadata, and the client and capabilities of the target.
+/// </summary>
+internal sealed record S3TargetContext(
+    IReplicationStore Store, IS3TargetStore Client, IReplicationKeyring Keys, TimeProvider Time, S3TargetChecks Checks,
+    ReplicationView View,
+    S3TargetBucket TargetBucket, CancellationToken Cancel)
 {
-    /// <summary>The name of the sending bucket in labels.</summary>
-    public string Source { get; } = CopyLabel.SourceOf(View.Head);
+    /// <summary>The id of the source bucket in replica labels.</summary>
+    public string SourceId { get; } = ReplicaLabel.SourceOf(View.Head);
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -21,22 +24,23 @@ internal sealed record S3TargetPair(
 
     public async Task StoreAsync(IEnumerable<AcknowledgedEntry> rows)
     {
-        foreach (List<AcknowledgedEntry> some in ReplicationMetadata.Chunks(rows, row => row))
-            await ChangeAsync(new ChangeLink { Acknowledged = { some } }).ConfigureAwait(false);
+        foreach (List<AcknowledgedEntry> chunk in ReplicationMetadata.Chunks(rows, row => row))
+            await ChangeAsync(new ChangeLink { Acknowledged = { chunk } }).ConfigureAwait(false);
     }
 
     public async Task ChangeAsync(ChangeLink change)
     {
-        change.Link = View.Link.Id;
+        change.Link = View.Stream.Id;
         CommandResult result = await Store.ExecuteAsync(new Command { ChangeLink = change }, Cancel).ConfigureAwait(false);
         if (result.Code != ResultCode.ResultOk)
-            throw Ended();
+            throw StreamRemoved();
     }
 
     public async Task<QueryResult> QueryAsync(Query query)
         => await Store.QueryAsync(query, Cancel).ConfigureAwait(false) is { Code: ResultCode.ResultOk } page
             ? page
-            : throw Ended();
+            : throw StreamRemoved();
 
-    private ReplicationException Ended() => new(ReplicationFaultKind.NotAllowed, $"The replication of the bucket {View.Link.Bucket} was removed.");
+    private ReplicationException StreamRemoved()
+        => new(ReplicationFaultKind.NotAllowed, $"The replication of the bucket {View.Stream.Bucket} was removed.");
 }

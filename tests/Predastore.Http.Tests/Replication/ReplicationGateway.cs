@@ -8,8 +8,8 @@ using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Replication;
 
-/// <summary>A gate that has issued two link keys. A test answers the calls of the site itself.</summary>
-internal sealed class LinkedDoor : IAsyncDisposable
+/// <summary>A gateway that has issued two replication keys. A test handles the calls of the site itself.</summary>
+internal sealed class ReplicationGateway : IAsyncDisposable
 {
     public static readonly AccessKey Site = new("LINK-SITEAAAAAAAAAAAAAAAA", "the secret of the site", WireDoor.Main.Account);
     public static readonly AccessKey Buckets = new("LINK-BUCKETSAAAAAAAAAAAAA", "the secret of buckets", WireDoor.Main.Account);
@@ -18,21 +18,24 @@ internal sealed class LinkedDoor : IAsyncDisposable
 
     public WireDoor Door { get; private set; } = null!;
 
-    public Func<Stream, Task<ReplicationResponse>> Answer { get; set; } = _ => Task.FromResult(new ReplicationResponse { Same = true });
+    public Func<Stream, Task<ReplicationResponse>> Answer { get; set; } = _
+        => Task.FromResult(new ReplicationResponse { Same = true });
 
-    /// <summary>That have passed the door.</summary>
+    /// <summary>That have passed the endpoint.</summary>
     public int Calls => _calls;
 
-    public static ReplicationRequest SiteCall(long bodyBytes = 0) => new() { Site = new SiteCall(), BodyBytes = (ulong)bodyBytes };
+    public static ReplicationRequest SiteCall(long bodyBytes = 0)
+        => new() { Site = new SiteCall(), BodyBytes = (ulong)bodyBytes };
 
-    public static async Task<LinkedDoor> StartAsync(TimeProvider? time = null)
+    public static async Task<ReplicationGateway> StartAsync(TimeProvider? time = null)
     {
-        var linked = new LinkedDoor();
+        var linked = new ReplicationGateway();
         linked.Door = await WireDoor.StartAsync(
             time: time, change: options => options with { SiteCalls = linked.AnswerAsync });
         foreach (AccessKey key in (AccessKey[])[Site, Buckets])
         {
-            var row = new ReplicationKeyRow { Id = key.Id, Name = key == Site ? "site" : "buckets", Secret = linked.Wrap(key.Secret) };
+            var row =
+                new ReplicationKeyRow { Id = key.Id, Name = key == Site ? "site" : "buckets", Secret = linked.Wrap(key.Secret) };
             (row.Site, row.Deletes) = (key == Site, true);
             row.Buckets.AddRange(key == Site ? [] : ["*"]);
             Assert.Equal(
@@ -66,7 +69,8 @@ internal sealed class LinkedDoor : IAsyncDisposable
 
     public ValueTask DisposeAsync() => Door.DisposeAsync();
 
-    private Task<ReplicationResponse> AnswerAsync(ReplicationKeyRow key, ReplicationRequest request, Stream body, CancellationToken cancel)
+    private Task<ReplicationResponse> AnswerAsync(
+        ReplicationKeyRow key, ReplicationRequest request, Stream body, CancellationToken cancel)
     {
         Interlocked.Increment(ref _calls);
         return Answer(body).WaitAsync(cancel);

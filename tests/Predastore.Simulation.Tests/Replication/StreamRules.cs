@@ -4,24 +4,25 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Simulation.Tests.Replication;
 
 /// <summary>
-/// What a link was asked to send, and since when. It reads the rules anew, so that it shares no bug with the product.
+/// What a stream was asked to send, and since when. It reads the rules itself, so that it shares no bug with the product.
 /// </summary>
-internal sealed record LinkTerms(ReplicationStreamRow Link, BucketLink Wanted, bool RemoteDeletes, ulong Index, long SinceMs)
+internal sealed record StreamRules(ReplicationStreamRow Link, BucketLink Wanted, bool RemoteDeletes, ulong Index, long SinceMs)
 {
     /// <summary>The rules that the bucket had before. A version that they covered stays covered while it fits.</summary>
-    public LinkTerms? Earlier { get; init; }
+    public StreamRules? Earlier { get; init; }
 
     public bool Fits(VersionRow row) => !row.Expired && RuleOf(row) is { } rule && (rule.Markers || !row.DeleteMarker);
 
-    /// <summary>True if the link must bring this state of a slot.</summary>
-    public bool Owes(ImmutableArray<SlotState> states, int at)
+    /// <summary>True if the stream must bring this state of a slot.</summary>
+    public bool MustReplicate(ImmutableArray<SlotState> states, int at)
     {
         SlotState state = states[at];
         if (state.Row.BucketId != Link.BucketId || !Fits(state.Row))
             return false;
         ReplicationFilter rule = RuleOf(state.Row)!;
         if (!state.IsLive)
-            return state.Cause == Cause.Client && state.Index > Index && rule.Deletes && RemoteDeletes && Owes(states, at - 1);
+            return state.Cause == Cause.Client && state.Index > Index && rule.Deletes && RemoteDeletes
+                && MustReplicate(states, at - 1);
 
         // A version counts if it was written or tagged after the rule began.
         for (int i = at; !rule.Existing && i >= 0 && states[i].Index > Index; i--)
@@ -31,9 +32,9 @@ internal sealed record LinkTerms(ReplicationStreamRow Link, BucketLink Wanted, b
                 return true;
         }
 
-        for (LinkTerms? terms = Earlier; terms is not null && !rule.Existing; terms = terms.Earlier)
+        for (StreamRules? terms = Earlier; terms is not null && !rule.Existing; terms = terms.Earlier)
         {
-            if ((terms with { Earlier = null }).Owes(states, at))
+            if ((terms with { Earlier = null }).MustReplicate(states, at))
                 return true;
         }
 

@@ -5,12 +5,14 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Remotes;
 using Predastore.Http.Admin.Replication;
-using Predastore.Http.Remotes;
 using Predastore.Http.Requests;
 
-namespace Predastore.Http.Replication;
+namespace Predastore.Http.Remotes;
 
-/// <summary>Issues, changes, lists and revokes link keys. None of it needs the other cluster.</summary>
+/// <summary>
+/// Issues, changes, lists and revokes the replication keys with which other clusters send to this one. None of this contacts the
+/// other cluster.
+/// </summary>
 internal sealed class AcceptedKeys(Gate gate)
 {
     private const string IdAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
@@ -24,46 +26,47 @@ internal sealed class AcceptedKeys(Gate gate)
         return [.. all.Keys.OrderBy(key => key.Name, StringComparer.Ordinal).Select(key => ViewOf(key, all))];
     }
 
-    public async Task<Accepted> AcceptAsync(Acceptance asked, CancellationToken cancel)
+    public async Task<Accepted> AcceptAsync(Acceptance request, CancellationToken cancel)
     {
-        IReadOnlyList<string> buckets = asked.Buckets ?? [];
-        RemoteRows.RequireName(asked.Name);
+        IReadOnlyList<string> buckets = request.Buckets ?? [];
+        RemoteRows.RequireName(request.Name);
         RemoteRows.RequirePatterns(buckets);
-        RemoteRows.Require(!asked.Site || buckets.Count == 0, "--site is for all buckets, so leave --bucket out.");
-        RemoteRows.Require(asked.AheadUntil?.ToUnixTimeMilliseconds() is not < 0, "--ahead-until must be a time after 1970.");
+        RemoteRows.Require(!request.Site || buckets.Count == 0, "--site is for all buckets, so omit --bucket.");
+        RemoteRows.Require(request.AheadUntil?.ToUnixTimeMilliseconds() is not < 0, "--ahead-until must be a time after 1970.");
         ReplicationPage all = await AllAsync(cancel);
-        ReplicationKeyRow? before = all.Keys.FirstOrDefault(key => key.Name == asked.Name);
-        bool namesUse = asked.Site || buckets.Count > 0;
+        ReplicationKeyRow? existing = all.Keys.FirstOrDefault(key => key.Name == request.Name);
+        bool hasScope = request.Site || buckets.Count > 0;
         RemoteRows.Require(
-            namesUse || (before is not null && asked is { AheadUntil: not null, Deletes: false }),
-            "Say what the key is for: some buckets with --bucket, or the other site with --site.");
-        if (namesUse && before is not null && before.Site != asked.Site)
+            hasScope || (existing is not null && request is { AheadUntil: not null, Deletes: false }),
+            "Specify the scope of the key: --bucket for some buckets, or --site for the other site.");
+        if (hasScope && existing is not null && existing.Site != request.Site)
         {
             throw new AdminException(
                 AdminFault.Refused,
-                $"The key {before.Name} is for {(before.Site ? "a site" : "buckets")}. Revoke it first, or use another name.");
+                $"The key {existing.Name} is for {(existing.Site ? "a site" : "buckets")}. "
+                + "Revoke it first, or use another name.");
         }
 
-        string? secret = before is null ? RandomNumberGenerator.GetHexString(SecretChars, lowercase: true) : null;
-        ReplicationKeyRow row = before?.Clone() ?? new ReplicationKeyRow
+        string? secret = existing is null ? RandomNumberGenerator.GetHexString(SecretChars, lowercase: true) : null;
+        ReplicationKeyRow row = existing?.Clone() ?? new ReplicationKeyRow
         {
             Id = ReplicationKeyRow.IdPrefix + RandomNumberGenerator.GetString(IdAlphabet, RandomIdChars),
-            Name = asked.Name,
-            Site = asked.Site,
+            Name = request.Name,
+            Site = request.Site,
             CreatedMs = gate.Time.GetUtcNow().ToUnixTimeMilliseconds(),
         };
         row.Secret = ByteString.CopyFrom(
             secret is null ? gate.Masters.WrapAnew(row.Secret.Span) : gate.Masters.WrapSecret(Encoding.UTF8.GetBytes(secret)));
-        row.AcceptsUntilMs = asked.AheadUntil?.ToUnixTimeMilliseconds() ?? row.AcceptsUntilMs;
-        if (namesUse)
+        row.AcceptsUntilMs = request.AheadUntil?.ToUnixTimeMilliseconds() ?? row.AcceptsUntilMs;
+        if (hasScope)
         {
             row.Buckets.Clear();
             row.Buckets.AddRange(buckets.Distinct());
-            row.Deletes = asked.Deletes || asked.Site;
+            row.Deletes = request.Deletes || request.Site;
         }
 
-        string use = row.Site ? "site" : $"buckets {RemoteResponse.QuoteAll([.. row.Buckets])}";
-        string target = $"key {row.Name} {row.Id}{(row.Deletes ? " deletes" : "")} {use}";
+        string scope = row.Site ? "site" : $"buckets {RemoteResponse.QuoteAll([.. row.Buckets])}";
+        string target = $"key {row.Name} {row.Id}{(row.Deletes ? " deletes" : "")} {scope}";
         await _rows.ChangeAsync(new Command { PutLinkKey = row }, "AcceptRemote", target, cancel);
         return new Accepted(ViewOf(row, all), secret);
     }
@@ -81,19 +84,19 @@ internal sealed class AcceptedKeys(Gate gate)
     private static AcceptedKey ViewOf(ReplicationKeyRow key, ReplicationPage all) => new(
         key.Name, key.Id, [.. key.Buckets], key.Deletes, key.Site, TimeOf(key.CreatedMs) ?? default, TimeOf(key.AcceptsUntilMs),
         [
-            .. from inlet in all.InboundStreams
-               where inlet.KeyId == key.Id
-               select new ArrivingBucket(inlet.Bucket, inlet.Source, TimeOf(inlet.UntilMs), TimeOf(inlet.HeardMs)),
+            .. from inbound in all.InboundStreams
+               where inbound.KeyId == key.Id
+               select new ArrivingBucket(inbound.Bucket, inbound.Source, TimeOf(inbound.UntilMs), TimeOf(inbound.HeardMs)),
         ]);
 
-    private static DateTimeOffset? TimeOf(long ms) => ms > 0 ? ReplicationViews.TimeOf(ms) : null;
+    private static DateTimeOffset? TimeOf(long ms) => ms > 0 ? ReplicationText.TimeOf(ms) : null;
 
     private async Task<ReplicationPage> AllAsync(CancellationToken cancel)
     {
         var all = new ReplicationPage();
-        for (var page = new QueryResult { Truncated = true }; page.Truncated;)
+        var query = new Query { ListLinkKeys = new ListLinkKeys() };
+        await foreach (QueryResult page in query.PagesAsync(next => _rows.QueryAsync(next, cancel)))
         {
-            page = await _rows.QueryAsync(new Query { ListLinkKeys = new ListLinkKeys { After = page.NextCursor } }, cancel);
             all.InboundStreams.AddRange(page.Links.InboundStreams);
             all.Keys.Clear();
             all.Keys.AddRange(page.Links.Keys);

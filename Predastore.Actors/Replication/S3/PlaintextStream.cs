@@ -7,18 +7,19 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Actors.Replication.S3;
 
 /// <summary>
-/// A range of the plain bytes of a version here. An open read stops garbage collection, so each part has a read of its own. It
-/// throws <see cref="S3TargetRefusalException"/> if the bytes are damaged or their key is missing.
+/// A byte range of the plaintext of a version at the source. An open read holds up garbage collection, so each part is opened
+/// separately. Throws <see cref="S3TargetRefusalException"/> if the data is corrupt or its key is missing.
 /// </summary>
-internal sealed class PlainBytes(S3TargetPair link, bool isPaced) : ForwardStream
+internal sealed class PlaintextStream(S3TargetContext context, bool isThrottled) : ForwardStream
 {
-    private Stream _from = Null;
+    private Stream _source = Null;
     private IObjectReader? _reader;
     private InnerKey? _key;
 
-    public static async Task<Stream> OpenAsync(S3TargetPair link, VersionRow version, ulong offset, ulong length, bool isPaced)
+    public static async Task<Stream> OpenAsync(
+        S3TargetContext context, VersionRow version, ulong offset, ulong length, bool isThrottled)
     {
-        var bytes = new PlainBytes(link, isPaced);
+        var bytes = new PlaintextStream(context, isThrottled);
         try
         {
             if (length > 0)
@@ -35,26 +36,27 @@ internal sealed class PlainBytes(S3TargetPair link, bool isPaced) : ForwardStrea
     }
 
     public static async Task<byte[]> HashAsync(
-        S3TargetPair link, VersionRow version, ulong offset, ulong length, HashAlgorithmName hash)
+        S3TargetContext context, VersionRow version, ulong offset, ulong length, HashAlgorithmName hash)
     {
-        await using Stream bytes = await OpenAsync(link, version, offset, length, isPaced: false).ConfigureAwait(false);
-        return await CryptographicOperations.HashDataAsync(hash, bytes, link.Cancel).ConfigureAwait(false);
+        await using Stream bytes = await OpenAsync(context, version, offset, length, isThrottled: false).ConfigureAwait(false);
+        return await CryptographicOperations.HashDataAsync(hash, bytes, context.Cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Throws unless an answer is about this version.</summary>
+    /// <summary>Throws unless a query result refers to this version.</summary>
     public static void RequireSame(VersionRow version, QueryResult found)
     {
         if (found.Code != ResultCode.ResultOk || !version.Position.Equals(found.Version?.Position))
-            throw new S3TargetRefusalException(ReplicationFaultKind.Unreadable, "It has changed while it was read.") { IsStale = true };
+            throw new S3TargetRefusalException(
+                ReplicationFaultKind.Unreadable, "The version changed while it was being read.") { IsStale = true };
     }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         try
         {
-            int count = await _from.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
-            if (isPaced && count > 0)
-                await link.View.PaceAsync(count, cancellationToken).ConfigureAwait(false);
+            int count = await _source.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            if (isThrottled && count > 0)
+                await context.View.ThrottleAsync(count, cancellationToken).ConfigureAwait(false);
             return count;
         }
         catch (StoreException error) when (RefusalOf(error) is { } refusal)
@@ -65,7 +67,7 @@ internal sealed class PlainBytes(S3TargetPair link, bool isPaced) : ForwardStrea
 
     public override async ValueTask DisposeAsync()
     {
-        await _from.DisposeAsync().ConfigureAwait(false);
+        await _source.DisposeAsync().ConfigureAwait(false);
         if (_reader is not null)
             await _reader.DisposeAsync().ConfigureAwait(false);
         _key?.Dispose();
@@ -81,26 +83,26 @@ internal sealed class PlainBytes(S3TargetPair link, bool isPaced) : ForwardStrea
 
     private async Task StartAsync(VersionRow version, ulong offset, ulong length)
     {
-        if (version is { Inline: not null, InnerSeal: null } && link.View.Bucket is { } bucket
+        if (version is { Inline: not null, InnerSeal: null } && context.View.Bucket is { } bucket
             && bucket.Keys.Any(one => one.KeyVersion == version.Inline.Key.KeyVersion))
         {
-            _from = new MemoryStream(link.Store.Open(bucket, version.Inline), (int)offset, (int)length);
+            _source = new MemoryStream(context.Store.Open(bucket, version.Inline), (int)offset, (int)length);
             return;
         }
 
         if (version.InnerSeal is { } seal)
-            _key = await link.Keys.OpenAsync(seal, link.Cancel).ConfigureAwait(false);
+            _key = await context.Keys.OpenAsync(seal, context.Cancel).ConfigureAwait(false);
         var query = new GetVersion
         {
-            Bucket = link.View.Link.Bucket,
+            Bucket = context.View.Stream.Bucket,
             Key = version.Key,
             VersionId = VersionId.Format(version),
             Offset = offset,
         };
-        _reader = await link.Store.OpenAsync(query, link.Cancel).ConfigureAwait(false);
+        _reader = await context.Store.OpenAsync(query, context.Cancel).ConfigureAwait(false);
         RequireSame(version, _reader.Version);
         _reader.Key = _key;
-        await _reader.StartAsync((long)offset, (long)length, link.Cancel).ConfigureAwait(false);
-        _from = new CopyStream(_reader, link.Cancel);
+        await _reader.StartAsync((long)offset, (long)length, context.Cancel).ConfigureAwait(false);
+        _source = new CopyStream(_reader, context.Cancel);
     }
 }

@@ -9,7 +9,7 @@ namespace Predastore.Simulation.Tests.Replication;
 /// <summary>
 /// The store of a node: the real state machine, with bytes in memory. Each call takes time, and fails as a real one may.
 /// </summary>
-internal sealed class MemoryLinkStore(LinkWorld world, SimNode node) : IReplicationStore
+internal sealed class MemoryReplicationStore(ReplicationWorld world, SimNode node) : IReplicationStore
 {
     public uint FeatureLevel => FeatureLevels.Max;
 
@@ -20,9 +20,9 @@ internal sealed class MemoryLinkStore(LinkWorld world, SimNode node) : IReplicat
         await StepAsync(StoreFailure.Unavailable, cancel);
         query.ListBacklog?.Limit = Math.Min(query.ListBacklog.Limit, world.Settings.PageRows);
         query.ListLinked?.Limit = Math.Min(query.ListLinked.Limit, world.Settings.PageRows);
-        QueryResult answer = Cluster.Answer(query);
+        QueryResult response = Cluster.Answer(query);
         await StepAsync(StoreFailure.Unavailable, cancel);
-        return answer;
+        return response;
     }
 
     public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
@@ -31,12 +31,13 @@ internal sealed class MemoryLinkStore(LinkWorld world, SimNode node) : IReplicat
         command.TimeMs = node.GetUtcNow().ToUnixTimeMilliseconds();
         command.ChangeLink?.ScanLimit = Math.Min(command.ChangeLink.ScanLimit, world.Settings.PageRows);
         command.ChangeLink?.Sweep = Math.Min(command.ChangeLink.Sweep, world.Settings.PageRows);
-        if (world.Strikes(LinkTrouble.Store, 10))
+        if (world.Strikes(ReplicationTrouble.Store, 10))
             await FailAsync(StoreFailure.Unavailable);
 
         // What is proposed is applied, also if its node dies or gives up.
         var outcome = new TaskCompletionSource<CommandResult>();
-        (Command proposed, int life, bool isLate) = (command.Clone(), Cluster.Restores, world.Strikes(LinkTrouble.Store, 20));
+        (Command proposed, int life, bool isLate) =
+            (command.Clone(), Cluster.Restores, world.Strikes(ReplicationTrouble.Store, 20));
         world.Clock.After(isLate ? world.Random.Next(20_000) : Delay(), () =>
         {
             if (life == Cluster.Restores && Cluster.Apply(proposed, Cause.Link) is { } result)
@@ -94,13 +95,13 @@ internal sealed class MemoryLinkStore(LinkWorld world, SimNode node) : IReplicat
 
     public InlineData? TrySeal(BucketRow bucket, ReadOnlySpan<byte> body) => Cluster.Bytes.TrySeal(bucket, body);
 
-    private int Delay() => world.Strikes(LinkTrouble.Store, 20) ? world.Random.Next(3_000) : 1 + world.Random.Next(20);
+    private int Delay() => world.Strikes(ReplicationTrouble.Store, 20) ? world.Random.Next(3_000) : 1 + world.Random.Next(20);
 
     private async Task StepAsync(StoreFailure failure, CancellationToken cancel)
     {
         await node.DelayAsync(Delay());
         cancel.ThrowIfCancellationRequested();
-        if (world.Strikes(LinkTrouble.Store, 10))
+        if (world.Strikes(ReplicationTrouble.Store, 10))
             await FailAsync(failure);
     }
 
@@ -117,7 +118,7 @@ internal sealed class MemoryLinkStore(LinkWorld world, SimNode node) : IReplicat
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 
-    private sealed class Reader(MemoryLinkStore store, QueryResult found, byte[] body) : IObjectReader
+    private sealed class Reader(MemoryReplicationStore store, QueryResult found, byte[] body) : IObjectReader
     {
         private ReadOnlyMemory<byte> _range;
 

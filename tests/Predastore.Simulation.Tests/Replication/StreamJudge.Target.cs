@@ -4,10 +4,10 @@ using static Predastore.Simulation.Tests.Raft.InvariantException;
 
 namespace Predastore.Simulation.Tests.Replication;
 
-/// <content>What a link may do to the versions of its target.</content>
-internal sealed partial class LinkJudge
+/// <content>What a stream may do to the versions of its target.</content>
+internal sealed partial class StreamJudge
 {
-    /// <summary>False while no link key of the target allows deletions for ever.</summary>
+    /// <summary>False while no replication key of the target allows permanent deletions.</summary>
     public bool TargetTakesDeletes { get; set; } = true;
 
     private void NoteTarget(Applied applied)
@@ -91,7 +91,7 @@ internal sealed partial class LinkJudge
         // A target that has revoked the key expects nothing any more.
         if (target.Rows.Newest(marker.BucketId, marker.Key) is not null || target.Rows.InboundStreams(marker.BucketId).Count == 0)
             return;
-        foreach (LinkTerms terms in _terms.Values.Where(
+        foreach (StreamRules terms in _terms.Values.Where(
             terms => terms.Link.Target == removal.Slot.Bucket && KnowsTarget(terms.Link)))
         {
             foreach ((_, Slot slot, ImmutableArray<SlotState> states) in SlotsOf(terms))

@@ -5,23 +5,23 @@ using Predastore.Simulation.Tests.Raft;
 namespace Predastore.Simulation.Tests.Replication;
 
 /// <summary>Buckets of the east replicate to the west.</summary>
-internal sealed class BucketLinkSimulation : TwoClusters
+internal sealed class BucketReplicationSimulation : TwoClusters
 {
     private const string Remote = "west";
 
-    private readonly LinkJudge _judge;
+    private readonly StreamJudge _judge;
     private readonly SimClient _east;
     private readonly SimClient _west;
     private readonly List<Plan> _plans = [];
     private readonly bool _sendsDeletes;
     private int _keys;
 
-    public BucketLinkSimulation(LinkSettings settings)
+    public BucketReplicationSimulation(ReplicationSettings settings)
         : base(settings)
     {
         (_east, _west) = (new SimClient(World, East), new SimClient(World, West));
         bool takesDeletes = World.Random.Chance(750) && settings.Lean != PlantedBug.ForbiddenDeletionTaken;
-        _judge = new LinkJudge(East, West) { TargetTakesDeletes = takesDeletes };
+        _judge = new StreamJudge(East, West) { TargetTakesDeletes = takesDeletes };
         _sendsDeletes = World.Random.Chance(_judge.TargetTakesDeletes ? 900 : 400);
         East.Observe = West.Observe = applied =>
         {
@@ -52,14 +52,14 @@ internal sealed class BucketLinkSimulation : TwoClusters
 
         East.Lead();
         World.Repeat(World.Settings.ClientMs, () => With(East, AnyPlan.Source, _east.Work));
-        Every(LinkTrouble.TargetClients, 8 * World.Settings.ClientMs, () => With(West, AnyPlan.Target, _west.Work));
-        Every(LinkTrouble.Lifecycle, 4 * World.Settings.ClientMs, () => With(East, AnyPlan.Source, _east.Expire));
-        Every(LinkTrouble.Lifecycle, 4 * World.Settings.ClientMs, () => With(West, AnyPlan.Target, _west.Expire));
-        Every(LinkTrouble.Admin, 5_000, Administer);
-        Every(LinkTrouble.Admin, 7_000, () => Link(AnyPlan));
-        Every(LinkTrouble.Buckets, 15_000, () => Remake(AnyPlan));
-        Every(LinkTrouble.Keys, 20_000, () => Limit(AnyPlan.Target));
-        Every(LinkTrouble.Keys, 20_000, () =>
+        Every(ReplicationTrouble.TargetClients, 8 * World.Settings.ClientMs, () => With(West, AnyPlan.Target, _west.Work));
+        Every(ReplicationTrouble.Lifecycle, 4 * World.Settings.ClientMs, () => With(East, AnyPlan.Source, _east.Expire));
+        Every(ReplicationTrouble.Lifecycle, 4 * World.Settings.ClientMs, () => With(West, AnyPlan.Target, _west.Expire));
+        Every(ReplicationTrouble.Admin, 5_000, Administer);
+        Every(ReplicationTrouble.Admin, 7_000, () => Link(AnyPlan));
+        Every(ReplicationTrouble.Buckets, 15_000, () => Remake(AnyPlan));
+        Every(ReplicationTrouble.Keys, 20_000, () => Limit(AnyPlan.Target));
+        Every(ReplicationTrouble.Keys, 20_000, () =>
         {
             World.Note("the link key is revoked");
             West.Apply(new Command { RemoveLinkKey = new RemoveLinkKey { Id = KeyId } });
@@ -69,26 +69,26 @@ internal sealed class BucketLinkSimulation : TwoClusters
 
     protected override void Restored(SimCluster cluster)
     {
-        _judge.ReadLinks();
+        _judge.ReadStreams();
         InvariantException.Check(
             cluster == West || cluster.IsSecretlyBehind
-                || LinksOf(East).Links.All(link => link.Paused || link.State == ReplicationStreamState.Removed),
+                || StreamsOf(East).Links.All(stream => stream.Paused || stream.State == ReplicationStreamState.Removed),
             "A restored cluster sends");
-        Soon(Mend);
+        Soon(Repair);
     }
 
     protected override void Finish()
     {
         World.Run(2_000);
-        World.Run(LinkWorld.MinuteMs, () => LineFrom(East).Late == 0);
+        World.Run(ReplicationWorld.MinuteMs, () => WanFrom(East).Late == 0);
         World.Run(4_000);
 
         // A late request from before a restore can take the key over. The error then tells the administrator to issue another.
-        if (West.Rows.InboundStreams().Exists(inlet => inlet.FormerOrigins.Contains(East.Rows.Counters().Origin)))
+        if (West.Rows.InboundStreams().Exists(inbound => inbound.FormerOrigins.Contains(East.Rows.Counters().Origin)))
             IssueKey();
-        Mend();
+        Repair();
 
-        // Without the right to delete, a null version that replaces another fails for ever.
+        // Without the right to delete, a null version that replaces another fails forever.
         if (East.Ledger.Ever.Exists(change => change.After.Row.IsNull))
         {
             _judge.TargetTakesDeletes = true;
@@ -100,10 +100,10 @@ internal sealed class BucketLinkSimulation : TwoClusters
             Resume();
             return Unsent() ?? (Array.Exists(Both, cluster => cluster.IsSecretlyBehind) ? "a rollback is not noticed" : null);
         });
-        foreach (ReplicationStreamRow link in LinksOf(East).Links)
-            Change(new ChangeLink { Link = link.Id, Check = new StreamComparison { Deep = World.Random.Chance(300) } });
-        Await(() => LinksOf(East).Links.FirstOrDefault(link => link.Check is not null) is { } link
-            ? $"{Brief.Of(link)} compares" : Unsent());
+        foreach (ReplicationStreamRow stream in StreamsOf(East).Links)
+            Change(new ChangeLink { Link = stream.Id, Check = new StreamComparison { Deep = World.Random.Chance(300) } });
+        Await(() => StreamsOf(East).Links.FirstOrDefault(stream => stream.Check is not null) is { } stream
+            ? $"{Brief.Of(stream)} compares" : Unsent());
         _judge.CheckCompared();
         CheckFindings();
         Await(() => Unsent() ?? InboundTombstones());
@@ -120,23 +120,24 @@ internal sealed class BucketLinkSimulation : TwoClusters
     private void Change(ChangeLink change) => East.Apply(new Command { ChangeLink = change });
 
     private string? Unsent()
-        => LinksOf(East).Links.FirstOrDefault(link => link is not { Backlog: 0, Scanning: false, State: ReplicationStreamState.Active }
-        || link.Peer?.Origin != West.Rows.Counters().Origin
-        || link.Peer.BucketId != West.Rows.Bucket(link.Target)?.Id) is { } link
-        ? $"a link is not done: {Brief.Of(link)} {Brief.Of(BacklogEntries.Of(East, link.Id, link.Failing > 0).FirstOrDefault()?.Backlog)}"
+        => StreamsOf(East).Links.FirstOrDefault(
+            stream => stream is not { Backlog: 0, Scanning: false, State: ReplicationStreamState.Active }
+        || stream.Peer?.Origin != West.Rows.Counters().Origin
+        || stream.Peer.BucketId != West.Rows.Bucket(stream.Target)?.Id) is { } stream
+        ? $"a link is not done: {Brief.Of(stream)} {Brief.Of(BacklogEntries.Of(East, stream.Id, stream.Failing > 0).FirstOrDefault()?.Backlog)}"
         : null;
 
     private string? InboundTombstones() => West.Answer(new Query { ListLinkKeys = new ListLinkKeys() }).Links.InboundStreams
-        .FirstOrDefault(inlet => inlet.InboundTombstones > 0 && inlet.KeyId == KeyId) is { } inlet
-            ? $"tombstones are left: {Brief.Of(inlet)}" : null;
+        .FirstOrDefault(inbound => inbound.InboundTombstones > 0 && inbound.KeyId == KeyId) is { } inbound
+            ? $"tombstones are left: {Brief.Of(inbound)}" : null;
 
     // A comparison raises no false alarm.
     private void CheckFindings()
     {
         bool mayDiffer = East.Restores + West.Restores > 0 || West.Ledger.Ever.Exists(change => change.After.Cause != Cause.Link);
-        foreach (ReplicationStreamRow link in LinksOf(East).Links.Where(_ => !mayDiffer))
+        foreach (ReplicationStreamRow stream in StreamsOf(East).Links.Where(_ => !mayDiffer))
         {
-            Finding? finding = East.Answer(new Query { ListFindings = new ListFindings { Link = link.Id } }).Links.Findings
+            Finding? finding = East.Answer(new Query { ListFindings = new ListFindings { Link = stream.Id } }).Links.Findings
                 .FirstOrDefault(one => one.Kind == FindingKind.FindingDamaged);
             InvariantException.Check(finding is null, $"A comparison of equal buckets has found {Brief.Of(finding)}");
         }
@@ -155,7 +156,8 @@ internal sealed class BucketLinkSimulation : TwoClusters
         foreach (ReplicationKeyRow old in West.Answer(new Query { ListLinkKeys = new ListLinkKeys() })
             .Links.Keys.Where(key => key.Id != KeyId))
             West.Must(new Command { RemoveLinkKey = new RemoveLinkKey { Id = old.Id } });
-        var key = new ReplicationKeyRow { Id = KeyId, Name = "east", Buckets = { "copies*" }, Deletes = _judge.TargetTakesDeletes };
+        var key =
+            new ReplicationKeyRow { Id = KeyId, Name = "east", Buckets = { "copies*" }, Deletes = _judge.TargetTakesDeletes };
         West.Must(new Command { PutLinkKey = key });
         var allowed = new RemoteAllowance { Account = SimClient.Owner, Pattern = "*" };
         var remote = new RemoteRow { Name = Remote, KeyId = KeyId, Deletes = _sendsDeletes, Allows = { allowed } };
@@ -164,12 +166,12 @@ internal sealed class BucketLinkSimulation : TwoClusters
 
     private void Link(Plan plan)
     {
-        var link = new BucketLink { Remote = Remote, Target = plan.Target };
+        var stream = new BucketLink { Remote = Remote, Target = plan.Target };
 
         // Without rules, all are disabled.
         for (int count = World.Random.Pick([0, 1, 1, 1, 2, 2]); count > 0; count--)
         {
-            link.Rules.Add(new ReplicationFilter
+            stream.Rules.Add(new ReplicationFilter
             {
                 Prefix = World.Random.Chance(count == 2 ? 900 : 150) ? World.Random.Pick(["a/", "a/", "a"]) : "",
                 Tags = { World.Random.Chance(150) ? [SimClient.Tag("x")] : Array.Empty<Pair>() },
@@ -179,8 +181,8 @@ internal sealed class BucketLinkSimulation : TwoClusters
             });
         }
 
-        World.Note($"{plan.Source} gets {Brief.Of(link)}");
-        var update = new UpdateBucket { Name = plan.Source, Links = new BucketLinks { Items = { link } } };
+        World.Note($"{plan.Source} gets {Brief.Of(stream)}");
+        var update = new UpdateBucket { Name = plan.Source, Links = new BucketLinks { Items = { stream } } };
         if (East.Apply(new Command { UpdateBucket = update.Clone() }).Code != ResultCode.ResultInvalidArgument)
             return;
 
@@ -190,7 +192,7 @@ internal sealed class BucketLinkSimulation : TwoClusters
     }
 
     // What an administrator does after a restore, and at the end.
-    private void Mend()
+    private void Repair()
     {
         SetKey();
         foreach (Plan plan in _plans)
@@ -214,15 +216,15 @@ internal sealed class BucketLinkSimulation : TwoClusters
     private void Resume()
     {
         East.ReleaseHold();
-        foreach (ReplicationStreamRow link in LinksOf(East).Links.Where(link => link.Paused))
-            Change(new ChangeLink { Link = link.Id, Paused = false });
+        foreach (ReplicationStreamRow stream in StreamsOf(East).Links.Where(stream => stream.Paused))
+            Change(new ChangeLink { Link = stream.Id, Paused = false });
     }
 
     private void Limit(string bucket)
     {
         World.Note($"{bucket} is full");
         West.Apply(new Command { UpdateBucket = new UpdateBucket { Name = bucket, Quota = new Quota { Bytes = 200 } } });
-        Soon(Mend);
+        Soon(Repair);
     }
 
     private void Remake(Plan plan)
@@ -230,29 +232,29 @@ internal sealed class BucketLinkSimulation : TwoClusters
         bool isSource = World.Random.Chance(500);
         World.Note($"{(isSource ? plan.Source : plan.Target)} is deleted");
         With(isSource ? East : West, isSource ? plan.Source : plan.Target, (isSource ? _east : _west).Remove);
-        Soon(Mend);
+        Soon(Repair);
     }
 
     private void Administer()
     {
         Plan plan = AnyPlan;
-        ulong link = East.Rows.Bucket(plan.Source)?.Links.FirstOrDefault()?.Id ?? 0;
+        ulong stream = East.Rows.Bucket(plan.Source)?.Links.FirstOrDefault()?.Id ?? 0;
         switch (World.Random.Next(8))
         {
             case 0:
-                Change(new ChangeLink { Link = link, Paused = true });
+                Change(new ChangeLink { Link = stream, Paused = true });
                 break;
             case 1:
-                Change(new ChangeLink { Link = link, Rescan = true });
+                Change(new ChangeLink { Link = stream, Rescan = true });
                 break;
             case 2 or 3:
-                Change(new ChangeLink { Link = link, Check = new StreamComparison { Deep = World.Random.Chance(300) } });
+                Change(new ChangeLink { Link = stream, Check = new StreamComparison { Deep = World.Random.Chance(300) } });
                 break;
             case 4:
                 Link(plan);
                 break;
             case 5 when World.Random.Chance(500):
-                Change(new ChangeLink { Link = link, Remove = true });
+                Change(new ChangeLink { Link = stream, Remove = true });
                 break;
             case 5:
                 World.Note($"{plan.Source} loses its link");
@@ -263,7 +265,7 @@ internal sealed class BucketLinkSimulation : TwoClusters
                 break;
         }
 
-        Soon(Mend);
+        Soon(Repair);
     }
 
     private sealed record Plan(string Source, string Target, Versioning Versioning, bool Locks);

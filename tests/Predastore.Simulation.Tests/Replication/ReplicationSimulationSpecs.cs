@@ -7,13 +7,13 @@ namespace Predastore.Simulation.Tests.Replication;
 
 /// <summary>Fresh seeds of two clusters. <c>PREDA_SEED=n</c> runs one, and shrinks it if it fails.</summary>
 [Collection("seeds")]
-public sealed class LinkSimulationSpecs(ITestOutputHelper output)
+public sealed class ReplicationSimulationSpecs(ITestOutputHelper output)
 {
     private const int SeedsInTests = 8;
     private const int SeedsInCi = 16;
 
     [Fact]
-    public void Two_clusters_should_keep_the_promise_of_T_under_trouble_and_agree_after_it()
+    public void Two_clusters_should_keep_their_recovery_point_under_trouble_and_agree_after_it()
     {
         if (SeedRunner.Number("PREDA_SEED") is { } one)
         {
@@ -39,20 +39,21 @@ public sealed class LinkSimulationSpecs(ITestOutputHelper output)
     [Fact]
     public void Promoted_site_should_send_again_what_a_restore_has_lost() => SeedRunner.Run(() => RunOne(Draw(1204)));
 
-    private static LinkSettings Draw(ulong seed)
+    private static ReplicationSettings Draw(ulong seed)
     {
         string? bug = Environment.GetEnvironmentVariable("PREDA_BUG"), lean = Environment.GetEnvironmentVariable("PREDA_LEAN");
-        LinkSettings settings = LinkSettings.Draw(
+        ReplicationSettings settings = ReplicationSettings.Draw(
             seed, Enum.Parse<PlantedBug>(bug ?? lean ?? nameof(PlantedBug.None)), bug is not null);
         if (Environment.GetEnvironmentVariable("PREDA_TROUBLES") is { } names)
-            settings = settings with { Troubles = [.. names.Split(',').Where(one => one != "").Select(Enum.Parse<LinkTrouble>)] };
+            settings =
+                settings with { Troubles = [.. names.Split(',').Where(one => one != "").Select(Enum.Parse<ReplicationTrouble>)] };
         return settings with { TroubledMs = (int?)SeedRunner.Number("PREDA_UNTIL") ?? settings.TroubledMs };
     }
 
-    private static InvariantException? FaultOf(LinkSettings settings)
+    private static InvariantException? FaultOf(ReplicationSettings settings)
         => Record.Exception(() => TwoClusters.Run(settings)) as InvariantException;
 
-    private void RunOne(LinkSettings settings)
+    private void RunOne(ReplicationSettings settings)
     {
         if (FaultOf(settings) is not { } found)
         {
@@ -60,7 +61,7 @@ public sealed class LinkSimulationSpecs(ITestOutputHelper output)
             return;
         }
 
-        while (!LinkWorld.Traces && settings.Smaller().FirstOrDefault(smaller => FaultOf(smaller) is not null) is { } next)
+        while (!ReplicationWorld.Traces && settings.Smaller().FirstOrDefault(smaller => FaultOf(smaller) is not null) is { } next)
             settings = next;
         output.WriteLine($"shrunk to: PREDA_UNTIL={settings.TroubledMs} PREDA_TROUBLES={string.Join(',', settings.Troubles)}");
         throw found;

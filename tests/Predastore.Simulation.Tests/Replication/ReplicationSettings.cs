@@ -4,9 +4,9 @@ using Predastore.Simulation.Tests.Store;
 namespace Predastore.Simulation.Tests.Replication;
 
 /// <summary>What may go wrong between two clusters.</summary>
-internal enum LinkTrouble
+internal enum ReplicationTrouble
 {
-    /// <summary>Requests and answers are lost, and bodies break off.</summary>
+    /// <summary>Requests and responses are lost, and bodies break off.</summary>
     Loss,
 
     /// <summary>Requests arrive twice.</summary>
@@ -18,7 +18,7 @@ internal enum LinkTrouble
     /// <summary>Nothing arrives in one direction, or in both.</summary>
     Cuts,
 
-    /// <summary>The line is cut for 30 days.</summary>
+    /// <summary>The network is cut for 30 days.</summary>
     Month,
 
     /// <summary>Clocks jump by seconds or by hours.</summary>
@@ -36,13 +36,13 @@ internal enum LinkTrouble
     /// <summary>A cluster goes back to a backup.</summary>
     Restores,
 
-    /// <summary>Link keys and other rights are revoked for a while.</summary>
+    /// <summary>Replication keys and other permissions are revoked for a while.</summary>
     Keys,
 
     /// <summary>Buckets are deleted and made again.</summary>
     Buckets,
 
-    /// <summary>Links are paused, compared, changed and removed.</summary>
+    /// <summary>Streams are paused, compared, changed and removed.</summary>
     Admin,
 
     /// <summary>Lifecycle deletes at both ends.</summary>
@@ -58,9 +58,9 @@ internal enum LinkTrouble
     Clones,
 }
 
-/// <summary>What a seed of two clusters draws. Even seeds are sites, and odd ones have links between buckets.</summary>
-internal sealed record LinkSettings(
-    ulong Seed, bool Sites, IReadOnlyList<LinkTrouble> Troubles, int TroubledMs, int ClientMs, int Keys)
+/// <summary>What a seed of two clusters draws. Even seeds are sites, and odd ones have streams between buckets.</summary>
+internal sealed record ReplicationSettings(
+    ulong Seed, bool Sites, IReadOnlyList<ReplicationTrouble> Troubles, int TroubledMs, int ClientMs, int Keys)
 {
     public PlantedBug Bug { get; init; }
 
@@ -72,30 +72,32 @@ internal sealed record LinkSettings(
     /// </summary>
     public uint PageRows => Seed % 3 == 0 ? 3 : uint.MaxValue;
 
-    public static LinkSettings Draw(ulong seed)
+    public static ReplicationSettings Draw(ulong seed)
     {
         var random = new SimRandom(~seed);
         int share = random.Pick([250, 500, 800]);
-        LinkTrouble[] troubles = [.. Enum.GetValues<LinkTrouble>().Where(_ => random.Chance(share))];
-        return new LinkSettings(seed, seed % 2 == 0, troubles, 40_000, random.Pick([60, 150, 300]), random.Pick([2, 4, 8]));
+        ReplicationTrouble[] troubles = [.. Enum.GetValues<ReplicationTrouble>().Where(_ => random.Chance(share))];
+        return new ReplicationSettings(
+            seed, seed % 2 == 0, troubles, 40_000, random.Pick([60, 150, 300]), random.Pick([2, 4, 8]));
     }
 
     /// <summary>A seed with the troubles that a bug needs, and with the bug if it is planted.</summary>
-    public static LinkSettings Draw(ulong seed, PlantedBug bug, bool planted)
+    public static ReplicationSettings Draw(ulong seed, PlantedBug bug, bool planted)
     {
-        LinkSettings drawn = Draw(seed);
-        LinkTrouble[] needed = bug switch
+        ReplicationSettings drawn = Draw(seed);
+        ReplicationTrouble[] needed = bug switch
         {
-            PlantedBug.NoFloor or PlantedBug.NoGrave => [LinkTrouble.Late, LinkTrouble.Doubles],
-            PlantedBug.ClockNotRaised => [LinkTrouble.Clocks, LinkTrouble.TargetClients],
-            PlantedBug.NewTargetNotWalked => [LinkTrouble.Restores],
+            PlantedBug.NoFloor or PlantedBug.NoGrave => [ReplicationTrouble.Late, ReplicationTrouble.Doubles],
+            PlantedBug.ClockNotRaised => [ReplicationTrouble.Clocks, ReplicationTrouble.TargetClients],
+            PlantedBug.NewTargetNotWalked => [ReplicationTrouble.Restores],
             PlantedBug.LinkIgnoresLock or PlantedBug.RetentionByLastWrite or PlantedBug.OwnProtectionForgotten
-                => [LinkTrouble.TargetClients],
-            PlantedBug.LinkedMarkerExpiredEarly => [LinkTrouble.Lifecycle, LinkTrouble.Loss, LinkTrouble.Keys],
-            PlantedBug.PendingVersionExpired => [LinkTrouble.Lifecycle],
-            PlantedBug.ReplacedNullForgotten => [LinkTrouble.Cuts],
-            PlantedBug.RollbackNotDetected => [LinkTrouble.Rollbacks, LinkTrouble.Buckets],
-            > PlantedBug.SwitchNotDrained => [LinkTrouble.Admin, LinkTrouble.Cuts],
+                => [ReplicationTrouble.TargetClients],
+            PlantedBug.LinkedMarkerExpiredEarly
+                => [ReplicationTrouble.Lifecycle, ReplicationTrouble.Loss, ReplicationTrouble.Keys],
+            PlantedBug.PendingVersionExpired => [ReplicationTrouble.Lifecycle],
+            PlantedBug.ReplacedNullForgotten => [ReplicationTrouble.Cuts],
+            PlantedBug.RollbackNotDetected => [ReplicationTrouble.Rollbacks, ReplicationTrouble.Buckets],
+            > PlantedBug.SwitchNotDrained => [ReplicationTrouble.Admin, ReplicationTrouble.Cuts],
             _ => [],
         };
         return bug == PlantedBug.None ? drawn : drawn with
@@ -108,10 +110,11 @@ internal sealed record LinkSettings(
         };
     }
 
-    public bool Has(LinkTrouble trouble) => Troubles.Contains(trouble);
+    public bool Has(ReplicationTrouble trouble) => Troubles.Contains(trouble);
 
     /// <summary>Runs with one trouble less, or half the time.</summary>
-    public IEnumerable<LinkSettings> Smaller() => Troubles.Select(one => this with { Troubles = [.. Troubles.Except([one])] })
+    public IEnumerable<ReplicationSettings> Smaller()
+        => Troubles.Select(one => this with { Troubles = [.. Troubles.Except([one])] })
         .Append(this with { TroubledMs = TroubledMs / 2 }).Where(smaller => smaller.TroubledMs >= 1_000);
 
     public override string ToString()

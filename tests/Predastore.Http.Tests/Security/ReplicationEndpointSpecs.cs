@@ -9,24 +9,24 @@ using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Security;
 
-/// <summary>Only a link key opens the link door, and it opens nothing else.</summary>
-public sealed class LinkDoorSpecs(DoorFixture fixture) : IClassFixture<DoorFixture>
+/// <summary>Only a replication key opens the replication endpoint, and it opens nothing else.</summary>
+public sealed class ReplicationEndpointSpecs(DoorFixture fixture) : IClassFixture<DoorFixture>
 {
     [Fact]
-    public async Task Everybody_without_a_link_key_should_get_the_same_refusal_before_he_sends_his_body()
+    public async Task Caller_without_a_replication_key_should_get_the_same_refusal_before_sending_the_body()
     {
-        await using LinkedDoor linked = await LinkedDoor.StartAsync();
+        await using ReplicationGateway linked = await ReplicationGateway.StartAsync();
         S3Call sound = linked.Call();
         Assert.Equal(200, (await sound.SendAsync()).Status);
-        var revoke = new Command { RemoveLinkKey = new RemoveLinkKey { Id = LinkedDoor.Buckets.Id } };
+        var revoke = new Command { RemoveLinkKey = new RemoveLinkKey { Id = ReplicationGateway.Buckets.Id } };
         await linked.Door.Store.ExecuteAsync(revoke, default);
         S3Call[] refused =
         [
             sound with { Key = null },
             sound with { Key = WireDoor.Main },
-            sound with { Key = LinkedDoor.Buckets },
-            sound with { Key = LinkedDoor.Site with { Secret = "another" } },
-            sound with { Key = LinkedDoor.Site with { Id = "LINK-UNKNOWNAAAAAAAAAAAAA" } },
+            sound with { Key = ReplicationGateway.Buckets },
+            sound with { Key = ReplicationGateway.Site with { Secret = "another" } },
+            sound with { Key = ReplicationGateway.Site with { Id = "LINK-UNKNOWNAAAAAAAAAAAAA" } },
             sound with { Proof = Proof.Query },
             sound with { Method = "PUT" },
             sound with { Service = "iam" },
@@ -34,10 +34,11 @@ public sealed class LinkDoorSpecs(DoorFixture fixture) : IClassFixture<DoorFixtu
         ];
         foreach (S3Call call in refused)
         {
-            // The body never comes, so a door that reads first would not answer.
-            RawAnswer answer = await (call with { Body = [], Length = sound.Body.Length }).SendAsync();
+            // The body never comes, so a endpoint that reads first would not respond.
+            RawAnswer response = await (call with { Body = [], Length = sound.Body.Length }).SendAsync();
             Assert.Equal(
-                (403, "AccessDenied", "Access Denied"), (answer.Status, answer.Code, answer.Element("Message").TrimEnd('.')));
+                (403, "AccessDenied", "Access Denied"),
+                (response.Status, response.Code, response.Element("Message").TrimEnd('.')));
         }
 
         linked.Door.Store.FeatureLevel = Feature.Links - 1;
@@ -46,40 +47,41 @@ public sealed class LinkDoorSpecs(DoorFixture fixture) : IClassFixture<DoorFixtu
     }
 
     [Fact]
-    public async Task Root_key_with_the_id_of_a_link_key_should_not_open_it()
+    public async Task Root_key_with_the_id_of_a_replication_key_should_not_open_it()
     {
-        AccessKey root = LinkedDoor.Site;
-        await using WireDoor door = await WireDoor.StartAsync(change: options => options with
+        AccessKey root = ReplicationGateway.Site;
+        await using WireDoor gateway = await WireDoor.StartAsync(change: options => options with
         {
             Identities = new Identities(new FixedAccounts([root]), options.Store, options.Masters, options.Time),
         });
-        Assert.Equal(200, (await (door.Call("GET", "/") with { Key = root }).SendAsync()).Status);
-        Assert.Equal(403, (await (door.Call("POST", ReplicationEndpoint.Path, new byte[4]) with { Key = root }).SendAsync()).Status);
+        Assert.Equal(200, (await (gateway.Call("GET", "/") with { Key = root }).SendAsync()).Status);
+        Assert.Equal(
+            403, (await (gateway.Call("POST", ReplicationEndpoint.Path, new byte[4]) with { Key = root }).SendAsync()).Status);
     }
 
     [Fact]
-    public async Task Link_key_should_open_no_other_route()
+    public async Task Replication_key_should_open_no_other_route()
     {
-        await using LinkedDoor linked = await LinkedDoor.StartAsync();
-        var find = new Query { ListLinkKeys = new ListLinkKeys { Id = LinkedDoor.Site.Id } };
+        await using ReplicationGateway linked = await ReplicationGateway.StartAsync();
+        var find = new Query { ListLinkKeys = new ListLinkKeys { Id = ReplicationGateway.Site.Id } };
         var put = new Command { PutLinkKey = (await linked.Door.Store.QueryAsync(find, default)).Links.Keys[0] };
         Assert.Equal(ResultCode.ResultOk, (await fixture.Door.Store.ExecuteAsync(put, default)).Code);
         int commands = fixture.Door.Store.Commands;
         foreach (Route route in Routes.All)
         {
-            RawAnswer answer = await (RouteCases.Call(fixture, route, null) with { Key = LinkedDoor.Site }).SendAsync();
-            Assert.Equal(RouteCases.Expected(route, Claim.UnknownKey, null).Status, answer.Status);
+            RawAnswer response = await (RouteCases.Call(fixture, route, null) with { Key = ReplicationGateway.Site }).SendAsync();
+            Assert.Equal(RouteCases.Expected(route, Claim.UnknownKey, null).Status, response.Status);
         }
 
         foreach (string path in (string[])["/_/status", "/_/admin/remote/list"])
-            Assert.Equal(403, (await (fixture.Door.Call("GET", path) with { Key = LinkedDoor.Site }).SendAsync()).Status);
+            Assert.Equal(403, (await (fixture.Door.Call("GET", path) with { Key = ReplicationGateway.Site }).SendAsync()).Status);
         Assert.Equal(commands, fixture.Door.Store.Commands);
     }
 
     [Fact]
     public async Task Request_that_is_not_the_signed_one_or_is_too_long_should_not_pass()
     {
-        await using LinkedDoor linked = await LinkedDoor.StartAsync();
+        await using ReplicationGateway linked = await ReplicationGateway.StartAsync();
         S3Call sound = linked.Call();
         S3Call[] damaged =
         [

@@ -19,28 +19,31 @@ internal enum LabelForm
 }
 
 /// <summary>
-/// Says in the metadata of a replica which version it is. <c>predastore-stamp</c> has its position, and "-null" for a null
-/// version. <c>predastore-time</c> has its time. <c>predastore-path</c> names the buckets that have sent it, the last one last.
-/// <c>predastore-id</c> is STAMP.KEY.PATH, where KEY is a hash of the key.
+/// S3 lets a writer set neither a version id nor a time, so user metadata records which version a replica is.
+/// <para>
+/// <c>predastore-stamp</c> holds the version's position, with "-null" for a null version. <c>predastore-time</c> holds its time.
+/// <c>predastore-path</c> lists the buckets that have sent it, the most recent last. <c>predastore-id</c> is STAMP.KEY.PATH,
+/// where KEY is a hash of the object key.
+/// </para>
 /// </summary>
 /// <param name="Stamp">The position of the version.</param>
 /// <param name="IsNull">True for a null version.</param>
 /// <param name="Source">The bucket that has sent it last.</param>
 /// <param name="KeyHash">Null if the label does not identify the key.</param>
-internal sealed record CopyLabel(Position Stamp, bool IsNull, string Source, string? KeyHash)
+internal sealed record ReplicaLabel(Position Stamp, bool IsNull, string Source, string? KeyHash)
 {
     private const string StampName = "predastore-stamp", TimeName = "predastore-time", PathName = "predastore-path";
     private const string IdName = "predastore-id", NullSuffix = "-null";
     private const int SourceBytes = 6, KeyBytes = 4, PathLengthMax = 4;
 
-    /// <summary>The name of a sending bucket in a path.</summary>
+    /// <summary>The id of a source bucket in a path.</summary>
     public static string SourceOf(ReplicationHeader head) => Convert.ToHexStringLower(
         SHA256.HashData([.. head.ClusterId.Span, .. Encoding.UTF8.GetBytes(head.Source)]).AsSpan(0, SourceBytes));
 
     /// <summary>The label of a replica, whichever bucket has sent it; null if it has none.</summary>
-    public static CopyLabel? Of(VersionRow? copy)
+    public static ReplicaLabel? Of(VersionRow? replica)
     {
-        if (copy is null || EntriesOf(copy) is not (var text, var keyHash, [.., var source]))
+        if (replica is null || EntriesOf(replica) is not (var text, var keyHash, [.., var source]))
             return null;
         bool isNull = text.EndsWith(NullSuffix, StringComparison.Ordinal);
         return VersionId.TryParse(isNull ? text[..^NullSuffix.Length] : text, out Position stamp)
@@ -48,7 +51,7 @@ internal sealed record CopyLabel(Position Stamp, bool IsNull, string Source, str
             : null;
     }
 
-    /// <summary>True if this source has sent the version, and the link of another bucket has brought it back.</summary>
+    /// <summary>True if this source has sent the version, and another bucket has replicated it back.</summary>
     public static bool HasReturned(VersionRow version, string source) => EntriesOf(version).Path.SkipLast(1).Contains(source);
 
     /// <summary>True for an entry of the metadata that belongs to a label.</summary>
@@ -77,7 +80,7 @@ internal sealed record CopyLabel(Position Stamp, bool IsNull, string Source, str
     private static string HashOf(string key)
         => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)).AsSpan(0, KeyBytes));
 
-    // Release 0.3.0 takes the id of an earlier sender for user metadata, and passes it on beside its own three entries.
+    // Release 0.3.0 treats an earlier sender's id entry as user metadata, and forwards it beside its own three entries.
     private static (string Stamp, string? KeyHash, string[] Path) EntriesOf(VersionRow row)
     {
         string stamp = ValueOf(row, StampName), path = ValueOf(row, PathName);

@@ -8,7 +8,7 @@ using Predastore.Simulation.Tests.Store;
 namespace Predastore.Simulation.Tests.Replication;
 
 /// <summary>What two clusters share: the clock, the dice and the notes of a run.</summary>
-internal sealed class LinkWorld : IDisposable
+internal sealed class ReplicationWorld : IDisposable
 {
     public const long MinuteMs = 60_000;
     public const long DayMs = 24 * 60 * MinuteMs;
@@ -19,7 +19,7 @@ internal sealed class LinkWorld : IDisposable
     private long _leaptMs;
     private Exception? _violation;
 
-    public LinkWorld(LinkSettings settings)
+    public ReplicationWorld(ReplicationSettings settings)
     {
         (Settings, Random) = (settings, new SimRandom(settings.Seed));
         Digest = new Digest(() => Clock.Now);
@@ -32,7 +32,7 @@ internal sealed class LinkWorld : IDisposable
 
     public static bool Traces { get; } = SeedRunner.Number("PREDA_TRACE") == 1;
 
-    public LinkSettings Settings { get; }
+    public ReplicationSettings Settings { get; }
 
     public VirtualClock Clock { get; } = new();
 
@@ -50,7 +50,7 @@ internal sealed class LinkWorld : IDisposable
     /// <summary>Lets time pass in which no timer fires. Otherwise a month would take millions of steps.</summary>
     public void Leap(long ms) => _leaptMs += ms;
 
-    public bool Strikes(LinkTrouble trouble, int perMille) => !Calm && Settings.Has(trouble) && Random.Chance(perMille);
+    public bool Strikes(ReplicationTrouble trouble, int perMille) => !Calm && Settings.Has(trouble) && Random.Chance(perMille);
 
     /// <summary>Does something again and again, until the world is calm.</summary>
     public void Repeat(int meanMs, Action action) => Clock.After(Random.Next(2 * meanMs), () =>

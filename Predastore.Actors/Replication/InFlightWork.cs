@@ -1,0 +1,157 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+using Predastore.Shards.Protocol;
+
+namespace Predastore.Actors.Replication;
+
+/// <summary>
+/// The deliveries and the comparison step that one <see cref="ReplicationWorker"/> has running in the background.
+/// <para>
+/// Small versions are sent in batches. Large ones have their own permits, so that they never hold up small ones. The backlog
+/// entries of one key are never in two deliveries at once: the caller leaves out <see cref="Keys"/>. Not thread-safe.
+/// </para>
+/// </summary>
+internal sealed class InFlightWork(
+    ReplicationMetadata metadata, ReplicationSchedule schedule, TimeProvider time, CancellationToken cancel) : IAsyncDisposable
+{
+    private static readonly TimeSpan LargeWaitMax = TimeSpan.FromSeconds(2), PermitPollInterval = TimeSpan.FromMilliseconds(10);
+
+    private readonly CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+    private readonly List<Operation> _operations = [];
+    private Task _comparisonStep = Task.CompletedTask;
+    private bool _hasSkippedLarge;
+
+    public bool IsIdle => _operations.Count == 0 && _comparisonStep.IsCompleted;
+
+    private IEnumerable<Operation> Running => _operations.Where(operation => !operation.Task.IsCompleted);
+
+    /// <summary>The object keys that are being delivered.</summary>
+    public HashSet<string> Keys() => [.. Running.SelectMany(operation => operation.Keys)];
+
+    /// <summary>True if large versions were skipped for lack of permits since the last call.</summary>
+    public bool ResetSkippedLarge() => Interlocked.Exchange(ref _hasSkippedLarge, false);
+
+    /// <summary>
+    /// Sets the low-water mark of a view: the lowest log index at which anything in flight was read. The target refuses offers
+    /// below the mark, and so can drop the tombstones that guard against them.
+    /// </summary>
+    public ReplicationView WithLowWaterMark(ReplicationView view)
+    {
+        view.Head.LowWaterMark = Running.Select(operation => operation.ReadIndex).Append(view.Head.ReadIndex).Min();
+        return view;
+    }
+
+    /// <summary>Starts delivering a page of the backlog. Returns once all its small versions are in flight.</summary>
+    public async Task StartDeliveriesAsync(ReplicationRead read, List<BacklogVersion> page)
+    {
+        WithLowWaterMark(read.View);
+        List<List<BacklogVersion>> byKey =
+            [.. page.GroupBy(row => row.Backlog.Key, StringComparer.Ordinal).Select(rows => rows.ToList())];
+        foreach (List<BacklogVersion> batch in BatchesOf(byKey.Where(rows => !HasLargeVersion(rows))))
+        {
+            IDisposable? permit = await AcquireAsync(read.Remote.Batches, TimeSpan.MaxValue).ConfigureAwait(false);
+            await StartDeliveryAsync(read, batch, permit!).ConfigureAwait(false);
+        }
+
+        foreach (List<BacklogVersion> rows in byKey.Where(HasLargeVersion))
+        {
+            // While long transfers hold all permits, the pass continues without its large versions.
+            TimeSpan waitMax = _hasSkippedLarge ? TimeSpan.Zero : LargeWaitMax;
+            if (await AcquireAsync(read.Remote.LargeTransfers, waitMax).ConfigureAwait(false) is { } permit)
+                await StartDeliveryAsync(read, rows, permit).ConfigureAwait(false);
+            else
+                _hasSkippedLarge = true;
+        }
+    }
+
+    /// <summary>Starts a step of the comparison, unless one is running.</summary>
+    public void StartComparisonStep(Func<CancellationToken, Task> step)
+    {
+        if (_comparisonStep.IsCompletedSuccessfully)
+            _comparisonStep = step(_stopping.Token);
+    }
+
+    /// <summary>Removes the completed operations, and rethrows the first failure among them.</summary>
+    public async Task RemoveCompletedAsync()
+    {
+        while (_operations.FindIndex(operation => operation.Task.IsCompleted) is var index and >= 0)
+        {
+            Task completed = _operations[index].Task;
+            _operations.RemoveAt(index);
+            await completed.ConfigureAwait(false);
+        }
+
+        if (_comparisonStep.IsCompleted)
+            await _comparisonStep.ConfigureAwait(false);
+    }
+
+    /// <summary>Waits for everything in flight.</summary>
+    public Task DrainAsync() => Task.WhenAll([_comparisonStep, .. _operations.Select(operation => operation.Task)]);
+
+    public async ValueTask DisposeAsync()
+    {
+        _stopping.Cancel();
+        await DrainAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stopping.Dispose();
+    }
+
+    private static bool HasLargeVersion(List<BacklogVersion> rows)
+        => rows.Exists(row => row.Version is { } version && PeerTarget.IsLarge(version));
+
+    // A batch ends only between two keys.
+    private static IEnumerable<List<BacklogVersion>> BatchesOf(IEnumerable<List<BacklogVersion>> byKey)
+    {
+        (List<BacklogVersion> batch, ulong bytes) = ([], 0);
+        foreach (List<BacklogVersion> rows in byKey)
+        {
+            batch.AddRange(rows);
+            foreach (BacklogVersion row in rows)
+                bytes += row.Backlog.Size;
+            if (bytes < ReplicationLimits.BodiesBytesMax / 2)
+                continue;
+            yield return batch;
+            (batch, bytes) = ([], 0);
+        }
+
+        if (batch.Count > 0)
+            yield return batch;
+    }
+
+    // Returns null on timeout. Every request of a delivery has a timeout too, so permits are always released.
+    private async Task<IDisposable?> AcquireAsync(Permits permits, TimeSpan waitMax)
+    {
+        long startedAt = time.GetTimestamp();
+        while (true)
+        {
+            IDisposable? permit = permits.TryTake(1);
+            if (permit is not null || time.GetElapsedTime(startedAt) >= waitMax)
+                return permit;
+            await time.PauseAsync(PermitPollInterval, _stopping.Token).ConfigureAwait(false);
+        }
+    }
+
+    private Task StartDeliveryAsync(ReplicationRead read, List<BacklogVersion> rows, IDisposable permit)
+    {
+        string[] keys = [.. rows.Select(row => row.Backlog.Key)];
+        _operations.Add(new Operation(DeliverAsync(read, rows, permit), read.View.Head.ReadIndex, keys));
+        return RemoveCompletedAsync();
+    }
+
+    private async Task DeliverAsync(ReplicationRead read, List<BacklogVersion> rows, IDisposable permit)
+    {
+        DeliveryResult result;
+        using (permit)
+            result = await read.Remote.Target.DeliverAsync(read.View, rows, _stopping.Token).ConfigureAwait(false);
+
+        await result.ConfirmAsync(_stopping.Token).ConfigureAwait(false);
+        foreach (List<AcknowledgedEntry> chunk in ReplicationMetadata.Chunks(result.Rows, row => row))
+        {
+            var acknowledge = new ChangeLink { Peer = result.Peer, Acknowledged = { chunk } };
+            await metadata.ChangeAsync(acknowledge, _stopping.Token).ConfigureAwait(false);
+        }
+
+        schedule.OnProgress();
+    }
+
+    private sealed record Operation(Task Task, ulong ReadIndex, string[] Keys);
+}

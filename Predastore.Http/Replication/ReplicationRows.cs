@@ -1,0 +1,94 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Sites;
+using Predastore.Http.Admin.Replication;
+
+namespace Predastore.Http.Replication;
+
+/// <summary>
+/// A snapshot of the replication metadata, for status and metrics. It yields its queries one by one (<see cref="Next"/>,
+/// <see cref="Take"/>), so that both synchronous and asynchronous callers can run them.
+/// </summary>
+/// <param name="readMs">A time before the first query. Everything acknowledged earlier is in the snapshot.</param>
+/// <param name="choice">The streams to keep.</param>
+public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
+{
+    public long ReadMs { get; } = readMs;
+
+    /// <summary>The next query; null when everything has been read.</summary>
+    public Query? Next { get; private set; } = new() { ListLinks = new() { Bucket = choice.Bucket ?? "", WithRules = true } };
+
+    /// <summary>The outgoing streams, by id.</summary>
+    public List<ReplicationStreamRow> Streams { get; } = [];
+
+    /// <summary>The inbound streams, with their replication keys.</summary>
+    public List<(InboundStreamRow Inbound, ReplicationKeyRow Key)> InboundStreams { get; } = [];
+
+    /// <summary>The names of all remotes.</summary>
+    public SortedSet<string> Remotes { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The selected streams, and those of other buckets that may share a target with them.</summary>
+    internal List<ReplicationStreamRow> Namesakes { get; } = [];
+
+    /// <summary>The ids of the streams that have no enabled rule.</summary>
+    internal HashSet<ulong> Disabled { get; } = [];
+
+    /// <summary>All remotes, by name.</summary>
+    internal Dictionary<string, RemoteRow> RemoteRows { get; } = [];
+
+    /// <summary>The replication keys of inbound streams, by id.</summary>
+    public Dictionary<string, ReplicationKeyRow> Keys { get; } = [];
+
+    /// <summary>Its role is none if the cluster has no second site.</summary>
+    public SiteView Site { get; private set; } = SiteView.Of(new QueryResult(), readMs);
+
+    /// <summary>When the cluster was restored; 0 if never.</summary>
+    public long RestoredMs { get; private set; }
+
+    /// <summary>Reads all pages.</summary>
+    public async Task<ReplicationRows> ReadAsync(Func<Query, Task<QueryResult>> runQuery)
+    {
+        while (Next is { } query)
+            Take(await runQuery(query));
+        return this;
+    }
+
+    /// <summary>Accepts the result of <see cref="Next"/>.</summary>
+    public void Take(QueryResult result)
+    {
+        ReplicationPage page = result.Links ?? new ReplicationPage();
+        if (Next?.ListLinks is { } listStreams)
+        {
+            Streams.AddRange(page.Links.Where(stream => IsSelected(stream.Bucket, stream.Remote)));
+            Remotes.UnionWith(page.Remotes.Select(remote => remote.Name));
+            Namesakes.AddRange(
+                page.Links.Concat(page.Namesakes)
+                    .Where(stream => stream is { Site: false, State: ReplicationStreamState.Active }));
+            foreach (RemoteRow remote in page.Remotes)
+                RemoteRows[remote.Name] = remote;
+            Disabled.UnionWith(page.Disabled);
+            RestoredMs = result.Cluster?.RestoredMs ?? 0;
+            Next = result.Truncated
+                ? new Query { ListLinks = new ListLinks(listStreams) { After = result.NextCursor } }
+                : new Query { GetSite = new GetSite { Progress = true } };
+            return;
+        }
+
+        if (Next?.GetSite is not null)
+        {
+            (Site, Next) = (SiteView.Of(result, ReadMs), new Query { ListLinkKeys = new ListLinkKeys() });
+            return;
+        }
+
+        // Both sites have a key for the other, but only the standby receives anything.
+        foreach (ReplicationKeyRow key in page.Keys.Where(key => !key.Site || Site.Row.Follows))
+            Keys[key.Id] = key;
+        InboundStreams.AddRange(
+            from inbound in page.InboundStreams
+            join key in Keys.Values on inbound.KeyId equals key.Id
+            where IsSelected(inbound.Bucket, key.Name)
+            select (inbound, key));
+        Next = result.Truncated ? new Query { ListLinkKeys = new ListLinkKeys { After = result.NextCursor } } : null;
+    }
+
+    private bool IsSelected(string bucket, string peer) => (choice.Bucket ?? bucket) == bucket && (choice.Remote ?? peer) == peer;
+}
