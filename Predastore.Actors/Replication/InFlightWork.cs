@@ -5,7 +5,7 @@ using Predastore.Shards.Protocol;
 namespace Predastore.Actors.Replication;
 
 /// <summary>
-/// The deliveries and the comparison step that one <see cref="ReplicationWorker"/> has running in the background.
+/// The deliveries, heartbeat and comparison step that one <see cref="ReplicationWorker"/> has running in the background.
 /// <para>
 /// Small versions are sent in batches. Large ones have their own permits, so that they never hold up small ones. The backlog
 /// entries of one key are never in two deliveries at once: the caller leaves out <see cref="Keys"/>. Not thread-safe.
@@ -18,10 +18,12 @@ internal sealed class InFlightWork(
 
     private readonly CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(cancel);
     private readonly List<Operation> _operations = [];
-    private Task _comparisonStep = Task.CompletedTask;
+    private Task _comparisonStep = Task.CompletedTask, _heartbeat = Task.CompletedTask;
     private bool _hasSkippedLarge;
 
     public bool IsIdle => _operations.Count == 0 && _comparisonStep.IsCompleted;
+
+    public bool HasHeartbeat => !_heartbeat.IsCompleted;
 
     private IEnumerable<Operation> Running => _operations.Where(operation => !operation.Task.IsCompleted);
 
@@ -35,16 +37,20 @@ internal sealed class InFlightWork(
     /// Sets the low-water mark of a view: the lowest log index at which anything in flight was read. The target refuses offers
     /// below the mark, and so can drop the tombstones that guard against them.
     /// </summary>
-    public ReplicationView WithLowWaterMark(ReplicationView view)
+    public void SetLowWaterMark(ReplicationView view)
+        => view.Head.LowWaterMark = Running.Select(operation => operation.ReadIndex).Append(view.Head.ReadIndex).Min();
+
+    /// <summary>Starts a heartbeat. Like a delivery it holds the low-water mark down, or the target would ignore it.</summary>
+    public void StartHeartbeat(ReplicationView view, Func<CancellationToken, Task> send)
     {
-        view.Head.LowWaterMark = Running.Select(operation => operation.ReadIndex).Append(view.Head.ReadIndex).Min();
-        return view;
+        _heartbeat = send(_stopping.Token);
+        _operations.Add(new Operation(_heartbeat, view.Head.ReadIndex, Keys: []));
     }
 
     /// <summary>Starts delivering a page of the backlog. Returns once all its small versions are in flight.</summary>
     public async Task StartDeliveriesAsync(ReplicationRead read, List<BacklogVersion> page)
     {
-        WithLowWaterMark(read.View);
+        SetLowWaterMark(read.View);
         List<List<BacklogVersion>> byKey =
             [.. page.GroupBy(row => row.Backlog.Key, StringComparer.Ordinal).Select(rows => rows.ToList())];
         foreach (List<BacklogVersion> batch in BatchesOf(byKey.Where(rows => !HasLargeVersion(rows))))

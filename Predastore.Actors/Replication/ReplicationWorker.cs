@@ -113,8 +113,7 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
         }
 
         ReplicationStreamRow stream = read.View.Stream;
-        if (schedule.NeedsHeartbeat(stream))
-            await SendHeartbeatAsync(read, inFlight, cancel).ConfigureAwait(false);
+        await HeartbeatAsync(read, inFlight, cancel).ConfigureAwait(false);
         await BeginPeriodicComparisonAsync(stream, cancel).ConfigureAwait(false);
         await TakeChangesAsync(read.View, cancel).ConfigureAwait(false);
 
@@ -129,12 +128,27 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
         return PassResult.Busy(inFlight.ResetSkippedLarge() ? PassInterval + (DelayPerPage * pages) : PassInterval);
     }
 
-    private async Task SendHeartbeatAsync(ReplicationRead read, InFlightWork inFlight, CancellationToken cancel)
+    // A heartbeat to a Predastore waits for up to two token exchanges of the rollback check, and a busy stream sends one each
+    // second. So it runs beside the deliveries, or it would stall them most of the time. The pass waits for it only if the
+    // target is unidentified, has failed or has nothing in flight: then the heartbeat tests the target before any data is read.
+    private async Task HeartbeatAsync(ReplicationRead read, InFlightWork inFlight, CancellationToken cancel)
     {
         ReplicationStreamRow stream = read.View.Stream;
+        if (inFlight.HasHeartbeat || !schedule.NeedsHeartbeat(stream))
+            return;
+
         schedule.OnHeartbeat(stream);
-        PeerMark? peer = await read.Remote.Target.HeartbeatAsync(inFlight.WithLowWaterMark(read.View), cancel)
-            .ConfigureAwait(false);
+        inFlight.SetLowWaterMark(read.View);
+        if (stream is { Error: null, Peer: not null } && inFlight.Keys().Count > 0)
+            inFlight.StartHeartbeat(read.View, token => SendHeartbeatAsync(read, token));
+        else
+            await SendHeartbeatAsync(read, cancel).ConfigureAwait(false);
+    }
+
+    private async Task SendHeartbeatAsync(ReplicationRead read, CancellationToken cancel)
+    {
+        ReplicationStreamRow stream = read.View.Stream;
+        PeerMark? peer = await read.Remote.Target.HeartbeatAsync(read.View, cancel).ConfigureAwait(false);
         if (stream.Error is null && (peer is null || peer.Equals(stream.Peer)))
         {
             schedule.ResetBackoff();
