@@ -10,7 +10,7 @@
 #   scripts/bench.sh features                  what metrics with the access log cost, and what 10,000 users with a bucket policy cost
 #   scripts/bench.sh disk                      raw writes with fsync
 #   scripts/bench.sh listing                   pages of buckets with 10,000 and with 1,000,000 keys; fails if the large one costs over 1.5 times as much
-#   scripts/bench.sh scale [--share P] [N...]  the limits of scale of docs/sizing.md, or some of them, at a part of their size; fails if one is missed
+#   scripts/bench.sh scale [--share P] [N...]  the limits of scale of docs/cluster-reference.md, or some of them, at a part of their size; fails if one is missed
 #   scripts/bench.sh real OBJECTS [TEST]       Hundred: three nodes with so many objects against a hundredth; Backup: restore one; Sixteen: 16 nodes
 #   scripts/bench.sh policies                  decisions of the policy engine; fails if one costs over 10 us
 # BENCH_DIR (default $PREDA_DIR/bench) is a folder on the disk to measure. BENCH_CELLS is a regular expression that chooses cells.

@@ -19,6 +19,10 @@ public sealed partial class DeployFileSpecs
     [InlineData("deploy/kubernetes.yaml", 1)]
     [InlineData("docs/installing.md", 4)]
     [InlineData("docs/server.md", 4)]
+    [InlineData("docs/disks.md", 6)]
+    [InlineData("docs/growing.md", 7)]
+    [InlineData("docs/monitoring.md", 4)]
+    [InlineData("docs/operations.md", 9)]
     [InlineData("docs/providers.md", 3)]
     public void Command_lines_should_have_flags_that_exist(string file, int atLeast)
     {
