@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Manual;
@@ -10,6 +10,9 @@ namespace Predastore.Cluster.Tests.Manual;
 /// </summary>
 internal sealed partial class PageRunner(string page, ITestOutputHelper output) : IDisposable
 {
+    // Each repetition starts a process, which takes CPU time from the servers.
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
     private readonly List<PageStep> _remaining = PageStep.Parse(Read(page));
 
     public PageShell Shell { get; } = new();
@@ -92,7 +95,7 @@ internal sealed partial class PageRunner(string page, ITestOutputHelper output) 
         string actual = "";
         try
         {
-            await S3Cluster.WaitUntilAsync(async () => MissingLine(step, actual = await read()) is null, PageShell.Limit, "output");
+            await Poll.UntilAsync(async () => MissingLine(step, actual = await read()) is null, PageShell.Limit, interval: Interval);
         }
         catch (TimeoutException)
         {
