@@ -16,7 +16,7 @@ public static class TimeText
         "yyyy-MM-dd HH:mmK", "yyyy-MM-dd HH:mm:ss.FFFFFFFK", ToSecond, ToMinute,
     ];
 
-    /// <summary>Like <c>2027-01-31 12:00:05 UTC</c>.</summary>
+    /// <summary>Like <c>2027-01-31 12:00:05 UTC</c>. It rounds down, so that a recovery point is never overstated.</summary>
     public static string Format(DateTimeOffset time) => time.UtcDateTime.ToString(ToSecond, CultureInfo.InvariantCulture);
 
     /// <inheritdoc cref="Format(DateTimeOffset)"/>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 using Predastore.Shards.Striping;
 
 namespace Predastore.Actors.Maintenance;
@@ -68,5 +69,5 @@ internal static class CodeCheck
     private static string Name(Geometry code) => $"{code.K}+{code.M}";
 
     private static string Losses(int disks, int hosts)
-        => $"{disks} {(disks == 1 ? "disk" : "disks")} or {hosts} {(hosts == 1 ? "host" : "hosts")}";
+        => $"{Plural.Count(disks, "disk")} or {Plural.Count(hosts, "host")}";
 }

@@ -134,7 +134,7 @@ internal sealed class ReplicaScrub(
     {
         _verifiedMs = NowMs;
         Array.ForEach(copies, TrimQuarantine);
-        round.Progress = new($"{(copies.Length == 1 ? "1 copy" : $"{copies.Length} copies")} verified at {time.GetUtcNow():u}");
+        round.Progress = new($"{Plural.Count(copies.Length, "copy", "copies")} verified at {time.GetUtcNow():u}");
         try
         {
             _file.Write(new ScrubState { EndedMs = NowMs });

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Sites;
 
@@ -25,7 +26,7 @@ internal static class RecoveryWarnings
             if (IsRecent(token.TargetBehindMs) && !isSiteKey)
             {
                 yield return $"{(row.Inbound ? "This cluster" : "A replication target")} was found to be rolled back at "
-                    + $"{SiteView.TextOf(token.TargetBehindMs)} (key {token.KeyId}). The source offers all versions again. "
+                    + $"{TimeText.Format(token.TargetBehindMs)} (key {token.KeyId}). The source offers all versions again. "
                     + "On the source, 's3d admin replication verify' lists deleted versions that have reappeared on the target.";
             }
 
@@ -63,7 +64,7 @@ internal static class RecoveryWarnings
             (true, false) => "If that copy is the real source, run 's3d admin recovery resume' on it. "
                 + "This cluster keeps its newer versions.",
         };
-        return $"A rolled-back or cloned copy of {who} was refused at {SiteView.TextOf(row.Token.ForkMs)} "
+        return $"A rolled-back or cloned copy of {who} was refused at {TimeText.Format(row.Token.ForkMs)} "
             + $"(key {row.Token.KeyId}). {advice}";
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Sites;
 
@@ -64,7 +65,7 @@ internal sealed record SiteDifference(long SeenMs, string[] Names)
             ? ""
             : " If the difference is intended, run 's3d admin site join --remote NAME --allow-differences' on the primary.";
         return $"The configurations of the two sites differ in: {string.Join(", ", Names.Take(ShownMax))}{more} (last seen at "
-            + $"{SiteView.TextOf(SeenMs)}). {keys}Give all nodes of both sites the same settings, and restart those that you "
+            + $"{TimeText.Format(SeenMs)}). {keys}Give all nodes of both sites the same settings, and restart those that you "
             + $"change.{accept}";
     }
 }

@@ -70,9 +70,10 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
                 yield return "This site currently has no standby. When the other site is back, run 's3d admin site rejoin' on "
                     + "this site. If the other site has lost its data, run 's3d admin site leave', and join an empty cluster.";
             if (Row.Problem.Length > 0)
-                yield return $"The other site {Row.Remote} has had a problem since {TextOf(Row.ProblemSinceMs)}: {Row.Problem}";
+                yield return $"The other site {Row.Remote} has had a problem since {TimeText.Format(Row.ProblemSinceMs)}: "
+                    + Row.Problem;
             if (Row.Follows && ReadMs - Row.HeardMs > SilenceMsMax)
-                yield return $"This standby has heard nothing from the primary since {TextOf(Row.HeardMs)}.";
+                yield return $"This standby has heard nothing from the primary since {TimeText.Format(Row.HeardMs)}.";
             if (Row.Leads && Progress.Failing > 0)
                 yield return $"Versions that fail to replicate to the standby: {Progress.Failing}. {Progress.Error}".TrimEnd();
             if (Row.Leads && !IsRestored && Progress.Paused > 0)
@@ -147,12 +148,6 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
 
     /// <summary>Creates the view of a query result.</summary>
     public static SiteView Of(QueryResult result, long readMs) => new(result, readMs);
-
-    /// <summary>
-    /// Formats a time for people. It rounds down to whole seconds, so that a recovery point is never overstated.
-    /// </summary>
-    public static string TextOf(long ms)
-        => DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
     /// <summary>The name of a role, as one of <see cref="SiteRoles"/>.</summary>
     public static string NameOf(SiteRole role) => role switch

@@ -46,7 +46,7 @@ internal static class RedundancyLines
             string end = work.Ends is { } ends
                 ? string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{work.PerSecond:#,0.##} per second, estimated end {ends.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
+                    $"{work.PerSecond:#,0.##} per second, estimated end {TimeText.FormatMinute(ends)}")
                 : "no estimate yet";
             yield return $"{name}: {Plural.Count(work.Left, unit)} left, {end}";
         }

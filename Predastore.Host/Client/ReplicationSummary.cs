@@ -1,6 +1,8 @@
 using Predastore.Http.Admin.Replication;
 using Predastore.Http.Protocol;
+using Predastore.Shards;
 using static Predastore.Http.Admin.Replication.ReplicationText;
+using static Predastore.Shards.Plural;
 
 namespace Predastore.Host.Client;
 
@@ -43,7 +45,7 @@ internal static class ReplicationSummary
             yield break;
         yield return $"Role of this site: {site.Role}, in epoch {site.Era}. The other site is {site.Remote}.";
         yield return site.CompleteUntil is { } until
-            ? $"  Everything that the primary acknowledged before {Moment(until)} is at the standby."
+            ? $"  Everything that the primary acknowledged before {TimeText.Format(until)} is at the standby."
             : "  The standby has no recovery point now. See 's3d admin site status'.";
     }
 
@@ -65,7 +67,8 @@ internal static class ReplicationSummary
         if (one.Held > 0)
             yield return $"  Held until a rule matches again: changes or deletions of {Count(one.Held, "replicated version")}.";
         if (one.CompleteUntil is { } until && one.Disabled < Math.Max(1, one.Buckets))
-            yield return $"  Everything acknowledged before {Moment(until)} is replicated. The lag is {Length(one.LagSeconds)}.";
+            yield return $"  Everything acknowledged before {TimeText.Format(until)} is replicated. "
+                + $"The lag is {Length(one.LagSeconds)}.";
         else if (one is { CompleteUntil: null } and not { Site: true, Bucket: null })
             yield return "  No recovery point yet, because existing versions are still being listed or migrated.";
         if (one.Waiting > 0)
@@ -85,9 +88,10 @@ internal static class ReplicationSummary
         };
         yield return $"Replication from {from} into {one.Bucket ?? Count(one.Buckets, "bucket")}";
         yield return one is { CompleteUntil: { } until, LagSeconds: { } lag }
-            ? $"  Everything that the source acknowledged before {Moment(until)} has arrived. That was {Length(lag)} ago."
+            ? $"  Everything that the source acknowledged before {TimeText.Format(until)} has arrived. "
+                + $"That was {Length(lag)} ago."
             : "  No recovery point yet, because the source has not finished listing its existing versions.";
         if (one.Heard is { } heard)
-            yield return $"  Last contact with the source: {Moment(heard)}.";
+            yield return $"  Last contact with the source: {TimeText.Format(heard)}.";
     }
 }

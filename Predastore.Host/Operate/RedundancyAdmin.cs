@@ -5,6 +5,7 @@ using Predastore.Actors.Nodes;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Codes;
 using Predastore.Http.Admin.Nodes;
+using Predastore.Shards;
 using Predastore.Shards.Striping;
 
 namespace Predastore.Host.Operate;
@@ -56,7 +57,7 @@ internal sealed class RedundancyAdmin(ClusterNode node)
             ? $"Node {change.Node} has left maintenance mode."
             : string.Create(
                 CultureInfo.InvariantCulture,
-                $"Node {change.Node} is in maintenance mode until {until:yyyy-MM-dd HH:mm} UTC. Until then, "
+                $"Node {change.Node} is in maintenance mode until {TimeText.FormatMinute(until.Value)}. Until then, "
                 + $"its shards are not rebuilt while it is offline. Check its /_/health/stoppable before you stop it."));
     }
 }

@@ -7,6 +7,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
+using Predastore.Shards;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Restores;
@@ -53,7 +54,7 @@ internal sealed class Restorer(CommandContext context, bool accepted)
     }
 
     private static string Describe(RestoreSource backup) => $"""
-        This is {(backup.Snapshot is { } number ? $"snapshot {number}" : "a backup")} of cluster {backup.Manifest.Cluster} ({backup.Manifest.ClusterId}) as of {backup.Manifest.Began:yyyy-MM-dd HH:mm:ss} UTC.
+        This is {(backup.Snapshot is { } number ? $"snapshot {number}" : "a backup")} of cluster {backup.Manifest.Cluster} ({backup.Manifest.ClusterId}) as of {TimeText.Format(backup.Manifest.Began)}.
         Every later change is lost, including new objects, buckets and users.
         """ + (backup.Manifest.Unreadable == 0 ? "" : $" The backup also lacks the data of {backup.Manifest.Unreadable} objects or parts.")
         + (backup.Manifest.Remote == 0 ? "" : $" The data of {backup.Manifest.Remote} versions was still in the migration source, and must be fetched from it.");

@@ -1,5 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Shards;
 
 namespace Predastore.Host.Setup;
 
@@ -8,11 +9,11 @@ internal static class NextSteps
 {
     public static void Write(TextWriter output, ClusterPlan plan, ClusterFile file, ClusterFolder made, string folder)
     {
-        string program = ThisProgram.Name, several = plan.DisksPerHost == 1 ? "disk" : "disks";
+        string program = ThisProgram.Name, several = Plural.Word(plan.DisksPerHost, "disk");
         output.WriteLine(
             $"""
 
-            {Count(plan.Hosts.Count, "host")} with {plan.DisksPerHost} {several}{(plan.Hosts.Count > 1 ? " each" : "")}: {file.Rs.Data} data and {Count(file.Rs.Parity, "parity shard")} (--shards {file.Rs.Data}+{file.Rs.Parity}), metadata on {Count(file.Dbs.Count, "host")}.
+            {Plural.Count(plan.Hosts.Count, "host")} with {plan.DisksPerHost} {several}{(plan.Hosts.Count > 1 ? " each" : "")}: {file.Rs.Data} data and {Plural.Count(file.Rs.Parity, "parity shard")} (--shards {file.Rs.Data}+{file.Rs.Parity}), metadata on {Plural.Count(file.Dbs.Count, "host")}.
             {(plan.Layout with { Replicas = file.Dbs.Count }).Explain(plan.Hosts.Count, plan.DisksPerHost)}
 
             {folder} holds the master key, without which nobody can read the data, and the CA's private key. Keep a copy of it somewhere other than the hosts.
@@ -76,6 +77,4 @@ internal static class NextSteps
               done
             """);
     }
-
-    private static string Count(int count, string what) => count == 1 ? $"1 {what}" : $"{count} {what}s";
 }

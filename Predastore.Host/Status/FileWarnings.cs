@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Predastore.Actors.Client;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Status;
@@ -73,5 +74,5 @@ internal static class FileWarnings
                 + "so an access key may work on some nodes only: copy the same file to every node and restart the nodes.";
     }
 
-    private static string Nodes(IReadOnlyCollection<uint> nodes) => (nodes.Count == 1 ? "node " : "nodes ") + string.Join(", ", nodes);
+    private static string Nodes(IReadOnlyCollection<uint> nodes) => $"{Plural.Word(nodes.Count, "node")} {string.Join(", ", nodes)}";
 }

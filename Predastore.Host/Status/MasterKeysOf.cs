@@ -3,6 +3,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.MasterKeys;
 using Predastore.Http.Identity;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Status;
@@ -55,7 +56,7 @@ internal static class MasterKeysOf
     {
         foreach (MasterKeyStatus key in keys)
         {
-            string missing = key.MissingOn.Count == 0 ? "" : $"{(key.MissingOn.Count == 1 ? "node" : "nodes")} {string.Join(", ", key.MissingOn)}";
+            string missing = key.MissingOn.Count == 0 ? "" : $"{Plural.Word(key.MissingOn.Count, "node")} {string.Join(", ", key.MissingOn)}";
             switch (key.State)
             {
                 case MasterKeyStates.Current or MasterKeyStates.Former when missing.Length > 0:

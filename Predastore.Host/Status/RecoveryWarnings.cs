@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 
 namespace Predastore.Host.Status;
 
@@ -35,8 +36,8 @@ internal static class RecoveryWarnings
         string effect = record.IsAhead(nowMs)
             ? "Lifecycle expiration is suspended, and retention periods do not expire"
             : "New versions and their default retention use the last recorded time";
-        return $"The clock has jumped: it shows {now.UtcDateTime:yyyy-MM-dd HH:mm} UTC, and the last recorded time is "
-            + $"{DateTimeOffset.FromUnixTimeMilliseconds(record.LastMs):yyyy-MM-dd HH:mm} UTC. {effect}. "
+        return $"The clock has jumped: it shows {TimeText.FormatMinute(now)}, and the last recorded time is "
+            + $"{TimeText.FormatMinute(record.LastMs)}. {effect}. "
             + "Correct the clock, or run 's3d admin recovery accept-clock' if it is correct.";
     }
 }

@@ -69,7 +69,7 @@ internal static class RedundancyStatusOf
         {
             if (MaintenanceUntil(node, inputs) is { } until)
             {
-                yield return $"Node {node} is in maintenance mode until {until:yyyy-MM-dd HH:mm} UTC, so its shards are not "
+                yield return $"Node {node} is in maintenance mode until {TimeText.FormatMinute(until)}, so its shards are not "
                     + $"rebuilt while it is offline. To end maintenance, run 's3d admin node maintenance --node {node} --end'.";
             }
         }

@@ -3,6 +3,7 @@ using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Http.Admin;
+using Predastore.Shards;
 
 namespace Predastore.Host.Status;
 
@@ -71,11 +72,9 @@ internal static class StatusWarnings
     {
         if (inputs.Rows?.Cluster is not { RestoredMs: > 0 } cluster || inputs.Now - DateTimeOffset.FromUnixTimeMilliseconds(cluster.RestoredMs) > RestoreShownFor)
             yield break;
-        string lost = cluster.RestoredUntilMs == 0 ? "The newest changes may be" : $"Changes after {Moment(cluster.RestoredUntilMs)} are";
-        yield return $"The metadata was restored at {Moment(cluster.RestoredMs)}. {lost} missing. "
+        string lost = cluster.RestoredUntilMs == 0 ? "The newest changes may be" : $"Changes after {TimeText.Format(cluster.RestoredUntilMs)} are";
+        yield return $"The metadata was restored at {TimeText.Format(cluster.RestoredMs)}. {lost} missing. "
             + "'s3d admin fsck' finds objects with missing shards.";
-
-        static string Moment(long ms) => $"{DateTimeOffset.FromUnixTimeMilliseconds(ms):yyyy-MM-dd HH:mm:ss} UTC";
     }
 
     private static IEnumerable<string> Nodes(ClusterFile file, StatusInputs inputs)

@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Outbound;
 
 namespace Predastore.Http.Remotes;
 
@@ -86,7 +87,7 @@ internal sealed class ProxyRoute(RemoteRow row, string credentials, Func<IPAddre
         Stream? stream = null;
         try
         {
-            stream = await RemoteSockets.ConnectAsync(new DnsEndPoint(_proxy.IdnHost, _proxy.Port), isRefused, cancel);
+            stream = await AddressFilter.ConnectAsync(new DnsEndPoint(_proxy.IdnHost, _proxy.Port), isRefused, cancel);
             if (_proxy.Scheme == "https")
                 stream = await WithTlsAsync(stream, _proxy.IdnHost, row.Proxy.Ca, "--proxy-ca", cancel);
             if (!row.IsPlain)
@@ -100,10 +101,10 @@ internal sealed class ProxyRoute(RemoteRow row, string credentials, Func<IPAddre
             {
                 SocketException { SocketErrorCode: SocketError.ConnectionRefused }
                     => "nothing listens there. Start the proxy, or correct --proxy",
-                RemoteSockets.RefusedException or SocketException => RemoteSockets.Explain(error),
+                OutboundRefusedException or SocketException => RemoteSockets.Explain(error),
                 var cause => $"{cause.Message.TrimEnd('.')}. Check the scheme and the port of --proxy",
             };
-            throw new RemoteSockets.RefusedException($"its proxy {row.Proxy.Address} fails: {why}");
+            throw new OutboundRefusedException($"its proxy {row.Proxy.Address} fails: {why}");
         }
         finally
         {
@@ -118,7 +119,7 @@ internal sealed class ProxyRoute(RemoteRow row, string credentials, Func<IPAddre
         IPAddress[] addresses;
         try
         {
-            addresses = await RemoteSockets.ResolveAsync(_store.IdnHost, cancel).WaitAsync(LookupMax, cancel);
+            addresses = await AddressFilter.ResolveAsync(_store.IdnHost, cancel).WaitAsync(LookupMax, cancel);
         }
         catch (Exception error) when (error is SocketException or TimeoutException)
         {
@@ -126,7 +127,7 @@ internal sealed class ProxyRoute(RemoteRow row, string credentials, Func<IPAddre
         }
 
         if (addresses.Any(isRefused))
-            throw new RemoteSockets.RefusedException(RemoteSockets.LinkLocal);
+            throw new OutboundRefusedException(AddressFilter.LinkLocalMessage);
     }
 
     private async Task OpenTunnelAsync(Stream stream, DnsEndPoint to, CancellationToken cancel)
@@ -142,7 +143,7 @@ internal sealed class ProxyRoute(RemoteRow row, string credentials, Func<IPAddre
         if (status is >= 200 and < 300)
             return;
 
-        throw new RemoteSockets.RefusedException(status switch
+        throw new OutboundRefusedException(status switch
         {
             null => "its response is no HTTP. Check the scheme and the port of --proxy",
             407 => $"it responds with 407. {CredentialsAdvice}",

@@ -1,8 +1,5 @@
-using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Auth;
+using Predastore.Http.Outbound;
 
 namespace Predastore.Http.Remotes;
 
@@ -17,7 +14,7 @@ public sealed class RemoteSigner
     private readonly RemoteSecrets _secrets;
     private readonly TimeProvider _time;
     private readonly string _host;
-    private volatile Tuple<string, byte[]> _keyOfDay = new("", []);
+    private readonly SigV4Signer _signer;
 
     /// <summary>For a permanent key.</summary>
     public RemoteSigner(RemoteRow row, string secret, TimeProvider time)
@@ -26,7 +23,10 @@ public sealed class RemoteSigner
     }
 
     internal RemoteSigner(RemoteRow row, RemoteSecrets secrets, TimeProvider time)
-        => (_row, _secrets, _time, _host) = (row, secrets, time, HostOf(new Uri(row.Address)));
+    {
+        (_row, _secrets, _time, _host) = (row, secrets, time, HostOf(new Uri(row.Address)));
+        _signer = new SigV4Signer(row.KeyId, secrets.Key, row.Region);
+    }
 
     /// <param name="method">The method.</param>
     /// <param name="path">Encoded already. It is sent as it is.</param>
@@ -46,9 +46,6 @@ public sealed class RemoteSigner
             : (_host, call.Path);
         return Sign(method, host, path.Length > 0 ? path : "/", call.QueryText, call.Headers, payload, content);
     }
-
-    private static string Trimmed(string value)
-        => string.Join(' ', value.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries));
 
     private static string HostOf(Uri url)
         => (url.HostNameType == UriHostNameType.IPv6 ? url.Host : url.IdnHost) + (url.IsDefaultPort ? "" : $":{url.Port}");
@@ -71,38 +68,14 @@ public sealed class RemoteSigner
         HttpMethod method, string host, string path, string query, IEnumerable<(string Name, string Value)> more, string payload,
         HttpContent? content)
     {
-        string now = _time.GetUtcNow().UtcDateTime.ToString(SigV4.TimeFormat, CultureInfo.InvariantCulture), day = now[..8];
-        string scope = $"{day}/{_row.Region}/{SigV4.Service}/{SigV4.Terminator}";
-        (string Name, string Value)[] headers =
-        [
-            .. more.Concat(OwnHeaders()).Concat([("host", host), ("x-amz-content-sha256", payload), ("x-amz-date", now)])
-                .OrderBy(header => header.Item1, StringComparer.Ordinal),
-        ];
-        string names = string.Join(';', headers.Select(header => header.Name));
-        string lines = string.Concat(headers.Select(header => $"{header.Name}:{Trimmed(header.Value)}\n"));
-
-        // Each character of a header is one byte on the wire.
-        string hash = Convert.ToHexStringLower(
-            SHA256.HashData(Encoding.Latin1.GetBytes($"{method.Method}\n{path}\n{query}\n{lines}\n{names}\n{payload}")));
-        Tuple<string, byte[]> key = _keyOfDay;
-        if (key.Item1 != day)
-            _keyOfDay = key = new(day, SigV4.SigningKey(_secrets.Key, day, _row.Region, SigV4.Service));
-        string signature = SigV4.Sign(key.Item2, SigV4.StringToSign(now, scope, hash));
-
         var url = new Uri($"{(_row.IsPlain ? "http" : "https")}://{host}{path}{(query.Length > 0 ? "?" : "")}{query}", Unchanged);
         var request = new HttpRequestMessage(method, url) { Content = content };
-        foreach ((string name, string value) in headers)
-        {
-            if (!request.Headers.TryAddWithoutValidation(name, value))
-                content?.Headers.TryAddWithoutValidation(name, value);
-        }
+        _signer.Sign(request, host, path, query, payload, _time.GetUtcNow(), more.Concat(OwnHeaders()));
 
         // With HTTPS only the CONNECT has them. In the tunnel they would reach the store.
         if (_row.IsPlain && _secrets.ProxyCredentials.Length > 0)
             request.Headers.TryAddWithoutValidation("Proxy-Authorization", ProxyRoute.AuthorizationOf(_secrets.ProxyCredentials));
         request.Headers.TryAddWithoutValidation("User-Agent", "predastore");
-        request.Headers.TryAddWithoutValidation(
-            "Authorization", $"{SigV4.Algorithm} Credential={_row.KeyId}/{scope}, SignedHeaders={names}, Signature={signature}");
         return request;
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Remotes;
+using Predastore.Http.Outbound;
 using Predastore.Http.Protocol;
 using Predastore.Shards.Crypto;
 
@@ -38,7 +39,7 @@ public sealed partial class RemoteStore : IDisposable
     {
         try
         {
-            var connection = new RemoteConnection(row, RemoteSecrets.Of(row, masters), time, RemoteSockets.IsLinkLocal);
+            var connection = new RemoteConnection(row, RemoteSecrets.Of(row, masters), time, AddressFilter.IsLinkLocal);
             return new RemoteStore(connection) { AllowsUnsortedListings = true };
         }
         catch (KeyUnwrapException error)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
+using Predastore.Http.Outbound;
 using Predastore.Http.Remotes;
 using Predastore.Shards.Crypto;
 
@@ -35,6 +36,6 @@ public sealed class ReplicationPeers(MasterKeys masters, TimeProvider time)
             _pools.Clear();
         return _pools.GetOrAdd(
             (remote.Address, remote.Ca, remote.Proxy),
-            _ => new(RemoteSockets.HandlerOf(remote, secrets, RemoteSockets.IsLinkLocal)));
+            _ => new(RemoteSockets.HandlerOf(remote, secrets, AddressFilter.IsLinkLocal)));
     }
 }

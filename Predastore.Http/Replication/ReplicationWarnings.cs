@@ -1,6 +1,8 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Replication;
+using Predastore.Shards;
 using static Predastore.Http.Admin.Replication.ReplicationText;
+using static Predastore.Shards.Plural;
 
 namespace Predastore.Http.Replication;
 
@@ -18,7 +20,7 @@ internal static class ReplicationWarnings
         if (total is { Paused: > 0, Site: false })
         {
             string restored = streams.Any(stream => stream.Paused && stream.CreatedMs <= rows.RestoredMs)
-                ? $" A restore pauses all replication, and the last was at {Moment(TimeOf(rows.RestoredMs))}."
+                ? $" A restore pauses all replication, and the last was at {TimeText.Format(TimeOf(rows.RestoredMs))}."
                 : "";
             yield return $"{subject} is paused for {Count(total.Paused, "bucket")}.{restored} "
                 + $"Resume it with 's3d admin replication resume {flag}'.";
@@ -26,7 +28,7 @@ internal static class ReplicationWarnings
 
         if (total is { Error: { } error, ErrorSince: { } since })
         {
-            yield return $"{subject} is blocked for {Count(total.Blocked, "bucket")} since {Moment(since)}. "
+            yield return $"{subject} is blocked for {Count(total.Blocked, "bucket")} since {TimeText.Format(since)}. "
                 + $"Cause: {Reason(error)} {error.Advice}";
         }
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Predastore.Shards.Transport;
@@ -58,5 +57,5 @@ public static class CertificateFault
             : null;
     }
 
-    private static string Day(DateTime time) => time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+    private static string Day(DateTime time) => TimeText.FormatMinute(time.ToUniversalTime());
 }

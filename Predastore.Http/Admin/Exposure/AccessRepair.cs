@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Settings;
+using Predastore.Shards;
 
 namespace Predastore.Http.Admin.Exposure;
 
@@ -125,7 +126,7 @@ internal sealed class AccessRepair(Gate gate, AccessRepairRequest asked, IMinioO
         if (source is not { IsMinio: not false } from)
             return;
         string origin = from.IsMinio is null ? $"It came from {from.Remote}, which may be a MinIO server," : "It came from MinIO";
-        string open = scan is null ? "" : $" Public ACLs expose {Exposures.Count(scan.Current + scan.Noncurrent, "version")}.";
+        string open = scan is null ? "" : $" Public ACLs expose {Plural.Count(scan.Current + scan.Noncurrent, "version")}.";
         var finding = new AccessFinding("public-acls", bucket.Name, bucket.Owner, AccessFinding.Unconfirmed,
             $"{origin} and does not ignore public ACLs.{open} The repair sets IgnorePublicAcls.");
         if (!isNamed && IntentOf(bucket, gate.Rules.Of(bucket)) is { } intent)
@@ -176,7 +177,7 @@ internal sealed class AccessRepair(Gate gate, AccessRepairRequest asked, IMinioO
         }
 
         AccessFinding Of(long count, string state) => new("replicas", bucket.Name, bucket.Owner, state,
-            $"{Exposures.Count(count, "replica")} with a public ACL, {why}. The repair removes the public grants.{onward}");
+            $"{Plural.Count(count, "replica")} with a public ACL, {why}. The repair removes the public grants.{onward}");
     }
 
     private async Task CloseAsync(BucketRow bucket, VersionRow version, CancellationToken cancel)

@@ -1,7 +1,7 @@
-using System.Globalization;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Requests;
 using Predastore.Http.Settings;
+using Predastore.Shards;
 
 namespace Predastore.Http.Admin.Exposure;
 
@@ -41,10 +41,6 @@ internal static class Exposures
         return new BucketExposure(bucket.Name, bucket.Owner, access, grants, ignoredBy, objects, website, reasons);
     }
 
-    /// <summary>Like "1,200 versions".</summary>
-    public static string Count(long number, string noun)
-        => string.Create(CultureInfo.InvariantCulture, $"{number:N0} {noun}{(number == 1 ? "" : "s")}");
-
     private static string Describe(PublicGrant grant)
     {
         string conditions = grant.Conditions.Count == 0 ? "" : $", if {string.Join(" and ", grant.Conditions)}";
@@ -58,9 +54,9 @@ internal static class Exposures
         if (scan.Current + scan.Noncurrent > 0)
         {
             long replicas = scan.Replicas + scan.EditedReplicas;
-            yield return $"Object ACLs: public on {Count(scan.Current, "current version")} and "
-                + $"{Count(scan.Noncurrent, "noncurrent version")}"
-                + (replicas > 0 ? $", among them {Count(replicas, "replica")}." : ".");
+            yield return $"Object ACLs: public on {Plural.Count(scan.Current, "current version")} and "
+                + $"{Plural.Count(scan.Noncurrent, "noncurrent version")}"
+                + (replicas > 0 ? $", among them {Plural.Count(replicas, "replica")}." : ".");
         }
 
         foreach (PublicObject one in scan.Examples)
@@ -70,7 +66,7 @@ internal static class Exposures
         }
 
         if (!scan.Complete)
-            yield return $"The scan of object ACLs stopped after {Count(scan.Scanned, "version")}. Others may be public.";
+            yield return $"The scan of object ACLs stopped after {Plural.Count(scan.Scanned, "version")}. Others may be public.";
     }
 
     private static string Name(string who) => who == PublicGrant.Anonymous ? "anonymous callers" : "any authenticated user";

@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Remotes;
 using Predastore.Actors.Replication;
 using Predastore.Actors.Replication.S3;
+using Predastore.Http.Outbound;
 using Predastore.Http.Protocol;
 using Predastore.Http.Remotes;
 using Predastore.Shards.Crypto;
@@ -32,7 +33,7 @@ public sealed partial class S3TargetStore : IS3TargetStore
         {
             RemoteSecrets secret = RemoteSecrets.Of(row, masters);
             return new S3TargetStore(
-                row, secret, new RemoteConnection(row, secret, time, RemoteSockets.IsLinkLocal), RemoteSockets.IsLinkLocal);
+                row, secret, new RemoteConnection(row, secret, time, AddressFilter.IsLinkLocal), AddressFilter.IsLinkLocal);
         }
         catch (KeyUnwrapException error)
         {

@@ -7,6 +7,7 @@ using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Sites;
 using Predastore.Http.Admin.Replication;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Replication;
@@ -159,13 +160,14 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
     private static async Task<IReadOnlyList<OutgoingReplication>> WaitAsync(
         Administrator admin, Func<IReadOnlyList<OutgoingReplication>, bool> wanted, TimeSpan moreTime = default)
     {
-        for (var watch = Stopwatch.StartNew(); ; await Task.Delay(50))
-        {
-            var last = await admin.TryAsync(["admin", "replication", "status", "--json", .. admin.Target]);
-            if (last.ExitCode == 0 && JsonSerializer.Deserialize(last.Output, ReplicationActions.Status.Answer) is { } report
-                && wanted(report.Outgoing))
-                return report.Outgoing;
-            Assert.True(watch.Elapsed < Limit + moreTime, $"{last}");
-        }
+        CommandResult? last = null;
+        ReplicationReport? report = null;
+        await Poll.UntilAsync(
+            async () => (last = await admin.TryAsync(["admin", "replication", "status", "--json", .. admin.Target]))
+                    is { ExitCode: 0, Output: var output }
+                && (report = JsonSerializer.Deserialize(output, ReplicationActions.Status.Answer)) is not null
+                && wanted(report.Outgoing),
+            Limit + moreTime, () => $"{last}", TimeSpan.FromMilliseconds(50));
+        return report!.Outgoing;
     }
 }

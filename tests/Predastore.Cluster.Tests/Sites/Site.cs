@@ -5,6 +5,7 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Http.Admin.Replication;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Sites;
 
@@ -14,7 +15,7 @@ internal sealed class Site(S3Cluster cluster) : IAsyncDisposable
     /// <summary>SITES_MINUTES: the longest wait.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(TestVariables.Number("SITES_MINUTES", 3));
 
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly Administrator _admin = new(cluster);
 
@@ -70,13 +71,13 @@ internal sealed class Site(S3Cluster cluster) : IAsyncDisposable
     /// <summary>Waits until the response of a command is as wanted, also while nodes are offline.</summary>
     public async Task<JsonNode> WaitAsync(string words, Func<JsonNode, bool> wanted)
     {
-        for (DateTime end = DateTime.UtcNow + Limit; ; await Task.Delay(Poll))
-        {
-            CommandResult last = await TryAsync(words, "--json");
-            if (last.ExitCode == 0 && JsonNode.Parse(last.Output) is { } json && wanted(json))
-                return json;
-            Assert.True(DateTime.UtcNow < end, $"'{words}' is not as wanted after {Limit}:\n{last}");
-        }
+        CommandResult? last = null;
+        JsonNode? json = null;
+        await Poll.UntilAsync(
+            async () => (last = await TryAsync(words, "--json")) is { ExitCode: 0, Output: var output }
+                && (json = JsonNode.Parse(output)) is not null && wanted(json),
+            Limit, () => $"'{words}' is as wanted:\n{last}", PollInterval);
+        return json!;
     }
 
     public Task KillAsync() => cluster.KillAsync([.. cluster.Nodes]);

@@ -2,6 +2,7 @@ using Amazon.S3.Model;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Migration;
+using Predastore.Http.Outbound;
 using Predastore.Http.Remotes;
 using Predastore.Http.Tests.Remotes;
 using Predastore.Http.Tests.Wire;
@@ -129,7 +130,7 @@ public sealed class MigrationVerificationSpecs
 
         var row = new RemoteRow { Address = $"http://{source.Plain}", Region = WireDoor.Region, KeyId = WireDoor.Main.Id };
         using var store = new RemoteStore(
-            new RemoteConnection(row, new RemoteSecrets(WireDoor.Main.Secret), TimeProvider.System, RemoteSockets.IsLinkLocal));
+            new RemoteConnection(row, new RemoteSecrets(WireDoor.Main.Secret), TimeProvider.System, AddressFilter.IsLinkLocal));
         gateway.Source = new RemoteMigrationSource(store);
 
         MigratedBucket done = MigrationViews.BucketOf(await gateway.FinishAsync(), 0);

@@ -2,6 +2,7 @@ using System.Net;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Remotes;
 using Predastore.Http.Migration;
+using Predastore.Http.Outbound;
 using Predastore.Http.Remotes;
 using static Predastore.Http.Tests.Remotes.ScriptedStore;
 
@@ -127,7 +128,7 @@ public sealed class RemoteStoreSpecs
     {
         // The rule is asked about addresses without a connection. Loopback stands in for them in the connect.
         Assert.All(["169.254.0.1", "fe80::1", "::ffff:169.254.0.1"], text =>
-            Assert.True(RemoteSockets.IsLinkLocal(IPAddress.Parse(text))));
+            Assert.True(AddressFilter.IsLinkLocal(IPAddress.Parse(text))));
         using var store = new ScriptedStore(_ => Answer(200), IPAddress.IsLoopback);
         Assert.Contains(
             "link-local", (await FaultAsync(store.Client.FindAsync("b", "k", default))).Message, StringComparison.Ordinal);

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Outbound;
 using Predastore.Http.Remotes;
 
 namespace Predastore.Http.Tests.Remotes;
@@ -22,7 +23,7 @@ internal sealed class ScriptedStore : IDisposable
         _answer = answer;
         _listener.Start();
         var row = new RemoteRow { Name = "old", Address = $"http://{_listener.LocalEndpoint}", Region = "here", KeyId = "key" };
-        Client = new RemoteStore(new RemoteConnection(row, "secret", TimeProvider.System, isRefused ?? RemoteSockets.IsLinkLocal)
+        Client = new RemoteStore(new RemoteConnection(row, "secret", TimeProvider.System, isRefused ?? AddressFilter.IsLinkLocal)
         {
             Pause = TimeSpan.Zero,
             Patience = patience ?? TimeSpan.FromMinutes(1),

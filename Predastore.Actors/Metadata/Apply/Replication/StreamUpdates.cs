@@ -14,7 +14,7 @@ internal sealed class StreamUpdates(ApplyContext context, StreamCache streams, B
     private const int RowsPerCommandMax = 1000;
 
     // The time of the next attempt is replicated state, so this backoff cannot change without a feature level.
-    private const long RetryMinMs = 1000, RetryMaxMs = 5 * 60_000;
+    private static readonly TimeSpan RetryMin = TimeSpan.FromSeconds(1), RetryMax = TimeSpan.FromMinutes(5);
 
     private readonly MetadataWriter _rows = context.Rows;
 
@@ -123,7 +123,7 @@ internal sealed class StreamUpdates(ApplyContext context, StreamCache streams, B
 
     private void ScheduleRetry(ReplicationStreamRow stream, BucketRow? bucket, BacklogEntry entry, ReplicationError error)
     {
-        long waitMs = Math.Min(RetryMinMs << (int)Math.Min(entry.Tries, 16), RetryMaxMs);
+        long waitMs = ExponentialBackoff.Delay(entry.Tries, RetryMin, RetryMax).Ticks / TimeSpan.TicksPerMillisecond;
         var failed = new BacklogEntry(entry) { Tries = entry.Tries + 1, NextMs = context.TimeMs + waitMs, Error = error };
         backlog.Store(stream, entry, failed);
 

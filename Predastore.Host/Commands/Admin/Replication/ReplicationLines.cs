@@ -1,7 +1,9 @@
 using Predastore.Host.Client;
 using Predastore.Http.Admin.Replication;
 using Predastore.Http.Protocol;
+using Predastore.Shards;
 using static Predastore.Http.Admin.Replication.ReplicationText;
+using static Predastore.Shards.Plural;
 
 namespace Predastore.Host.Commands.Admin.Replication;
 
@@ -34,7 +36,7 @@ internal static class ReplicationLines
         {
             Write(to, [$"{one.Bucket} is no longer replicated to {one.Remote}/{one.Target}. Existing replicas are kept."]);
             to.WriteLine(one.CompleteUntil is { } until
-                ? $"  Everything acknowledged before {Moment(until)} is replicated."
+                ? $"  Everything acknowledged before {TimeText.Format(until)} is replicated."
                 : "  Its existing versions were still being listed, so any of them may be missing at the destination.");
             if (one.Waiting > 0)
                 to.WriteLine($"  Not sent: {Count(one.Waiting, "version")} with {StatusTable.Bytes(one.WaitingBytes)}.");
@@ -79,7 +81,7 @@ internal static class ReplicationLines
         foreach (ReplicationFault fault in faults.DistinctBy(fault => fault.Class))
             yield return $"  What to do about '{fault.Class}': {fault.Advice}";
         if (one is { Error: { } error, ErrorSince: { } since })
-            yield return $"  Blocked since {Moment(since)}. The reason is {Reason(error)}";
+            yield return $"  Blocked since {TimeText.Format(since)}. The reason is {Reason(error)}";
         if (one.Deleted > 0)
             yield return $"  Deleted at the source: {Count(one.Deleted, "bucket")}. Their last deletions are still being sent.";
         yield return $"  Sent so far: {Count(one.Sent, "version")} with {StatusTable.Bytes(one.SentBytes)}."
@@ -89,9 +91,9 @@ internal static class ReplicationLines
         foreach (DegradedVersion version in one.DegradedVersions)
             yield return $"    {version.Bucket}/{version.Key}, version {version.VersionId}: {string.Join(", ", version.Dropped)}";
         if (one.Comparing is { } running)
-            yield return $"  A {KindOf(running, one)} is running since {Moment(running.Started)}: {Figures(running)}.";
+            yield return $"  A {KindOf(running, one)} is running since {TimeText.Format(running.Started)}: {Figures(running)}.";
         if (one.Compared is { Ended: { } ended } last)
-            yield return $"  The last {KindOf(last, one)} ended at {Moment(ended)}: {Figures(last)}.";
+            yield return $"  The last {KindOf(last, one)} ended at {TimeText.Format(ended)}: {Figures(last)}.";
         foreach (string line in Skipped(one.Compared, "  "))
             yield return line;
     }

@@ -5,6 +5,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Replication;
 using static Predastore.Http.Admin.Replication.ReplicationText;
+using static Predastore.Shards.Plural;
 
 namespace Predastore.Host.Commands.Admin.Replication;
 

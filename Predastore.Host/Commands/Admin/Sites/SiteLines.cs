@@ -1,6 +1,6 @@
 using Predastore.Http.Admin.Sites;
 using Predastore.Http.Protocol;
-using static Predastore.Http.Admin.Replication.ReplicationText;
+using Predastore.Shards;
 
 namespace Predastore.Host.Commands.Admin.Sites;
 
@@ -22,7 +22,7 @@ internal static class SiteLines
         if (site is { Role: not ("none" or "former"), Rejoin: null })
         {
             output.WriteLine(site.CompleteUntil is { } until
-                ? $"Recovery point: the standby has every write acknowledged before {Moment(until)}."
+                ? $"Recovery point: the standby has every write acknowledged before {TimeText.Format(until)}."
                 : "There is no recovery point yet: the standby is incomplete.");
         }
 
@@ -47,7 +47,8 @@ internal static class SiteLines
             {
                 { Role: "former" } => "This site is missing every write that the other site accepted since it became primary.",
                 { CompleteUntil: { } until }
-                    => $"Recovery point: this site has every write that the primary acknowledged before {Moment(until)}. "
+                    => $"Recovery point: this site has every write that the primary acknowledged "
+                        + $"before {TimeText.Format(until)}. "
                         + "Later writes may be missing, in any order.",
                 _ => "This site has no recovery point, because it was never complete. Any object may be missing.",
             },

@@ -2,6 +2,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
 using Predastore.Http.Tests.Door;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Replication.S3;
 
@@ -35,8 +36,7 @@ public sealed class RecreatedTargetSpecs : IDisposable
         using var stop = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         Task sending = new ReplicationSender(_source.Sender, _ => _source.Target, _source.Time).Job.Round(
             new JobRound(stop.Token));
-        while ((await _source.ViewAsync()).Stream.Error is null)
-            await Task.Delay(10, stop.Token);
+        await Poll.UntilAsync(async () => (await _source.ViewAsync()).Stream.Error is not null, TimeSpan.FromMinutes(1));
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);
 

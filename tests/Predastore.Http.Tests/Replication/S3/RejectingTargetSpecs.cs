@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication.S3;
+using Predastore.Http.Outbound;
 using Predastore.Http.Remotes;
 using Predastore.Http.Replication.S3;
 using Predastore.Http.Tests.Door;
@@ -70,6 +71,6 @@ public sealed class RejectingTargetSpecs
     private static S3TargetStore Open(ScriptedStore target)
     {
         var row = new RemoteRow { Name = "far", Address = target.Address, Region = "here", KeyId = "key" };
-        return new(row, "secret", target.Client.Line, RemoteSockets.IsLinkLocal);
+        return new(row, "secret", target.Client.Line, AddressFilter.IsLinkLocal);
     }
 }

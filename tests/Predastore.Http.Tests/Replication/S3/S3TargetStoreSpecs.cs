@@ -3,6 +3,7 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
+using Predastore.Http.Outbound;
 using Predastore.Http.Remotes;
 using Predastore.Http.Replication;
 using Predastore.Http.Replication.S3;
@@ -178,11 +179,11 @@ public sealed class S3TargetStoreSpecs : IAsyncLifetime, IDisposable
     private void Connect(Predastore.Http.Auth.AccessKey key)
     {
         var row = new RemoteRow { Name = "far", Address = $"http://{_there.Plain}", Region = WireDoor.Region, KeyId = key.Id };
-        var line = new RemoteConnection(row, key.Secret, TimeProvider.System, RemoteSockets.IsLinkLocal);
+        var line = new RemoteConnection(row, key.Secret, TimeProvider.System, AddressFilter.IsLinkLocal);
         _source.Dispose();
         _source.Connect(
             new S3TargetStore(
-                row, key.Secret, line, RemoteSockets.IsLinkLocal), new ReplicationKeyring(
+                row, key.Secret, line, AddressFilter.IsLinkLocal), new ReplicationKeyring(
                     _here.Gate.Keyring, _here.Gate.Masters));
     }
 }
