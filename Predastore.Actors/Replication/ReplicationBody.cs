@@ -69,7 +69,8 @@ internal sealed class CheckedReplicationBody(Stream body, long size, string? eta
     }
 
     public static ReplicationException Damaged() => new(
-        Metadata.ReplicationFaultKind.Unreachable, "Data was corrupted or truncated in transit to the target. Check the network.");
+        Metadata.ReplicationFaultKind.Unreachable,
+        "Data was corrupted or truncated in transit to the target. Check the network.");
 
     protected override void Dispose(bool disposing)
     {

@@ -41,7 +41,8 @@ internal sealed class ReplicationClient(
         try
         {
             using HttpResponseMessage response = await Http.SendAsync(message, linked.Token);
-            bool isReplicationResponse = response.IsSuccessStatusCode && response.Headers.Contains(ReplicationEndpoint.MarkerHeader);
+            bool isReplicationResponse = response.IsSuccessStatusCode
+                && response.Headers.Contains(ReplicationEndpoint.MarkerHeader);
             byte[]? bytes = await ReadAsync(
                 response, isReplicationResponse ? ReplicationLimits.RequestBytesMax : ErrorBytesMax, idle, linked.Token);
             return isReplicationResponse ? Parse(bytes) : throw Refusal(new RemoteResponse(response, bytes));
@@ -104,33 +105,36 @@ internal sealed class ReplicationClient(
         }
     }
 
-    private ReplicationException Refusal(RemoteResponse response) => (response[ReplicationEndpoint.MarkerHeader] is not null, response) switch
-    {
-        (true, { Code: "RequestTimeTooSkewed" })
-            => Fault(
-                ReplicationFaultKind.Clock,
-                "has a clock that differs from this node's by more than 15 minutes. Synchronize both clocks"),
-        (true, { Status: 403 }) => Fault(
-            ReplicationFaultKind.Denied,
-            $"refuses the key {row.KeyId}: it is unknown or revoked, or the secret is wrong. "
-            + "Issue a key at the remote with 's3d admin remote accept', and register it with 's3d admin remote set'"),
-        (true, _) or (_, { Status: 408 or 429 or (>= 500 and not 501) })
-            => Fault(ReplicationFaultKind.Unreachable, $"responds with {response.Words}. Check its status and its log"),
-        (_, { Status: 407 })
-            => Fault(
-                ReplicationFaultKind.Unreachable, $"is behind a proxy that responds with 407. {ProxyRoute.CredentialsAdvice}"),
-        (_, { Status: >= 300 and < 400 }) => Fault(
-            ReplicationFaultKind.Unreachable,
-            $"responds with {response.Words}, and redirects are not followed. Give the final address with 's3d admin remote set'"),
-        _ when response["Server"] == "Predastore" => Fault(
-            ReplicationFaultKind.Unsupported,
-            "is a Predastore without a replication endpoint at this address. "
-            + "Upgrade it, and give the address of its S3 port without a bucket"),
-        _ => Fault(
-            ReplicationFaultKind.Unsupported,
-            $"responds with {response.Words}, so it is not a Predastore that accepts replication. Correct the address, "
-            + "or use an S3 access key"),
-    };
+    private ReplicationException Refusal(RemoteResponse response)
+        => (response[ReplicationEndpoint.MarkerHeader] is not null, response) switch
+        {
+            (true, { Code: "RequestTimeTooSkewed" })
+                => Fault(
+                    ReplicationFaultKind.Clock,
+                    "has a clock that differs from this node's by more than 15 minutes. Synchronize both clocks"),
+            (true, { Status: 403 }) => Fault(
+                ReplicationFaultKind.Denied,
+                $"refuses the key {row.KeyId}: it is unknown or revoked, or the secret is wrong. "
+                + "Issue a key at the remote with 's3d admin remote accept', and register it with 's3d admin remote set'"),
+            (true, _) or (_, { Status: 408 or 429 or (>= 500 and not 501) })
+                => Fault(ReplicationFaultKind.Unreachable, $"responds with {response.Words}. Check its status and its log"),
+            (_, { Status: 407 })
+                => Fault(
+                    ReplicationFaultKind.Unreachable,
+                    $"is behind a proxy that responds with 407. {ProxyRoute.CredentialsAdvice}"),
+            (_, { Status: >= 300 and < 400 }) => Fault(
+                ReplicationFaultKind.Unreachable,
+                $"responds with {response.Words}, and redirects are not followed. "
+                + "Give the final address with 's3d admin remote set'"),
+            _ when response["Server"] == "Predastore" => Fault(
+                ReplicationFaultKind.Unsupported,
+                "is a Predastore without a replication endpoint at this address. "
+                + "Upgrade it, and give the address of its S3 port without a bucket"),
+            _ => Fault(
+                ReplicationFaultKind.Unsupported,
+                $"responds with {response.Words}, so it is not a Predastore that accepts replication. Correct the address, "
+                + "or use an S3 access key"),
+        };
 
     private ReplicationException Fault(ReplicationFaultKind fault, string problem, Exception? inner = null)
         => new(fault, $"The remote {row.Name} at {row.Address} {problem}.", inner);

@@ -147,8 +147,10 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
                 Task confirmed = sent.ConfirmAsync(CancellationToken.None);
                 _pair.Time.Advance(TimeSpan.FromSeconds(confirmed.IsCompleted ? 0 : 1));
                 await confirmed;
-                Must(
-                    new Command { ChangeLink = new ChangeLink { Link = link.Id, Acknowledged = { sent.Rows }, Peer = sent.Peer } });
+                Must(new Command
+                {
+                    ChangeLink = new ChangeLink { Link = link.Id, Acknowledged = { sent.Rows }, Peer = sent.Peer },
+                });
             }
             catch (ReplicationException)
             {

@@ -32,8 +32,10 @@ public sealed class ReplicationViewsSpecs
         var inbound = new InboundStreamRow { KeyId = "id", Bucket = "b", UntilMs = long.MaxValue };
         rows.Take(new QueryResult());
         rows.Take(new QueryResult { Site = new SitePage { Row = site } });
-        rows.Take(
-            new QueryResult { Links = new ReplicationPage { Keys = { new ReplicationKeyRow { Id = "id" } }, InboundStreams = { inbound } } });
+        rows.Take(new QueryResult
+        {
+            Links = new ReplicationPage { Keys = { new ReplicationKeyRow { Id = "id" } }, InboundStreams = { inbound } },
+        });
 
         ReplicationReport sums = ReplicationViews.Sums(rows);
 
@@ -48,7 +50,8 @@ public sealed class ReplicationViewsSpecs
     [InlineData("current listing", "listing", null, 7, null)]
     [InlineData("failing current", "failing", 9, 9, "fails for 1 version.")]
     [InlineData("current blocked", "blocked", 0, 0, "Cause: no bucket: It has no bucket b. Create the target bucket.")]
-    [InlineData("current paused", "paused", 0, 0, "is paused for 1 bucket. Resume it with 's3d admin replication resume --remote dr'")]
+    [InlineData("current paused", "paused", 0, 0,
+        "is paused for 1 bucket. Resume it with 's3d admin replication resume --remote dr'")]
     [InlineData("restored", "paused", 0, 0, "A restore pauses all replication")]
     [InlineData("current differs", "current", 0, 0, "left 3 differences")]
     public void Total_should_show_its_worst_bucket(string streams, string state, int? ageOfPromise, double lag, string? warning)
@@ -101,8 +104,11 @@ public sealed class ReplicationViewsSpecs
         rows.Take(new QueryResult { Counters = new Counters(), Site = new SitePage { Row = site, Progress = new() } });
         rows.Take(new QueryResult
         {
-            Links =
-                new() { Keys = { new ReplicationKeyRow { Id = "1", Site = true } }, InboundStreams = { new InboundStreamRow { KeyId = "1" } } },
+            Links = new()
+            {
+                Keys = { new ReplicationKeyRow { Id = "1", Site = true } },
+                InboundStreams = { new InboundStreamRow { KeyId = "1" } },
+            },
         });
 
         ReplicationReport sums = ReplicationViews.Sums(rows);

@@ -210,8 +210,12 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     [Fact]
     public void Event_of_a_failure_should_name_the_destination_and_the_class_of_the_fault()
     {
-        var row =
-            new EventRow { Name = EventNames.ReplicationFailed, Destination = "dr/copies", Fault = (uint)ReplicationFaultKind.Quota };
+        var row = new EventRow
+        {
+            Name = EventNames.ReplicationFailed,
+            Destination = "dr/copies",
+            Fault = (uint)ReplicationFaultKind.Quota,
+        };
         Assert.Contains(
             """ "replicationEventData":{"destinationBucket":"arn:aws:s3:::dr/copies","failureReason":"Quota"}""".Trim(),
             Encoding.UTF8.GetString(EventMessage.Of(new ClusterRow(), "hook", [row]).Body), StringComparison.Ordinal);

@@ -124,7 +124,8 @@ internal sealed class BucketReplicationSimulation : TwoClusters
             stream => stream is not { Backlog: 0, Scanning: false, State: ReplicationStreamState.Active }
         || stream.Peer?.Origin != West.Rows.Counters().Origin
         || stream.Peer.BucketId != West.Rows.Bucket(stream.Target)?.Id) is { } stream
-        ? $"a link is not done: {Brief.Of(stream)} {Brief.Of(BacklogEntries.Of(East, stream.Id, stream.Failing > 0).FirstOrDefault()?.Backlog)}"
+        ? $"a stream is not done: {Brief.Of(stream)} "
+            + Brief.Of(BacklogEntries.Of(East, stream.Id, stream.Failing > 0).FirstOrDefault()?.Backlog)
         : null;
 
     private string? InboundTombstones() => West.Answer(new Query { ListLinkKeys = new ListLinkKeys() }).Links.InboundStreams

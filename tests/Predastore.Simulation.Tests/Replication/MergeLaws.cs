@@ -22,8 +22,10 @@ internal static class MergeLaws
         var client = new SimClient(world, source);
         foreach (SimClient maker in (SimClient[])[client, new(world, target)])
             maker.Make(Bucket, (Versioning)(kind % 3), locks: kind == 3);
-        target.Must(
-            new Command { PutLinkKey = new ReplicationKeyRow { Id = KeyId, Name = "east", Buckets = { Bucket }, Deletes = true } });
+        target.Must(new Command
+        {
+            PutLinkKey = new ReplicationKeyRow { Id = KeyId, Name = "east", Buckets = { Bucket }, Deletes = true },
+        });
         ulong stream = Link(source);
         List<LinkOffer> offers = [];
         for (int i = 0; i < requests; i++)
@@ -46,8 +48,12 @@ internal static class MergeLaws
         var allowed = new RemoteAllowance { Account = SimClient.Owner, Pattern = "*" };
         source.Must(
             new Command { PutRemote = new RemoteRow { Name = "west", KeyId = KeyId, Deletes = true, Allows = { allowed } } });
-        var stream =
-            new BucketLink { Remote = "west", Target = Bucket, Rules = { new ReplicationFilter { Markers = true, Deletes = true } } };
+        var stream = new BucketLink
+        {
+            Remote = "west",
+            Target = Bucket,
+            Rules = { new ReplicationFilter { Markers = true, Deletes = true } },
+        };
         var update = new UpdateBucket { Name = Bucket, Links = new BucketLinks { Items = { stream } } };
         return source.Must(new Command { UpdateBucket = update }).Bucket.Links[0].Id;
     }

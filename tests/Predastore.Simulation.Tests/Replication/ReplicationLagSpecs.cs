@@ -54,8 +54,11 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
             for (int write = 0; write < Writes; write++)
             {
                 string key = $"k{write}";
-                var put =
-                    new PutVersion { Bucket = Bucket, Version = new VersionRow { Key = key, Etag = "e", Owner = SimClient.Owner } };
+                var put = new PutVersion
+                {
+                    Bucket = Bucket,
+                    Version = new VersionRow { Key = key, Etag = "e", Owner = SimClient.Owner },
+                };
                 East.Must(East.Bytes.With(put, East.Rows.Bucket(Bucket)!, [1]));
                 if (write >= WarmUpWrites)
                     _writtenAt[key] = World.Clock.Now;

@@ -55,8 +55,10 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
             new Command { PutRemote = new RemoteRow { Name = "far", KeyId = "key", Deletes = deletes, Allows = { allowed } } });
         var stream = new BucketLink { Remote = "far", Target = target, Rules = { rule } };
         foreach (BucketLink[] streams in (BucketLink[][])[[], [stream]])
-            await RunAsync(
-                new Command { UpdateBucket = new UpdateBucket { Name = bucket, Links = new BucketLinks { Items = { streams } } } });
+            await RunAsync(new Command
+            {
+                UpdateBucket = new UpdateBucket { Name = bucket, Links = new BucketLinks { Items = { streams } } },
+            });
         _stream =
             (await store.QueryAsync(new Query { ListLinks = new ListLinks { Bucket = bucket } }, default)).Links.Links[0].Id;
     }
