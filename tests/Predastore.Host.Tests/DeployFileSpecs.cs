@@ -23,7 +23,7 @@ public sealed partial class DeployFileSpecs
     [InlineData("docs/growing.md", 7)]
     [InlineData("docs/monitoring.md", 4)]
     [InlineData("docs/operations.md", 9)]
-    [InlineData("docs/providers.md", 3)]
+    [InlineData("docs/users.md", 20)]
     public void Command_lines_should_have_flags_that_exist(string file, int atLeast)
     {
         using var runner = new CommandRunner();

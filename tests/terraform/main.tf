@@ -1,4 +1,5 @@
-# Every resource that docs/terraform.md lists. scripts/terraform.sh applies round 1, then round 2, and expects an empty plan after each.
+# Every resource that docs/s3.md lists under "Terraform resources".
+# scripts/terraform.sh applies round 1, then round 2, and expects an empty plan after each.
 terraform {
   required_providers {
     aws = { source = "hashicorp/aws" }
