@@ -24,7 +24,7 @@ internal static class McAdvice
         (["import-"], "Use 's3d admin import minio'."),
         (["export-"], "Use 's3d admin backup'."),
         (["tier"], StorageClasses.NoTiering),
-        (["site-replication"], "Use 's3d admin site'. It keeps one site as a read-only standby. See docs/replication.md."),
+        (["site-replication"], "Use 's3d admin site'. It keeps one site as a read-only standby. See docs/failover.md."),
         (["replication", "remote-target"], "Use 's3d admin remote set' and 's3d admin replication'. Set the rules of a bucket "
             + "with PutBucketReplication. See docs/replication.md."),
         (["service", "update"], "Restart or upgrade the process itself. 's3d admin upgrade status' shows the versions."),
