@@ -2,7 +2,7 @@
 # Downloads the programs that the tests use, if this machine does not have them: S3 clients, nats-server, promtool, helm and
 # Playwright. MinIO, mc, Garage, SeaweedFS (weed) and helm need micromamba. They go into a folder outside the repository, and
 # nothing is installed into the system. If a download fails, the script says so, and the tests that need the program are skipped.
-#   scripts/clients.sh [NAME...]     default: all that the tests need, except garage; lint.sh asks for shellcheck
+#   scripts/clients.sh [NAME...]     default: all that the tests need, except garage; lint.sh asks for shellcheck and actionlint
 # PREDASTORE_CLIENTS is the folder (default ~/.cache/predastore/clients). CLIENT_SECONDS limits each download (default 180).
 # A download that failed is tried again after a day, or at once with CLIENT_RETRY=1.
 set -uo pipefail
@@ -76,6 +76,7 @@ download() {
     minio) from_conda minio-server minio minio ;;
     garage) from_conda garage garage garage ;;
     weed) from_conda seaweedfs weed weed ;;
+    actionlint) from_conda actionlint actionlint actionlint ;;
     helm) from_conda kubernetes-helm helm helm ;;
     *) die "there is no way to download '$1'" ;;
   esac

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks new files with dotnet format, the limit of 130 columns, ShellCheck, ESLint and tsc --checkJs.
+# Checks new files with dotnet format, the limit of 130 columns, ShellCheck, ESLint, tsc --checkJs and actionlint.
 #   scripts/lint.sh            check; the exit code is 0 only if no check finds anything
 #   scripts/lint.sh --fix      let dotnet format and ESLint mend what they can, then check
 #   scripts/lint.sh --moved    update the list of older files after some were moved or deleted
@@ -61,6 +61,23 @@ install_node_tools() {
 
 check_list() {
   ! stale_files | sed "s|\$| is in $OLDER, but does not exist. Run scripts/lint.sh --moved.|" | grep .
+}
+
+# The list may only shrink: a line more than in any earlier commit would exempt a new file.
+check_list_length() {
+  local commit lines now
+  now=$(wc -l < "$OLDER")
+  for commit in $(git log --format=%h -- "$OLDER"); do
+    lines=$(git show "$commit:$OLDER" | wc -l)
+    ((now > lines)) || continue
+    echo "$OLDER has $now lines, but had $lines in $commit. Remove the new files from it, and fix what lint finds in them."
+    return 1
+  done
+}
+
+check_actionlint() {
+  command -v actionlint > /dev/null || scripts/clients.sh actionlint
+  actionlint -oneline "$@"
 }
 
 check_columns() {
@@ -138,8 +155,10 @@ esac
 
 unlisted_files > "$WORK/new"
 echo "$OLDER" | check list check_list
+echo "$OLDER" | check 'list length' check_list_length
 new_files '\.cs$' | check 'dotnet format' check_format
 new_shell_scripts | check ShellCheck check_shellcheck
+new_files '^\.github/workflows/' | check actionlint check_actionlint
 new_files '\.m?js$' | check ESLint check_eslint
 new_files '^Predastore\..*\.m?js$' | check tsc check_tsc
 { new_files '\.(cs|m?js|css|py|awk|proto|c|h)$' && new_shell_scripts; } | check columns check_columns

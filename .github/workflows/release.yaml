@@ -1,4 +1,4 @@
-# A tag such as v0.3.0 runs the tests, and publishes packages, image and chart.
+# A tag such as v0.3.0 runs all of CI, and then publishes packages, image and chart.
 # The variable REGISTRY names an OCI registry with a path, such as registry.example.com/team. The secrets REGISTRY_USER and
 # REGISTRY_PASSWORD open it; without them the workflow signs in with its own token.
 name: Release
@@ -12,18 +12,20 @@ defaults:
     shell: bash
 
 jobs:
-  test:
+  version:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 10
     steps:
       - uses: actions/checkout@v4
-        # The upgrade tests build older commits.
-        with: {fetch-depth: 0}
       - uses: actions/setup-dotnet@v4
         with: {dotnet-version: 10.0.x}
       - name: Check that the tag is the version
         run: test "v$(dotnet msbuild Predastore.Host -getProperty:Version)" = "$GITHUB_REF_NAME"
-      - run: scripts/test.sh
+
+  test:
+    needs: version
+    uses: ./.github/workflows/ci.yaml
+    with: {release: true}
 
   packages:
     needs: test
@@ -89,4 +91,4 @@ jobs:
         run: |
           cd out
           sha256sum -- * > ../SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" --verify-tag --notes 'docs/upgrading.md has the steps of an upgrade.' ./* ../SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --verify-tag --notes 'See docs/release-notes.md and docs/upgrading.md.' ./* ../SHA256SUMS
