@@ -71,6 +71,11 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
                 output.WriteLine($"{bucket}: {wanted.Length - markers} versions, {doubled} "
                     + $"doubled in MinIO; {markers} markers, {copied} in MinIO");
                 Assert.Equal(WithoutRepeats(wanted), WithoutRepeats(there));
+
+                // A kill can repeat a request, or hide a marker behind its neighbour. Both must stay exceptions.
+                int allowed = 1 + (Kills / 10);
+                Assert.InRange(doubled, 0, allowed);
+                Assert.InRange(copied, markers - allowed, markers + allowed);
                 if (bucket == "vault")
                     continue;
                 Assert.Equal(

@@ -10,7 +10,7 @@ namespace Predastore.Cluster.Tests.Scale;
 public sealed class ManyObjectsSpecs(ITestOutputHelper output)
 {
     private const string Bucket = ManyObjects.Bucket;
-    private const int Rounds = 5, RoundsOfRequests = 9, EntriesOfCut = 12_000;
+    private const int Rounds = 5, WarmUpRounds = 4, RoundsOfRequests = WarmUpRounds + Rounds, EntriesOfCut = 12_000;
     private const double GrowthMax = 1.5;
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(15), Limit = TimeSpan.FromMinutes(30);
 
@@ -181,8 +181,9 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
                 rounds.Add(await P99Async(send));
         }
 
-        // The best round counts. During the first ones the runtime optimises code, and RocksDB compacts what the fill wrote.
-        Dictionary<string, double> figures = requests.ToDictionary(one => $"p99 of {one.Name} in ms", one => one.Rounds.Min());
+        // The median after a warm-up, during which the runtime optimises code, and RocksDB compacts what the fill wrote.
+        Dictionary<string, double> figures = requests.ToDictionary(
+            one => $"p99 of {one.Name} in ms", one => one.Rounds.Skip(WarmUpRounds).Order().ElementAt(Rounds / 2));
         foreach ((string name, _, List<double> rounds) in requests)
             output.WriteLine($"p99 of each round of {name} with {objects:N0} objects: {Text(rounds)}");
 

@@ -11,6 +11,7 @@ namespace Predastore.Http.Tests.Rights;
 /// the rows of the store, the explanation for administrators, and the literal reading of the rules. RIGHTS_DRAWS sets the number
 /// of draws, and RIGHTS_SEED the first seed.
 /// </summary>
+[Trait("Tier", "CI")]
 public sealed class DrawnRightsSpecs(ITestOutputHelper output)
 {
     private const int DisagreementsShown = 5;
@@ -35,7 +36,7 @@ public sealed class DrawnRightsSpecs(ITestOutputHelper output)
         Assert.Empty(Drawing.AllRoutes.Except(outcomes.Select(outcome => outcome.Route)));
         Assert.All(
             outcomes.GroupBy(outcome => outcome.Caller),
-            kind => Assert.InRange(kind.Average(outcome => outcome.IsAllowed ? 1d : 0), 0.02, 0.99));
+            kind => Assert.InRange(kind.Average(outcome => outcome.IsAllowed ? 1d : 0), 0.03, 0.99));
     }
 
     /// <summary>This seed draws a policy with s3:prefix and a route that is not implemented, which few seeds do.</summary>
