@@ -4,6 +4,7 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Manual;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Host.Commands;
 using Predastore.Host.Nodes;
@@ -16,7 +17,7 @@ namespace Predastore.Cluster.Tests.Migration;
 public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
 {
     private const string AnnSecret = "the-secret-of-ann";
-    internal static readonly string Page = File.ReadAllText(Path.Combine(Root(), "docs", "moving-from-minio.md"));
+    private static readonly string Page = PageRunner.Read("moving-from-minio.md");
 
     [SkippableFact]
     public async Task Every_command_of_the_guide_should_work()
@@ -34,7 +35,7 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
         Directory.CreateDirectory(minio["mc/certs/CAs"]);
         File.Copy(minio.CaFile!, minio["mc/certs/CAs/ca.pem"]);
         File.Copy(minio.CaFile!, minio["minio-ca.pem"]);
-        await File.WriteAllTextAsync(minio["move.json"], Blocks("json").Single());
+        await File.WriteAllTextAsync(minio["migration.json"], Blocks("json").Single());
         await File.WriteAllTextAsync(minio["hidden.txt"], "report/2025\n");
         Task starting = server.StartAsync(server["data"]);
         variables["AWS_ENDPOINT_URL"] = server.Url;
@@ -47,24 +48,24 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
         Dictionary<string, string> said = [];
         foreach (string line in Blocks("sh").SelectMany(block => block.Split('\n', StringSplitOptions.RemoveEmptyEntries)))
         {
-            if (line.Contains("move cut", StringComparison.Ordinal))
+            if (line.Contains("migrate cutover", StringComparison.Ordinal))
             {
                 await BeforeCutAsync(old, ann);
                 await TypeAsync("mc admin user remove old gone");
             }
 
             said[line] = await TypeAsync(line, line.EndsWith("--wait", StringComparison.Ordinal) ? 6 : 0);
-            if (line.Contains("move cut", StringComparison.Ordinal))
+            if (line.Contains("migrate cutover", StringComparison.Ordinal))
                 await ann.DeleteObjectAsync(new DeleteObjectRequest { BucketName = "secrets", Key = "kms" });
         }
 
-        Assert.Contains("not being migrated: scratch.", Said("move cut"), StringComparison.Ordinal);
-        Assert.Contains("keys work on this cluster, but not in the source: gone.", Said("move cut"), StringComparison.Ordinal);
+        Assert.Contains("not being migrated: scratch.", Said("migrate cutover"), StringComparison.Ordinal);
+        Assert.Contains("keys work on this cluster, but not in the source: gone.", Said("migrate cutover"), StringComparison.Ordinal);
         Assert.Matches("secrets/of a client, version null: .*SSE-C", Said("--wait"));
-        Assert.Matches("were skipped \\(1\\):\n  secrets/of a client", Said("move report"));
-        Assert.Matches("secrets/sealed, version null: .*KMS key arn:aws:kms:old-key", Said("move report"));
-        Assert.Matches("bucket photos: Its lifecycle rule .* keeps 2 older versions", Said("move report"));
-        Assert.Matches("policy consoleAdmin: ", Said("move report"));
+        Assert.Matches("were skipped \\(1\\):\n  secrets/of a client", Said("migrate report"));
+        Assert.Matches("secrets/sealed, version null: .*KMS key arn:aws:kms:old-key", Said("migrate report"));
+        Assert.Matches("bucket photos: Its lifecycle rule .* keeps 2 older versions", Said("migrate report"));
+        Assert.Matches("policy consoleAdmin: ", Said("migrate report"));
         await old.DeleteObjectAsync("photos", "report/2025");
         Assert.Equal("hidden", await ann.TextAsync("photos", "report/2025"));
         await ann.DeleteObjectAsync("photos", "report/2025");
@@ -74,13 +75,13 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
         var part = new GetObjectMetadataRequest { BucketName = "videos", Key = "gaps", PartNumber = 1 };
         GetObjectMetadataResponse head = await ann.GetObjectMetadataAsync(part);
         Assert.Equal((3, SourceObjects.PartBytes + 1), (head.PartsCount, head.ContentLength));
-        Assert.DoesNotContain("videos/", Said("move report"), StringComparison.Ordinal);
+        Assert.DoesNotContain("videos/", Said("migrate report"), StringComparison.Ordinal);
 
         string audit = await TypeAsync("s3d admin audit --limit 1000 --json");
         Assert.All(
             ["SetRemote", "StartMove", "LimitMove", "CancelMove", "CutMove", "FinishMove", "FinishMoveAndDrop", "RemoveRemote"],
             action => Assert.Contains($"\"{action}\"", audit, StringComparison.Ordinal));
-        string secret = (await File.ReadAllTextAsync(minio["move.secret"])).Trim();
+        string secret = (await File.ReadAllTextAsync(minio["migration.secret"])).Trim();
         Assert.DoesNotContain(secret, string.Concat([audit, server.Process.Tail, .. said.Values]), StringComparison.Ordinal);
 
         string Said(string words) => said.First(one => one.Key.Contains(words, StringComparison.Ordinal)).Value;
@@ -102,7 +103,8 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
         using var launcher = new NodeLauncher();
         RootCommand root = CommandLine.Create(
             new CommandContext { Out = TextWriter.Null, Error = TextWriter.Null, Environment = _ => null, Launcher = launcher });
-        string[] named = [.. Mention().Matches(Page).Select(match => match.Groups[1].Value)];
+        string pages = Page + PageRunner.Read("migration-reference.md");
+        string[] named = [.. Mention().Matches(pages).Select(match => match.Groups[1].Value)];
         Assert.NotEmpty(named);
         Assert.All(named, words => Assert.Empty(root.Parse(words).UnmatchedTokens));
     }
@@ -142,14 +144,6 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
 
     private static IEnumerable<string> Blocks(string kind)
         => Block().Matches(Page).Where(block => block.Groups[1].Value == kind).Select(block => block.Groups[2].Value);
-
-    private static string Root()
-    {
-        string folder = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(folder, "Predastore.sln")))
-            folder = Path.GetDirectoryName(folder) ?? throw new InvalidOperationException("the tests run outside the checkout");
-        return folder;
-    }
 
     [GeneratedRegex("^```([a-z]+)\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Block();
