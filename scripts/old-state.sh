@@ -17,23 +17,27 @@ name_old_state() {
     || die "there is no commit '$1' in this clone; name another one, or fetch all history with: git fetch --unshallow"
   OLD_FOLDER=$ROOT/artifacts/upgrade/${OLD_COMMIT:0:12}${2:+-$2}
   # shellcheck disable=SC2034 # used by the scripts that source this
-  OLD_SOURCE=$OLD_FOLDER/source OLD_PROGRAM=$OLD_FOLDER/s3d/s3d.dll
+  OLD_SOURCE=$OLD_FOLDER/source OLD_PROGRAM=$CLIENTS/releases/${OLD_FOLDER##*/}/s3d.dll
 }
 
-# Sets OLD_SOURCE and OLD_PROGRAM to the sources and the s3d.dll of commit $1, which are below artifacts/upgrade and are built once.
+# Sets OLD_SOURCE and OLD_PROGRAM to the sources and the s3d.dll of commit $1. All clones share the program, so it is built once.
 # With "quick" as $2 the program is not compiled ahead of time: that halves the build, and nodes start more slowly.
 use_old_state() {
   name_old_state "$@"
-  local log=$OLD_FOLDER/build.log flags=("${PRECOMPILED[@]}")
-  [[ ! -e $OLD_FOLDER/built ]] || return 0
-  [[ ${2:-} != quick ]] || flags=(-p:RunAnalyzers=false -maxCpuCount:1)
-  echo "building s3d of $1"
   mkdir -p "$OLD_FOLDER"
   git -C "$ROOT" worktree prune
   [[ -e $OLD_SOURCE/.git ]] || git -C "$ROOT" worktree add --quiet --force --detach "$OLD_SOURCE" "$OLD_COMMIT"
-  if ! compile publish "$OLD_SOURCE/Predastore.Host" -c Release -o "$OLD_FOLDER/s3d" -v quiet "${flags[@]}" > "$log" 2>&1; then
+  with_lock "${OLD_PROGRAM%/*}.lock" build_old_state "$@"
+}
+
+build_old_state() {
+  local log=$OLD_FOLDER/build.log program=${OLD_PROGRAM%/*} flags=("${PRECOMPILED[@]}")
+  [[ ! -e $program/built ]] || return 0
+  [[ ${2:-} != quick ]] || flags=(-p:RunAnalyzers=false -maxCpuCount:1)
+  echo "building s3d of $1"
+  if ! compile publish "$OLD_SOURCE/Predastore.Host" -c Release -o "$program" -v quiet "${flags[@]}" > "$log" 2>&1; then
     grep -E 'error|warn' "$log" | sort -u | head -n 20 >&2
     die "the build of $1 failed; all of it is in $log"
   fi
-  touch "$OLD_FOLDER/built"
+  touch "$program/built"
 }

@@ -109,3 +109,9 @@ print_table() {
       for (c in seconds) printf "%-64s %6d %6d %7d %7.0f\n", c, n[c, "passed"], n[c, "failed"], n[c, "skipped"], seconds[c]
     }' | sort
 }
+
+# Prints the ten classes of tests that took longest, among the rows on standard input.
+print_slowest() {
+  echo "--- slowest classes"
+  print_table | sed 1d | awk '{ print $NF, $1 }' | sort -rn | awk 'NR <= 10 { printf "%5d s  %s\n", $1, $2 }'
+}

@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # Builds and runs the tests. The last line is "N passed, N failed[, N skipped]", and the exit code is 0 only if none failed.
-#   scripts/test.sh [WORD...]           all tests but the long ones, of the projects whose name contains a word: Shards Http
-#   scripts/test.sh --ci [WORD...]      the same with analyzers and lint.sh; a skip that .ci/skips.txt does not list is a failure
+#   scripts/test.sh [WORD...]           the quick tests, of the projects whose name contains a word: Shards Http
+#   scripts/test.sh --ci [WORD...]      all but the long tests, with analyzers and lint.sh; downloads clients, and needs root
 #   scripts/test.sh --long [WORD...]    the tests that .ci/skips.txt lists as long and whose name contains a word; prints a table
+# The quick tests need no download and no root. They leave out tests with the trait Tier=CI, and cluster tests without Tier=Quick.
+# With --ci, a skip that .ci/skips.txt does not list is a failure.
 # TEST_JOBS (default 2): test projects at the same time, beside the simulation; the cluster tests always run alone.
 # TEST_CONFIGURATION: default Release.
 # TEST_ANALYZERS=true runs the analyzers as well, which makes the build half as long again.
@@ -15,22 +17,26 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 source "$ROOT/scripts/results.sh"
 # shellcheck source=scripts/old-state.sh
 source "$ROOT/scripts/old-state.sh"
+# shellcheck source=scripts/progress.sh
+source "$ROOT/scripts/progress.sh"
 
-MODE=plain
+MODE=quick
 JOBS=${TEST_JOBS:-2}
 CONFIGURATION=${TEST_CONFIGURATION:-Release}
 ANALYZERS=${TEST_ANALYZERS:-false}
 HANG_LIMIT=10m
+PROGRESS_SECONDS=10
 case ${1:-} in
-  --ci) MODE=ci ANALYZERS=${TEST_ANALYZERS:-true} && shift ;;
-  --long) MODE=long HANG_LIMIT=70m && shift ;;
+  --ci) MODE=ci ANALYZERS=${TEST_ANALYZERS:-true} PROGRESS_SECONDS=120 && shift ;;
+  --long) MODE=long HANG_LIMIT=70m PROGRESS_SECONDS=120 && shift ;;
 esac
 if [[ " $*" == *" -"* ]]; then
   sed -n '2,5s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 fi
 WORDS=$(printf '%s\n' "$@")
-[[ $MODE == plain ]] || export CLIENT_RETRY=1
+[[ $MODE == quick ]] || export CLIENT_RETRY=1
+[[ $MODE != ci ]] || export PREDA_CI=${PREDA_CI:-1} CHAOS_ROUNDS=${CHAOS_ROUNDS:-5}
 
 # Test processes live for seconds: the compiler that works for long-lived ones would take a third of the cores. (The threshold is hexadecimal.)
 export DOTNET_TieredPGO=${DOTNET_TieredPGO:-0} DOTNET_TC_CallCountThreshold=${DOTNET_TC_CallCountThreshold:-100}
@@ -46,24 +52,43 @@ yield_cores() {
   [[ -z ${BASHPID:-} ]] || renice -n 19 -p "$BASHPID" > /dev/null 2>&1 || true
 }
 
-build_all() {
+# One build of the named test projects, and of what they use.
+build_projects() {
+  local project stale=() started=$SECONDS log=$RESULTS/build.log
   # A build without the analyzers does not stand for one with them.
-  local stamp=$ROOT/artifacts/tests-$CONFIGURATION-analyzers-$ANALYZERS.stamp log=$RESULTS/build.log
-  if ! sources_newer_than "$stamp" && [[ ! $ROOT/.editorconfig -nt $stamp ]]; then
-    return 0
-  fi
-  echo "building ($CONFIGURATION)"
+  local stamps=$ROOT/artifacts/built-$CONFIGURATION-analyzers-$ANALYZERS
+  for project in "$@"; do
+    if sources_newer_than "$stamps/${project##*/}" || [[ $ROOT/.editorconfig -nt $stamps/${project##*/} ]]; then
+      stale+=("${project##*/}")
+    fi
+  done
+  ((${#stale[@]} > 0)) || return 0
+  echo "building ($CONFIGURATION): $(short_names "${stale[@]}")"
   yield_cores
   : > "$RESULTS/stamp"
-  if ! compile build "$ROOT/Predastore.sln" -c "$CONFIGURATION" -v quiet -p:RunAnalyzers="$ANALYZERS" > "$log" 2>&1; then
+  write_solution_filter "${stale[@]}" > "$RESULTS/tests.slnf"
+  if ! compile build "$RESULTS/tests.slnf" -c "$CONFIGURATION" -v minimal -p:RunAnalyzers="$ANALYZERS" > "$log" 2>&1; then
     grep -E 'error|warn' "$log" | sort -u | head -n 40 >&2
     return 1
   fi
-  mv "$RESULTS/stamp" "$stamp"
+  mkdir -p "$stamps"
+  for project in "${stale[@]}"; do
+    cp -p "$RESULTS/stamp" "$stamps/$project"
+  done
+  echo "built in $((SECONDS - started)) s"
+}
+
+write_solution_filter() {
+  local name projects=()
+  for name in "$@"; do
+    projects+=("\"tests/$name/$name.csproj\"")
+  done
+  printf '{"solution": {"path": "../../../Predastore.sln", "projects": [%s]}}\n' "$(IFS=, && echo "${projects[*]}")"
 }
 
 # Downloads and lint need no build, so they run beside it.
 prepare() {
+  [[ $MODE != quick ]] || return 0
   if [[ "${alone[*]:-} ${together[*]:-}" =~ (Cluster|Host)\.Tests ]]; then
     with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh"
     [[ ${CHAOS_LONG:-} != 1 ]] || with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh" garage
@@ -105,7 +130,7 @@ has_msquic() {
 run_project() {
   local project=$1 name filter=()
   name=$(basename "$project")
-  local log=$RESULTS/$name.log rows=$RESULTS/$name.rows started=$SECONDS
+  local log=$RESULTS/$name.log output=$RESULTS/$name.running rows=$RESULTS/$name.rows started=$SECONDS
   # It counts no time but its own, on all cores; the tests beside it have deadlines.
   if [[ $name == *Simulation.Tests ]]; then
     yield_cores
@@ -114,14 +139,21 @@ run_project() {
   fi
   # Its nodes are compiled ahead of time, and most end before a second compilation pays.
   [[ $name != *Cluster.Tests || $MODE == long ]] || local -x DOTNET_TC_CallCountThreshold=4000
-  [[ $MODE != long ]] || filter=(--filter "$(cut -f 3 "$LISTED" | sed 's/^/FullyQualifiedName=Predastore./' | paste -sd '|' -)")
-  echo "The script ended while the tests ran; see $log" | failure_row "$name" "$name did not end" > "$rows"
+  case $MODE:$name in
+    long:*) filter=(--filter "$(cut -f 3 "$LISTED" | sed 's/^/FullyQualifiedName=Predastore./' | paste -sd '|' -)") ;;
+    quick:*Cluster.Tests) filter=(--filter Tier=Quick) ;;
+    quick:*) filter=(--filter 'Tier!=CI') ;;
+  esac
+  echo "The script ended while the tests ran; see $output" | failure_row "$name" "$name did not end" > "$rows"
   # --no-build: a build during the other script's run would replace assemblies it has loaded.
   dotnet test "$project" -c "$CONFIGURATION" --no-build --results-directory "$RESULTS/$name" --logger "trx;LogFileName=$name.trx" \
-    ${filter[@]+"${filter[@]}"} --blame-hang-timeout "$HANG_LIMIT" --blame-hang-dump-type none > "$log" 2>&1 < /dev/null 9>&- || true
+    --logger 'console;verbosity=normal' ${filter[@]+"${filter[@]}"} --blame-hang-timeout "$HANG_LIMIT" --blame-hang-dump-type none \
+    > "$output" 2>&1 < /dev/null 9>&- || true
+  grep -av '^ *Passed ' "$output" > "$log" || true
+  rm "$output"
   project_rows "$name" "$RESULTS/$name/$name.trx" "$log" | judge > "$rows.new"
   # A run that broke off lacks tests anyway.
-  [[ $MODE == plain ]] || grep -q '^failed' "$rows.new" || missing_tests "$LISTED" "$name" < "$rows.new" > "$RESULTS/$name.missing.rows"
+  [[ $MODE == quick ]] || grep -q '^failed' "$rows.new" || missing_tests "$LISTED" "$name" < "$rows.new" > "$RESULTS/$name.missing.rows"
   mv "$rows.new" "$rows"
   echo "$(cat "$RESULTS/$name".*rows | count_rows) ($((SECONDS - started)) s) $name"
   grep -sho 'Seeds of [^<&]*' "$RESULTS/$name/$name.trx" | sort -u || true
@@ -138,6 +170,7 @@ judge() {
 # Builds the programs that the cluster tests run, unless they are there, and names them.
 # Each of the two builds uses about one core, so they run beside each other.
 build_programs() {
+  [[ $MODE != quick ]] || return 0
   if [[ -z ${UPGRADE_FROM:-} ]] && { [[ $MODE != long ]] || grep -q 'older program' "$LISTED"; }; then
     if has_last_release; then
       local how=quick
@@ -168,7 +201,12 @@ finish() {
     echo "--- $(basename "$log" .log) (all of it in $log)"
     grep -vE '^\[xUnit|^ *Skipped ' "$log" | grep -E -A 25 '^ *Failed |Unhandled|aborted' | head -n 200 || true
   done
-  [[ $MODE != long ]] || cat "$RESULTS"/*.rows | print_table
+  if [[ $MODE == long ]]; then
+    cat "$RESULTS"/*.rows | print_table
+  else
+    cat "$RESULTS"/*.rows | print_slowest
+  fi
+  [[ $MODE != quick ]] || echo "These were the quick tests. scripts/test.sh --ci also runs the slow ones."
   cat "$RESULTS"/*.rows | print_failures
   counts=$(cat "$RESULTS"/*.rows | count_rows)
   echo "${counts%, 0 skipped}"
@@ -195,8 +233,16 @@ for project in "$ROOT"/tests/*.Tests; do
   esac
 done
 
+chosen=(${together[@]+"${together[@]}"} ${beside[@]+"${beside[@]}"} ${alone[@]+"${alone[@]}"})
+((${#chosen[@]} > 0)) || die "no test project has '$*' in its name; there are: $(short_names "$ROOT"/tests/*.Tests)"
+# No test uses the benchmarks, but they must keep compiling.
+[[ $MODE != ci || $# != 0 ]] || chosen+=("$ROOT/tests/Predastore.Benchmarks")
+
+start_progress "$RESULTS" "$PROGRESS_SECONDS"
+trap stop_progress EXIT
 prepare &
-if ! (with_lock "$ROOT/artifacts/build.lock" build_all); then
+if ! (with_lock "$ROOT/artifacts/build.lock" build_projects "${chosen[@]}"); then
+  stop_progress
   wait
   echo "the build failed"
   echo "0 passed, 1 failed"
@@ -216,7 +262,7 @@ run_together() {
 }
 
 run_all() {
-  local project
+  local project started=$SECONDS
   # These take only the time in which the other tests wait.
   for project in ${beside[@]+"${beside[@]}"}; do
     run_project "$project" &
@@ -228,6 +274,8 @@ run_all() {
   for project in ${alone[@]+"${alone[@]}"}; do
     run_project "$project"
   done
+  stop_progress
+  echo "tested in $((SECONDS - started)) s"
 }
 
 with_lock "${TMPDIR:-/tmp}/predastore-tests-$(id -u).lock" run_all

@@ -3,7 +3,7 @@
 # request failed that the retries of an ordinary client do not cover.
 #   scripts/upgrade.sh [COMMIT] [PLANS] [FIRST-SEED]     default: efac825, the oldest released state; 20 plans from seed 1 on
 # A plan is drawn from its seed: the order of the nodes, which are stopped in order and which are killed, and in every second plan which go back
-# to the old program on the way. A seed repeats its plan. The old state is built below artifacts/upgrade and kept for the next run.
+# to the old program on the way. A seed repeats its plan. The old state is built below ~/.cache/predastore and kept for the next run.
 # Figures go to the terminal and are added to $CHAOS_REPORT (default artifacts/upgrade.txt). CHAOS_NODES=5 takes five nodes and RS(3,2).
 set -euo pipefail
 # shellcheck source=scripts/lib.sh

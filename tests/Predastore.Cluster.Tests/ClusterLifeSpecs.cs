@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests;
 
 /// <summary>Three real processes: they come up, work, survive a kill and stop in order.</summary>
+[Trait("Tier", "Quick")]
 public sealed class ClusterLifeSpecs(ITestOutputHelper output) : ClusterSpecs(output)
 {
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(30);

@@ -13,13 +13,16 @@ namespace Predastore.Simulation.Tests;
 /// <summary>
 /// Every planted bug is found, because a simulation that misses them proves nothing. A change of timing moves the seeds that find
 /// a bug, so the test searches for one. With <c>PREDA_HUNT=1</c> it counts the seeds of PREDA_SEEDS that find each bug.
+/// CI searches for a quarter of the bugs, which the commit chooses. The long run and <c>PREDA_ALL_BUGS=1</c> search for all.
 /// </summary>
 [Collection("seeds")]
+[Trait("Tier", "CI")]
 public sealed class PlantedBugSpecs(ITestOutputHelper output)
 {
     // Far more seeds than the rarest bug needs on average, so that no search ends by bad luck.
     private const ulong RaftSeedsMax = 20_000;
     private const ulong ClusterSeedsMax = 500;
+    private const int SampleEvery = 4;
 
     /// <summary>Where a search begins, if not at 1. An outdated hint only costs time.</summary>
     private static readonly Dictionary<string, ulong> Hints = new()
@@ -54,7 +57,7 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
         [nameof(PlantedBug.PendingVersionExpired)] = 3,
     };
 
-    public static TheoryData<string> Bugs => [.. Names.Where(name => !IsOfLinks(name))];
+    public static TheoryData<string> Bugs => [.. Sample(Names.Where(name => !IsOfLinks(name)))];
 
     /// <summary>The floor hides these bugs from nearly all seeds of two clusters. The laws have no floor.</summary>
     private static readonly string[] OfLaws = [nameof(PlantedBug.NoGrave), nameof(PlantedBug.RetentionByLastWrite)];
@@ -62,7 +65,7 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     public static TheoryData<string> BugsOfLaws => [.. OfLaws];
 
     public static TheoryData<string> BugsOfLinks
-        => [.. Names.Where(IsOfLinks).Except(OfLaws), nameof(PlantedBug.ClockNotRaised)];
+        => [.. Sample(Names.Where(IsOfLinks).Except(OfLaws).Append(nameof(PlantedBug.ClockNotRaised)))];
 
     private static IEnumerable<string> Names
         => Enum.GetNames<RaftFault>().Concat(Enum.GetNames<PlantedBug>()).Where(name => name != nameof(PlantedBug.None));
@@ -89,6 +92,11 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     [MemberData(nameof(BugsOfLaws))]
     public void Planted_bug_of_links_should_break_the_laws_of_merge(string bug) => Hunt(
         bug, 1, (seed, planted) => MergeLaws.Check(ReplicationSettings.Draw(seed, Enum.Parse<PlantedBug>(bug), planted), 30, []));
+
+    private static IEnumerable<string> Sample(IEnumerable<string> bugs)
+        => (SeedRunner.Number("PREDA_ALL_BUGS") ?? SeedRunner.Number("PREDA_HUNT") ?? SeedRunner.Number("CHAOS_LONG")) == 1
+            ? bugs
+            : bugs.Where((_, index) => (FreshSeeds.Current.First + (ulong)index) % SampleEvery == 0);
 
     private static bool IsOfLinks(string bug) => Enum.TryParse(bug, out PlantedBug planted) && planted >= PlantedBug.CompleteNotDue;
 

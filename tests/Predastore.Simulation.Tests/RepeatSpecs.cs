@@ -9,6 +9,7 @@ namespace Predastore.Simulation.Tests;
 
 /// <summary>A seed gives the same run every time. Otherwise a failure could not be run again.</summary>
 [Collection("seeds")]
+[Trait("Tier", "CI")]
 public sealed class RepeatSpecs
 {
     [Fact]

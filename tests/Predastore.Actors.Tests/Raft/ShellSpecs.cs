@@ -4,6 +4,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.Raft;
 
 /// <summary>Whole replicas: bootstrap, journal, both planes.</summary>
+[Trait("Tier", "CI")]
 public sealed class ShellSpecs
 {
     [Fact]

@@ -10,6 +10,7 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Topology;
 
+[Trait("Tier", "CI")]
 public sealed class TopologyActorSpecs
 {
     [Fact]

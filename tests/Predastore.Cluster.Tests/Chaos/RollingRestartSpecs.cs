@@ -14,10 +14,9 @@ public sealed class RollingRestartSpecs(ITestOutputHelper output)
 
     private readonly ChaosOptions _options = new();
 
-    [SkippableFact]
+    [Fact]
     public async Task Rolling_restart_should_fail_no_request()
     {
-        ChaosOptions.RequireLong();
         int rounds = ChaosOptions.IsLong ? _options.Rounds : 1;
         await using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
         S3Cluster cluster = chaos.Nodes;

@@ -1,4 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
 using Xunit.Abstractions;
@@ -13,7 +12,6 @@ public sealed class UnmountedDiskSpecs(ITestOutputHelper output)
     [SkippableFact]
     public async Task Mount_point_should_become_a_disk_only_on_request_and_the_old_disk_should_come_back()
     {
-        ChaosOptions.RequireTime();
         DiskCluster.RequireMounts();
 
         // Without copies, each object has a shard on each disk.

@@ -18,10 +18,9 @@ namespace Predastore.Cluster.Tests.Lifecycle;
 /// <summary>Backups with the data of objects, restored on machines that have other addresses and nothing but the master key.</summary>
 public sealed class BackupSpecs(ITestOutputHelper output)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Backup_in_a_bucket_should_fill_an_empty_machine()
     {
-        ChaosOptions.RequireTime();
         var shape = new ClusterShape(1, 2, 1) { DisksPerNode = 3 };
         await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output), empty = await S3Cluster.CreateAsync(shape, output);
         await cluster.RunAsync(() => empty.RunAsync(async () =>

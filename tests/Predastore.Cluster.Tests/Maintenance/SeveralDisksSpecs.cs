@@ -13,10 +13,9 @@ public sealed class SeveralDisksSpecs(ITestOutputHelper output)
     private static readonly ClusterShape Shape = ClusterShape.Three with { DisksPerNode = 2 };
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
-    [SkippableFact]
+    [Fact]
     public async Task Objects_written_without_one_host_should_survive_the_loss_of_another()
     {
-        ChaosOptions.RequireTime();
         await using S3Cluster cluster = await S3Cluster.StartAsync(Shape, output);
         await cluster.RunAsync(async () =>
         {

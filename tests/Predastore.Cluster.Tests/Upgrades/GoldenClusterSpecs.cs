@@ -60,7 +60,7 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
                 Assert.Contains("admin upgrade/finish", await new Administrator(cluster).AdminAsync("audit", "--json"),
                     StringComparison.Ordinal);
             output.WriteLine($"{Assert.Single((await admin.CheckUsageAsync()).Accounts)}");
-            if (Chaos.ChaosOptions.IsLong)
+            if (ChaosOptions.IsLong || !GoldenLevelThree.IsIn(expected))
                 await ChangeCodeAsync(cluster);
         });
     }

@@ -16,6 +16,7 @@ public sealed partial class AlertFileSpecs
     [InlineData("check", "rules", "alerts.yml")]
     [InlineData("test", "rules", "alerts_test.yml")]
     [InlineData("check", "config", "prometheus.yml")]
+    [Trait("Tier", "CI")]
     public async Task Promtool_should_find_nothing_wrong(params string[] args)
     {
         string? promtool = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)

@@ -51,6 +51,7 @@ public sealed partial class ConsoleSpecs(DoorFixture fixture) : IClassFixture<Do
     }
 
     [SkippableFact]
+    [Trait("Tier", "CI")]
     public async Task Browser_should_show_the_form_to_sign_in()
     {
         await using var browser = new Browser(fixture.Door.Console.ToString(), "--ignore-certificate-errors", "--dump-dom");

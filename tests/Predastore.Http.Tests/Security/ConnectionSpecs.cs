@@ -10,6 +10,7 @@ namespace Predastore.Http.Tests.Security;
 /// Clients that hold connections, send slowly, or stop: cut in time, each by the limit that is meant for it. Limits are short here; what
 /// they are by default is pinned below.
 /// </summary>
+[Trait("Tier", "CI")]
 public sealed class ConnectionSpecs : IAsyncLifetime
 {
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(1);

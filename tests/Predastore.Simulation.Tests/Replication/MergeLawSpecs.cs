@@ -3,6 +3,7 @@ using Xunit;
 
 namespace Predastore.Simulation.Tests.Replication;
 
+[Trait("Tier", "CI")]
 public sealed class MergeLawSpecs
 {
     [Fact]

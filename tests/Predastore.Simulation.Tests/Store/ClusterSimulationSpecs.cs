@@ -47,6 +47,7 @@ public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
     [InlineData(136)] // an entry was left out of a journal that began anew: one after it had been replaced during the write
     [InlineData(5284)] // a read ahead that was cancelled went on outside the simulation
     [InlineData(31919)] // a damaged shard was copied as it was when it moved
+    [Trait("Tier", "CI")]
     public void Seed_that_has_found_a_bug_should_find_it_no_more(ulong seed)
         => SeedRunner.Run(() => Seeds.Run(Seeds.Draw(seed)).Dispose());
 

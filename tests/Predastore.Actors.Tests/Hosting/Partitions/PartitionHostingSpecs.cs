@@ -6,6 +6,7 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Hosting.Partitions;
 
+[Trait("Tier", "CI")]
 public sealed class PartitionHostingSpecs
 {
     private sealed class SingletonKey;

@@ -103,6 +103,7 @@ public sealed class ReplicaMirrorSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "CI")]
     public void Disk_that_hangs_should_give_its_copy_to_another()
     {
         using var replica = new MirroredReplica { Patience = TimeSpan.FromSeconds(8) };

@@ -31,6 +31,7 @@ public sealed class RecoverySimulationSpecs(ITestOutputHelper output)
     [Theory]
     [InlineData(1, 2, 1)]
     [InlineData(3, 1, 2)]
+    [Trait("Tier", "CI")]
     public void Every_action_in_turn_should_lose_nothing(int nodes, int disks, int dataShards) => SeedRunner.Run(() =>
     {
         ClusterSettings store = RecoveryPlan.Draw(1).Store with
