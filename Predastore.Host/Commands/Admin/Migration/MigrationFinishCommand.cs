@@ -74,16 +74,18 @@ internal static class MigrationFinishCommand
         Func<Task<MigrationStatus>> ask, MigrationStatus status, uint? seconds, CommandContext context, CancellationToken cancel)
     {
         TimeProvider time = context.Time;
-        HashSet<string> ours = [.. status.Buckets.Where(bucket => bucket.Phase != "cancelled").Select(bucket => bucket.Bucket)];
+        HashSet<string> ours = [.. status.Buckets.Where(bucket => bucket.Phase != MigrationPhases.Cancelled)
+            .Select(bucket => bucket.Bucket)];
         if (ours.Count == 0)
             return "the migration was cancelled, so it cannot finish; start a new one with 's3d admin migrate start'";
         long start = time.GetTimestamp(), lastResponse = start, lastUsable = start, lastProgress = start;
         while (true)
         {
-            MigratedBucket[] open = [.. status.Buckets.Where(bucket => ours.Contains(bucket.Bucket) && bucket.Phase != "done")];
+            MigratedBucket[] open =
+                [.. status.Buckets.Where(bucket => ours.Contains(bucket.Bucket) && bucket.Phase != MigrationPhases.Done)];
             if (open.Length == 0)
                 return null;
-            if (open.FirstOrDefault(bucket => bucket.Phase == "cancelled") is { } cancelled)
+            if (open.FirstOrDefault(bucket => bucket.Phase == MigrationPhases.Cancelled) is { } cancelled)
                 return $"the migration of {cancelled.Bucket} was cancelled";
             if (open.All(bucket => bucket.Stuck))
                 return WhyStuck(open);

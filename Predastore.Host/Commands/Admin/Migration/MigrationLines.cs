@@ -104,7 +104,7 @@ internal static class MigrationLines
                 + (one.SizeOnly > 0 ? $" Compared by size only: {Plural.Count(one.SizeOnly, "version")}." : ""));
             if (one.Verified is { } verified)
                 to.WriteLine($"  {Verification(verified)}");
-            else if (one.Phase == "done")
+            else if (one.Phase == MigrationPhases.Done)
                 to.WriteLine("  Not verified against a second listing: the migration ended before the upgrade to 0.4.0.");
         }
 
@@ -123,17 +123,17 @@ internal static class MigrationLines
             to.WriteLine($"Counted but not listed, because the report is full: {Plural.Count(unnamed, "further note")}.");
         if (report.Buckets.Count == 0)
             to.WriteLine(None);
-        else if (report.Lines.Count == 0 && report.Buckets.All(one => one.Phase == "done"))
+        else if (report.Lines.Count == 0 && report.Buckets.All(one => one.Phase == MigrationPhases.Done))
             to.WriteLine("Everything was migrated.");
     }
 
     private static string NextStep(MigratedBucket[] open)
     {
-        if (open.Any(one => one.Phase == "copying"))
+        if (open.Any(one => one.Phase == MigrationPhases.Copying))
             return "Next: stop all writes to the source, and run 's3d admin migrate cutover'.";
-        if (open.Any(one => one.Phase == "cut"))
+        if (open.Any(one => one.Phase == MigrationPhases.Cut))
             return "Clients can write to this cluster. Next: 's3d admin migrate finish --wait'.";
-        return open.All(one => one.Phase is "ending" or "cancelled")
+        return open.All(one => one.Phase is MigrationPhases.Ending or MigrationPhases.Cancelled)
             ? "The migration is about to end."
             : "Keep the source running until the migration has ended.";
     }

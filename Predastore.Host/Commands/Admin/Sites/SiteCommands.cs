@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Predastore.Actors.Sites;
 using Predastore.Host.Commands.Admin.Remotes;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
@@ -66,10 +67,10 @@ internal static class SiteCommands
             var asked = new SiteSwitchRequest(flags.GetValue(force), flags.GetValue(seconds), flags.GetValue(cancel));
             SiteStatus status = await run.WaitAsync(
                 await run.AskAsync(SiteActions.Switch, asked),
-                now => now.Role is "draining" or "handing-over",
+                now => now.Role is SiteRoles.Draining or SiteRoles.HandingOver,
                 asked.DrainSeconds + 30);
             run.Print(status);
-            if (!asked.Cancel && status.Role != "standby")
+            if (!asked.Cancel && status.Role != SiteRoles.Standby)
                 throw new StartupException(SiteLines.WhyNotSwitched(status), ExitCode.Refused);
         });
     }
@@ -88,7 +89,7 @@ internal static class SiteCommands
         return SiteCommandRun.Command(context, "rejoin", SiteActions.Rejoin, [giveUp, timeout], async (run, flags) =>
         {
             SiteStatus status = await run.AskAsync(SiteActions.Rejoin, new SiteRejoin(flags.GetValue(giveUp)));
-            status = await run.WaitAsync(status, now => now.Rejoin == "running", flags.GetValue(timeout));
+            status = await run.WaitAsync(status, now => now.Rejoin == RejoinStates.Running, flags.GetValue(timeout));
             await run.ReportAsync();
             if (status.Rejoin is not null)
                 throw new StartupException(

@@ -1,3 +1,4 @@
+using Predastore.Actors.Sites;
 using Predastore.Http.Admin.Sites;
 using Predastore.Http.Protocol;
 using Predastore.Shards;
@@ -12,14 +13,15 @@ internal static class SiteLines
         string other = $"{site.Remote} at {site.Address}";
         output.WriteLine(site.Role switch
         {
-            "none" => "This cluster has no second site.",
-            "primary" => $"This site is the primary, in epoch {site.Era}. The other site is {other}.",
-            "draining" => $"This site is switching over to {other}. It rejects writes, and is sending its backlog.",
-            "handing-over" => $"This site has stepped down, and is waiting for {other} to become primary in epoch {site.Era}.",
-            "standby" => $"This site is the standby, in epoch {site.Era}. The primary is {other}.",
+            SiteRoles.None => "This cluster has no second site.",
+            SiteRoles.Primary => $"This site is the primary, in epoch {site.Era}. The other site is {other}.",
+            SiteRoles.Draining => $"This site is switching over to {other}. It rejects writes, and is sending its backlog.",
+            SiteRoles.HandingOver
+                => $"This site has stepped down, and is waiting for {other} to become primary in epoch {site.Era}.",
+            SiteRoles.Standby => $"This site is the standby, in epoch {site.Era}. The primary is {other}.",
             _ => $"This site was the primary in epoch {site.Era}. The other site is {other}.",
         });
-        if (site is { Role: not ("none" or "former"), Rejoin: null })
+        if (site is { Role: not (SiteRoles.None or SiteRoles.Former), Rejoin: null })
         {
             output.WriteLine(site.CompleteUntil is { } until
                 ? $"Recovery point: the standby has every write acknowledged before {TimeText.Format(until)}."
@@ -28,11 +30,11 @@ internal static class SiteLines
 
         if (site.Due > 0)
             output.WriteLine($"Versions not yet replicated to the other site: {site.Due:N0}, with {site.DueBytes:N0} bytes.");
-        if (site.Rejoin == "running")
+        if (site.Rejoin == RejoinStates.Running)
             output.WriteLine("A rejoin is running. 's3d admin site report' shows its progress.");
         if (site.SwitchGivenUp is { } why)
             output.WriteLine($"The last switchover was aborted. {SafeText.Line(why)}");
-        if (site is { Role: not "none", HealthCheck: { } url })
+        if (site is { Role: not SiteRoles.None, HealthCheck: { } url })
             output.WriteLine($"Health check for a load balancer, with the same path at both sites: {url}");
 
         foreach (string warning in site.Warnings)
@@ -57,17 +59,18 @@ internal static class SiteLines
                 + "If that site is still running, run 's3d admin site switchover' on it instead, which loses no data.",
         ]);
 
-    public static string? LeaveRisk(SiteStatus site) => site.Role == "none"
+    public static string? LeaveRisk(SiteStatus site) => site.Role == SiteRoles.None
         ? null
         : $"This site will accept writes, and stop replicating with {site.Address}. Versions that it has not sent: "
             + $"{site.Due:N0}. Only an empty cluster can become a standby again.";
 
     public static string WhyNotSwitched(SiteStatus site) => site.Role switch
     {
-        "primary" => "the switchover was aborted, and this site accepts writes again",
-        "draining" => "the switchover has not finished. Run the command again to wait, or abort it with --cancel",
-        "handing-over" => "the other site has not responded, so possibly neither site accepts writes. The switchover continues "
-            + "when it is back. If it is lost, run 's3d admin site failover' on this site",
+        SiteRoles.Primary => "the switchover was aborted, and this site accepts writes again",
+        SiteRoles.Draining => "the switchover has not finished. Run the command again to wait, or abort it with --cancel",
+        SiteRoles.HandingOver
+            => "the other site has not responded, so possibly neither site accepts writes. The switchover continues "
+                + "when it is back. If it is lost, run 's3d admin site failover' on this site",
         _ => "the role of this site changed during the switchover",
     };
 
