@@ -20,5 +20,5 @@ internal sealed record BucketSource(BucketRow Bucket, MigrationRow Migration, IM
     /// <summary>The SSE-C key that a client supplied for the one version being fetched.</summary>
     public ClientKey? Key { get; init; }
 
-    public SourceVersion VersionOf(ListedVersion version) => new(Bucket.Name, version, Bucket.ObjectLock) { Key = Key };
+    public RemoteVersion VersionOf(ListedVersion version) => new(Bucket.Name, version, Bucket.ObjectLock) { Key = Key };
 }

@@ -15,10 +15,10 @@ public interface IMigrationSource
     /// <param name="bucket">The bucket name.</param>
     /// <param name="prefix">Only keys with this prefix are listed.</param>
     /// <param name="after">The page starts after this key; empty to start at the first key.</param>
-    /// <param name="next"><see cref="SourcePage.Next"/> of the previous page. It overrides <paramref name="after"/>.</param>
+    /// <param name="next"><see cref="RemotePage.Next"/> of the previous page. It overrides <paramref name="after"/>.</param>
     /// <param name="limit">The maximum number of entries.</param>
     /// <param name="cancel">Cancels the request.</param>
-    Task<SourcePage> ListAsync(string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel);
+    Task<RemotePage> ListAsync(string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel);
 
     /// <summary>
     /// One page of a second listing, which is requested in a different way than <see cref="ListAsync"/> so that it does not miss
@@ -38,15 +38,15 @@ public interface IMigrationSource
 
     /// <summary>The headers, tags and locks of a version.</summary>
     /// <param name="version">The version, which must still have its ETag.</param>
-    /// <param name="withBytes">True to open <see cref="SourceObject.Body"/> too.</param>
+    /// <param name="withBytes">True to open <see cref="RemoteObject.Body"/> too.</param>
     /// <param name="cancel">Cancels the request.</param>
-    Task<SourceObject> OpenAsync(SourceVersion version, bool withBytes, CancellationToken cancel);
+    Task<RemoteObject> OpenAsync(RemoteVersion version, bool withBytes, CancellationToken cancel);
 
     /// <summary>The number, size and any checksum of each part, in order. Empty if the store does not report the parts.</summary>
-    Task<IReadOnlyList<PartRow>> PartsAsync(SourceVersion version, CancellationToken cancel);
+    Task<IReadOnlyList<PartRow>> PartsAsync(RemoteVersion version, CancellationToken cancel);
 
     /// <summary>A range of at least one byte. The version must still have its ETag.</summary>
-    Task<Stream> ReadAsync(SourceVersion version, long offset, long length, CancellationToken cancel);
+    Task<Stream> ReadAsync(RemoteVersion version, long offset, long length, CancellationToken cancel);
 }
 
 /// <summary>A page of a verification listing.</summary>

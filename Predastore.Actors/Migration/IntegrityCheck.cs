@@ -17,7 +17,7 @@ internal sealed record IntegrityCheck(string Digest, string? Mismatch, bool Size
     /// <param name="source">Its headers.</param>
     /// <param name="parts">The parts as they were read, or the whole object as one part.</param>
     /// <param name="inParts">True if the parts have the same boundaries as in the source.</param>
-    public static IntegrityCheck Of(ListedVersion listed, SourceObject source, List<PartRow> parts, bool inParts)
+    public static IntegrityCheck Of(ListedVersion listed, RemoteObject source, List<PartRow> parts, bool inParts)
     {
         inParts |= listed.PartsByEtag() == 1;
         string digest = inParts ? CommandApplier.EtagOf(parts) : parts[0].Etag;

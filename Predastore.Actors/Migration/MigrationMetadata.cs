@@ -49,7 +49,8 @@ internal sealed class MigrationMetadata(IObjectStore store, Func<RemoteRow, IMig
         {
             throw new StoreException(StoreFailure.Unavailable, $"The migration of {bucket.Name} is paused.")
             {
-                Advice = "This request needs the source of a migration that is paused after a restore. Contact the administrator.",
+                Advice =
+                    "This request needs the source of a migration that is paused after a restore. Contact the administrator.",
             };
         }
 

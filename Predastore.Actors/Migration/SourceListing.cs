@@ -45,7 +45,7 @@ internal static class SourceListing
         object? next = null;
         for (int pages = 0; pages < PagesMax && versions.Count <= KeyVersionsMax; pages++)
         {
-            SourcePage page = await source.Client
+            RemotePage page = await source.Client
                 .ListAsync(source.Bucket.Name, key, "", next, pages == 0 ? KeyScan.KeyPageRows : KeyScan.PageRows, cancel)
                 .ConfigureAwait(false);
             int before = versions.Count;
@@ -84,7 +84,7 @@ internal static class SourceListing
         object? next = null;
         for (int pages = 0; pages < PagesMax && versions.Count <= KeyVersionsMax; pages++)
         {
-            SourcePage page = await source.Client.ListAsync(source.Bucket.Name, prefix, after, next, limit, cancel)
+            RemotePage page = await source.Client.ListAsync(source.Bucket.Name, prefix, after, next, limit, cancel)
                 .ConfigureAwait(false);
             bool isSorted = true;
             foreach (ListedVersion one in page.Versions.Where(one => KeyRange.Compare(one.Key, after) > 0))

@@ -25,7 +25,7 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
     {
         try
         {
-            SourceObject remote = await OpenAsync(source, listed, withBytes: false, cancel).ConfigureAwait(false);
+            RemoteObject remote = await OpenAsync(source, listed, withBytes: false, cancel).ConfigureAwait(false);
             await ExecuteAsync(PutOf(source, listed, remote), cancel).ConfigureAwait(false);
         }
         catch (RemoteStoreException error) when (error.Fault == RemoteStoreFault.Gone && source.IsCutOver)
@@ -74,7 +74,7 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
         return ExecuteAsync(put, cancel);
     }
 
-    private static PutVersion PutOf(BucketSource source, ListedVersion listed, SourceObject? remote) => new()
+    private static PutVersion PutOf(BucketSource source, ListedVersion listed, RemoteObject? remote) => new()
     {
         Bucket = source.Bucket.Name,
         BucketId = source.Bucket.Id,
@@ -82,10 +82,10 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
         Fill = new Fill { Version = listed, AfterCut = source.IsCutOver, Headers = remote is not null },
     };
 
-    private static async Task<SourceObject> OpenAsync(
+    private static async Task<RemoteObject> OpenAsync(
         BucketSource source, ListedVersion listed, bool withBytes, CancellationToken cancel)
     {
-        SourceObject remote = await source.Client.OpenAsync(source.VersionOf(listed), withBytes, cancel).ConfigureAwait(false);
+        RemoteObject remote = await source.Client.OpenAsync(source.VersionOf(listed), withBytes, cancel).ConfigureAwait(false);
         if (remote.Headers.Size == listed.Size)
             return remote;
         remote.Body?.Dispose();
@@ -120,7 +120,7 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
     private async Task<IntegrityCheck?> FetchWholeAsync(Attempt attempt)
     {
         await attempt.Throttle((long)attempt.Listed.Size).ConfigureAwait(false);
-        SourceObject remote = await OpenAsync(attempt.Source, attempt.Listed, withBytes: true, attempt.Cancel)
+        RemoteObject remote = await OpenAsync(attempt.Source, attempt.Listed, withBytes: true, attempt.Cancel)
             .ConfigureAwait(false);
         using var body = new CheckedBody(remote.Body!, (long)attempt.Listed.Size, remote.Headers.Checksum?.Algorithm ?? default);
         ClientKey? key = attempt.Source.Key;
@@ -144,7 +144,7 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
 
     private async Task<IntegrityCheck?> FetchPartsAsync(Attempt attempt, IReadOnlyList<PartRow> parts)
     {
-        SourceObject remote = await OpenAsync(attempt.Source, attempt.Listed, withBytes: false, attempt.Cancel)
+        RemoteObject remote = await OpenAsync(attempt.Source, attempt.Listed, withBytes: false, attempt.Cancel)
             .ConfigureAwait(false);
         if (await StoredPartsAsync(attempt).ConfigureAwait(false) is not { } stored)
             return null;
@@ -169,7 +169,7 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
         return null;
     }
 
-    private async Task<bool> StorePartAsync(Attempt attempt, SourceObject remote, PartRow part, long offset)
+    private async Task<bool> StorePartAsync(Attempt attempt, RemoteObject remote, PartRow part, long offset)
     {
         long size = (long)part.Size;
         await attempt.Throttle(size).ConfigureAwait(false);
@@ -192,7 +192,7 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
     }
 
     // The command that completes the fetch; null if the data mismatches and must not be stored.
-    private static PutVersion? FinalPutOf(Attempt attempt, SourceObject remote, IntegrityCheck check)
+    private static PutVersion? FinalPutOf(Attempt attempt, RemoteObject remote, IntegrityCheck check)
     {
         if (check.Mismatch is not null && check.Digest != attempt.PreviousDigest)
             return null;

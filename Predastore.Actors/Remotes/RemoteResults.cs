@@ -5,7 +5,7 @@ namespace Predastore.Actors.Remotes;
 /// <summary>A page of a listing.</summary>
 /// <param name="Versions">Sorted by key, and within a key newest first.</param>
 /// <param name="Next">An opaque cursor with the store's own markers; null on the last page.</param>
-public sealed record SourcePage(IReadOnlyList<ListedVersion> Versions, object? Next)
+public sealed record RemotePage(IReadOnlyList<ListedVersion> Versions, object? Next)
 {
     /// <summary>True if the store returned the keys unsorted. Its key markers may then skip keys.</summary>
     public bool WasUnsorted { get; init; }
@@ -17,7 +17,7 @@ public sealed record SourcePage(IReadOnlyList<ListedVersion> Versions, object? N
 /// <param name="HasLocks">
 /// True if the bucket has Object Lock. A missing permission to read locks must then not look like an unlocked version.
 /// </param>
-public sealed record SourceVersion(string Bucket, ListedVersion Listed, bool HasLocks)
+public sealed record RemoteVersion(string Bucket, ListedVersion Listed, bool HasLocks)
 {
     /// <summary>The SSE-C key, if a client has supplied it.</summary>
     public ClientKey? Key { get; init; }
@@ -25,7 +25,7 @@ public sealed record SourceVersion(string Bucket, ListedVersion Listed, bool Has
 
 /// <summary>A version as read from a remote.</summary>
 /// <param name="Headers">Size, attributes, tags, retention, legal hold, checksum and KMS key.</param>
-public sealed record SourceObject(VersionRow Headers)
+public sealed record RemoteObject(VersionRow Headers)
 {
     /// <summary>The data, if it was requested. The caller disposes it.</summary>
     public Stream? Body { get; init; }

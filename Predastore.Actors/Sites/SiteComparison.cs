@@ -71,7 +71,7 @@ public sealed class SiteComparison(SiteContext context)
     }
 
     /// <summary>Responds to a node of the other site. Returns null below the feature level, and for an unknown caller.</summary>
-    internal async Task<FactsResponse?> AnswerAsync(SiteView view, ReplicationKeyRow key, SiteCall call, CancellationToken cancel)
+    internal async Task<FactsResponse?> HandleAsync(SiteView view, ReplicationKeyRow key, SiteCall call, CancellationToken cancel)
     {
         if (!CanCompare(view) || !view.Row.Knows(call.From))
             return null;

@@ -18,7 +18,7 @@ public sealed partial class SiteReceiver(SiteContext context)
 
     /// <summary>Handles a call whose signature has been verified. A refusal is returned in the response.</summary>
     /// <exception cref="StoreException">This cluster's metadata is unavailable.</exception>
-    public async Task<ReplicationResponse> AnswerAsync(ReplicationKeyRow key, SiteCall call, CancellationToken cancel)
+    public async Task<ReplicationResponse> HandleAsync(ReplicationKeyRow key, SiteCall call, CancellationToken cancel)
     {
         if (!key.Site || call.From is null)
         {
@@ -34,7 +34,7 @@ public sealed partial class SiteReceiver(SiteContext context)
             // A comparison changes no role.
             if (call.Compare is not null)
             {
-                FactsResponse? compared = await _comparison.AnswerAsync(view, key, call, cancel).ConfigureAwait(false);
+                FactsResponse? compared = await _comparison.HandleAsync(view, key, call, cancel).ConfigureAwait(false);
                 var facts = new SiteResponse { State = view.State, TracksHistory = view.DetectsRollbacks, Compared = compared };
                 return new ReplicationResponse { Site = facts };
             }

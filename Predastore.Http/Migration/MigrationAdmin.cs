@@ -91,7 +91,7 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
         using RemoteStore store = await _records.OpenSourceAsync(request.Remote, cancel);
         string account = request.Account ?? firstAccount;
         await _records.Rows.RequireAccountAsync(account, cancel);
-        return await RemoteMetadataRows.AskAsync(
+        return await RemoteMetadataRows.CallRemoteAsync(
             () => new MigrationStarter(gate, request, account, store).RunAsync(caller, cancel), "No migration was started.");
     }
 
@@ -152,17 +152,17 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
     {
         string[] buckets = [.. migrations.Select(migration => migration.Bucket)];
         using RemoteStore store = await _records.OpenSourceAsync(remote, cancel);
-        var settings = new SourceSettings(store.Line);
-        List<Dictionary<string, string>> states = await RemoteMetadataRows.AskAsync(
+        var settings = new SourceSettings(store.Connection);
+        List<Dictionary<string, string>> states = await RemoteMetadataRows.CallRemoteAsync(
             () => InBatchesAsync(buckets, bucket => settings.VersioningAndLockAsync(bucket, cancel)),
             "No bucket was cut over. --force cuts over without the source, but reads fail until the source is back.");
-        await RemoteMetadataRows.AskAsync(
+        await RemoteMetadataRows.CallRemoteAsync(
             () => InBatchesAsync(migrations, migration => (migration.CurrentOnly ? store.CurrentOnly() : store)
                 .ListAsync(migration.Bucket, "", migration.Cursor, null, KeysMax, cancel)),
             "No bucket was cut over, because clients would get 503 for keys that cannot be listed. --force cuts over anyway.");
 
         List<string> warnings = [];
-        if (await UnmigratedBucketsWarningAsync(new RemoteBuckets(store.Line), remote, cancel) is { } warning)
+        if (await UnmigratedBucketsWarningAsync(new RemoteBuckets(store.Connection), remote, cancel) is { } warning)
             warnings.Add(warning);
         warnings.AddRange(await StaleKeyWarningsAsync(settings, buckets[0], cancel));
         foreach ((string name, Dictionary<string, string> state) in buckets.Zip(states))

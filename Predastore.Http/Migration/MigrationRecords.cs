@@ -54,7 +54,7 @@ internal sealed class MigrationRecords(Gate gate)
                 + "an S3 access key.");
         }
 
-        return await RemoteMetadataRows.AskAsync(
+        return await RemoteMetadataRows.CallRemoteAsync(
             () => Task.FromResult(RemoteStore.Open(row, gate.Masters, gate.Time)), "Nothing was changed.");
     }
 

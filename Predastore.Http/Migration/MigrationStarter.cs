@@ -23,7 +23,7 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart request, string
         + "on this cluster. Finish the upgrade, and run 's3d admin migrate slashes --bucket NAME --leading drop'.";
 
     private readonly MigrationRecords _records = new(gate);
-    private readonly SourceSettings _settings = new(store.Line);
+    private readonly SourceSettings _settings = new(store.Connection);
     private readonly List<string> _started = [], _known = [];
     private readonly List<RefusedBucket> _refused = [];
     private readonly List<ImportResult> _imported = [];
@@ -37,7 +37,7 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart request, string
     {
         SortedDictionary<string, long> buckets = request.Buckets is { Count: > 0 } named
             ? new(named.Distinct().ToDictionary(name => name, _ => 0L), StringComparer.Ordinal)
-            : await new RemoteBuckets(store.Line).ListAsync(cancel);
+            : await new RemoteBuckets(store.Connection).ListAsync(cancel);
         _isMinio = await _settings.IsMinioAsync(buckets.Keys.FirstOrDefault(ResourceName.IsValidBucket), cancel);
         if (!_isMinio && request.RootUser is not null)
             throw new AdminException(AdminFault.Invalid,
@@ -67,7 +67,7 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart request, string
                 _refused.Add(new RefusedBucket(name, error.Message));
 
                 // Otherwise each further bucket would wait for its own timeout.
-                await RemoteMetadataRows.AskAsync(
+                await RemoteMetadataRows.CallRemoteAsync(
                     () => _settings.IsMinioAsync(null, cancel), "Run the command again to continue with the remaining buckets.");
             }
         }

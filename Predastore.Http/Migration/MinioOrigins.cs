@@ -21,7 +21,7 @@ public sealed class MinioOrigins(Gate gate) : IMinioOrigins
         try
         {
             using RemoteStore store = RemoteStore.Open(remote, gate.Masters, gate.Time);
-            RemoteResponse response = await store.Line.SendAsync(new RemoteCall("/") { IsHead = true }, timeout.Token);
+            RemoteResponse response = await store.Connection.SendAsync(new RemoteCall("/") { IsHead = true }, timeout.Token);
 
             if (response.IsOfMinio)
                 return true;

@@ -14,7 +14,7 @@ public sealed class RemoteMigrationSource(RemoteStore store) : IMigrationSource
         => new(RemoteStore.Open(row, masters, time));
 
     /// <inheritdoc/>
-    public Task<SourcePage> ListAsync(
+    public Task<RemotePage> ListAsync(
         string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)
         => store.ListAsync(bucket, prefix, after, next, limit, cancel);
 
@@ -37,14 +37,14 @@ public sealed class RemoteMigrationSource(RemoteStore store) : IMigrationSource
         => store.FindAsync(bucket, key, cancel);
 
     /// <inheritdoc/>
-    public Task<SourceObject> OpenAsync(SourceVersion version, bool withBytes, CancellationToken cancel)
+    public Task<RemoteObject> OpenAsync(RemoteVersion version, bool withBytes, CancellationToken cancel)
         => store.OpenAsync(version, withBytes, cancel);
 
     /// <inheritdoc/>
-    public Task<IReadOnlyList<PartRow>> PartsAsync(SourceVersion version, CancellationToken cancel)
+    public Task<IReadOnlyList<PartRow>> PartsAsync(RemoteVersion version, CancellationToken cancel)
         => store.PartsAsync(version, cancel);
 
     /// <inheritdoc/>
-    public Task<Stream> ReadAsync(SourceVersion version, long offset, long length, CancellationToken cancel)
+    public Task<Stream> ReadAsync(RemoteVersion version, long offset, long length, CancellationToken cancel)
         => store.ReadAsync(version, offset, length, cancel);
 }

@@ -64,8 +64,8 @@ internal sealed partial class SourceSettings(RemoteConnection connection)
             if (!response.IsOk || response.Body is null
                 || (response.Document is null && PortableSettings.Contains(name) && response.Body.Length > 0))
                 reportLoss(
-                    $"Its setting {name} cannot be read: {response.Words}. If the source has this setting, set it again on this "
-                    + "cluster.");
+                    $"Its setting {name} cannot be read: {response.Summary}. "
+                    + "If the source has this setting, set it again on this cluster.");
             else if (IsEmpty(name, response))
                 continue;
             else if (name == ReplicationDocument.Name)
@@ -151,6 +151,6 @@ internal sealed partial class SourceSettings(RemoteConnection connection)
             return MinioImport.Read(kind, archive, root, connection.Time.GetUtcNow());
         throw new MinioArchiveException(response.IsOk
             ? $"The MinIO export is larger than {ExportBytesMax:N0} bytes. Use 's3d admin import minio'."
-            : $"MinIO refused the export: {response.Words}. The access key needs the permission {permission}.");
+            : $"MinIO refused the export: {response.Summary}. The access key needs the permission {permission}.");
     }
 }

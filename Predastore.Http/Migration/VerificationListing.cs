@@ -26,7 +26,7 @@ internal sealed class VerificationListing(RemoteStore store, string bucket)
         RemoteListing page = await store.ParseListingAsync(response, bucket, "", allowsMarker: true, cancel);
         return PageOf(page, cursor, page.Next is null ? "" : $"{(page.IsByMarker ? ByMarker : ByToken)}{page.Next.Key}");
 
-        Task<RemoteResponse> RequestAsync(bool useV1) => store.Line.SendAsync(
+        Task<RemoteResponse> RequestAsync(bool useV1) => store.Connection.SendAsync(
             CallOf("").With("list-type", useV1 ? null : "2")
                 .With(useV1 ? "marker" : "continuation-token", cursor.Length > 0 ? cursor[1..] : null),
             cancel);
@@ -42,7 +42,7 @@ internal sealed class VerificationListing(RemoteStore store, string bucket)
         stack.RemoveRange(stack.Count - 3, 3);
         RemoteCall call = CallOf(prefix).With("versions").With("key-marker", OrNull(key)).With("version-id-marker", OrNull(id));
         RemoteListing page = await store.ParseListingAsync(
-            await store.Line.SendAsync(call, cancel), bucket, prefix, false, cancel);
+            await store.Connection.SendAsync(call, cancel), bucket, prefix, false, cancel);
         if (page.Next is { } next)
             stack.AddRange([prefix, next.Key, next.Version ?? ""]);
         if (page is { Next: not null, Versions: [.., { Key: var last }] })
@@ -65,9 +65,10 @@ internal sealed class VerificationListing(RemoteStore store, string bucket)
     // If a page ends inside "logs/", its marker skips them. This returns the prefixes of such keys: "logs." and "logs-".
     private async Task<IEnumerable<string>> SkippedPrefixesAsync(string directory, CancellationToken cancel)
     {
-        RemoteResponse response = await store.Line.SendAsync(CallOf(directory).With("versions").With("delimiter", "/"), cancel);
+        RemoteResponse response = await store.Connection.SendAsync(
+            CallOf(directory).With("versions").With("delimiter", "/"), cancel);
         if (response is not { IsOk: true, Document: { Name: RemoteListing.OfVersions } root })
-            throw store.Line.Refusal(response, $"list the bucket {bucket} with a delimiter");
+            throw store.Connection.Refusal(response, $"list the bucket {bucket} with a delimiter");
         try
         {
             IEnumerable<char> characters = RemoteListing.NamesOf(root)
@@ -94,7 +95,7 @@ internal sealed class VerificationListing(RemoteStore store, string bucket)
             throw store.RepeatedPage(bucket);
         return Encoding.UTF8.GetByteCount(next) <= CursorBytesMax
             ? new VerificationPage(page.Versions, next)
-            : throw store.Line.Unusable(
+            : throw store.Connection.Unusable(
                 $"has too many nested prefixes in {bucket} to verify its versions. You can {RemoteStore.CurrentOnlyAdvice}");
     }
 }

@@ -5,7 +5,7 @@ namespace Predastore.Http.Policies;
 /// <summary>The grammar of policies.</summary>
 internal sealed class DocumentReader(PolicyText text)
 {
-    private const string SourceVersion = "2008-10-17", NewVersion = "2012-10-17";
+    private const string OldVersion = "2008-10-17", NewVersion = "2012-10-17";
 
     private static readonly string[] StatementElements =
         ["Sid", "Effect", "Principal", "NotPrincipal", "Action", "NotAction", "Resource", "NotResource", "Condition"];
@@ -36,8 +36,8 @@ internal sealed class DocumentReader(PolicyText text)
             }
         }
 
-        if (version is not null && version is not { Type: JsonTokenType.String, Text: SourceVersion or NewVersion })
-            throw text.Error(version.Offset, $"Version must be \"{NewVersion}\", or \"{SourceVersion}\" for a policy without variables");
+        if (version is not null && version is not { Type: JsonTokenType.String, Text: OldVersion or NewVersion })
+            throw text.Error(version.Offset, $"Version must be \"{NewVersion}\", or \"{OldVersion}\" for a policy without variables");
         _variables = version?.Text == NewVersion;
 
         // One statement needs no list.

@@ -28,7 +28,7 @@ internal sealed class ProxyRoute(RemoteRow row, string credentials, Func<IPAddre
     public static string AuthorizationOf(string credentials)
         => $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials))}";
 
-    /// <summary>The status in the head of a response; null if it is no HTTP.</summary>
+    /// <summary>The status in the head of a response; null if it is not HTTP.</summary>
     public static int? StatusOf(string head) => head.Split([' ', '\r'], 3) is ["HTTP/1.0" or "HTTP/1.1", { Length: 3 } code, _]
         && code.All(char.IsAsciiDigit) && int.TryParse(code, CultureInfo.InvariantCulture, out int status) ? status : null;
 
@@ -97,14 +97,14 @@ internal sealed class ProxyRoute(RemoteRow row, string credentials, Func<IPAddre
         }
         catch (Exception error) when (error is SocketException or IOException or AuthenticationException)
         {
-            string why = error.GetBaseException() switch
+            string reason = error.GetBaseException() switch
             {
                 SocketException { SocketErrorCode: SocketError.ConnectionRefused }
-                    => "nothing listens there. Start the proxy, or correct --proxy",
+                    => "the connection was refused. Start the proxy, or correct --proxy",
                 OutboundRefusedException or SocketException => RemoteSockets.Explain(error),
                 var cause => $"{cause.Message.TrimEnd('.')}. Check the scheme and the port of --proxy",
             };
-            throw new OutboundRefusedException($"its proxy {row.Proxy.Address} fails: {why}");
+            throw new OutboundRefusedException($"its proxy {row.Proxy.Address} fails: {reason}");
         }
         finally
         {
@@ -113,7 +113,7 @@ internal sealed class ProxyRoute(RemoteRow row, string credentials, Func<IPAddre
         }
     }
 
-    // The proxy chooses among the addresses, so one refused address is enough. A name that only it can resolve passes.
+    // The proxy chooses among the addresses, so one refused address is enough. A name that only it resolves is allowed.
     private async Task RequireAllowedStoreAsync(CancellationToken cancel)
     {
         IPAddress[] addresses;
@@ -133,9 +133,10 @@ internal sealed class ProxyRoute(RemoteRow row, string credentials, Func<IPAddre
     private async Task OpenTunnelAsync(Stream stream, DnsEndPoint to, CancellationToken cancel)
     {
         string target = $"{(_store.HostNameType == UriHostNameType.IPv6 ? _store.Host : to.Host)}:{to.Port}";
-        string login = credentials.Length > 0 ? $"Proxy-Authorization: {AuthorizationOf(credentials)}\r\n" : "";
+        string authorization = credentials.Length > 0 ? $"Proxy-Authorization: {AuthorizationOf(credentials)}\r\n" : "";
         await stream.WriteAsync(
-            Encoding.ASCII.GetBytes($"CONNECT {target} HTTP/1.1\r\nHost: {target}\r\nUser-Agent: predastore\r\n{login}\r\n"),
+            Encoding.ASCII.GetBytes(
+                $"CONNECT {target} HTTP/1.1\r\nHost: {target}\r\nUser-Agent: predastore\r\n{authorization}\r\n"),
             cancel);
 
         // The text of the response is not repeated, because a proxy may quote the request.
@@ -145,7 +146,7 @@ internal sealed class ProxyRoute(RemoteRow row, string credentials, Func<IPAddre
 
         throw new OutboundRefusedException(status switch
         {
-            null => "its response is no HTTP. Check the scheme and the port of --proxy",
+            null => "its response is not HTTP. Check the scheme and the port of --proxy",
             407 => $"it responds with 407. {CredentialsAdvice}",
             _ => $"it responds with {status} to CONNECT {target}. Check that it allows and reaches this address",
         });

@@ -153,9 +153,9 @@ public sealed class RemoteAdmin(Gate gate, Func<RemoteRow, CancellationToken, Ta
     private async Task TestS3KeyAsync(RemoteRow row, string? bucket, CancellationToken cancel)
     {
         using var store = RemoteStore.Open(row, gate.Masters, gate.Time);
-        await RemoteMetadataRows.AskAsync<object>(
+        await RemoteMetadataRows.CallRemoteAsync<object>(
             async () => bucket is null
-                ? await new RemoteBuckets(store.Line).ListAsync(cancel)
+                ? await new RemoteBuckets(store.Connection).ListAsync(cancel)
                 : await store.ListAsync(bucket, "", "", null, 1, cancel),
             $"Nothing was changed. --bucket tests with one bucket, and {SkipTestHint}");
     }

@@ -90,7 +90,7 @@ internal sealed class RemoteBody(
     // Returns 0 at the end of the body.
     private async ValueTask<int> TryReadAsync(Memory<byte> buffer, CancellationToken cancel)
     {
-        using var timeout = new CancellationTokenSource(connection.Patience, connection.Time);
+        using var timeout = new CancellationTokenSource(connection.ResponseTimeout, connection.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
         try
         {

@@ -20,10 +20,10 @@ internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, Tim
     private readonly RemoteSigner _signer = new(row, secrets, time);
 
     /// <summary>The timeout for a response, and for each read of a streamed body.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan ResponseTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The delay before the second attempt. The third attempt waits four times as long.</summary>
-    public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(100);
+    public TimeSpan RetryDelay { get; init; } = TimeSpan.FromMilliseconds(100);
 
     public TimeProvider Time => time;
 
@@ -37,7 +37,7 @@ internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, Tim
     {
         for (int tries = 1; ; tries++)
         {
-            using var timeout = new CancellationTokenSource(Patience, time);
+            using var timeout = new CancellationTokenSource(ResponseTimeout, time);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
             try
             {
@@ -61,7 +61,7 @@ internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, Tim
                     throw Unusable($"cannot be reached: {RemoteSockets.Explain(error)}", error);
             }
 
-            await Task.Delay(ExponentialBackoff.Delay(tries - 1, Pause, RetryDelayMax, factor: 4), time, cancel);
+            await Task.Delay(ExponentialBackoff.Delay(tries - 1, RetryDelay, RetryDelayMax, factor: 4), time, cancel);
         }
     }
 
@@ -72,7 +72,8 @@ internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, Tim
         => new(RemoteStoreFault.Unusable, $"The remote {row.Name} at {row.Address} {problem}.", inner);
 
     public RemoteStoreException TooSlow()
-        => Unusable($"is too slow: it did not respond within {Patience.TotalSeconds:0.#} s. Check its load and the network");
+        => Unusable(
+            $"is too slow: it did not respond within {ResponseTimeout.TotalSeconds:0.#} s. Check its load and the network");
 
     /// <summary>Turns an error response into an exception that says what to do.</summary>
     /// <param name="response">The error response.</param>
@@ -82,23 +83,23 @@ internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, Tim
         { Status: 407 } => $"is behind a proxy that responds with 407. {ProxyRoute.CredentialsAdvice}",
         _ when RejectsSessionToken(response) => $"rejects the session token of the access key {row.KeyId}, which "
             + $"{(response.Code.Contains("Expired", StringComparison.Ordinal) ? "has expired" : "has expired or is wrong")}: "
-            + $"{response.Words}. Set new credentials with 's3d admin remote set --name {row.Name} --key-id ID "
+            + $"{response.Summary}. Set new credentials with 's3d admin remote set --name {row.Name} --key-id ID "
             + "--secret-file FILE --session-token-file FILE'",
         { Code: "InvalidAccessKeyId" or "SignatureDoesNotMatch" or "InvalidToken" or "ExpiredToken" } or { Status: 401 }
-            => $"rejects the access key {row.KeyId}: {response.Words}. Set a valid key and secret with 's3d admin remote set'",
+            => $"rejects the access key {row.KeyId}: {response.Summary}. Set a valid key and secret with 's3d admin remote set'",
         { Code: "RequestTimeTooSkewed" }
-            => $"has a clock that differs from this node's: {response.Words}. Synchronize both clocks",
+            => $"has a clock that differs from this node's: {response.Summary}. Synchronize both clocks",
         { Code: "AuthorizationHeaderMalformed" or "InvalidRegion" or "PermanentRedirect" }
-            => $"rejects the region {row.Region}: {response.Words}. Correct --region and --address of 's3d admin remote set'",
+            => $"rejects the region {row.Region}: {response.Summary}. Correct --region and --address of 's3d admin remote set'",
         { Status: >= 300 and < 400 }
-            => $"responds with {response.Words}, but redirects are not followed. "
+            => $"responds with {response.Summary}, but redirects are not followed. "
                 + "Set the final address with 's3d admin remote set'",
         { Status: 403 }
-            => $"denies the access key {row.KeyId} permission to {action}: {response.Words}. Check the key and its permissions",
-        { Status: >= 500 and not 501 } => $"failed to {action}: {response.Words}. Check its log",
+            => $"denies the access key {row.KeyId} permission to {action}: {response.Summary}. Check the key and its permissions",
+        { Status: >= 500 and not 501 } => $"failed to {action}: {response.Summary}. Check its log",
         { Code: "" }
-            => $"responds with {response.Words}, which is not an S3 response. Check that this is the port of its S3 API",
-        _ => $"refused to {action}: {response.Words}",
+            => $"responds with {response.Summary}, which is not an S3 response. Check that this is the port of its S3 API",
+        _ => $"refused to {action}: {response.Summary}",
     });
 
     /// <summary>Buffers a whole body. Returns null if it is larger than <paramref name="bytesMax"/>.</summary>

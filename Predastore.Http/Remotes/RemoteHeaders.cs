@@ -13,7 +13,7 @@ internal static class RemoteHeaders
     private const string MetaPrefix = "x-amz-meta-";
     private const int DigestBytesMin = 4, DigestBytesMax = 64, KeyNameBytesMax = 2048;
 
-    public static SourceObject Read(RemoteResponse response, ulong size)
+    public static RemoteObject Read(RemoteResponse response, ulong size)
     {
         var row = new VersionRow { Size = size, Attributes = new Attributes() };
         List<string> losses = [];
@@ -41,7 +41,7 @@ internal static class RemoteHeaders
         if (response["x-amz-missing-meta"] is { } missing and not "0")
             losses.Add($"The source cannot return {RemoteResponse.Quote(missing)} entries of its user metadata.");
         bool hasClientKey = response["x-amz-server-side-encryption-customer-algorithm"] is not null;
-        return new SourceObject(row) { HasOpaqueEtag = hasKmsKey || hasClientKey, Loss = string.Join(' ', losses) };
+        return new RemoteObject(row) { HasOpaqueEtag = hasKmsKey || hasClientKey, Loss = string.Join(' ', losses) };
 
         void SetChecksum(string name, string value)
         {

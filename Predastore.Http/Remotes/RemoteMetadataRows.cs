@@ -13,7 +13,7 @@ internal sealed class RemoteMetadataRows(Gate gate)
     public static bool IsRunning(MigrationRow migration) => migration.Move.Phase <= MigrationPhase.CutOver;
 
     /// <summary>Calls a remote, and turns its failure into a refusal of the admin action, followed by the advice.</summary>
-    public static async Task<T> AskAsync<T>(Func<Task<T>> call, string advice)
+    public static async Task<T> CallRemoteAsync<T>(Func<Task<T>> call, string advice)
     {
         try
         {

@@ -37,7 +37,7 @@ internal sealed class RemoteResponse(HttpResponseMessage message, byte[]? body) 
             || this["x-minio-error-code"] is not null;
 
     /// <summary>Status, error code and message, for error messages.</summary>
-    public string Words => $"{Status} {Quote(Code.Length > 0 ? Code : message.ReasonPhrase ?? "")}".TrimEnd()
+    public string Summary => $"{Status} {Quote(Code.Length > 0 ? Code : message.ReasonPhrase ?? "")}".TrimEnd()
         + (Document?.TextOf("Message") is { Length: > 0 } text ? $" ({Quote(text).TrimEnd('.')})" : "");
 
     /// <summary>All headers, with names in lower case and values unchanged.</summary>

@@ -3,7 +3,7 @@ using Predastore.Http.Outbound;
 
 namespace Predastore.Http.Remotes;
 
-/// <summary>Makes signed requests to another store. Thread-safe.</summary>
+/// <summary>Builds signed requests to a remote. Thread-safe.</summary>
 public sealed class RemoteSigner
 {
     private const int BucketCharsMax = 63;
@@ -29,7 +29,7 @@ public sealed class RemoteSigner
     }
 
     /// <param name="method">The method.</param>
-    /// <param name="path">Encoded already. It is sent as it is.</param>
+    /// <param name="path">Already percent-encoded. It is sent unchanged.</param>
     /// <param name="query">Sorted and encoded.</param>
     /// <param name="more">Further headers to sign, with names in lower case.</param>
     /// <param name="payload">The value of <c>x-amz-content-sha256</c>.</param>
@@ -38,7 +38,7 @@ public sealed class RemoteSigner
         HttpMethod method, string path, string query, IEnumerable<(string Name, string Value)> more, string payload,
         HttpContent? content = null) => Sign(method, _host, path, query, more, payload, content);
 
-    /// <summary>Puts the bucket into the host name if the remote asks for that.</summary>
+    /// <summary>Uses a virtual-hosted-style URL if the remote is configured for it.</summary>
     internal HttpRequestMessage Sign(HttpMethod method, RemoteCall call, string payload, HttpContent? content = null)
     {
         (string host, string path) = _row.VirtualHost && call.Bucket is { } bucket && FitsHostName(bucket)
@@ -50,7 +50,7 @@ public sealed class RemoteSigner
     private static string HostOf(Uri url)
         => (url.HostNameType == UriHostNameType.IPv6 ? url.Host : url.IdnHost) + (url.IsDefaultPort ? "" : $":{url.Port}");
 
-    // Other buckets stay in the path, as with the SDKs of AWS. A wildcard certificate covers no name with a further dot.
+    // Other buckets use path-style URLs, as in the AWS SDKs. A wildcard certificate does not cover a name with more dots.
     private bool FitsHostName(string bucket) => bucket.Length <= BucketCharsMax
         && (_row.IsPlain || !bucket.Contains('.'))
         && bucket.Split('.').All(label => label is [not '-', ..] and [.., not '-']
@@ -72,7 +72,7 @@ public sealed class RemoteSigner
         var request = new HttpRequestMessage(method, url) { Content = content };
         _signer.Sign(request, host, path, query, payload, _time.GetUtcNow(), more.Concat(OwnHeaders()));
 
-        // With HTTPS only the CONNECT has them. In the tunnel they would reach the store.
+        // With HTTPS, only the CONNECT carries the proxy credentials. Inside the tunnel they would reach the store.
         if (_row.IsPlain && _secrets.ProxyCredentials.Length > 0)
             request.Headers.TryAddWithoutValidation("Proxy-Authorization", ProxyRoute.AuthorizationOf(_secrets.ProxyCredentials));
         request.Headers.TryAddWithoutValidation("User-Agent", "predastore");

@@ -35,7 +35,7 @@ internal static class RemoteSockets
         return handler;
     }
 
-    /// <param name="ca">In PEM; empty for the authorities of the system.</param>
+    /// <param name="ca">In PEM; empty for the system's trusted CAs.</param>
     /// <param name="flag">The flag that sets it, for the error.</param>
     public static SslClientAuthenticationOptions TlsOf(string ca, string flag) => new()
     {
@@ -47,9 +47,9 @@ internal static class RemoteSockets
     public static string Explain(Exception error) => error.GetBaseException() switch
     {
         SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain }
-            => "its name has no address. Correct the address, or the entry in DNS",
+            => "its host name cannot be resolved. Correct the address or the DNS record",
         SocketException { SocketErrorCode: SocketError.ConnectionRefused }
-            => "nothing listens there. Start the store, or correct the address",
+            => "the connection was refused. Start the store, or correct the address",
         OutboundRefusedException refused => refused.Message,
         var cause when error is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
             => $"TLS fails: {cause.Message.TrimEnd('.')}. Check that this port speaks HTTPS",
@@ -63,7 +63,7 @@ internal static class RemoteSockets
     private static bool RequireValid(X509Chain? chain, SslPolicyErrors errors, string flag)
         => errors == SslPolicyErrors.None ? true : throw new OutboundRefusedException(
             errors == SslPolicyErrors.RemoteCertificateNameMismatch
-                ? "its certificate is for another name. Give an address with a name that the certificate has"
+                ? "its certificate does not match its host name. Use a host name that is in the certificate"
                 : $"its certificate is not trusted ({chain?.ChainStatus.FirstOrDefault().StatusInformation?.Trim()}). "
-                    + $"Name its CA with {flag}");
+                    + $"Specify its CA with {flag}");
 }

@@ -20,7 +20,7 @@ public sealed partial class RemoteStore
     /// <summary>
     /// Reads the headers, tags and locks of a version, which must still have its ETag, and optionally its body.
     /// </summary>
-    public async Task<SourceObject> OpenAsync(SourceVersion version, bool withBytes, CancellationToken cancel)
+    public async Task<RemoteObject> OpenAsync(RemoteVersion version, bool withBytes, CancellationToken cancel)
     {
         RemoteCall call = (await CallOfAsync(version, cancel)).WithHeader("x-amz-checksum-mode", "ENABLED");
         RemoteResponse response = await SendForStoredBytesAsync(
@@ -29,7 +29,7 @@ public sealed partial class RemoteStore
         {
             await RequireSameVersionAsync(response, version, cancel);
             RequireSize(version, response);
-            SourceObject found = WithoutArchiveClass(RemoteHeaders.Read(response, version.Listed.Size));
+            RemoteObject found = WithoutArchiveClass(RemoteHeaders.Read(response, version.Listed.Size));
             call = call with { Headers = [] };
             await Task.WhenAll(
                 ReadTagsAsync(call, response, version.Bucket, withBytes, found.Headers, cancel),
@@ -45,7 +45,7 @@ public sealed partial class RemoteStore
     }
 
     /// <summary>Reads a range of at least one byte. The version must still have its ETag.</summary>
-    public async Task<Stream> ReadAsync(SourceVersion version, long offset, long length, CancellationToken cancel)
+    public async Task<Stream> ReadAsync(RemoteVersion version, long offset, long length, CancellationToken cancel)
         => BodyOf(await RequestRangeAsync(version, offset, length, cancel), version, offset, length);
 
     private static RemoteStoreException Unreadable(string message) => new(RemoteStoreFault.Unreadable, message);
@@ -58,7 +58,7 @@ public sealed partial class RemoteStore
         => NumberOf(response.Status == 206 ? response["Content-Range"]?.Split('/')[^1] : response["Content-Length"]);
 
     // Clients skip objects in an archive storage class, and this cluster has no operation to restore them.
-    private static SourceObject WithoutArchiveClass(SourceObject found)
+    private static RemoteObject WithoutArchiveClass(RemoteObject found)
     {
         string name = found.Headers.Attributes.StorageClass;
         if (name is not ("GLACIER" or "DEEP_ARCHIVE"))
@@ -70,7 +70,7 @@ public sealed partial class RemoteStore
     private static bool HasWeakEtag(RemoteResponse response)
         => response["ETag"]?.StartsWith("W/", StringComparison.Ordinal) == true;
 
-    private static void RequireSize(SourceVersion version, RemoteResponse response)
+    private static void RequireSize(RemoteVersion version, RemoteResponse response)
     {
         ulong? size = SizeOf(response);
         if (size is null && HasWeakEtag(response))
@@ -84,7 +84,7 @@ public sealed partial class RemoteStore
     }
 
     // A store without versioning may reject the version ID "null".
-    private async Task<RemoteCall> CallOfAsync(SourceVersion version, CancellationToken cancel)
+    private async Task<RemoteCall> CallOfAsync(RemoteVersion version, CancellationToken cancel)
     {
         RemoteCall call = RemoteCall.Of(version.Bucket, version.Listed.Key);
         if (!version.Listed.IsNull || await HasVersionsAsync(version.Bucket, cancel))
@@ -92,7 +92,7 @@ public sealed partial class RemoteStore
         return version.Key is null ? call : WithClientKey(call, version.Key);
     }
 
-    private RemoteCall WithClientKey(RemoteCall call, ClientKey key) => Line.IsPlain
+    private RemoteCall WithClientKey(RemoteCall call, ClientKey key) => Connection.IsPlain
         ? throw Unreadable("An SSE-C key is sent only over HTTPS. Give the remote an https address.")
         : call.WithHeader($"{ClientKeyHeader}-algorithm", "AES256")
             .WithHeader($"{ClientKeyHeader}-key", Convert.ToBase64String(key.Bytes))
@@ -102,10 +102,10 @@ public sealed partial class RemoteStore
     // them apart.
     private async Task<RemoteResponse> HeadAsync(RemoteCall call, CancellationToken cancel)
     {
-        RemoteResponse response = await Line.SendAsync(call with { IsHead = true }, cancel);
+        RemoteResponse response = await Connection.SendAsync(call with { IsHead = true }, cancel);
         if (response.IsOk || response.Code is "NoSuchKey" or "NoSuchVersion")
             return response;
-        using RemoteResponse get = await Line.SendAsync(call with { BytesMax = 0 }, cancel);
+        using RemoteResponse get = await Connection.SendAsync(call with { BytesMax = 0 }, cancel);
         return get;
     }
 
@@ -132,11 +132,11 @@ public sealed partial class RemoteStore
         bool HasSize(RemoteResponse response) => SizeOf(response) is { } actual && actual == (size ?? actual);
 
         Task<RemoteResponse> SendAsync(RemoteCall one)
-            => one.IsHead ? HeadAsync(one with { IsHead = false }, cancel) : Line.SendAsync(one, cancel);
+            => one.IsHead ? HeadAsync(one with { IsHead = false }, cancel) : Connection.SendAsync(one, cancel);
     }
 
     private async Task<RemoteResponse> RequestRangeAsync(
-        SourceVersion version, long offset, long length, CancellationToken cancel)
+        RemoteVersion version, long offset, long length, CancellationToken cancel)
     {
         string range = string.Create(CultureInfo.InvariantCulture, $"{offset}-{offset + length - 1}");
         RemoteCall call = (await CallOfAsync(version, cancel)).WithHeader("range", $"bytes={range}") with { BytesMax = 0 };
@@ -160,10 +160,10 @@ public sealed partial class RemoteStore
         }
     }
 
-    private RemoteBody BodyOf(RemoteResponse response, SourceVersion version, long offset, long length)
-        => new(Line, response, length, (done, cancel) => RequestRangeAsync(version, offset + done, length - done, cancel));
+    private RemoteBody BodyOf(RemoteResponse response, RemoteVersion version, long offset, long length)
+        => new(Connection, response, length, (done, cancel) => RequestRangeAsync(version, offset + done, length - done, cancel));
 
-    private async Task RequireSameVersionAsync(RemoteResponse response, SourceVersion version, CancellationToken cancel)
+    private async Task RequireSameVersionAsync(RemoteResponse response, RemoteVersion version, CancellationToken cancel)
     {
         if (!response.IsOk)
             throw await ClassifyErrorAsync(response, version.Bucket, "read", cancel);
@@ -186,9 +186,9 @@ public sealed partial class RemoteStore
             return new RemoteStoreException(RemoteStoreFault.Gone, "The remote no longer has this version.");
         bool isBusy = response.Status is 408 or 429 or > 501 && response.Code != "SlowDownRead";
         if (isBusy || response.Code.Length == 0)
-            return Line.Refusal(response, $"{action} an object of the bucket {bucket}");
+            return Connection.Refusal(response, $"{action} an object of the bucket {bucket}");
         await ListAsync(bucket, "", "", null, 1, cancel);
-        if (response.Status == 400 && response.Words.Contains("encrypt", StringComparison.OrdinalIgnoreCase))
+        if (response.Status == 400 && response.Summary.Contains("encrypt", StringComparison.OrdinalIgnoreCase))
         {
             return new RemoteStoreException(
                 RemoteStoreFault.NeedsKey,
@@ -200,8 +200,8 @@ public sealed partial class RemoteStore
         {
             { Code: "InvalidObjectState" } => "The remote has archived this version. Restore it in the remote.",
             { Status: 403 }
-                => $"The access key may not {action} this version in the remote: {response.Words}. Grant it that permission.",
-            _ => $"The remote failed to {action} this version: {response.Words}. Check its log.",
+                => $"The access key may not {action} this version in the remote: {response.Summary}. Grant it that permission.",
+            _ => $"The remote failed to {action} this version: {response.Summary}. Check its log.",
         });
     }
 
@@ -213,14 +213,14 @@ public sealed partial class RemoteStore
         bool hasTags = response["x-amz-tagging-count"] is not (null or "0");
         if (!hasTags && _tagsLastRead.TryGetValue(bucket, out long? lastRead)
             && (lastRead is null
-                || ((isGet || response.IsOfMinio) && Line.Time.GetElapsedTime(lastRead.Value) < TagPermissionLifetime)))
+                || ((isGet || response.IsOfMinio) && Connection.Time.GetElapsedTime(lastRead.Value) < TagPermissionLifetime)))
             return;
-        RemoteResponse tags = await Line.SendAsync(call.With("tagging"), cancel);
+        RemoteResponse tags = await Connection.SendAsync(call.With("tagging"), cancel);
         if (tags is { IsOk: true, Document.Name: "Tagging" })
         {
             row.Tags.AddRange((tags.Document["TagSet"]?.All("Tag") ?? [])
                 .Select(tag => new Pair { Name = tag.TextOf("Key") ?? "", Value = tag.TextOf("Value") ?? "" }));
-            _tagsLastRead[bucket] = Line.Time.GetTimestamp();
+            _tagsLastRead[bucket] = Connection.Time.GetTimestamp();
         }
         else if (!hasTags && tags.IsUnsupported && tags["x-amz-delete-marker"] is null)
         {
@@ -233,7 +233,7 @@ public sealed partial class RemoteStore
     }
 
     private async Task ReadRetentionAsync(
-        RemoteCall call, RemoteResponse response, SourceVersion version, VersionRow row, CancellationToken cancel)
+        RemoteCall call, RemoteResponse response, RemoteVersion version, VersionRow row, CancellationToken cancel)
     {
         (string? mode, string? until) = (response["x-amz-object-lock-mode"], response["x-amz-object-lock-retain-until-date"]);
         if (mode is null && await ReadLockDocumentAsync(call, version, "retention", "Retention", cancel) is { } document)
@@ -246,7 +246,7 @@ public sealed partial class RemoteStore
     }
 
     private async Task ReadLegalHoldAsync(
-        RemoteCall call, RemoteResponse response, SourceVersion version, VersionRow row, CancellationToken cancel)
+        RemoteCall call, RemoteResponse response, RemoteVersion version, VersionRow row, CancellationToken cancel)
     {
         string? status = response["x-amz-object-lock-legal-hold"];
 
@@ -266,16 +266,16 @@ public sealed partial class RemoteStore
     // Stores omit a lock header if the access key may not read it, and a policy can grant that for some objects only. So a
     // missing header is confirmed with a request for the lock itself.
     private async Task<XmlNode?> ReadLockDocumentAsync(
-        RemoteCall call, SourceVersion version, string name, string root, CancellationToken cancel)
+        RemoteCall call, RemoteVersion version, string name, string root, CancellationToken cancel)
     {
         if (!version.HasLocks)
             return null;
-        RemoteResponse response = await Line.SendAsync(call.With(name), cancel);
+        RemoteResponse response = await Connection.SendAsync(call.With(name), cancel);
         if (response.IsOk && response.Document?.Name == root)
             return response.Document;
         bool hasNone = response.Code is "NoSuchObjectLockConfiguration" or "ObjectLockConfigurationNotFoundError"
             || (response.Code == "InvalidRequest"
-                && response.Words.Contains("missing Object", StringComparison.OrdinalIgnoreCase));
+                && response.Summary.Contains("missing Object", StringComparison.OrdinalIgnoreCase));
         return hasNone
             ? null
             : throw await ClassifyErrorAsync(response, version.Bucket, $"read the {name.Replace('-', ' ')} of", cancel);

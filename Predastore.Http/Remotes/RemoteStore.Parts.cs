@@ -17,7 +17,7 @@ public sealed partial class RemoteStore
     private volatile bool _lacksAttributes;
 
     /// <summary>The number, size and any checksum of each part, in order. Empty if the store does not report the parts.</summary>
-    public async Task<IReadOnlyList<PartRow>> PartsAsync(SourceVersion version, CancellationToken cancel)
+    public async Task<IReadOnlyList<PartRow>> PartsAsync(RemoteVersion version, CancellationToken cancel)
     {
         if (version.Listed.PartsByEtag() is not (> 0 and var count))
             return [];
@@ -52,7 +52,7 @@ public sealed partial class RemoteStore
     // Uses GetObjectAttributes. MinIO's IsTruncated is wrong if the part numbers have gaps, so the part count ends the loop. AWS
     // lists parts only if they have checksums.
     private async Task<List<PartRow>> ReadPartAttributesAsync(
-        RemoteCall call, SourceVersion version, int count, CancellationToken cancel)
+        RemoteCall call, RemoteVersion version, int count, CancellationToken cancel)
     {
         List<PartRow> parts = [];
         call = call.With("attributes").WithHeader("x-amz-object-attributes", "ETag,ObjectParts")
@@ -62,7 +62,7 @@ public sealed partial class RemoteStore
             before = parts.Count;
             RemoteCall page = before == 0 ? call
                 : call.WithHeader("x-amz-part-number-marker", parts[^1].Number.ToString(CultureInfo.InvariantCulture));
-            RemoteResponse response = await Line.SendAsync(page with { BytesMax = 1 << 20 }, cancel);
+            RemoteResponse response = await Connection.SendAsync(page with { BytesMax = 1 << 20 }, cancel);
             if (response.Status is 408 or 429 or 500 or > 501)
                 throw await ClassifyErrorAsync(response, version.Bucket, "list the parts of", cancel);
 
@@ -86,7 +86,7 @@ public sealed partial class RemoteStore
     // Sends a HEAD for each part. Returns false if the store does not report part sizes. The ranges must be contiguous, because
     // MinIO responds for a different part if the part numbers have gaps.
     private async Task<bool> ReadPartSizesAsync(
-        RemoteCall call, SourceVersion version, List<PartRow> parts, CancellationToken cancel)
+        RemoteCall call, RemoteVersion version, List<PartRow> parts, CancellationToken cancel)
     {
         ulong offset = 0;
         foreach (PartRow[] batch in parts.Chunk(HeadsAtOnce))

@@ -24,9 +24,9 @@ public sealed partial class RemoteStore : IDisposable
 
     private RemoteStore? _currentOnly;
 
-    internal RemoteStore(RemoteConnection connection) => Line = connection;
+    internal RemoteStore(RemoteConnection connection) => Connection = connection;
 
-    internal RemoteConnection Line { get; }
+    internal RemoteConnection Connection { get; }
 
     /// <summary>True for the source of a migration, whose verification finds the keys that an unsorted listing skips.</summary>
     internal bool AllowsUnsortedListings { get; init; }
@@ -55,10 +55,10 @@ public sealed partial class RemoteStore : IDisposable
     /// <param name="bucket">The bucket name.</param>
     /// <param name="prefix">Only keys with this prefix are listed.</param>
     /// <param name="after">The page starts after this key; empty to start at the first key.</param>
-    /// <param name="next"><see cref="SourcePage.Next"/> of the previous page. It overrides <paramref name="after"/>.</param>
+    /// <param name="next"><see cref="RemotePage.Next"/> of the previous page. It overrides <paramref name="after"/>.</param>
     /// <param name="limit">The maximum number of entries.</param>
     /// <param name="cancel">Cancels the request.</param>
-    public async Task<SourcePage> ListAsync(
+    public async Task<RemotePage> ListAsync(
         string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)
     {
         ListingPosition position = next as ListingPosition ?? new ListingPosition(prefix, after, null);
@@ -66,14 +66,14 @@ public sealed partial class RemoteStore : IDisposable
         // MinIO refuses a marker that lacks the prefix.
         bool markerHasPrefix = position.After.Length > 0 && position.After.StartsWith(prefix, StringComparison.Ordinal);
         if (!markerHasPrefix && KeyRange.Compare(position.After, prefix) > 0)
-            return new SourcePage([], null);
+            return new RemotePage([], null);
         RemoteResponse response = await RequestPageAsync(
             bucket, position, markerHasPrefix ? position.After : null, limit, cancel);
         if (IsBadName(response) && next is null)
         {
             // MinIO rejects "//", "." and ".." in prefixes and markers. List a wider range, and filter the result.
             if (prefix[ValidPrefixLength(prefix)..] is not ("" or "." or ".."))
-                return new SourcePage([], null);
+                return new RemotePage([], null);
             position = position with { Prefix = prefix[..ValidPrefixLength(prefix)] };
             string start = position.After[..ValidPrefixLength(position.After)].TrimEnd('/');
             response = await RequestPageAsync(
@@ -84,7 +84,7 @@ public sealed partial class RemoteStore : IDisposable
         if (listing.Next is not null && listing.Next == position.Markers)
             throw RepeatedPage(bucket);
         bool isPastPrefix = listing.Versions is [.., var last] && !HasPrefix(last) && KeyRange.Compare(last.Key, prefix) > 0;
-        return new SourcePage(
+        return new RemotePage(
             [.. listing.Versions.Where(one => HasPrefix(one) && KeyRange.Compare(one.Key, position.After) > 0)],
             listing.Next is null || isPastPrefix ? null : position with { Markers = listing.Next })
         {
@@ -96,7 +96,7 @@ public sealed partial class RemoteStore : IDisposable
 
     /// <summary>A view of the same store with only its current objects, and without version IDs.</summary>
     public RemoteStore CurrentOnly()
-        => _currentOnly ??= new RemoteStore(Line) { IsCurrentOnly = true, AllowsUnsortedListings = AllowsUnsortedListings };
+        => _currentOnly ??= new RemoteStore(Connection) { IsCurrentOnly = true, AllowsUnsortedListings = AllowsUnsortedListings };
 
     /// <summary>The current version or delete marker of a key, read without a listing; null if there is none.</summary>
     public async Task<ListedVersion?> FindAsync(string bucket, string key, CancellationToken cancel)
@@ -122,7 +122,7 @@ public sealed partial class RemoteStore : IDisposable
 
             // MinIO reports no time for a delete marker.
             ModifiedMs = HttpDate.TryParse(response["Last-Modified"], out long ms) ? Math.Max(0, ms)
-                : Line.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+                : Connection.Time.GetUtcNow().ToUnixTimeMilliseconds(),
         };
         return RemoteListing.HasPlainNames(found)
             ? found
@@ -133,7 +133,7 @@ public sealed partial class RemoteStore : IDisposable
     public void Dispose()
     {
         _currentOnly?.Dispose();
-        Line.Dispose();
+        Connection.Dispose();
     }
 
     internal static bool IsBadName(RemoteResponse response)
@@ -147,7 +147,7 @@ public sealed partial class RemoteStore : IDisposable
         {
             listing = response.IsOk
                 ? RemoteListing.Read(response.Document, prefix, allowsMarker)
-                : throw Line.Refusal(response, $"list the bucket {bucket}");
+                : throw Connection.Refusal(response, $"list the bucket {bucket}");
             if (listing.WasUnsorted && !AllowsUnsortedListings)
                 throw new InvalidDataException("its keys are out of order");
         }
@@ -163,10 +163,10 @@ public sealed partial class RemoteStore : IDisposable
     }
 
     internal RemoteStoreException InvalidListing(string bucket, InvalidDataException error)
-        => Line.Unusable($"returns an invalid listing of the bucket {bucket}: {error.Message}", error);
+        => Connection.Unusable($"returns an invalid listing of the bucket {bucket}: {error.Message}", error);
 
     internal RemoteStoreException RepeatedPage(string bucket)
-        => Line.Unusable($"keeps returning the same page of the bucket {bucket}. Check its log");
+        => Connection.Unusable($"keeps returning the same page of the bucket {bucket}. Check its log");
 
     // The length of the text before its first path segment that is empty, "." or "..".
     private static int ValidPrefixLength(string text)
@@ -192,9 +192,9 @@ public sealed partial class RemoteStore : IDisposable
         }
 
         RemoteCall call = RemoteCall.Of(bucket, listed.Key).With("versionId", listed.IsNull ? null : listed.Id);
-        RemoteResponse response = await Line.SendAsync(call with { IsHead = true }, cancel);
+        RemoteResponse response = await Connection.SendAsync(call with { IsHead = true }, cancel);
         if (response.Status is 408 or 429 or >= 500)
-            throw Line.Refusal(response, $"read an object of the bucket {bucket}");
+            throw Connection.Refusal(response, $"read an object of the bucket {bucket}");
         if (response.IsOk && ETags.Bare(response["ETag"] ?? "") is var etag
             && RemoteListing.HasPlainNames(new ListedVersion { Etag = etag }))
             listed.Etag = etag;
@@ -218,27 +218,29 @@ public sealed partial class RemoteStore : IDisposable
         if (!IsCurrentOnly && _hasVersions.GetValueOrDefault(bucket, true))
         {
             RemoteCall all = call.With("versions").With("key-marker", position.Markers?.Key ?? start);
-            RemoteResponse response = await Line.SendAsync(all.With("version-id-marker", position.Markers?.Version), cancel);
+            RemoteResponse response = await Connection.SendAsync(
+                all.With("version-id-marker", position.Markers?.Version), cancel);
             if (response.Document?.Name == RemoteListing.OfVersions)
                 _hasVersions[bucket] = true;
             if (!response.IsUnsupported && response.Document?.Name != RemoteListing.OfObjects)
                 return response;
 
             // Falling back to ListObjectsV2 for a versioned bucket would silently lose its history.
-            RemoteResponse versioning = await Line.SendAsync(RemoteCall.Of(bucket).With("versioning"), cancel);
+            RemoteResponse versioning = await Connection.SendAsync(RemoteCall.Of(bucket).With("versioning"), cancel);
             bool isOff = versioning.IsUnsupported
                 || (versioning is { IsOk: true, Document: { } state } && state["Status"] is null);
             if (!isOff || _hasVersions.GetValueOrDefault(bucket))
             {
-                string reason = response.IsOk ? "its response is not an S3 version listing" : response.Words;
-                throw Line.Unusable($"does not list the versions of the bucket {bucket}: {reason}. You can {CurrentOnlyAdvice}");
+                string reason = response.IsOk ? "its response is not an S3 version listing" : response.Summary;
+                throw Connection.Unusable(
+                    $"does not list the versions of the bucket {bucket}: {reason}. You can {CurrentOnlyAdvice}");
             }
 
             _hasVersions[bucket] = false;
         }
 
         call = position.Markers is null ? call.With("start-after", start) : call.With("continuation-token", position.Markers.Key);
-        return await Line.SendAsync(call.With("list-type", "2"), cancel);
+        return await Connection.SendAsync(call.With("list-type", "2"), cancel);
     }
 
     // Prefix is the one sent to the store, which may be shorter than the caller's.

@@ -117,14 +117,14 @@ internal sealed class ReplicationClient(
                 $"refuses the key {row.KeyId}: it is unknown or revoked, or the secret is wrong. "
                 + "Issue a key at the remote with 's3d admin remote accept', and register it with 's3d admin remote set'"),
             (true, _) or (_, { Status: 408 or 429 or (>= 500 and not 501) })
-                => Fault(ReplicationFaultKind.Unreachable, $"responds with {response.Words}. Check its status and its log"),
+                => Fault(ReplicationFaultKind.Unreachable, $"responds with {response.Summary}. Check its status and its log"),
             (_, { Status: 407 })
                 => Fault(
                     ReplicationFaultKind.Unreachable,
                     $"is behind a proxy that responds with 407. {ProxyRoute.CredentialsAdvice}"),
             (_, { Status: >= 300 and < 400 }) => Fault(
                 ReplicationFaultKind.Unreachable,
-                $"responds with {response.Words}, and redirects are not followed. "
+                $"responds with {response.Summary}, and redirects are not followed. "
                 + "Give the final address with 's3d admin remote set'"),
             _ when response["Server"] == "Predastore" => Fault(
                 ReplicationFaultKind.Unsupported,
@@ -132,7 +132,7 @@ internal sealed class ReplicationClient(
                 + "Upgrade it, and give the address of its S3 port without a bucket"),
             _ => Fault(
                 ReplicationFaultKind.Unsupported,
-                $"responds with {response.Words}, so it is not a Predastore that accepts replication. Correct the address, "
+                $"responds with {response.Summary}, so it is not a Predastore that accepts replication. Correct the address, "
                 + "or use an S3 access key"),
         };
 

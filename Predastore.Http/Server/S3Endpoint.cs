@@ -110,7 +110,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         options.LinkStore?.Audit.NotePublicAcl = gate.PublicAcls.NoteIncoming;
         gate.LinkTargets = ends is null ? null : ends.Sender.TargetOf;
         var linkDoor = new ReplicationEndpoint(
-            gate, ends is null ? null : ends.Receiver.HandleAsync, site is null ? options.SiteCalls : site.AnswerAsync);
+            gate, ends is null ? null : ends.Receiver.HandleAsync, site is null ? options.SiteCalls : site.HandleAsync);
         var keys = new KeyUse(gate);
         WebApplication app = builder.Build();
         var logs = new BucketLogs(

@@ -45,9 +45,9 @@ public sealed class SiteService
     })
     { FirstPause = ReadyPoll, Tolerates = error => error is StoreException };
 
-    internal Task<ReplicationResponse> AnswerAsync(
+    internal Task<ReplicationResponse> HandleAsync(
         ReplicationKeyRow key, ReplicationRequest request, Stream _, CancellationToken cancel)
-        => _receiver.AnswerAsync(key, request.Site, cancel);
+        => _receiver.HandleAsync(key, request.Site, cancel);
 
     /// <summary>Holds a write until the startup check is done, because this node may belong to a deposed primary.</summary>
     internal async ValueTask AwaitStartupCheckAsync(CancellationToken cancel)

@@ -14,7 +14,7 @@ public interface IS3TargetStore : IDisposable
     Task<S3TargetBucket> BucketAsync(string bucket, CancellationToken cancel);
 
     /// <summary>As <see cref="IMigrationSource.ListAsync"/>.</summary>
-    Task<SourcePage> ListAsync(string bucket, string prefix, string after, object? next, CancellationToken cancel);
+    Task<RemotePage> ListAsync(string bucket, string prefix, string after, object? next, CancellationToken cancel);
 
     /// <summary>
     /// A version or delete marker without its tags, and with its id in <c>ForeignId</c>; null if there is none. <c>SseS3</c> is

@@ -103,7 +103,7 @@ internal sealed class KeyAliases(S3TargetKey key)
     // A listing shows keys as they are stored. A delete marker has no label, so the version below it identifies its key.
     private async Task<bool> IsListedForOtherKeyAsync()
     {
-        SourcePage page = await Context.Client.ListAsync(Context.View.Stream.Target, key.Key, "", null, Context.Cancel)
+        RemotePage page = await Context.Client.ListAsync(Context.View.Stream.Target, key.Key, "", null, Context.Cancel)
             .ConfigureAwait(false);
         List<ListedVersion> listed = [.. page.Versions.Where(listedVersion => listedVersion.Key == key.Key)];
         if (listed.Count == 0)

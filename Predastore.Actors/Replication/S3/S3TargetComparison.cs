@@ -15,7 +15,7 @@ internal sealed class S3TargetComparison(S3TargetContext context, ReplicatedRang
 
     private readonly Queue<ListedVersion> _listed = [];
     private readonly string _after = S3TargetKey.KeyAt(range.After), _until = S3TargetKey.KeyAt(range.Until);
-    private SourcePage? _page;
+    private RemotePage? _page;
     private int _listedCount;
 
     public async Task<ComparisonResult> RunAsync()

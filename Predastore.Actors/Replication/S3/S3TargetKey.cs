@@ -62,7 +62,7 @@ internal sealed record S3TargetKey(S3TargetContext Context, string Key)
     public async Task<List<ListedVersion>> ListedAsync()
     {
         List<ListedVersion> listed = [];
-        SourcePage? page = null;
+        RemotePage? page = null;
         do
         {
             page = await Context.Client.ListAsync(Context.View.Stream.Target, Key, "", page?.Next, Context.Cancel)

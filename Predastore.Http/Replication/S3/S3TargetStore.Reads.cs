@@ -33,7 +33,7 @@ public sealed partial class S3TargetStore
     /// <inheritdoc/>
     public async Task<Stream> ReadAsync(string bucket, VersionRow head, CancellationToken cancel)
     {
-        var version = new SourceVersion(
+        var version = new RemoteVersion(
             bucket, new ListedVersion { Key = head.Key, Id = head.ForeignId, Size = head.Size, Etag = head.Etag }, false);
         return new GuardedBody(await GuardAsync(_reader.ReadAsync(version, 0, (long)head.Size, cancel)));
     }

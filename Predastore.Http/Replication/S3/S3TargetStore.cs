@@ -23,7 +23,7 @@ public sealed partial class S3TargetStore : IS3TargetStore
     internal S3TargetStore(RemoteRow row, RemoteSecrets secret, RemoteConnection connection, Func<IPAddress, bool> isRefused)
         => (_reader, _writer) = (new RemoteStore(connection), new S3TargetWriter(row, secret, connection, isRefused));
 
-    private RemoteConnection Line => _reader.Line;
+    private RemoteConnection Connection => _reader.Connection;
 
     /// <summary>Connects only when the first request is sent.</summary>
     /// <exception cref="ReplicationException">This node cannot unwrap the secret.</exception>
@@ -53,7 +53,7 @@ public sealed partial class S3TargetStore : IS3TargetStore
     }
 
     /// <inheritdoc/>
-    public Task<SourcePage> ListAsync(string bucket, string prefix, string after, object? next, CancellationToken cancel)
+    public Task<RemotePage> ListAsync(string bucket, string prefix, string after, object? next, CancellationToken cancel)
         => GuardAsync(_reader.ListAsync(bucket, prefix, after, next, PageEntries, cancel));
 
     /// <inheritdoc/>
@@ -88,8 +88,8 @@ public sealed partial class S3TargetStore : IS3TargetStore
     internal S3TargetRefusalException RefusalOf(RemoteResponse response, string what)
     {
         RemoteStoreException described = response.Code.Length > 0 || response.Status == 403
-            ? Line.Refusal(response, what)
-            : Line.Unusable($"does not {what}: {response.Words}");
+            ? Connection.Refusal(response, what)
+            : Connection.Unusable($"does not {what}: {response.Summary}");
         return new S3TargetRefusalException(FaultOf(response), described.Message) { Rejection = ObjectionOf(response) };
     }
 
@@ -115,7 +115,7 @@ public sealed partial class S3TargetStore : IS3TargetStore
     {
         { Code: "NoSuchBucket" } => ReplicationFaultKind.NoBucket,
         { Status: 507 } => ReplicationFaultKind.Quota,
-        _ when response.Words.Contains("quota", StringComparison.OrdinalIgnoreCase) => ReplicationFaultKind.Quota,
+        _ when response.Summary.Contains("quota", StringComparison.OrdinalIgnoreCase) => ReplicationFaultKind.Quota,
         _ when response.Code.Contains("KMS", StringComparison.OrdinalIgnoreCase) => ReplicationFaultKind.Key,
         { Code: "RequestTimeTooSkewed" } => ReplicationFaultKind.Clock,
         { Status: 401 or 403 } => ReplicationFaultKind.Denied,
@@ -131,7 +131,7 @@ public sealed partial class S3TargetStore : IS3TargetStore
         { Code: "MetadataTooLarge" } => Rejection.MetadataSize,
         { Code: "InvalidTag" } => Rejection.Tag,
         { Code: "InvalidPart" or "EntityTooSmall" } => Rejection.Parts,
-        { Status: 400 or 501 } when response.Words.Contains("x-amz-tagging", StringComparison.OrdinalIgnoreCase)
+        { Status: 400 or 501 } when response.Summary.Contains("x-amz-tagging", StringComparison.OrdinalIgnoreCase)
             => Rejection.Tagging,
         { Code: "InvalidArgument" or "InvalidRequest" or "BadRequest" or "InvalidRedirectLocation" or "UnsupportedArgument" }
             or { Code: "NotImplemented" or "XNotImplemented" or "RequestHeaderSectionTooLarge" } or { Status: 431 or 501 }
@@ -139,20 +139,21 @@ public sealed partial class S3TargetStore : IS3TargetStore
         _ => Rejection.None,
     };
 
-    private Task<RemoteResponse> AskAsync(RemoteCall call, CancellationToken cancel) => GuardAsync(Line.SendAsync(call, cancel));
+    private Task<RemoteResponse> AskAsync(RemoteCall call, CancellationToken cancel)
+        => GuardAsync(Connection.SendAsync(call, cancel));
 
     private ReplicationException Unusable(RemoteResponse response, string what)
     {
         if (response.Code == "NoSuchBucket")
         {
             string problem = $"cannot {what}, because it has no such bucket. Create the target bucket";
-            return new ReplicationException(ReplicationFaultKind.NoBucket, Line.Unusable(problem).Message);
+            return new ReplicationException(ReplicationFaultKind.NoBucket, Connection.Unusable(problem).Message);
         }
 
         ReplicationFaultKind fault = FaultOf(response);
         if (fault == ReplicationFaultKind.Unsupported)
             fault = ReplicationFaultKind.Unreachable;
-        return new ReplicationException(fault, Line.Refusal(response, what).Message);
+        return new ReplicationException(fault, Connection.Refusal(response, what).Message);
     }
 
     private async Task<RemoteResponse> RequireBucketAsync(string bucket, CancellationToken cancel)
@@ -178,7 +179,7 @@ public sealed partial class S3TargetStore : IS3TargetStore
     private string Plain(string text) => RemoteListing.IsPlain(text, 1024)
         ? text
         : throw new ReplicationException(
-            ReplicationFaultKind.Unsupported, Line.Unusable("returns an id or ETag that is too long or not ASCII").Message);
+            ReplicationFaultKind.Unsupported, Connection.Unusable("returns an id or ETag that is too long or not ASCII").Message);
 
     private string IdOf(RemoteResponse response)
         => response["x-amz-version-id"] is { Length: > 0 } id ? Plain(id) : VersionId.Null;

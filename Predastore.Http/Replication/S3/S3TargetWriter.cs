@@ -39,7 +39,7 @@ internal sealed class S3TargetWriter : IDisposable
     public async Task<RemoteResponse> SendAsync(
         HttpMethod method, RemoteCall call, Stream body, long size, CancellationToken cancel)
     {
-        TimeSpan timeout = _connection.Patience * (method == HttpMethod.Post ? PostTimeoutFactor : 1);
+        TimeSpan timeout = _connection.ResponseTimeout * (method == HttpMethod.Post ? PostTimeoutFactor : 1);
         using var timer = new CancellationTokenSource(timeout, _connection.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancel, timer.Token);
 

@@ -186,7 +186,7 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
             throw new ReplicationException(ReplicationFaultKind.Denied, "The key is revoked.");
 
         return request.Site is { } call
-            ? new SiteReceiver(Parts).AnswerAsync(key, call, cancel)
+            ? new SiteReceiver(Parts).HandleAsync(key, call, cancel)
             : new ReplicationReceiver(Store, Store).HandleAsync(key, request, body ?? Stream.Null, cancel);
     }
 

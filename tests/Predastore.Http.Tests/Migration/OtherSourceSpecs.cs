@@ -19,7 +19,7 @@ namespace Predastore.Http.Tests.Migration;
 public sealed class OtherSourceSpecs
 {
     private const string Unpacked = "the text, unpacked", Token = "<NextContinuationToken>t</NextContinuationToken>";
-    private static readonly SourceVersion Version =
+    private static readonly RemoteVersion Version =
         new("b", new ListedVersion { Key = "k", Id = "v", Etag = "e", Size = 5 }, false);
 
     /// <summary>Tested only against a mock of R2 and Google Cloud Storage.</summary>
@@ -76,7 +76,7 @@ public sealed class OtherSourceSpecs
         using var store = new ScriptedStore(head => Asks(head, "versions") ? Answer(200, page) : objects(head));
 
         ListedVersion listed = (await store.Client.ListAsync("b", "", "", null, 9, default)).Versions.Single();
-        SourceObject found = await store.Client.OpenAsync(new SourceVersion("b", listed, false), withBytes: false, default);
+        RemoteObject found = await store.Client.OpenAsync(new RemoteVersion("b", listed, false), withBytes: false, default);
         Assert.Equal((etag, (ulong)size), (listed.Etag, found.Headers.Size));
     }
 
@@ -88,7 +88,7 @@ public sealed class OtherSourceSpecs
     public async Task Restored_object_should_leave_its_archive_class_and_say_so(string there, string here)
     {
         using var store = new ScriptedStore(Usual(_ => Answer(200, "hello", "ETag: e", $"x-amz-storage-class: {there}")));
-        SourceObject found = await store.Client.OpenAsync(Version, withBytes: false, default);
+        RemoteObject found = await store.Client.OpenAsync(Version, withBytes: false, default);
         Assert.Equal((here, here != there),
             (found.Headers.Attributes.StorageClass, found.Loss.Contains(there, StringComparison.Ordinal)));
     }

@@ -12,7 +12,7 @@ namespace Predastore.Http.Tests.Remotes;
 public sealed class RemoteStoreSpecs
 {
     private const string Tag = "ETag: \"e\"", NoTags = "<Tagging><TagSet/></Tagging>";
-    private static readonly SourceVersion Version =
+    private static readonly RemoteVersion Version =
         new("b", new ListedVersion { Key = "k", Id = "v", Etag = "e", Size = 5 }, false);
 
     [Theory]
@@ -33,7 +33,7 @@ public sealed class RemoteStoreSpecs
             "x-amz-checksum-crc32: AAAAAQ==-2", "x-amz-server-side-encryption: aws:kms")));
         (await store.Client.OpenAsync(Version, withBytes: true, default)).Body!.Dispose();
         store.Requests.Clear();
-        SourceObject found = await store.Client.OpenAsync(Version, withBytes: true, default);
+        RemoteObject found = await store.Client.OpenAsync(Version, withBytes: true, default);
         Assert.Equal("hello", await TextAsync(found.Body!));
         Assert.DoesNotContain(store.Requests, request => !request.EndsWith("versionId=v", StringComparison.Ordinal));
         Assert.Equal(
@@ -118,7 +118,7 @@ public sealed class RemoteStoreSpecs
         int tries = 0;
         using var flaky = new ScriptedStore(_ => ++tries < 3 ? Error(503, "SlowDown") : Answer(200, Page("a")));
         Assert.Single((await flaky.Client.ListAsync("b", "", "", null, 9, default)).Versions);
-        using var silent = new ScriptedStore(_ => null, patience: TimeSpan.FromMilliseconds(50));
+        using var silent = new ScriptedStore(_ => null, timeout: TimeSpan.FromMilliseconds(50));
         Assert.Contains(
             "too slow", (await FaultAsync(silent.Client.FindAsync("b", "k", default))).Message, StringComparison.Ordinal);
     }
@@ -143,7 +143,7 @@ public sealed class RemoteStoreSpecs
         using var store = new ScriptedStore(head => Asks(head, "versions") ? Error(501, "NotImplemented")
             : Asks(head, "versioning") ? Answer(200, $"<VersioningConfiguration>{status}</VersioningConfiguration>")
             : Answer(200, Page("a").Replace("ListVersionsResult", "ListBucketResult").Replace("Version>", "Contents>")));
-        Task<SourcePage> listing = store.Client.ListAsync("b", "", "", null, 9, default);
+        Task<RemotePage> listing = store.Client.ListAsync("b", "", "", null, 9, default);
         if (status.Length == 0)
             Assert.Equal("null", (await listing).Versions.Single().Id);
         else
@@ -169,7 +169,7 @@ public sealed class RemoteStoreSpecs
                 : Answer(200, Page([.. ((string[])["a/.b", "a/c", "a/d", "b"])
                     .Where(key => key.StartsWith(start, StringComparison.Ordinal) && string.CompareOrdinal(key, marker) > 0)]));
         });
-        SourcePage page = await store.Client.ListAsync("b", prefix, after, null, 9, default);
+        RemotePage page = await store.Client.ListAsync("b", prefix, after, null, 9, default);
         Assert.Equal(wanted, string.Join(' ', page.Versions.Select(version => version.Key)));
     }
 
@@ -181,7 +181,7 @@ public sealed class RemoteStoreSpecs
         using var store = new ScriptedStore(head => Asks(head, "attributes")
             ? Answer(200, "<GetObjectAttributesResponse><ObjectParts/></GetObjectAttributesResponse>")
             : Answer(206, "", "ETag: e-2", $"Content-Length: {(head.Contains("partNumber=1") ? first : 2)}"));
-        SourceVersion version = Version with { Listed = new ListedVersion(Version.Listed) { Etag = "e-2" } };
+        RemoteVersion version = Version with { Listed = new ListedVersion(Version.Listed) { Etag = "e-2" } };
         Assert.Equal(wanted, string.Join(' ', (await store.Client.PartsAsync(version, default)).Select(part => part.Size)));
     }
 
@@ -199,8 +199,8 @@ public sealed class RemoteStoreSpecs
     {
         using var aws = new ScriptedStore(_ => Answer(404, "", "Server: AmazonS3"));
         using var proxied = new ScriptedStore(_ => Answer(404, "", "Server: nginx", "X-Minio-Error-Code: NoSuchKey"));
-        Assert.False(await new SourceSettings(aws.Client.Line).IsMinioAsync("b", default));
-        Assert.True(await new SourceSettings(proxied.Client.Line).IsMinioAsync("b", default));
+        Assert.False(await new SourceSettings(aws.Client.Connection).IsMinioAsync("b", default));
+        Assert.True(await new SourceSettings(proxied.Client.Connection).IsMinioAsync("b", default));
     }
 
     internal static bool Asks(string head, string name)

@@ -17,16 +17,16 @@ internal sealed class ScriptedStore : IDisposable
 
     /// <param name="answer">Gets the head of a request. After null the store stays silent.</param>
     /// <param name="isRefused">The addresses that the client does not connect to.</param>
-    /// <param name="patience">Of the client.</param>
-    public ScriptedStore(Func<string, string?> answer, Func<IPAddress, bool>? isRefused = null, TimeSpan? patience = null)
+    /// <param name="timeout">Of the client.</param>
+    public ScriptedStore(Func<string, string?> answer, Func<IPAddress, bool>? isRefused = null, TimeSpan? timeout = null)
     {
         _answer = answer;
         _listener.Start();
         var row = new RemoteRow { Name = "old", Address = $"http://{_listener.LocalEndpoint}", Region = "here", KeyId = "key" };
         Client = new RemoteStore(new RemoteConnection(row, "secret", TimeProvider.System, isRefused ?? AddressFilter.IsLinkLocal)
         {
-            Pause = TimeSpan.Zero,
-            Patience = patience ?? TimeSpan.FromMinutes(1),
+            RetryDelay = TimeSpan.Zero,
+            ResponseTimeout = timeout ?? TimeSpan.FromMinutes(1),
         })
         {
             AllowsUnsortedListings = true,

@@ -69,7 +69,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
             {
                 // Otherwise a migration would report these settings as lost, and go on.
                 RemoteStoreException error = await Assert.ThrowsAsync<RemoteStoreException>(
-                    () => new SourceSettings(store.Line).SettingsAsync(bucket, Assert.Fail, default));
+                    () => new SourceSettings(store.Connection).SettingsAsync(bucket, Assert.Fail, default));
                 Assert.Contains("which has expired: ", error.Message, StringComparison.Ordinal);
                 Assert.DoesNotContain(first.SessionToken!, error.Message, StringComparison.Ordinal);
             }
@@ -161,9 +161,9 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
 
         await RefusedAsync(remote with { Proxy = via with { Credentials = "proxy-user:wrong" } }, "--proxy-credentials-file");
         if (proxyHasTls)
-            await RefusedAsync(remote with { Proxy = via with { Ca = null } }, "Name its CA with --proxy-ca");
+            await RefusedAsync(remote with { Proxy = via with { Ca = null } }, "Specify its CA with --proxy-ca");
         if (storeHasTls)
-            await RefusedAsync(remote with { Ca = ca.CertificatePem }, "Name its CA with --ca");
+            await RefusedAsync(remote with { Ca = ca.CertificatePem }, "Specify its CA with --ca");
         await SetAsync(remote);
         await WriteAndReadAsync();
         Assert.NotEmpty(proxy.Requests);
@@ -194,7 +194,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
         using var proxy = new ForwardProxy(_gateway.Plain);
         var row = new RemoteRow { Name = "far", Address = address, Proxy = new RemoteProxy { Address = proxy.Url } };
         using var line = new RemoteConnection(
-            row, "s", TimeProvider.System, IPAddress.Parse(refused).Equals) { Pause = TimeSpan.Zero };
+            row, "s", TimeProvider.System, IPAddress.Parse(refused).Equals) { RetryDelay = TimeSpan.Zero };
         RemoteStoreException error = await Assert.ThrowsAsync<RemoteStoreException>(
             () => line.SendAsync(new RemoteCall("/"), default));
         Assert.Contains("link-local", error.Message, StringComparison.Ordinal);
@@ -223,7 +223,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
         await RefusedAsync(new RemoteChange("far") { SessionToken = "a" }, "--key-id and --secret-file");
         await RefusedAsync(remote with { VirtualHost = true }, "needs an address with a host name");
         await RefusedAsync(remote with { KeyId = ReplicationGateway.Site.Id, RequesterPays = true }, "does not support");
-        await RefusedAsync(Plain with { Proxy = proxy }, "its proxy http://127.0.0.1:1 fails: nothing listens there");
+        await RefusedAsync(Plain with { Proxy = proxy }, "its proxy http://127.0.0.1:1 fails: the connection was refused");
 
         _gateway.Store.FeatureLevel = Feature.RemoteOptions - 1;
         await RefusedAsync(remote with { Proxy = proxy }, "being upgraded");

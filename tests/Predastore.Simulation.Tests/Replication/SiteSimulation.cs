@@ -41,7 +41,7 @@ internal sealed class SiteSimulation : TwoClusters
     public override Task<ReplicationResponse> AnswerAsync(
         SimNode gate, ReplicationKeyRow key, ReplicationRequest request, Stream body)
         => request.Site is { } call
-            ? new SiteReceiver(PartsOf(gate)).AnswerAsync(key, call, CancellationToken.None)
+            ? new SiteReceiver(PartsOf(gate)).HandleAsync(key, call, CancellationToken.None)
             : base.AnswerAsync(gate, key, request, body);
 
     public override void Dispose()

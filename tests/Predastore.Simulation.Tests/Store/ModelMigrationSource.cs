@@ -78,7 +78,7 @@ internal sealed class SourceBuckets
         return Of(bucket, key)[0];
     }
 
-    public SourcePage List(string bucket, string prefix, string after, object? next, int limit)
+    public RemotePage List(string bucket, string prefix, string after, object? next, int limit)
     {
         (string Key, string Id)? marker = ((string, string)?)next;
         List<ListedVersion> page = [];
@@ -92,12 +92,12 @@ internal sealed class SourceBuckets
                 key == marker?.Key ? versions.FindIndex(one => one.Listed.Id == marker.Value.Id) + 1 : 0))
             {
                 if (page.Count == Math.Min(limit, PageMax))
-                    return new SourcePage(page, (page[^1].Key, page[^1].Id));
+                    return new RemotePage(page, (page[^1].Key, page[^1].Id));
                 page.Add(entry.Listed.Clone());
             }
         }
 
-        return new SourcePage(page, null);
+        return new RemotePage(page, null);
     }
 
     /// <summary>Backwards, and with tokens that are no keys.</summary>
@@ -110,7 +110,7 @@ internal sealed class SourceBuckets
         return new VerificationPage(page, page.Length == PageMax ? cursor + "+" : "");
     }
 
-    public SourceEntry Require(SourceVersion version)
+    public SourceEntry Require(RemoteVersion version)
     {
         SourceEntry entry = Of(version.Bucket, version.Listed.Key)
             .Find(one => one.Listed.Id == version.Listed.Id && one.Listed.Etag == version.Listed.Etag)
@@ -140,7 +140,7 @@ internal sealed class ModelMigrationSource(SourceBuckets buckets, Func<Task> tra
     /// <summary>May change bytes on their way.</summary>
     public Func<byte[], byte[]> Damage { get; set; } = static bytes => bytes;
 
-    public Task<SourcePage> ListAsync(
+    public Task<RemotePage> ListAsync(
         string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)
         => AskAsync(() => buckets.List(bucket, prefix, after, next, limit), cancel);
 
@@ -152,8 +152,8 @@ internal sealed class ModelMigrationSource(SourceBuckets buckets, Func<Task> tra
     public Task<ListedVersion?> FindAsync(string bucket, string key, CancellationToken cancel)
         => AskAsync(() => buckets.Of(bucket, key).FirstOrDefault()?.Listed.Clone(), cancel);
 
-    public Task<SourceObject> OpenAsync(SourceVersion version, bool withBytes, CancellationToken cancel) => AskAsync(
-        () => new SourceObject(buckets.Require(version).Headers.Clone())
+    public Task<RemoteObject> OpenAsync(RemoteVersion version, bool withBytes, CancellationToken cancel) => AskAsync(
+        () => new RemoteObject(buckets.Require(version).Headers.Clone())
         {
             HasOpaqueEtag = buckets.Require(version).HasOpaqueEtag,
             Body = withBytes ? new MemoryStream(Damage(buckets.Require(version).Body)) : null,
@@ -161,13 +161,13 @@ internal sealed class ModelMigrationSource(SourceBuckets buckets, Func<Task> tra
         cancel);
 
     // The numbers have gaps.
-    public Task<IReadOnlyList<PartRow>> PartsAsync(SourceVersion version, CancellationToken cancel)
+    public Task<IReadOnlyList<PartRow>> PartsAsync(RemoteVersion version, CancellationToken cancel)
         => AskAsync<IReadOnlyList<PartRow>>(
         () => [.. buckets.Require(version)
             .Parts.Select((part, i) => new PartRow { Number = (uint)((2 * i) + 1), Size = (ulong)part.Length })],
         cancel);
 
-    public Task<Stream> ReadAsync(SourceVersion version, long offset, long length, CancellationToken cancel) => AskAsync<Stream>(
+    public Task<Stream> ReadAsync(RemoteVersion version, long offset, long length, CancellationToken cancel) => AskAsync<Stream>(
         () => new MemoryStream(Damage([.. buckets.Require(version).Body.Skip((int)offset).Take((int)length)])), cancel);
 
     private async Task<T> AskAsync<T>(Func<T> answer, CancellationToken cancel)

@@ -42,22 +42,24 @@ internal static class SiteLines
     }
 
     /// <summary>What a failover to this site may lose; null in the roles that cannot fail over.</summary>
-    public static string? FailoverRisk(SiteStatus site) => site.Role is "none" or "primary" or "draining" ? null : string.Join(
-        Environment.NewLine,
-        [
-            site switch
-            {
-                { Role: "former" } => "This site is missing every write that the other site accepted since it became primary.",
-                { CompleteUntil: { } until }
-                    => $"Recovery point: this site has every write that the primary acknowledged "
-                        + $"before {TimeText.Format(until)}. "
-                        + "Later writes may be missing, in any order.",
-                _ => "This site has no recovery point, because it was never complete. Any object may be missing.",
-            },
-            .. site.Warnings.Select(warning => $"Warning: {SafeText.Line(warning)}"),
-            $"Continue only if clients can no longer write to {site.Address}. "
-                + "If that site is still running, run 's3d admin site switchover' on it instead, which loses no data.",
-        ]);
+    public static string? FailoverRisk(SiteStatus site)
+        => site.Role is SiteRoles.None or SiteRoles.Primary or SiteRoles.Draining ? null : string.Join(
+            Environment.NewLine,
+            [
+                site switch
+                {
+                    { Role: SiteRoles.Former }
+                        => "This site is missing every write that the other site accepted since it became primary.",
+                    { CompleteUntil: { } until }
+                        => $"Recovery point: this site has every write that the primary acknowledged "
+                            + $"before {TimeText.Format(until)}. "
+                            + "Later writes may be missing, in any order.",
+                    _ => "This site has no recovery point, because it was never complete. Any object may be missing.",
+                },
+                .. site.Warnings.Select(warning => $"Warning: {SafeText.Line(warning)}"),
+                $"Continue only if clients can no longer write to {site.Address}. "
+                    + "If that site is still running, run 's3d admin site switchover' on it instead, which loses no data.",
+            ]);
 
     public static string? LeaveRisk(SiteStatus site) => site.Role == SiteRoles.None
         ? null

@@ -62,7 +62,7 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
 
     public Task<S3TargetBucket> BucketAsync(string bucket, CancellationToken cancel) => CallAsync("bucket", () => State);
 
-    public Task<SourcePage> ListAsync(string bucket, string prefix, string after, object? next, CancellationToken cancel)
+    public Task<RemotePage> ListAsync(string bucket, string prefix, string after, object? next, CancellationToken cancel)
         => CallAsync("list", () =>
     {
         ListedVersion[] lines = next as ListedVersion[] ??
@@ -72,7 +72,7 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
                 .OrderBy(row => row.Key, StringComparer.Ordinal)
                 .Select(row => ListedVersion.Of(new VersionRow(row) { Position = new Position() })),
         ];
-        return new SourcePage([.. lines.Take(PageLines)], lines.Length > PageLines ? lines[PageLines..] : null);
+        return new RemotePage([.. lines.Take(PageLines)], lines.Length > PageLines ? lines[PageLines..] : null);
     });
 
     public Task<VersionRow?> HeadAsync(S3TargetObjectName name, CancellationToken cancel)

@@ -71,6 +71,6 @@ public sealed class RejectingTargetSpecs
     private static S3TargetStore Open(ScriptedStore target)
     {
         var row = new RemoteRow { Name = "far", Address = target.Address, Region = "here", KeyId = "key" };
-        return new(row, "secret", target.Client.Line, AddressFilter.IsLinkLocal);
+        return new(row, "secret", target.Client.Connection, AddressFilter.IsLinkLocal);
     }
 }
