@@ -75,14 +75,16 @@ public sealed partial class DocumentLinkSpecs
             .Select(match => match.Groups["target"].Value).Where(target => !target.Contains(':', StringComparison.Ordinal));
 
     private static IEnumerable<string> AnchorsIn(string markdown) => Heading().Matches(CodeBlock().Replace(markdown, ""))
-        .Select(match => Punctuation().Replace(Link().Replace(match.Groups[1].Value, ""), "").ToLowerInvariant().Replace(' ', '-'))
+        .Select(match => Punctuation().Replace(Link().Replace(match.Groups[1].Value, ""), ""))
+        .Select(title => title.ToLowerInvariant().Replace(' ', '-'))
         .GroupBy(anchor => anchor)
         .SelectMany(same => same.Select((anchor, index) => index == 0 ? anchor : $"{anchor}-{index}"));
 
     // A directory with _predastore in it holds the data of a server that was started in the clone.
     private static IEnumerable<string> Files(string folder) => Directory.EnumerateFiles(folder).Concat(
         Directory.EnumerateDirectories(folder)
-            .Where(child => !GeneratedFolders.Contains(Path.GetFileName(child)) && !Path.Exists(Path.Combine(child, "_predastore")))
+            .Where(child => !GeneratedFolders.Contains(Path.GetFileName(child)))
+            .Where(child => !Path.Exists(Path.Combine(child, "_predastore")))
             .SelectMany(Files));
 
     [GeneratedRegex("^ *```.*?^ *```", RegexOptions.Multiline | RegexOptions.Singleline)]

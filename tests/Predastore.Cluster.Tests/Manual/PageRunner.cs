@@ -17,10 +17,10 @@ internal sealed partial class PageRunner(string page, ITestOutputHelper output) 
 
     public PageShell Shell { get; } = new();
 
-    /// <summary>Text of the page, such as an address, and what the test uses instead. It applies to commands and output.</summary>
+    /// <summary>Text in commands and output, such as an address, and what the test uses instead.</summary>
     public Dictionary<string, string> Replacements { get; } = [];
 
-    /// <summary>Patterns of output that differs between runs, such as generated keys. Dates and times are always ignored.</summary>
+    /// <summary>Patterns of output that differs between runs, such as keys. Dates and times are always ignored.</summary>
     public List<string> Varying { get; } = [];
 
     /// <summary>The text of a page below <c>docs</c>.</summary>
@@ -49,7 +49,7 @@ internal sealed partial class PageRunner(string page, ITestOutputHelper output) 
         return WaitForOutputAsync(step, async () => (await Shell.RunAsync(step.Commands)).Output);
     }
 
-    /// <summary>Starts a block that keeps running, such as a server, and waits until it has printed what the page shows.</summary>
+    /// <summary>Starts a block that keeps running, such as a server, and waits for the output that the page shows.</summary>
     public async Task StartAsync(string words)
     {
         PageStep step = Take(words);
@@ -95,7 +95,8 @@ internal sealed partial class PageRunner(string page, ITestOutputHelper output) 
         string actual = "";
         try
         {
-            await Poll.UntilAsync(async () => MissingLine(step, actual = await read()) is null, PageShell.Limit, interval: Interval);
+            await Poll.UntilAsync(
+                async () => MissingLine(step, actual = await read()) is null, PageShell.Limit, interval: Interval);
         }
         catch (TimeoutException)
         {

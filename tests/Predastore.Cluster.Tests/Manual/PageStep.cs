@@ -25,8 +25,8 @@ internal sealed partial record PageStep(string Commands, string Output)
     }
 
     /// <summary>
-    /// Returns the first line of <paramref name="shown"/> that <paramref name="actual"/> lacks, or null. The lines must come in the
-    /// same order. A page may leave lines out, <c>...</c> stands for any text within a line, and column widths do not matter.
+    /// Returns the first line of <paramref name="shown"/> that <paramref name="actual"/> lacks, or null. Order matters, but
+    /// column widths do not. A page may leave lines out, and <c>...</c> stands for any text within a line.
     /// </summary>
     public static string? FirstMissingLine(string shown, string actual)
     {
