@@ -36,7 +36,7 @@ internal static class CommandLine
     public static async Task<int> RunAsync(string[] args, CommandContext context)
     {
         context = context with { Out = new TerminalWriter(context.Out), Error = new TerminalWriter(context.Error) };
-        ParseResult result = Create(context).Parse(args);
+        ParseResult result = Parse(Create(context), args);
         if (result.Errors is [ParseError first, ..])
             return Fail(context, ExitCode.Usage, $"{first.Message} (see '{HelpText.PathOf(result.CommandResult)} --help')");
         return await result.InvokeAsync(new InvocationConfiguration
@@ -75,6 +75,15 @@ internal static class CommandLine
             context.Error.WriteLine($"s3d: internal error: {(context.Environment("S3D_STACK") is null ? OneLine(detail) : detail)}");
             return (int)ExitCode.Failed;
         }
+    }
+
+    // The parser ends a list of values at the name of a subcommand. If that word is a directory, parse without the subcommand.
+    private static ParseResult Parse(RootCommand root, string[] args)
+    {
+        ParseResult result = root.Parse(args);
+        while (RestoreCommand.RemoveMistakenSubcommand(result.CommandResult))
+            result = root.Parse(args);
+        return result;
     }
 
     private static int Fail(CommandContext context, ExitCode code, string message)

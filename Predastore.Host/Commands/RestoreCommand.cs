@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Predastore.Host.Config;
 using Predastore.Host.Restores;
 using Predastore.Host.Terminal;
@@ -49,6 +50,15 @@ internal static class RestoreCommand
         }));
         return command;
     }
+
+    /// <summary>
+    /// After <c>--from</c> or <c>--server</c> of the form without a subcommand, a word like <c>metadata</c> is a directory. If
+    /// the parser took it for one of the <see cref="RestoreModes"/>, this removes that subcommand and returns true.
+    /// </summary>
+    public static bool RemoveMistakenSubcommand(CommandResult parsed)
+        => parsed is { Parent: CommandResult { Command.Name: "restore" } restore, Command.Name: not ("object" or "cluster-file") }
+        && restore.Children.Any(child => child is OptionResult { Option.AllowMultipleArgumentsPerToken: true, Implicit: false })
+        && restore.Command.Subcommands.Remove(parsed.Command);
 
     private static StartupException Usage(string message) => new(message, ExitCode.Usage);
 }

@@ -48,6 +48,16 @@ public sealed class RestoreCommandSpecs : IDisposable
         Assert.Empty(Directory.GetFileSystemEntries(_root.Path));
     }
 
+    // The restore fails at its first argument, so it never opens the relative paths.
+    [Theory]
+    [InlineData("--node 1 --out @/db --from @/a metadata", "a does not exist")]
+    [InlineData("--from @/a node server --node 1 --out @/db", "a does not exist")]
+    [InlineData("--from @/a from-disks list-copies --node 1 --out @/db", "a does not exist")]
+    [InlineData("--from @/a --node 1 --server @/d1 server", "--server takes no --node")]
+    [InlineData("--from-disks --server @/d1 node metadata --node 1", "--server takes no --node")]
+    public async Task Flag_combination_should_take_a_directory_that_is_named_like_a_subcommand(string line, string expected)
+        => Assert.Contains(expected, (await RunAsync(line)).Text);
+
     private async Task<(int ExitCode, string Text)> RunAsync(string line)
     {
         using var output = new StringWriter();

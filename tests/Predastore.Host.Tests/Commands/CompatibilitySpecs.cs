@@ -34,6 +34,27 @@ public sealed class CompatibilitySpecs
         });
     }
 
+    // The parser ends a list of values at the name of a subcommand, so a new subcommand there breaks scripts.
+    [Fact]
+    public void Only_known_commands_should_have_both_subcommands_and_lists_of_values()
+    {
+        using var runner = new CommandRunner();
+
+        IEnumerable<string> found = Tree(CommandLine.Create(runner.Context))
+            .Where(command => command.Arguments.Count > 0 || command.Options.Any(option => option.AllowMultipleArgumentsPerToken))
+            .SelectMany(command => command.Subcommands.SelectMany(
+                child => child.Aliases.Append(child.Name).Select(name => $"{command.Name} {name}")));
+
+        Assert.Equal(
+            [
+                "grow finish", "restore cluster-file", "restore from-disks", "restore list-copies", "restore metadata",
+                "restore node", "restore object", "restore server",
+            ],
+            found.Order(StringComparer.Ordinal));
+
+        static IEnumerable<Command> Tree(Command command) => command.Subcommands.SelectMany(Tree).Append(command);
+    }
+
     [Fact]
     public void Status_json_should_keep_every_field_of_0_3_0()
     {
