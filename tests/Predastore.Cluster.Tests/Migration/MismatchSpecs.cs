@@ -22,6 +22,9 @@ public sealed class MismatchSpecs(ServerPair servers) : IClassFixture<ServerPair
             async () => JsonNode.Parse(await target.TypeAsync("admin move status --json"))!["buckets"]![0] is { } bucket
                 && (long)bucket["versions"]! == 2 && (long)bucket["versionsLeft"]! == 0,
             OneServer.Limit, "both objects are copied");
+
+        // The read reconciles the key. Otherwise a late scan after the cutover would rightly follow the deletion.
+        Assert.Equal("deleted", await servers.TargetS3.TextAsync(Bucket, "deleted"));
         await servers.SourceS3.DeleteObjectAsync(Bucket, "deleted");
 
         string refused = await target.TypeAsync("admin move finish --remote old --wait", exit: 6);
