@@ -23,7 +23,7 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
     private static readonly int Few = Math.Min(Versions, 10_000);
 
     [SkippableFact]
-    public async Task History_should_move_whole_through_kills()
+    public async Task History_should_migrate_completely_through_kills()
     {
         ChaosOptions.RequireLong();
         string? kept = Environment.GetEnvironmentVariable("MOVE_MINIO_FOLDER") is { Length: > 0 } folder
@@ -82,7 +82,7 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
-    public async Task Cut_without_any_bytes_should_fail_no_request_and_write_nothing_there()
+    public async Task Cutover_before_any_copy_should_fail_no_request_and_write_nothing_to_the_source()
     {
         ChaosOptions.RequireLong();
         using OtherStore minio = await OtherStore.MinioAsync();
@@ -124,7 +124,7 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
-    public async Task Repository_of_restic_should_be_sound_after_a_move_made_while_it_backed_up()
+    public async Task Restic_repository_should_be_intact_after_a_migration_during_a_backup()
     {
         ChaosOptions.RequireLong();
         string restic = OtherStore.Program("restic");

@@ -74,7 +74,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
     });
 
     [SkippableFact]
-    public Task Wrong_size_should_hold_the_move_until_it_is_mended() => RunAsync(100, async (cluster, move, proxy, minio) =>
+    public Task Wrong_size_should_block_the_migration_until_it_is_repaired() => RunAsync(100, async (cluster, move, proxy, minio) =>
     {
         using AmazonS3Client old = minio.Client();
         await old.WriteAsync(Bucket, "liar", new string('x', 777));
@@ -95,7 +95,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
     });
 
     [SkippableFact]
-    public Task Changes_under_the_walk_should_all_arrive() => RunAsync(2500, async (cluster, move, proxy, minio) =>
+    public Task Changes_during_the_scan_should_all_be_migrated() => RunAsync(2500, async (cluster, move, proxy, minio) =>
     {
         using AmazonS3Client old = minio.Client();
         await old.VersioningAsync(Bucket, VersionStatus.Enabled);

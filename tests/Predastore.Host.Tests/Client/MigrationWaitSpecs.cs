@@ -4,7 +4,7 @@ using Predastore.Http.Admin.Migration;
 namespace Predastore.Host.Tests.Client;
 
 /// <summary>When <c>s3d admin move finish --wait</c> ends. Each answer takes 20 seconds of a clock that the test owns.</summary>
-public sealed class MoveWaitSpecs
+public sealed class MigrationWaitSpecs
 {
     private static readonly MigratedBucket Finishing = new("a", "old", "finishing");
 
@@ -24,7 +24,7 @@ public sealed class MoveWaitSpecs
     [InlineData("away away away", null, "The store is away.")]
     [InlineData("on cancelled", null, "of a was cancelled")]
     [InlineData("on on", 30u, "within 30 s")]
-    public async Task Wait_should_end_when_the_move_ends_or_cannot(string answers, uint? seconds, string? failure)
+    public async Task Wait_should_end_when_the_migration_ends_or_cannot(string answers, uint? seconds, string? failure)
     {
         var cluster = new ScriptedAnswers(answers);
 
