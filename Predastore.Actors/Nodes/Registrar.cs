@@ -61,6 +61,7 @@ internal sealed class Registrar(
                 },
             },
             $"disk {identity.Number} ({folder})",
+            refusal => DiskRefusalAdvice.For(refusal, folder),
             cancel).ConfigureAwait(false);
         if (empty && (result.Storage.FormerUuids.Count > 0 || result.Storage.State == StorageState.StorageHealing))
             Log.DiskReplaced(log, identity.Number, folder);
@@ -99,7 +100,11 @@ internal sealed class Registrar(
     }
 
     /// <exception cref="NodeRefusedException">The cluster does not accept the command.</exception>
-    public async Task<CommandResult> RegisterAsync(Command command, string what, CancellationToken cancel)
+    public Task<CommandResult> RegisterAsync(Command command, string what, CancellationToken cancel)
+        => RegisterAsync(command, what, _ => "", cancel);
+
+    private async Task<CommandResult> RegisterAsync(
+        Command command, string what, Func<string, string> adviceFor, CancellationToken cancel)
     {
         SayRange(command);
         command.FeatureLevel = CommandLevel.Of(command);
@@ -114,7 +119,8 @@ internal sealed class Registrar(
                 return result.Code switch
                 {
                     ResultCode.ResultOk => result,
-                    ResultCode.ResultRefused => throw new NodeRefusedException($"the cluster refuses {what}: {result.Message}"),
+                    ResultCode.ResultRefused => throw new NodeRefusedException(
+                        $"the cluster refuses {what}: {result.Message}{adviceFor(result.Message)}"),
                     _ => throw new NodeRefusedException($"the cluster did not accept {what} ({result.Code}): {result.Message}"),
                 };
             }

@@ -27,6 +27,8 @@ internal sealed class ClusterFolder(string folder)
     /// <summary>True if the folder has a whole cluster: its cluster file is written last.</summary>
     public bool IsWhole => File.Exists(ConfigFile);
 
+    private string HighestIdsFile => Path.Combine(folder, "highest-ids");
+
     private HostFolders Hosts => new(this, _certificates);
 
     /// <summary>The folder of a host. An IPv6 address has colons, and <c>scp</c> takes what is before one for a host.</summary>
@@ -81,6 +83,7 @@ internal sealed class ClusterFolder(string folder)
                 MasterKeyFile.Create(KeyFile);
             Write(ClientFile, ClientText(file));
             MonitoringFolder.Make(MonitoringPath, file);
+            HighestIds.None.Including(file).Write(HighestIdsFile);
             Hosts.Refresh(file, text);
             Write(ConfigFile, text);
             return (planned, file);
@@ -98,13 +101,18 @@ internal sealed class ClusterFolder(string folder)
     {
         string old = ClusterFile.ReadText(ConfigFile);
         ClusterFile before = ClusterFile.Parse(old, ConfigFile);
-        string text = (growth with { Earlier = Hosts.ClusterFiles() }).Apply(old, before);
+        HighestIds recorded = HighestIds.Read(HighestIdsFile);
+        HighestIds used = Hosts.ClusterFiles().Append(before).Aggregate(recorded, (ids, one) => ids.Including(one));
+        string text = (growth with { Used = used }).Apply(old, before);
         ClusterFile file = Parse(text);
         Hosts.RequireRefreshable(file);
         _certificates.Fill(file, time);
         // Before the copies, or their new numbers would count as used after a crash.
         if (text != old)
             PrivateFile.Replace(ConfigFile, Encoding.UTF8.GetBytes(text));
+        // Also before the copies, which may be the last place that names a removed disk.
+        if (used.Including(file) is var highest && highest != recorded)
+            highest.Write(HighestIdsFile);
         MonitoringFolder.Refresh(MonitoringPath, file);
         return new GrowthSteps(before, file, Hosts.Refresh(file, text));
     }

@@ -18,10 +18,8 @@ internal sealed record ClusterGrowth
     /// <summary>Null to follow the recommendation, if the file has followed it so far.</summary>
     public (int Data, int Parity)? Shards { get; init; }
 
-    /// <summary>
-    /// Earlier versions of the file. A node number or storage id of a host that has left must not be used again.
-    /// </summary>
-    public IReadOnlyList<ClusterFile> Earlier { get; init; } = [];
+    /// <summary>Of earlier versions of the file. A removed node number or disk ID must not be used again.</summary>
+    public HighestIds Used { get; init; } = HighestIds.None;
 
     /// <summary>What <c>s3d setup</c> would choose for the hosts of a file.</summary>
     public static ClusterLayout Recommended(ClusterFile file) => LayoutFor([.. DiskCounts(file)]);
@@ -47,7 +45,7 @@ internal sealed record ClusterGrowth
                 "--witness is useful only with an even number of metadata replicas, "
                     + $"and the cluster has {file.Dbs.Count + replicas}");
 
-        uint node = Earlier.Append(file).Max(one => one.Nodes[^1]), id = Earlier.Append(file).Max(one => one.Storages[^1].Id);
+        (uint node, uint id) = Used.Including(file);
         bool isLocal = HostAddress.IsLoopback(known[0]);
         int control = file.Cluster.Port ?? file.Dbs[0].Address.Port, data = file.Nodes.Max(one => file.DataOf(one).Port);
         List<NewHost> hosts = [];

@@ -1,3 +1,4 @@
+using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Tests.Commands;
 using Xunit;
@@ -46,6 +47,64 @@ public sealed class GrowCommandSpecs : IDisposable
 
         await RunAsync("grow --host e");
         Assert.Equal((5u, 5u, 1, 1), (Now.Nodes[^1], Now.Storages[^1].Id, Now.Rs.Data, Now.Rs.Parity));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Id_of_a_removed_disk_should_not_be_used_again(bool hasRecord)
+    {
+        await RunAsync("setup --host a b c --disk /d1 /d2");
+        string without = File.ReadAllText(_temp["c/cluster.toml"]);
+        File.AppendAllText(
+            _temp["c/cluster.toml"], "\n[[storage]]\nid = 7\nnode = 1\nhost = \"a\"\nport = 9991\npath = \"/d3\"\n");
+        await RunAsync("grow");
+        // Older versions wrote no record.
+        if (!hasRecord)
+            File.Delete(_temp["c/highest-ids"]);
+        File.WriteAllText(_temp["c/cluster.toml"], without);
+        await RunAsync("grow");
+
+        await RunAsync("grow --host d");
+
+        Assert.Equal([8u, 9u], Now.StoragesOf(4).Select(disk => disk.Id));
+    }
+
+    [Fact]
+    public async Task Numbers_of_a_removed_host_should_not_be_used_again_without_its_directory()
+    {
+        await RunAsync("setup --host a b c d --shards 1+1");
+        string text = File.ReadAllText(_temp["c/cluster.toml"]);
+        File.WriteAllText(_temp["c/cluster.toml"], text[..text.LastIndexOf("[[storage]]", StringComparison.Ordinal)]);
+        Directory.Delete(_temp["c/hosts"], recursive: true);
+
+        await RunAsync("grow --host e");
+
+        Assert.Equal((5u, 5u), (Now.Nodes[^1], Now.Storages[^1].Id));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("node = 3\n")]
+    [InlineData("node = 3\ndisk = 4294967296\n")]
+    public async Task Damaged_record_of_ids_should_be_refused(string record)
+    {
+        await RunAsync("setup --host a b c");
+        _temp.Write("c/highest-ids", record);
+
+        Assert.NotEqual(0, await _runner.RunAsync("grow", "--out", _temp["c"], "--host", "d"));
+
+        Assert.Contains("highest-ids is damaged; it needs the lines", _runner.Error.ToString());
+        Assert.Equal(3, Now.Nodes.Count);
+    }
+
+    [Fact]
+    public void Refusal_of_a_removed_id_should_say_what_to_do()
+    {
+        string advice = DiskRefusalAdvice.For("storage id 7 was removed from the cluster: use a new id", "/d1");
+
+        Assert.Contains("an ID that 's3d admin disk list' does not show, and delete the file /d1/identity.", advice);
+        Assert.Empty(DiskRefusalAdvice.For("disk 1 holds data that storage id 7 never wrote", "/d1"));
     }
 
     [Fact]
