@@ -35,6 +35,9 @@ internal static class StatusCommand
         {
             StatusTarget whom = target.Read(result, context);
             ClusterStatus status = await new StatusClient(context.Time).GetAsync(whom, cancellation);
+            // A node of an older version does not send the reasons.
+            if (status.Warnings.Count == 0)
+                status = HealthReasons.AddTo(status);
             if (target.ConfigOf(result) is { } config)
                 status = status with { Warnings = [.. status.Warnings, .. KeyCopies.Warnings(config, status.MasterKeys)] };
             if (result.GetValue(json))

@@ -18,7 +18,8 @@ internal static class ClusterStatusOf
     public static ClusterStatus Make(ClusterFile file, StatusInputs inputs, IReadOnlyList<TransportStatus> transports)
     {
         ClusterStatus status = Figures(file, inputs, transports);
-        return status with { Warnings = [.. StatusWarnings.Of(file, inputs), .. StatusWarnings.Uploads(status)] };
+        return HealthReasons.AddTo(
+            status with { Warnings = [.. StatusWarnings.Of(file, inputs), .. StatusWarnings.Uploads(status)] });
     }
 
     private static ClusterStatus Figures(ClusterFile file, StatusInputs inputs, IReadOnlyList<TransportStatus> transports) => new()

@@ -61,7 +61,7 @@ internal static class RedundancyStatusOf
         else if (
             hosts > 1 && cluster.Shapes?.Where(rows => rows.Shape.HostsSpared < 1).Sum(rows => rows.Rows) is > 0 and long weak)
         {
-            yield return $"Losing one host may make {Plural.Count(weak, "object")} unavailable until healing, "
+            yield return $"{HealthReasons.LosingOneHost} may make {Plural.Count(weak, "object")} unavailable until healing, "
                 + "rebalancing or re-encoding finishes: keep all hosts running.";
         }
 

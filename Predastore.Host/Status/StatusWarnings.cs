@@ -80,7 +80,7 @@ internal static class StatusWarnings
     private static IEnumerable<string> Nodes(ClusterFile file, StatusInputs inputs)
     {
         foreach (uint silent in file.Nodes.Where(number => !inputs.Reports.ContainsKey(number)))
-            yield return $"Node {silent} does not respond.";
+            yield return HealthReasons.NoResponse(silent);
         foreach ((uint node, NodeReport report) in inputs.Reports.OrderBy(report => report.Key))
         {
             foreach (string warning in report.Warnings)

@@ -78,15 +78,15 @@ public static class ClusterHealth
         return voters > status.Raft.Voters / 2 && readable && writable > status.Ring.Parity;
     }
 
-    private static StorageStatus[] DisksInUse(ClusterStatus status)
+    internal static StorageStatus[] DisksInUse(ClusterStatus status)
         => [.. status.Storages.Where(storage => storage is { State: not DiskStates.Removed, Unused: false })];
 
     private static bool IsAway(StorageStatus disk) => disk.State is DiskStates.Unreachable or DiskStates.Fenced;
 
-    private static bool Lacks(StorageStatus disk) => IsAway(disk) || disk.State is DiskStates.Healing;
+    internal static bool Lacks(StorageStatus disk) => IsAway(disk) || disk.State is DiskStates.Healing;
 
     // The most shards of one object that these disks hold together.
-    private static int ShardsOn(IEnumerable<StorageStatus> disks, RingStatus ring) => disks.GroupBy(disk => disk.Zone).Sum(zone => Math.Min(
+    internal static int ShardsOn(IEnumerable<StorageStatus> disks, RingStatus ring) => disks.GroupBy(disk => disk.Zone).Sum(zone => Math.Min(
         ring.ShardsPerZone ?? int.MaxValue, zone.CountBy(disk => disk.Node).Sum(node => Math.Min(ring.ShardsPerNode ?? int.MaxValue, node.Value))));
 
     private static int Rank(string word)

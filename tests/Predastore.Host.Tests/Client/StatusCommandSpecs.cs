@@ -112,6 +112,27 @@ public sealed class StatusCommandSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Healing_should_have_a_reason_even_if_the_node_sends_no_warning()
+    {
+        ClusterStatus healing = Sample with
+        {
+            Raft = Sample.Raft with { VotersReachable = 3 },
+            Nodes = [Sample.Nodes[0]],
+            Storages = [Sample.Storages[0], Sample.Storages[2] with { State = "healing" }],
+            Warnings = [],
+        };
+        await using FakeDoor door = await FakeDoor.StartAsync(
+            http => JsonSerializer.SerializeAsync(http.Response.Body, healing, ClusterStatusJson.Default.ClusterStatus));
+        string ca = _temp.Write("ca.pem", door.CaPem);
+
+        Assert.Equal(1, await _runner.RunAsync("status", "--endpoint", $"{door.Address}", "--ca", ca, "--fail-if", "warning"));
+
+        const string Reason = "Disk 3 is healing, so one more failure may make objects unreadable.";
+        Assert.StartsWith($"health: critical\n! {Reason}\n", _runner.Out.ToString());
+        Assert.Equal($"s3d: the cluster is critical: {Reason}\n", _runner.Error.ToString());
+    }
+
+    [Fact]
     public async Task Unknown_state_of_fail_if_should_be_a_usage_error()
         => Assert.Contains("'degraded'", await _runner.FailAsync(ExitCode.Usage, "status", "--fail-if", "broken"));
 

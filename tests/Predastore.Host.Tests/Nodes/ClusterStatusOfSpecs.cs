@@ -63,6 +63,71 @@ public sealed class ClusterStatusOfSpecs
     }
 
     [Fact]
+    public void Healing_disk_should_be_named_also_beside_an_unrelated_warning()
+    {
+        _rows!.Storages[1].State = StorageState.StorageHealing;
+        _reports[2].Warnings.Add("Vault refuses the token");
+
+        ClusterStatus status = Make();
+
+        Assert.Equal(ClusterHealth.Critical, status.Health);
+        Assert.Equal(
+            ["Node 2: Vault refuses the token.", "Disk 2 is healing, so one more failure may make objects unreadable."],
+            status.Warnings);
+    }
+
+    [Fact]
+    public void Every_state_but_ok_should_have_a_reason()
+    {
+        Action[] troubles =
+        [
+            () => _rows!.Storages[0].State = StorageState.StorageHealing,
+            () => _rows!.HealBacklog = 1,
+            () => Count(([1, 0, 0, 1], 30), ([2, 1, 0, 1, 1, 1], 12)),
+            () => _reports[1].Replica.Role = "candidate",
+            () => _reports[1].Storages[0].Space = "full",
+            () => _reports[2].Storages[0].FencedSegments = 1,
+            () => _reports[2].Replica = null,
+            () => _reports[3].Storages.Clear(),
+            () => _reports.Remove(3),
+            () => _rows = null,
+        ];
+        for (int chosen = 0; chosen < 1 << troubles.Length; chosen++)
+        {
+            _rows = Rows();
+            for (uint node = 1; node <= 3; node++)
+                _reports[node] = Report(node, node == 1 ? "leader" : "follower", incarnation: node);
+            foreach (Action trouble in troubles.Where((_, at) => ((chosen >> at) & 1) == 1))
+                trouble();
+
+            ClusterStatus status = Make();
+
+            Assert.True((chosen == 0) == (status.Warnings.Count == 0), $"troubles {chosen:B}: {status.Health} has no reason");
+            Assert.Distinct(status.Warnings);
+        }
+    }
+
+    [Fact]
+    public void Reasons_should_name_voters_nodes_and_objects_with_less_redundancy()
+    {
+        ClusterStatus status = Make();
+        status = status with
+        {
+            Raft = status.Raft with { Voters = 5, VotersReachable = 4 },
+            Nodes = [status.Nodes[1] with { State = "unreachable" }],
+            Redundancy = new RedundancyStatus([new(1, 30)], true, 5, 2, 30, true),
+        };
+
+        Assert.Equal(
+            [
+                "The metadata group reaches 4 of its 5 voters.", "Node 2 is running, but node 1 sees it as unreachable.",
+                "30 objects can survive fewer host failures than new objects (1 instead of 2) "
+                    + "until healing, rebalancing or re-encoding finishes.",
+            ],
+            HealthReasons.AddTo(status).Warnings);
+    }
+
+    [Fact]
     public void Lost_majority_should_leave_identity_and_geometry()
     {
         _rows = null;
