@@ -6,7 +6,7 @@ using static Predastore.Shards.Plural;
 
 namespace Predastore.Host.Client;
 
-/// <summary>Formats the destination, recovery point and backlog of each replication stream.</summary>
+/// <summary>Formats the target, recovery point and backlog of each replication stream.</summary>
 internal static class ReplicationSummary
 {
     public static IEnumerable<string> Of(ReplicationReport? sums)
@@ -51,13 +51,13 @@ internal static class ReplicationSummary
 
     public static IEnumerable<string> Outgoing(OutgoingReplication one)
     {
-        string destination = one switch
+        string target = one switch
         {
             { Site: true } => $"the standby site {one.Remote}",
             { Bucket: null } => one.Remote,
             _ => $"{one.Remote}/{one.Target}",
         };
-        yield return $"Replication of {one.Bucket ?? Count(one.Buckets, "bucket")} to {destination}: {one.State}";
+        yield return $"Replication of {one.Bucket ?? Count(one.Buckets, "bucket")} to {target}: {one.State}";
         if (one.Disabled > 0)
         {
             yield return $"  All rules are disabled{(one.Bucket is null ? $" for {Count(one.Disabled, "bucket")}" : "")}, "

@@ -43,7 +43,7 @@ internal sealed record ReplicationDocument(string? Role, IReadOnlyList<Replicati
             rules.Add(ReadRule(node, rules));
         return rules.DistinctBy(rule => rule.Destination).Count() <= DestinationsMax
             ? new ReplicationDocument(root.TextOf("Role"), rules)
-            : throw S3Error.InvalidArgument.Because($"A bucket has at most {DestinationsMax} destinations.");
+            : throw S3Error.InvalidArgument.Because($"A bucket has at most {DestinationsMax} targets.");
     }
 
     /// <exception cref="S3Exception">Always.</exception>

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Predastore.Host.Tests;
 
-/// <summary>The README of each project lists its folders as floors, and a folder uses only those below it.</summary>
+/// <summary>The README of each project lists its directories as layers, and a directory uses only those below it.</summary>
 public sealed partial class FloorSpecs
 {
     [Theory]
@@ -23,7 +23,7 @@ public sealed partial class FloorSpecs
             from line in File.ReadLines(file)
             where project.LeadsUp(folder, line)
             select $"{Path.GetRelativePath(project.Root, file)}: {line}";
-        Assert.False(upward.Any(), $"These lines use a higher floor of Predastore.{name}/README.md. Move the shared part down, "
+        Assert.False(upward.Any(), $"These lines use a higher layer of Predastore.{name}/README.md. Move the shared part down, "
             + $"or pass it in.\n{string.Join('\n', upward)}");
     }
 

@@ -57,6 +57,17 @@ public sealed class ReplicationLinesSpecs
     }
 
     [Fact]
+    public void Status_should_call_the_other_bucket_the_target()
+    {
+        var to = new StringWriter();
+
+        ReplicationLines.Status(to, new([Photos with { Kept = 2, Degraded = 1 }], [], []));
+
+        Assert.Contains("The target has declined 2 deletions.", to.ToString());
+        Assert.DoesNotContain("destination", to.ToString());
+    }
+
+    [Fact]
     public void Status_should_say_what_a_comparison_has_skipped_and_that_it_verified_nothing()
     {
         var to = new StringWriter { NewLine = "\n" };

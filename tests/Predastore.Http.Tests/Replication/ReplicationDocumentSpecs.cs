@@ -41,7 +41,7 @@ public sealed class ReplicationDocumentSpecs
         { Of(Rule(there: "<Metrics><Status>Enabled</Status><EventThreshold/></Metrics>")), "NotImplemented", "EventThreshold" },
         { Of(Rule(there: "<Account>222222222222</Account>")), "NotImplemented", "Leave it out" },
         { Of(Rule(there: "<StorageClass>WARM</StorageClass>")), "InvalidStorageClass", "STANDARD_IA" },
-        { Of([.. Enumerable.Range(0, 29).Select(at => Rule(to: Copies + at))]), "InvalidArgument", "28 destinations" },
+        { Of([.. Enumerable.Range(0, 29).Select(at => Rule(to: Copies + at))]), "InvalidArgument", "28 targets" },
         { Of([.. Enumerable.Range(100, 800).Select(at => Rule($"<Prefix>{at}</Prefix>"))]), "EntityTooLarge", "fewer rules" },
     };
 

@@ -47,8 +47,8 @@ internal static class ReplicationCommands
     private static Command Share(CommandContext context)
     {
         Option<string> bucket = Required("--bucket", "The source bucket."), remote = Required("--remote", "The remote.");
-        Option<string> target = Required("--target", "The destination bucket on the remote.");
-        Option<bool> revoke = new("--revoke") { Description = "Withdraw the permission to share the destination." };
+        Option<string> target = Required("--target", "The target bucket on the remote.");
+        Option<bool> revoke = new("--revoke") { Description = "Withdraw the permission to share the target." };
         return new AdminVerb<ReplicationShare, ReplicationShare>(ReplicationActions.Share)
         {
             Options = [bucket, remote, target, revoke],

@@ -12,11 +12,11 @@ internal static class ReplicationLines
 {
     private static readonly Dictionary<string, string> Headings = new()
     {
-        ["missing"] = "These versions were missing at the destination, and are being resent",
-        ["behind"] = "These versions were outdated or wrong at the destination, and are being resent",
-        ["changed"] = "These versions differ at the destination. "
+        ["missing"] = "These versions were missing at the target, and are being resent",
+        ["behind"] = "These versions were outdated or wrong at the target, and are being resent",
+        ["changed"] = "These versions differ at the target. "
             + "'s3d admin replication verify --repair' repairs what it safely can",
-        ["extra"] = "These versions exist only at the destination, and are kept",
+        ["extra"] = "These versions exist only at the target, and are kept",
         ["damaged"] = "The content of these versions differs, or one side cannot read it",
     };
 
@@ -37,7 +37,7 @@ internal static class ReplicationLines
             Write(to, [$"{one.Bucket} is no longer replicated to {one.Remote}/{one.Target}. Existing replicas are kept."]);
             to.WriteLine(one.CompleteUntil is { } until
                 ? $"  Everything acknowledged before {TimeText.Format(until)} is replicated."
-                : "  Its existing versions were still being listed, so any of them may be missing at the destination.");
+                : "  Its existing versions were still being listed, so any of them may be missing at the target.");
             if (one.Waiting > 0)
                 to.WriteLine($"  Not sent: {Count(one.Waiting, "version")} with {StatusTable.Bytes(one.WaitingBytes)}.");
         }
@@ -85,9 +85,9 @@ internal static class ReplicationLines
         if (one.Deleted > 0)
             yield return $"  Deleted at the source: {Count(one.Deleted, "bucket")}. Their last deletions are still being sent.";
         yield return $"  Sent so far: {Count(one.Sent, "version")} with {StatusTable.Bytes(one.SentBytes)}."
-            + (one.Kept > 0 ? $" The destination has declined {Count(one.Kept, "deletion")}." : "");
+            + (one.Kept > 0 ? $" The target has declined {Count(one.Kept, "deletion")}." : "");
         if (one.Degraded > 0)
-            yield return $"  Sent without attributes that the destination rejects: {Count(one.Degraded, "version")}.";
+            yield return $"  Sent without attributes that the target rejects: {Count(one.Degraded, "version")}.";
         foreach (DegradedVersion version in one.DegradedVersions)
             yield return $"    {version.Bucket}/{version.Key}, version {version.VersionId}: {string.Join(", ", version.Dropped)}";
         if (one.Comparing is { } running)
@@ -107,9 +107,9 @@ internal static class ReplicationLines
         (long Count, string Why)[] reasons =
         [
             (skipped.NoRule, "not covered by a rule"), (skipped.OlderThanRule, "older than the rule"),
-            (skipped.Waiting, "still waiting"), (skipped.TargetClients, "written by the destination's clients"),
-            (skipped.CustomerKey, "with SSE-C"), (skipped.NotCurrent, "noncurrent, for a destination without versioning"),
-            (skipped.Unsupported, "that the destination cannot hold"),
+            (skipped.Waiting, "still waiting"), (skipped.TargetClients, "written by the target's clients"),
+            (skipped.CustomerKey, "with SSE-C"), (skipped.NotCurrent, "noncurrent, for a target without versioning"),
+            (skipped.Unsupported, "that the target cannot hold"),
         ];
         if (reasons.Sum(one => one.Count) is > 0 and long all)
         {
@@ -138,5 +138,5 @@ internal static class ReplicationLines
 
     private static string Figures(ReplicationComparison check)
         => $"{Count(check.Versions, "version")} compared, {check.Mended:N0} resent, {Count(check.Left, "difference")} left"
-            + (check.Extra > 0 ? $", {check.Extra:N0} only at the destination" : "");
+            + (check.Extra > 0 ? $", {check.Extra:N0} only at the target" : "");
 }

@@ -22,7 +22,7 @@ internal static class VerifyCommand
         Option<bool> repair = new("--repair")
         {
             Description = "Repair changed replicas, and with --deep those whose content differs. "
-                + "The destination keeps its locks and ACLs.",
+                + "The target keeps its locks and ACLs.",
         };
         Option<bool> wait = new("--wait")
         {

@@ -33,7 +33,7 @@ export const replication = destinations => ({
     { label: 'State', path: 'Status', choices: [['Enabled', 'On'], ['Disabled', 'Off']] },
     {
       label: 'Destination', path: 'Destination/Bucket', required: true, suggestions: destinations,
-      placeholder: 'arn:aws:s3:::REMOTE/BUCKET', hint: 'An administrator must allow your account to use this destination.',
+      placeholder: 'arn:aws:s3:::REMOTE/BUCKET', hint: 'An administrator must allow your account to use this target.',
     },
     {
       label: 'Prefix', hint: 'Without a prefix the rule applies to the whole bucket.',
