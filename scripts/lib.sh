@@ -151,7 +151,9 @@ PRECOMPILED=(--use-current-runtime --self-contained false -p:PublishReadyToRun=t
 # Runs a command of dotnet that builds, with one compiler process for all projects, which has a name of its own and ends with the build.
 compile() {
   local name=predastore-${BASHPID:-$$} code=0 pid words
-  UseSharedCompilation=true SharedCompilationId=$name dotnet "$@" 9>&- || code=$?
+  # The compiler lives for a minute. Profile-guided optimization of its own code would take nearly half of that. (The threshold is hexadecimal.)
+  DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=100 DOTNET_EnableWriteXorExecute=0 \
+    UseSharedCompilation=true SharedCompilationId=$name dotnet "$@" 9>&- || code=$?
   while read -r pid words; do
     if [[ $words == *VBCSCompiler*"$name" ]]; then kill "$pid" 2> /dev/null || true; fi
   done < <(ps -axww -o pid=,args= 2> /dev/null)

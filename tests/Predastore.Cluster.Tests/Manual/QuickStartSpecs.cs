@@ -17,7 +17,7 @@ public sealed partial class QuickStartSpecs(ITestOutputHelper output)
         await page.RequireAwsCliAsync();
         page.Replacements["127.0.0.1"] = network.Host(1);
 
-        page.Omit("dotnet build");
+        page.Omit("scripts/run.sh");
         await page.StartAsync("s3d server");
         await page.RunAsync("export AWS_ENDPOINT_URL");
         await page.RunAsync("aws s3 mb");

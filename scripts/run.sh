@@ -1,0 +1,27 @@
+#!/usr/bin/env bash
+# Builds s3d if its sources have changed, and runs it with the given arguments.
+#   scripts/run.sh server ./data
+# It is faster than "dotnet run", because it tunes the compiler for one short build, and it shows its progress.
+set -euo pipefail
+# shellcheck source=scripts/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+
+STAMP=$ROOT/artifacts/run.stamp
+PROGRAM=$ROOT/Predastore.Host/bin/Release/net10.0/s3d
+
+build() {
+  [[ ! -x $PROGRAM ]] || sources_newer_than "$STAMP" || return 0
+  echo "Building s3d (4 projects). The first build takes about a minute on two cores."
+  : > "$STAMP.new"
+  compile build "$ROOT/Predastore.Host" -c Release -v minimal -tl:off -clp:NoSummary < /dev/null \
+    | sed -u '/Determining projects/d; /Restored /d; /up-to-date for restore/d; s/ -> .*/ is built/' \
+    || die "the build failed; see the errors above"
+  # The stamp is as old as the start of the build, so files that were edited meanwhile are built next time.
+  mv "$STAMP.new" "$STAMP"
+}
+
+require_dotnet
+# Standard output belongs to s3d, so that its JSON can be piped.
+with_lock "$ROOT/artifacts/build.lock" build >&2
+# Like "dotnet run", find the runtime of an SDK that is not in a standard location.
+DOTNET_ROOT=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")} exec "$PROGRAM" "$@"
