@@ -63,8 +63,12 @@ internal sealed class RangeComparer(
             throw new ReplicationException(error);
         List<VersionRow> replicas = [.. page.Links.Versions.Select(one => one.Version)];
         if (!compare.Hash.IsEmpty)
-            return new ReplicationResponse { Same = !page.Truncated
-                && HashOf(replicas) == compare.Hash, OwnVersions = page.Links.OwnVersions };
+            return new ReplicationResponse
+            {
+                Same = !page.Truncated
+                && HashOf(replicas) == compare.Hash,
+                OwnVersions = page.Links.OwnVersions
+            };
         return await CompareVersionsAsync(page, replicas).ConfigureAwait(false);
     }
 

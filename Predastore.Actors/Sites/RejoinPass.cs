@@ -150,10 +150,10 @@ internal sealed class RejoinPass(SiteContext context, CancellationToken cancel)
                 await context.CallAsync(view, new SiteCall { Notes = new TakeNotes { Items = { reportable } } }, cancel)
                     .ConfigureAwait(false);
                 if (!await HasSameOriginAsync(view, primary).ConfigureAwait(false))
-                    {
-                        throw new ReplicationException(
-                            ReplicationFaultKind.Role, "The primary was restored or rolled back during the rejoin.");
-                    }
+                {
+                    throw new ReplicationException(
+                        ReplicationFaultKind.Role, "The primary was restored or rolled back during the rejoin.");
+                }
             }
 
             var acknowledge = new SettleRejoin { Link = query.Link, Items = { notes } };

@@ -16,8 +16,8 @@ namespace Predastore.Host.Nodes;
 internal static class NodeJobs
 {
     public static IEnumerable<Job> Of(
-        NodeOptions options, ClusterNode node, CurrentFile file, ClusterTrust? trust, MigrationService mover, ReplicationService links,
-        ILoggerFactory loggers)
+        NodeOptions options, ClusterNode node, CurrentFile file, ClusterTrust? trust, MigrationService mover,
+        ReplicationService links, ILoggerFactory loggers)
     {
         ILogger log = loggers.CreateLogger<RunningNode>();
         if (options.Tls is { } tls && trust is not null)

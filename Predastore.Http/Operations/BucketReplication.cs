@@ -64,7 +64,8 @@ internal static class BucketReplication
                 .SelectMany(one => one.Allows.Where(its => its.Account == owner), (one, its) => $"{one.Name}/{its.Pattern}")
                 .Take(AllowancesShownMax));
             throw Refusal(
-                name, target, ReplicationFaultTexts.Advice(ReplicationFaultKind.NotAllowed) + (allowed.Length > 0 ? $" It may use {allowed}." : ""));
+                name, target,
+                ReplicationFaultTexts.Advice(ReplicationFaultKind.NotAllowed) + (allowed.Length > 0 ? $" It may use {allowed}." : ""));
         }
 
         if (rule is { Enabled: true, DemandsDeletes: true } && !remote.Deletes)
@@ -91,7 +92,8 @@ internal static class BucketReplication
         throw Refusal(wanted.Remote, wanted.Target, ReplicationFaultTexts.Advice(error.Fault));
     }
 
-    private static async Task<ReplicationError?> AskAsync(S3Request request, Func<RemoteRow, IReplicationTarget> targets, ReplicationView view)
+    private static async Task<ReplicationError?> AskAsync(
+        S3Request request, Func<RemoteRow, IReplicationTarget> targets, ReplicationView view)
     {
         using var timeout = new CancellationTokenSource(TestTimeout, request.Gate.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, request.Cancel);

@@ -24,7 +24,8 @@ internal static class ReplicationFaultTexts
         ReplicationFaultKind.Locked =>
             "A retention period has not expired yet according to the clock of the replication target. Wait until it expires.",
         ReplicationFaultKind.Clock => "The clocks of the two stores differ too much. Ask an administrator to synchronize them.",
-        ReplicationFaultKind.Key => "A KMS key is missing or disabled in one of the stores. Ask an administrator to add or enable it.",
+        ReplicationFaultKind.Key =>
+            "A KMS key is missing or disabled in one of the stores. Ask an administrator to add or enable it.",
         ReplicationFaultKind.Unreadable => "This store cannot read the object. Ask an administrator to check 's3d status'.",
         ReplicationFaultKind.Unsupported =>
             "The replication target cannot store the objects of this bucket. Choose another target.",

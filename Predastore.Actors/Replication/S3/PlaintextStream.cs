@@ -47,7 +47,8 @@ internal sealed class PlaintextStream(S3TargetContext context, bool isThrottled)
     {
         if (found.Code != ResultCode.ResultOk || !version.Position.Equals(found.Version?.Position))
             throw new S3TargetRefusalException(
-                ReplicationFaultKind.Unreadable, "The version changed while it was being read.") { IsStale = true };
+                ReplicationFaultKind.Unreadable, "The version changed while it was being read.")
+            { IsStale = true };
     }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)

@@ -132,8 +132,11 @@ internal sealed class AccessRepair(Gate gate, AccessRepairRequest asked, IMinioO
         if (!isNamed && IntentOf(bucket, gate.Rules.Of(bucket)) is { } intent)
             finding = finding with { Advice = $"But {intent}. To close it, add --bucket {bucket.Name}." };
         else if (from.IsMinio is null)
-            finding = finding with { Advice =
-                $"The remote cannot be queried. If it was a MinIO server, add --remote {from.Remote}." };
+            finding = finding with
+            {
+                Advice =
+                $"The remote cannot be queried. If it was a MinIO server, add --remote {from.Remote}."
+            };
         else
         {
             UpdateBucket update = PublicAclSettings.Change(bucket, ignores: true, gate.Store.FeatureLevel, isFromMinio: true);

@@ -49,7 +49,9 @@ public sealed class QueryPagesSpecs : IDisposable
     {
         var page = new QueryResult
         {
-            Truncated = true, NextAfter = "x", NextCursor = ByteString.CopyFromUtf8("x"),
+            Truncated = true,
+            NextAfter = "x",
+            NextCursor = ByteString.CopyFromUtf8("x"),
             Parts = { new Part { Row = new PartRow { Number = 7 } } },
         };
         FieldDescriptor[] kinds = [.. Query.Descriptor.Oneofs[0].Fields.Where(kind

@@ -45,7 +45,8 @@ internal sealed class InlineStore(Bench bench, TimeProvider time) : IReplication
     public Task<InnerSeal> ImportAsync(InnerSeal seal, ReplicationKeyRow key, CancellationToken cancel) => Task.FromResult(
         new InnerSeal(seal)
         {
-            Key = ByteString.CopyFromUtf8(Keyring ?? throw new ReplicationException(ReplicationFaultKind.Key, "There is no such key.")),
+            Key = ByteString.CopyFromUtf8(
+                Keyring ?? throw new ReplicationException(ReplicationFaultKind.Key, "There is no such key.")),
         });
 
     public Task<InnerKey> OpenAsync(InnerSeal seal, CancellationToken cancel) => throw new NotSupportedException();

@@ -74,7 +74,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
     });
 
     [SkippableFact]
-    public Task Wrong_size_should_block_the_migration_until_it_is_repaired() => RunAsync(100, async (cluster, move, proxy, minio) =>
+    public Task Wrong_size_should_block_the_migration_until_repaired() => RunAsync(100, async (cluster, move, proxy, minio) =>
     {
         using AmazonS3Client old = minio.Client();
         await old.WriteAsync(Bucket, "liar", new string('x', 777));

@@ -60,8 +60,11 @@ public sealed class ReplicationViewsSpecs
         rows.Take(new QueryResult
         {
             Cluster = new ClusterRow { RestoredMs = NowMs - 1000 },
-            Links = new ReplicationPage { Links = { streams.Split(' ')
-                .Select(name => new ReplicationStreamRow(Links[name]) { Remote = "dr" }) } },
+            Links = new ReplicationPage
+            {
+                Links = { streams.Split(' ')
+                .Select(name => new ReplicationStreamRow(Links[name]) { Remote = "dr" }) }
+            },
         });
 
         ReplicationReport sums = ReplicationViews.Sums(rows);

@@ -169,7 +169,7 @@ public sealed class MigrationClientSpecs
         };
         await gateway.Door.Store.ExecuteAsync(new Command { UpdateBucket = settings }, default);
         SourceEntry held = gateway.PutInSource("held", isNull: false, "x");
-        SourceEntry  free = gateway.PutInSource("free", isNull: false, "y");
+        SourceEntry free = gateway.PutInSource("free", isNull: false, "y");
         free.Headers.Retention = new Retention { Mode = LockMode.LockCompliance, UntilMs = MigratingGateway.OldMs };
         await gateway.WalkAsync();
         await gateway.FillAsync();

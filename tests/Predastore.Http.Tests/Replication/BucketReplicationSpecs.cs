@@ -264,7 +264,8 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
 
     private Task<RawAnswer> SendAsync(string method, string body = "", AccessKey? who = null, string setting = "replication")
         => (_gateway.Call(
-            method, $"/{Bucket}", Encoding.UTF8.GetBytes(body)) with { Query = [setting], Key = who ?? WireDoor.Main })
+            method, $"/{Bucket}", Encoding.UTF8.GetBytes(body)) with
+        { Query = [setting], Key = who ?? WireDoor.Main })
             .SendAsync();
 
     private async Task<AccessKey> UserAsync(string policy)

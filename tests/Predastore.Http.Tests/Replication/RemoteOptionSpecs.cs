@@ -194,7 +194,8 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
         using var proxy = new ForwardProxy(_gateway.Plain);
         var row = new RemoteRow { Name = "far", Address = address, Proxy = new RemoteProxy { Address = proxy.Url } };
         using var line = new RemoteConnection(
-            row, "s", TimeProvider.System, IPAddress.Parse(refused).Equals) { RetryDelay = TimeSpan.Zero };
+            row, "s", TimeProvider.System, IPAddress.Parse(refused).Equals)
+        { RetryDelay = TimeSpan.Zero };
         RemoteStoreException error = await Assert.ThrowsAsync<RemoteStoreException>(
             () => line.SendAsync(new RemoteCall("/"), default));
         Assert.Contains("link-local", error.Message, StringComparison.Ordinal);

@@ -66,8 +66,13 @@ internal static class MergeLaws
         ReplicationView view = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, world.NowMs);
         foreach (BacklogVersion row in page.Links.Versions)
         {
-            var item = new OfferedVersion { Key = row.Backlog.Key, Removed = row.Backlog.Removed, Version = Shrunk(
-                row.Version, target) };
+            var item = new OfferedVersion
+            {
+                Key = row.Backlog.Key,
+                Removed = row.Backlog.Removed,
+                Version = Shrunk(
+                row.Version, target)
+            };
             yield return new LinkOffer { Head = new ReplicationHeader(view.Head) { KeyId = KeyId }, Items = { item } };
             source.Must(new Command { ChangeLink = new ChangeLink { Link = stream, Acknowledged = { view.Acknowledge(row) } } });
         }

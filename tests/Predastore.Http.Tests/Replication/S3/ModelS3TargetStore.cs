@@ -125,7 +125,8 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
     {
         if (WantsEqualParts && parts.SkipLast(1).Any(part => part.Size != parts[0].Size || part.Size < parts[^1].Size))
             throw new S3TargetRefusalException(
-                ReplicationFaultKind.Unsupported, "The parts differ.") { Rejection = Rejection.Parts };
+                ReplicationFaultKind.Unsupported, "The parts differ.")
+            { Rejection = Rejection.Parts };
         Assert.True(Uploads.Remove(upload, out var begun));
         byte[][] bytes = [.. parts.Select(part => begun.Parts[part.Number])];
         Assert.Equal(parts.Select(part => part.Etag), bytes.Select(part => EtagOf(part)));
@@ -184,7 +185,8 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
         return part.Etag == EtagOf(copy.ToArray())
             ? copy.ToArray()
             : throw new S3TargetRefusalException(
-                ReplicationFaultKind.Unreachable, "The MD5 differs.") { Rejection = Rejection.Digest };
+                ReplicationFaultKind.Unreachable, "The MD5 differs.")
+            { Rejection = Rejection.Digest };
     }
 
     private bool Holds(VersionRow row, bool bypasses)
