@@ -63,9 +63,8 @@ internal static class BucketReplication
             string allowed = string.Join(", ", page.Links.Remotes
                 .SelectMany(one => one.Allows.Where(its => its.Account == owner), (one, its) => $"{one.Name}/{its.Pattern}")
                 .Take(AllowancesShownMax));
-            throw Refusal(
-                name, target,
-                ReplicationFaultTexts.Advice(ReplicationFaultKind.NotAllowed) + (allowed.Length > 0 ? $" It may use {allowed}." : ""));
+            string advice = ReplicationFaultTexts.Advice(ReplicationFaultKind.NotAllowed);
+            throw Refusal(name, target, advice + (allowed.Length > 0 ? $" It may use {allowed}." : ""));
         }
 
         if (rule is { Enabled: true, DemandsDeletes: true } && !remote.Deletes)
