@@ -158,6 +158,9 @@ internal sealed class SimOperator(RecoverySimulation store, SimRandom random)
         if (isDrill)
             Release();
         store.Work();
+
+        // Until its disks have recorded one of its writes, nothing distinguishes a clone from an older copy of those disks.
+        AwaitCheckpoints();
         store.Stop();
         var clone = new StoreImage(store);
         store.Ledger = ledger;
