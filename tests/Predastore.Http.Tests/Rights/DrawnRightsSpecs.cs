@@ -32,11 +32,13 @@ public sealed class DrawnRightsSpecs(ITestOutputHelper output)
             output.WriteLine($"{kind.Count()} of this kind: {kind.First().Disagreement!.Split('\n')[0]}");
         Assert.True(wrong.Length == 0, string.Join("\n", wrong.Take(DisagreementsShown).Select(outcome => outcome.Disagreement)));
 
-        // Draws that are all denied, or that leave a route out, would prove nothing.
+        // Draws that are all denied, or that leave a route out, would prove nothing. A user of another account is allowed less
+        // often than the others, because both accounts must allow the request.
         Assert.Empty(Drawing.AllRoutes.Except(outcomes.Select(outcome => outcome.Route)));
         Assert.All(
             outcomes.GroupBy(outcome => outcome.Caller),
-            kind => Assert.InRange(kind.Average(outcome => outcome.IsAllowed ? 1d : 0), 0.03, 0.99));
+            kind => Assert.InRange(
+                kind.Average(outcome => outcome.IsAllowed ? 1d : 0), kind.Key == CallerKind.OtherUser ? 0.02 : 0.03, 0.99));
     }
 
     /// <summary>This seed draws a policy with s3:prefix and a route that is not implemented, which few seeds do.</summary>
