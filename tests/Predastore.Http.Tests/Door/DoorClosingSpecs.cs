@@ -91,7 +91,7 @@ public sealed class DoorClosingSpecs : IAsyncLifetime
     public async Task Requests_of_http2_should_be_served_until_a_new_connection_is_refused()
     {
         using HttpClient client = _door.Client();
-        var outcomes = new ConcurrentBag<SocketError?>();
+        var outcomes = new ConcurrentBag<HttpRequestException>();
         Task[] requests = [.. Enumerable.Range(0, Clients).Select(_ => Task.Run(async () =>
         {
             try
@@ -105,7 +105,7 @@ public sealed class DoorClosingSpecs : IAsyncLifetime
             }
             catch (HttpRequestException e)
             {
-                outcomes.Add((e.GetBaseException() as SocketException)?.SocketErrorCode);
+                outcomes.Add(e);
             }
         }))];
         await Task.Delay(TimeSpan.FromMilliseconds(500));
@@ -115,7 +115,8 @@ public sealed class DoorClosingSpecs : IAsyncLifetime
 
         await Task.WhenAll(requests).WaitAsync(Patience);
         Assert.Equal(Clients, outcomes.Count);
-        Assert.All(outcomes, outcome => Assert.Equal(SocketError.ConnectionRefused, outcome));
+        Assert.All(outcomes, outcome => Assert.True(
+            outcome.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused }, $"{outcome}"));
     }
 
     [Fact]
