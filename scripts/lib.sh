@@ -151,8 +151,10 @@ PRECOMPILED=(--use-current-runtime --self-contained false -p:PublishReadyToRun=t
 # Runs a command of dotnet that builds, with one compiler process for all projects, which has a name of its own and ends with the build.
 compile() {
   local name=predastore-${BASHPID:-$$} code=0 pid words
-  # The compiler lives for a minute. Profile-guided optimization of its own code would take nearly half of that. (The threshold is hexadecimal.)
-  DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=100 DOTNET_EnableWriteXorExecute=0 \
+  # The compiler lives for a minute, and with the runtime's defaults it spends much of that in slow, instrumented code. So optimize
+  # its hot methods early and once, add no threads that compete with that, and collect garbage rarely. (The numbers are hexadecimal.)
+  DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=100 DOTNET_TC_CallCountingDelayMs=0 DOTNET_EnableWriteXorExecute=0 \
+    DOTNET_HillClimbing_Disable=1 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_GCgen0size=8000000 DOTNET_gcConcurrent=0 \
     UseSharedCompilation=true SharedCompilationId=$name dotnet "$@" 9>&- || code=$?
   while read -r pid words; do
     if [[ $words == *VBCSCompiler*"$name" ]]; then kill "$pid" 2> /dev/null || true; fi

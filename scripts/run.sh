@@ -13,8 +13,9 @@ build() {
   [[ ! -x $PROGRAM ]] || sources_newer_than "$STAMP" || return 0
   echo "Building s3d (4 projects). The first build takes about a minute on two cores."
   : > "$STAMP.new"
-  compile build "$ROOT/Predastore.Host" -c Release -v minimal -tl:off -clp:NoSummary < /dev/null \
-    | sed -u '/Determining projects/d; /Restored /d; /up-to-date for restore/d; s/ -> .*/ is built/' \
+  # The nullable analysis only produces warnings, which editors and CI report.
+  compile build "$ROOT/Predastore.Host" -c Release -v minimal -tl:off -p:Features=run-nullable-analysis=never < /dev/null \
+    | sed -uE '/Determining projects|Restored |up-to-date for restore| 0 (Warning|Error)|^$/d; s/ -> .*/ is built/' \
     || die "the build failed; see the errors above"
   # The stamp is as old as the start of the build, so files that were edited meanwhile are built next time.
   mv "$STAMP.new" "$STAMP"
