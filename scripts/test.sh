@@ -5,7 +5,7 @@
 #   scripts/test.sh --long [WORD...]    the tests that .ci/skips.txt lists as long and whose name contains a word; prints a table
 # The quick tests need no download and no root. They leave out tests with the trait Tier=CI, and cluster tests without Tier=Quick.
 # With --ci, a skip that .ci/skips.txt does not list is a failure.
-# TEST_JOBS (default 2): test projects at the same time, beside the simulation; the cluster tests always run alone.
+# TEST_JOBS (default 2): test projects at the same time, beside the simulation; with --ci and --long the cluster tests run alone.
 # TEST_CONFIGURATION: default Release.
 # TEST_ANALYZERS=true runs the analyzers as well, which makes the build half as long again.
 # Two runs may be started at once, also in one clone. They keep their results apart, and take turns building and testing: the
@@ -233,6 +233,11 @@ for project in "$ROOT"/tests/*.Tests; do
   esac
 done
 
+# The quick tier has one cluster test, which needs no machine of its own.
+if [[ $MODE == quick ]]; then
+  together+=(${alone[@]+"${alone[@]}"})
+  alone=()
+fi
 chosen=(${together[@]+"${together[@]}"} ${beside[@]+"${beside[@]}"} ${alone[@]+"${alone[@]}"})
 ((${#chosen[@]} > 0)) || die "no test project has '$*' in its name; there are: $(short_names "$ROOT"/tests/*.Tests)"
 # No test uses the benchmarks, but they must keep compiling.

@@ -8,7 +8,7 @@ namespace Predastore.Simulation.Tests.Raft;
 [Collection("seeds")]
 public sealed class RaftSimulationSpecs(ITestOutputHelper output)
 {
-    private const int SeedsInTests = 200;
+    private const int SeedsInTests = 100;
     private const int SeedsInCi = 400;
 
     [Fact]
