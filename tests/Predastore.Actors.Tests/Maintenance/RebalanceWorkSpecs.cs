@@ -5,6 +5,7 @@ using Predastore.Actors.Topology;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
+[Trait("Tier", "CI")]
 public sealed class RebalanceWorkSpecs
 {
     private const int Objects = 150;

@@ -25,6 +25,7 @@ using Predastore.Testing;
 namespace Predastore.Http.Tests.Replication;
 
 /// <summary>Session tokens, virtual-host addressing, requester pays and proxies. The gateway is its own remote.</summary>
+[Trait("Tier", "CI")]
 public sealed class RemoteOptionSpecs : IAsyncLifetime
 {
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);

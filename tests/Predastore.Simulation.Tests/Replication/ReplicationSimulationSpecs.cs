@@ -7,6 +7,7 @@ namespace Predastore.Simulation.Tests.Replication;
 
 /// <summary>Fresh seeds of two clusters. <c>PREDA_SEED=n</c> runs one, and shrinks it if it fails.</summary>
 [Collection("seeds")]
+[Trait("Tier", "CI")]
 public sealed class ReplicationSimulationSpecs(ITestOutputHelper output)
 {
     private const int SeedsInTests = 8;

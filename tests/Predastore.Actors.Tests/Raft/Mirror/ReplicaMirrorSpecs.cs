@@ -5,6 +5,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.Raft.Mirror;
 
 /// <summary>Each start and each move of <see cref="MirroredReplica"/> checks that it has all acknowledged numbers.</summary>
+[Trait("Tier", "CI")]
 public sealed class ReplicaMirrorSpecs : IDisposable
 {
     private readonly MirroredReplica _replica = new();
@@ -103,7 +104,6 @@ public sealed class ReplicaMirrorSpecs : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
     public void Disk_that_hangs_should_give_its_copy_to_another()
     {
         using var replica = new MirroredReplica { Patience = TimeSpan.FromSeconds(8) };

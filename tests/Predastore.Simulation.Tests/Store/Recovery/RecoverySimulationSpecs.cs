@@ -5,6 +5,7 @@ namespace Predastore.Simulation.Tests.Store.Recovery;
 
 /// <summary>Fresh seeds of single servers and clusters with operator actions.</summary>
 [Collection("seeds")]
+[Trait("Tier", "CI")]
 public sealed class RecoverySimulationSpecs(ITestOutputHelper output)
 {
     private const int SeedsInTests = 8, SeedsInCi = 24;
