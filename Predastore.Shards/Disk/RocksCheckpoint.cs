@@ -1,5 +1,3 @@
-using RocksDbSharp;
-
 namespace Predastore.Shards.Disk;
 
 /// <summary>Makes a folder that opens as a database with all that was written so far. Its tables are hard links.</summary>
@@ -13,8 +11,7 @@ internal static class RocksCheckpoint
         database.Enter();
         try
         {
-            using Checkpoint checkpoint = database.Db.Checkpoint();
-            checkpoint.Save(folder);
+            database.Db.SaveCheckpoint(folder);
         }
         catch (RocksDbException error)
         {

@@ -1,5 +1,3 @@
-using RocksDbSharp;
-
 namespace Predastore.Shards.Disk;
 
 /// <summary>
@@ -11,27 +9,19 @@ public sealed class RocksKv : IOrderedKv
 {
     private readonly RocksDb _db;
     private readonly bool _writeAheadLog;
-    private readonly object _nativeOptions;
-    private readonly WriteOptions _plainWrite;
     private readonly RocksSizing _sizing;
     private readonly RocksSweep? _sweep;
     private readonly RocksUpkeep _upkeep;
-    private readonly WriteOptions _syncedWrite = new WriteOptions().SetSync(true);
-
-    // Held for as long as the database: the binding hands over only the address, and the collector would free options of a single call under it.
-    private readonly FlushOptions _flush = new FlushOptions().SetWaitForFlush(true);
 
     // Users of the native database, plus one for the open handle; the one that brings it to zero closes the database.
     private int _users = 1;
     private int _disposed;
     private volatile string? _poison;
 
-    internal RocksKv(RocksDb db, OrderedKvOptions options, object nativeOptions, RocksSizing sizing, RocksSweep? sweep, TimeProvider time)
+    internal RocksKv(RocksDb db, OrderedKvOptions options, RocksSizing sizing, RocksSweep? sweep, TimeProvider time)
     {
         _db = db;
         _writeAheadLog = options.WriteAheadLog;
-        _nativeOptions = nativeOptions;
-        _plainWrite = _writeAheadLog ? new WriteOptions() : new WriteOptions().DisableWal(1);
         (_sizing, _sweep, _upkeep) = (sizing, sweep, new RocksUpkeep(this, sizing, sweep, time));
         sizing.Adjust();
     }
@@ -72,7 +62,7 @@ public sealed class RocksKv : IOrderedKv
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
-        return Get(key, null);
+        return Get(key, RocksReadOptions.Current);
     }
 
     /// <inheritdoc/>
@@ -88,23 +78,15 @@ public sealed class RocksKv : IOrderedKv
         try
         {
             ThrowIfPoisoned();
-            using var native = new WriteBatch();
             foreach (var (key, value) in batch.Operations)
             {
                 if (value is null)
-                {
-                    native.Delete(key.AsSpan());
                     _sweep?.NoteDeleted(key);
-                }
-                else
-                {
-                    native.Put(key.AsSpan(), value.AsSpan());
-                }
             }
             using var loan = Space?.ForWrite(batch, Scale);
             if (loan is not null && Space!.IsFlushNear)
                 Flush();
-            _db.Write(native, sync ? _syncedWrite : _plainWrite);
+            _db.Write(batch, _writeAheadLog, sync);
             _upkeep.Request();
         }
         catch (RocksDbException e)
@@ -126,7 +108,7 @@ public sealed class RocksKv : IOrderedKv
         {
             ThrowIfPoisoned();
             using var loan = Space?.ForFlush(Scale);
-            _db.Flush(_flush);
+            _db.Flush();
         }
         catch (RocksDbException e)
         {
@@ -162,12 +144,12 @@ public sealed class RocksKv : IOrderedKv
         _upkeep.Request();
     }
 
-    internal byte[]? Get(ReadOnlySpan<byte> key, ReadOptions? options)
+    internal byte[]? Get(ReadOnlySpan<byte> key, RocksReadOptions options)
     {
         Enter();
         try
         {
-            return _db.Get(key, null, options);
+            return _db.Get(key, options);
         }
         catch (RocksDbException e)
         {
@@ -198,7 +180,6 @@ public sealed class RocksKv : IOrderedKv
         _db.Dispose();
         _sizing.Leave();
         RocksKvThreads.Exit();
-        GC.KeepAlive(_nativeOptions);
     }
 
     private void ThrowIfPoisoned()

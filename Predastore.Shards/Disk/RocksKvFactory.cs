@@ -1,5 +1,3 @@
-using RocksDbSharp;
-
 namespace Predastore.Shards.Disk;
 
 /// <summary>
@@ -16,9 +14,6 @@ public sealed class RocksKvFactory : IOrderedKvFactory
     /// <summary>Ends the name of a directory whose deletion has begun.</summary>
     internal const string DeletingSuffix = ".deleting";
 
-    private const int BloomBitsPerKey = 10;
-    private const double MemtableFilterShare = 0.01;
-    private const ulong InfoLogBytesMax = 4 << 20;
     private const long PreallocationFreeBytesMin = 1L << 30;
 
     private readonly IDisk _disk;
@@ -74,16 +69,16 @@ public sealed class RocksKvFactory : IOrderedKvFactory
         // RocksDB syncs its own directory but not the ones above it: without this a power cut loses the whole database.
         _disk.CreateDurableDirectory(directory);
         RocksLogCheck.RequireOwnRecords(directory);
-        var (native, cache, parts) = NativeOptions(options);
         // On a full disk, preallocation would use up what the reserve lends.
         var preallocates = ReservesRoom && _disk.Space(directory).FreeBytes >= PreallocationFreeBytesMin;
-        Native.Instance.rocksdb_options_set_allow_fallocate(native.Handle, preallocates ? (byte)1 : (byte)0);
+        var native = new RocksOptions(
+            options, $"create_if_missing=true; max_open_files={KvSizes.OpenFilesMin}; allow_fallocate={(preallocates ? 1 : 0)}");
         RocksKvThreads.Enter();
         try
         {
             var db = RocksDb.Open(native, directory);
             var sweep = options.SweepsDeletions ? new RocksSweep(db, () => _disk.Space(directory).FreeBytes) : null;
-            return new RocksKv(db, options, parts, new RocksSizing(db, cache, options, _budget), sweep, Time)
+            return new RocksKv(db, options, new RocksSizing(db, options, _budget), sweep, Time)
             {
                 Space = space,
             };
@@ -105,46 +100,6 @@ public sealed class RocksKvFactory : IOrderedKvFactory
             return;
         _disk.Rename(directory, DyingOf(directory));
         DeleteDying(directory);
-    }
-
-    /// <summary>The options of RocksDB, and the native parts that must stay alive as long as the database.</summary>
-    internal static (DbOptions Native, Cache Cache, object Parts) NativeOptions(OrderedKvOptions options)
-    {
-        var cache = Cache.CreateLru((ulong)options.BlockCacheBytes);
-        var filter = BloomFilterPolicy.Create(BloomBitsPerKey, false);
-        var table = new BlockBasedTableOptions()
-            .SetBlockCache(cache)
-            .SetFilterPolicy(filter)
-            .SetCacheIndexAndFilterBlocks(true)
-            .SetPinL0FilterAndIndexBlocksInCache(true)
-            .SetIndexType(BlockBasedTableIndexType.TwoLevelIndex);
-        // In one piece, the filter or index of a large table is larger than a shard of the cache and is read again for every lookup.
-        Native.Instance.rocksdb_block_based_options_set_partition_filters(table.Handle, 1);
-        var native = new DbOptions()
-            .SetCreateIfMissing(true)
-            .SetParanoidChecks(true)
-            .SetWalRecoveryMode(Recovery.TolerateCorruptedTailRecords)
-            .SetBlockBasedTableFactory(table)
-            .SetCompression(Compression.Lz4)
-            .SetWriteBufferSize((ulong)options.MemtableBytes)
-            .SetMaxWriteBufferNumber(MemtablesMax)
-            .SetMaxTotalWalSize((ulong)options.MemtableBytes * 4)
-            .SetMaxOpenFiles(KvSizes.OpenFilesMin)
-            .SetMaxBackgroundFlushes(1)
-            .SetMaxBackgroundCompactions(1)
-            .SetLevelCompactionDynamicLevelBytes(true)
-            .SetInfoLogLevel(InfoLogLevel.Warn)
-            .SetMaxLogFileSize(InfoLogBytesMax)
-            .SetKeepLogFileNum(2)
-            .SetStatsDumpPeriodSec(0);
-        // Each write first asks for its own kept result, which is seldom there. The filter answers that without a walk of the in-memory table.
-        Native.Instance.rocksdb_options_set_memtable_prefix_bloom_size_ratio(native.Handle, MemtableFilterShare);
-        Native.Instance.rocksdb_options_set_memtable_whole_key_filtering(native.Handle, 1);
-        // The manifest then has a checksum of each table, so that a single file can be verified while it is copied.
-        var checksums = Native.Instance.rocksdb_file_checksum_gen_crc32c_factory_create();
-        Native.Instance.rocksdb_options_set_file_checksum_gen_factory(native.Handle, checksums);
-        Native.Instance.rocksdb_file_checksum_gen_factory_destroy(checksums);
-        return (native, cache, (native, table, cache, filter));
     }
 
     // Out of the way first, durably: of a half-deleted database the log may be gone and the rest open as an older state. Also what an

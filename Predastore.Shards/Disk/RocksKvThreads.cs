@@ -1,5 +1,3 @@
-using RocksDbSharp;
-
 namespace Predastore.Shards.Disk;
 
 /// <summary>
@@ -10,7 +8,7 @@ namespace Predastore.Shards.Disk;
 internal static class RocksKvThreads
 {
     private static readonly Lock Guard = new();
-    private static readonly Env Pools = Env.CreateDefaultEnv();
+    private static readonly nint Pools = RocksApi.rocksdb_create_default_env();
     private static int _databases;
     private static int _threads;
     private static int _more;
@@ -23,7 +21,8 @@ internal static class RocksKvThreads
             if (++_databases <= _threads)
                 return;
             _threads = _databases;
-            Pools.SetHighPriorityBackgroundThreads(_threads).SetBackgroundThreads(_threads + _more);
+            RocksApi.rocksdb_env_set_high_priority_background_threads(Pools, _threads);
+            RocksApi.rocksdb_env_set_background_threads(Pools, _threads + _more);
         }
     }
 
@@ -33,7 +32,7 @@ internal static class RocksKvThreads
         lock (Guard)
         {
             _more += count;
-            Pools.SetBackgroundThreads(_threads + _more);
+            RocksApi.rocksdb_env_set_background_threads(Pools, _threads + _more);
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using RocksDbSharp;
 
 namespace Predastore.Shards.Disk;
 
@@ -7,8 +6,8 @@ namespace Predastore.Shards.Disk;
 internal sealed class RocksKvView : IKvView
 {
     private readonly RocksKv _kv;
-    private readonly Snapshot _snapshot;
-    private readonly ReadOptions _options;
+    private readonly nint _snapshot;
+    private readonly RocksReadOptions _options;
     private int _disposed;
 
     /// <summary>Takes over one use that the caller entered on <paramref name="kv"/>.</summary>
@@ -17,8 +16,8 @@ internal sealed class RocksKvView : IKvView
         _kv = kv;
         try
         {
-            _snapshot = kv.Db.CreateSnapshot();
-            _options = new ReadOptions().SetSnapshot(_snapshot);
+            _snapshot = RocksApi.rocksdb_create_snapshot(kv.Db.Handle);
+            _options = RocksReadOptions.Of(_snapshot);
         }
         catch
         {
@@ -42,14 +41,16 @@ internal sealed class RocksKvView : IKvView
     public IKvCursor CursorBefore(byte[] end)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
-        return new RocksKvCursor(_kv.Db, _kv, new ReadOptions().SetSnapshot(_snapshot).SetIterateUpperBound(end), end);
+        using var options = RocksReadOptions.Of(_snapshot, end);
+        return new RocksKvCursor(_kv.Db, _kv, options, end);
     }
 
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
             return;
-        _snapshot.Dispose();
+        _options.Dispose();
+        RocksApi.rocksdb_release_snapshot(_kv.Db.Handle, _snapshot);
         _kv.Exit();
     }
 }
@@ -60,20 +61,18 @@ internal sealed class RocksKvCursor : IKvCursor
     private static readonly long SlowMoveTicks = Stopwatch.Frequency / 500;
 
     private readonly RocksKv? _kv;
-    private readonly ReadOptions _options;
-    private readonly Iterator _iterator;
+    private readonly RocksIterator _iterator;
     private readonly byte[]? _end;
     private bool _disposed;
 
-    internal RocksKvCursor(RocksDb db, RocksKv? kv, ReadOptions options, byte[]? end = null)
+    internal RocksKvCursor(RocksDb db, RocksKv? kv, RocksReadOptions options, byte[]? end = null)
     {
         _kv = kv;
         _end = end;
-        _options = options;
         kv?.Enter();
         try
         {
-            _iterator = db.NewIterator(null, options);
+            _iterator = new RocksIterator(db, options);
         }
         catch
         {
@@ -82,37 +81,37 @@ internal sealed class RocksKvCursor : IKvCursor
         }
     }
 
-    public bool Valid => Live().Valid();
+    public bool Valid => _iterator.Valid;
 
-    public ReadOnlySpan<byte> Key => Live().GetKeySpan();
+    public ReadOnlySpan<byte> Key => _iterator.Key;
 
-    public ReadOnlySpan<byte> Value => Live().GetValueSpan();
+    public ReadOnlySpan<byte> Value => _iterator.Value;
 
     public void Seek(ReadOnlySpan<byte> key)
     {
         var start = Stopwatch.GetTimestamp();
-        Live().Seek(key);
+        _iterator.Seek(key);
         ThrowIfFailed();
         NoteIfSlow(start);
     }
 
     public void SeekForPrev(ReadOnlySpan<byte> key)
     {
-        Live().SeekForPrev(key);
+        _iterator.SeekForPrev(key);
         ThrowIfFailed();
     }
 
     public void Next()
     {
         var start = Stopwatch.GetTimestamp();
-        Live().Next();
+        _iterator.Next();
         ThrowIfFailed();
         NoteIfSlow(start);
     }
 
     public void Prev()
     {
-        Live().Prev();
+        _iterator.Prev();
         ThrowIfFailed();
     }
 
@@ -122,14 +121,7 @@ internal sealed class RocksKvCursor : IKvCursor
             return;
         _disposed = true;
         _iterator.Dispose();
-        GC.KeepAlive(_options);
         _kv?.Exit();
-    }
-
-    private Iterator Live()
-    {
-        ObjectDisposedException.ThrowIf(_disposed, this);
-        return _iterator;
     }
 
     // The database does not remember deletions across a restart, so readers tell it where they meet them.
@@ -137,16 +129,13 @@ internal sealed class RocksKvCursor : IKvCursor
     {
         var ticks = Stopwatch.GetTimestamp() - start;
         if (ticks > SlowMoveTicks)
-            _kv?.NoteSlowMove(_iterator.Valid() ? _iterator.GetKeySpan() : _end ?? [byte.MaxValue], ticks);
+            _kv?.NoteSlowMove(_iterator.Valid ? _iterator.Key : _end ?? [byte.MaxValue], ticks);
     }
 
     // An iterator that meets a bad block just turns invalid: without this check damage would read as the end of the data.
     private void ThrowIfFailed()
     {
-        if (_iterator.Valid())
-            return;
-        Native.Instance.rocksdb_iter_get_error(_iterator.Handle, out var error);
-        if (error != IntPtr.Zero)
-            throw RocksKvFactory.Typed("read", new RocksDbException(error));
+        if (!_iterator.Valid && _iterator.Error() is { } error)
+            throw RocksKvFactory.Typed("read", error);
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using RocksDbSharp;
+using static Predastore.Shards.Disk.RocksApi;
+using static Predastore.Shards.Disk.RocksOptionsApi;
 
 namespace Predastore.Shards.Disk;
 
@@ -13,9 +14,8 @@ internal sealed class RocksReader : IKvView
     private static readonly OrderedKvOptions Small = new() { BlockCacheBytes = 4 << 20 };
 
     private readonly RocksDb _db;
-    private readonly object _nativeOptions;
 
-    private RocksReader(RocksDb db, object nativeOptions) => (_db, _nativeOptions) = (db, nativeOptions);
+    private RocksReader(RocksDb db) => _db = db;
 
     /// <summary>Opens the database in a directory; null if there is no trace of one.</summary>
     /// <param name="directory">The directory.</param>
@@ -28,10 +28,9 @@ internal sealed class RocksReader : IKvView
             return HasRows(directory) ? throw new KvException(KvFailure.Damaged, $"{mark} is missing") : null;
 
         RocksLogCheck.RequireOwnRecords(directory);
-        (DbOptions native, _, object parts) = RocksKvFactory.NativeOptions(Small);
-        native.SetCreateIfMissing(false).SetMaxOpenFiles(opensTables ? -1 : KvSizes.OpenFilesMin);
-        Native.Instance.rocksdb_options_set_max_file_opening_threads(native.Handle, 1);
-        return Typed($"open of {directory}", () => new RocksReader(RocksDb.OpenReadOnly(native, directory, false), parts));
+        int files = opensTables ? -1 : KvSizes.OpenFilesMin;
+        var native = new RocksOptions(Small, $"max_open_files={files}; max_file_opening_threads=1");
+        return Typed($"open of {directory}", () => new RocksReader(RocksDb.Open(native, directory, isReadOnly: true)));
     }
 
     /// <summary>Makes a new manifest from the sound tables and logs, and drops the others. For scratch copies only.</summary>
@@ -43,11 +42,10 @@ internal sealed class RocksReader : IKvView
         foreach (string manifest in Directory.GetFiles(directory, "MANIFEST-*"))
             File.Delete(manifest);
         RocksLogCheck.CutAtForeignRecords(directory);
-        (DbOptions native, _, object parts) = RocksKvFactory.NativeOptions(Small);
+        using var native = new RocksOptions(Small, $"create_if_missing=true; max_open_files={KvSizes.OpenFilesMin}");
         return Typed($"repair of {directory}", () =>
         {
-            Native.Instance.rocksdb_repair_db(native.Handle, directory);
-            GC.KeepAlive(parts);
+            RocksDb.Repair(native, directory);
             return Open(directory);
         });
     }
@@ -55,25 +53,27 @@ internal sealed class RocksReader : IKvView
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         byte[] bytes = key.ToArray();
-        return Typed("read", () => _db.Get(bytes));
+        return Typed("read", () => _db.Get(bytes, RocksReadOptions.Current));
     }
 
-    public IKvCursor Cursor() => new RocksKvCursor(_db, null, new ReadOptions());
+    public IKvCursor Cursor() => new RocksKvCursor(_db, null, RocksReadOptions.Current);
 
     /// <summary>The file names of the tables, each with the CRC-32C that it was written with, if the manifest has one.</summary>
     public Dictionary<string, uint?> Tables()
     {
-        Native api = Native.Instance;
-        IntPtr options = api.rocksdb_livefiles_storage_info_options_create(), files = IntPtr.Zero;
+        IntPtr options = rocksdb_livefiles_storage_info_options_create(), files = IntPtr.Zero;
         try
         {
-            api.rocksdb_livefiles_storage_info_options_set_include_checksum_info(options, 1);
-            api.rocksdb_livefiles_storage_info_options_set_wal_size_for_flush(options, ulong.MaxValue);
-            files = Typed("list of tables", () => api.rocksdb_get_livefiles_storage_info(_db.Handle, options));
+            rocksdb_livefiles_storage_info_options_set_include_checksum_info(options, 1);
+            rocksdb_livefiles_storage_info_options_set_wal_size_for_flush(options, ulong.MaxValue);
+            IntPtr error = IntPtr.Zero;
+            files = rocksdb_get_livefiles_storage_info(_db.Handle, options, ref error);
+            if (RocksDbException.Take(error) is { } failure)
+                throw RocksKvFactory.Typed("list of tables", failure);
             Dictionary<string, uint?> tables = [];
-            for (nuint at = 0; at < api.rocksdb_livefiles_storage_info_count(files); at++)
+            for (nuint at = 0; at < rocksdb_livefiles_storage_info_count(files); at++)
             {
-                string name = Marshal.PtrToStringUTF8(api.rocksdb_livefiles_storage_info_relative_filename(files, at))!;
+                string name = Marshal.PtrToStringUTF8(rocksdb_livefiles_storage_info_relative_filename(files, at))!;
                 if (Path.GetExtension(name) == ".sst")
                     tables[name] = ChecksumOf(files, at);
             }
@@ -83,34 +83,30 @@ internal sealed class RocksReader : IKvView
         finally
         {
             if (files != IntPtr.Zero)
-                api.rocksdb_livefiles_storage_info_destroy(files);
-            api.rocksdb_livefiles_storage_info_options_destroy(options);
+                rocksdb_livefiles_storage_info_destroy(files);
+            rocksdb_livefiles_storage_info_options_destroy(options);
         }
     }
 
     /// <summary>Reads every block of every table, and compares its checksum.</summary>
     public void VerifyBlocks() => Typed("verification", () =>
     {
-        Native.Instance.rocksdb_verify_checksum(_db.Handle);
+        _db.VerifyChecksums();
         return true;
     });
 
-    public void Dispose()
-    {
-        _db.Dispose();
-        GC.KeepAlive(_nativeOptions);
-    }
+    public void Dispose() => _db.Dispose();
 
     private static bool HasRows(string directory)
         => Directory.Exists(directory) && new FileDisk().List(directory).Any(name => Path.GetExtension(name) is ".sst" or ".log");
 
     private static uint? ChecksumOf(IntPtr files, nuint at)
     {
-        IntPtr function = Native.Instance.rocksdb_livefiles_storage_info_file_checksum_func_name(files, at);
+        IntPtr function = rocksdb_livefiles_storage_info_file_checksum_func_name(files, at);
         if (Marshal.PtrToStringUTF8(function) != "FileChecksumCrc32c")
             return null;
         byte[] bytes = new byte[sizeof(uint)];
-        Marshal.Copy(Native.Instance.rocksdb_livefiles_storage_info_file_checksum(files, at), bytes, 0, bytes.Length);
+        Marshal.Copy(rocksdb_livefiles_storage_info_file_checksum(files, at), bytes, 0, bytes.Length);
         return BinaryPrimitives.ReadUInt32BigEndian(bytes);
     }
 

@@ -1,10 +1,9 @@
 using System.Globalization;
-using RocksDbSharp;
 
 namespace Predastore.Shards.Disk;
 
 /// <summary>Gives an open database the <see cref="KvSizes"/> for its present size. One thread at a time adjusts.</summary>
-internal sealed class RocksSizing(RocksDb db, Cache cache, OrderedKvOptions options, KvBudget budget)
+internal sealed class RocksSizing(RocksDb db, OrderedKvOptions options, KvBudget budget)
 {
     private readonly Lock _lock = new();
     private KvSizes _sizes = KvSizes.For(options, 0, 0, 0, 1);
@@ -30,17 +29,17 @@ internal sealed class RocksSizing(RocksDb db, Cache cache, OrderedKvOptions opti
         var (memoryBytes, files) = budget.PartOf(this, bytes, Changed);
         var (old, next) = (Sizes, KvSizes.For(options, bytes, memoryBytes, files, Environment.ProcessorCount));
         if (next.CacheBytes != old.CacheBytes)
-            Native.Instance.rocksdb_cache_set_capacity(cache.Handle, (UIntPtr)next.CacheBytes);
+            db.Options.ResizeCache(next.CacheBytes);
         if (next.Compactions != old.Compactions)
             RocksKvThreads.AddCompactions(next.Compactions - old.Compactions);
         lock (_lock)
             _sizes = next;
         if (next.Scale != old.Scale)
-            Set(Native.Instance.rocksdb_set_options, "write_buffer_size", MemtableBytes);
+            Set(RocksApi.rocksdb_set_options, "write_buffer_size", MemtableBytes);
         if (next.OpenFiles != old.OpenFiles)
-            Set(Native.Instance.rocksdb_set_db_options, "max_open_files", next.OpenFiles);
+            Set(RocksApi.rocksdb_set_db_options, "max_open_files", next.OpenFiles);
         if (next.Compactions != old.Compactions)
-            Set(Native.Instance.rocksdb_set_db_options, "max_background_compactions", next.Compactions);
+            Set(RocksApi.rocksdb_set_db_options, "max_background_compactions", next.Compactions);
     }
 
     /// <summary>The database is closed.</summary>
@@ -51,15 +50,14 @@ internal sealed class RocksSizing(RocksDb db, Cache cache, OrderedKvOptions opti
             RocksKvThreads.AddCompactions(1 - Sizes.Compactions);
     }
 
-    private void Set(Action<IntPtr, int, string[], string[]> set, string name, long value)
+    private void Set(Setter set, string name, long value)
     {
-        try
-        {
-            set(db.Handle, 1, [name], [value.ToString(CultureInfo.InvariantCulture)]);
-        }
-        catch (RocksDbException)
-        {
-            // RocksDB uses the value even if it cannot write its file of options. The next write reports a faulty disk.
-        }
+        nint error = 0;
+        set(db.Handle, 1, [name], [value.ToString(CultureInfo.InvariantCulture)], ref error);
+
+        // RocksDB uses the value even if it cannot write its file of options. The next write reports a faulty disk.
+        RocksApi.rocksdb_free(error);
     }
+
+    private delegate void Setter(nint db, int count, string[] names, string[] values, ref nint error);
 }

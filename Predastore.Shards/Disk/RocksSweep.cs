@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using RocksDbSharp;
 
 namespace Predastore.Shards.Disk;
 
@@ -130,41 +129,36 @@ internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
     // Finds the nearest live key beside the given one, or null at the end of the database. False if too many rows lie between.
     private bool TryFindEnd(byte[] key, ulong rowsMax, bool forward, out byte[]? end)
     {
-        var options = new ReadOptions().SetFillCache(false);
-        Native.Instance.rocksdb_readoptions_set_max_skippable_internal_keys(options.Handle, rowsMax);
-        try
-        {
-            using var iterator = db.NewIterator(null, options);
-            _ = forward ? iterator.Seek(key) : iterator.SeekForPrev(key);
-            if (iterator.Valid() && iterator.GetKeySpan().SequenceEqual(key))
-                _ = forward ? iterator.Next() : iterator.Prev();
-            end = iterator.Valid() ? iterator.Key() : null;
-            Native.Instance.rocksdb_iter_get_error(iterator.Handle, out var error);
-            if (error == IntPtr.Zero)
-                return true;
+        using var options = RocksReadOptions.SkippingAtMost(rowsMax);
+        using var iterator = new RocksIterator(db, options);
+        if (forward)
+            iterator.Seek(key);
+        else
+            iterator.SeekForPrev(key);
+        Action step = forward ? iterator.Next : iterator.Prev;
+        if (iterator.Valid && iterator.Key.SequenceEqual(key))
+            step();
+        end = iterator.Valid ? iterator.Key.ToArray() : null;
+        if (iterator.Error() is not { } error)
+            return true;
 
-            // Leave damage to the readers, who report it.
-            end = key;
-            return !new RocksDbException(error).Message.Contains("incomplete", StringComparison.OrdinalIgnoreCase);
-        }
-        finally
-        {
-            GC.KeepAlive(options);
-        }
+        // Leave damage to the readers, who report it.
+        end = key;
+        return !error.Message.Contains("incomplete", StringComparison.OrdinalIgnoreCase);
     }
 
     private void Compact(byte[]? from, byte[]? to)
     {
-        var options = Native.Instance.rocksdb_compactoptions_create();
+        var options = RocksOptionsApi.rocksdb_compactoptions_create();
         try
         {
-            Native.Instance.rocksdb_compactoptions_set_bottommost_level_compaction(options, RewritesLastLevel);
-            Native.Instance.rocksdb_compact_range_opt(
+            RocksOptionsApi.rocksdb_compactoptions_set_bottommost_level_compaction(options, RewritesLastLevel);
+            RocksApi.rocksdb_compact_range_opt(
                 db.Handle, options, from, (UIntPtr)(from?.Length ?? 0), to, (UIntPtr)(to?.Length ?? 0));
         }
         finally
         {
-            Native.Instance.rocksdb_compactoptions_destroy(options);
+            RocksOptionsApi.rocksdb_compactoptions_destroy(options);
         }
     }
 }

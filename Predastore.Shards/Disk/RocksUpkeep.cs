@@ -1,5 +1,3 @@
-using RocksDbSharp;
-
 namespace Predastore.Shards.Disk;
 
 /// <summary>
@@ -56,7 +54,7 @@ internal sealed class RocksUpkeep : IDisposable
                 return;
         }
 
-        Native.Instance.rocksdb_disable_manual_compaction(_kv.Db.Handle);
+        RocksApi.rocksdb_disable_manual_compaction(_kv.Db.Handle);
         if (_working.TryEnter(CloseTimeout))
             _working.Exit();
     }

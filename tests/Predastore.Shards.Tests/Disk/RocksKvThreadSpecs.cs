@@ -1,9 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Runtime.InteropServices;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
-using RocksDbSharp;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Disk;
@@ -57,15 +55,13 @@ public sealed class RocksKvThreadSpecs : IDisposable
         Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("IO error: No space left on device: While appending to file: /d/000012.sst", KvFailure.NoSpace)]
     [InlineData("IO error: Disk quota exceeded: While appending to file: /d/000012.sst", KvFailure.NoSpace)]
     [InlineData("IO error: Input/output error: While appending to file: /d/000012.sst", KvFailure.Io)]
     public void Failure_should_be_read_from_the_message(string message, KvFailure failure)
     {
-        // The exception takes over memory of the C library.
-        Skip.If(OperatingSystem.IsWindows(), "its C library has another heap");
-        var error = new RocksDbException(Marshal.StringToCoTaskMemUTF8(message));
+        var error = new RocksDbException(message);
         Assert.Equal(failure, RocksKvFactory.Typed("write", error).Failure);
     }
 

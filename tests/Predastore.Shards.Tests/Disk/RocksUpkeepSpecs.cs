@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
@@ -7,7 +8,7 @@ using Xunit;
 namespace Predastore.Shards.Tests.Disk;
 
 /// <summary>What RocksDB gets done a minute after it was used.</summary>
-public sealed class RocksUpkeepSpecs : IDisposable
+public sealed partial class RocksUpkeepSpecs : IDisposable
 {
     private const int Rows = 60_000;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -123,7 +124,7 @@ public sealed class RocksUpkeepSpecs : IDisposable
     {
         _kv.Dispose();
         _kv = Open(Options with { MemtableBytes = 1 << 20 });
-        RocksDbSharp.Native.Instance.rocksdb_pause_background_work(_kv.Db.Handle);
+        rocksdb_pause_background_work(_kv.Db.Handle, out _);
         var row = 0;
         try
         {
@@ -132,7 +133,7 @@ public sealed class RocksUpkeepSpecs : IDisposable
         }
         finally
         {
-            RocksDbSharp.Native.Instance.rocksdb_continue_background_work(_kv.Db.Handle);
+            rocksdb_continue_background_work(_kv.Db.Handle, out _);
         }
 
         Assert.InRange(row, 130, 200);
@@ -191,4 +192,10 @@ public sealed class RocksUpkeepSpecs : IDisposable
         _time.Advance(RocksUpkeep.Pause);
         return _kv.Upkeep.WaitAsync(Patience);
     }
+
+    [LibraryImport(RocksApi.Library)]
+    private static partial void rocksdb_pause_background_work(nint db, out nint error);
+
+    [LibraryImport(RocksApi.Library)]
+    private static partial void rocksdb_continue_background_work(nint db, out nint error);
 }
