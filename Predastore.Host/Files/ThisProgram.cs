@@ -8,7 +8,7 @@ internal static class ThisProgram
 
     internal static string Find(string? process, string? searched)
     {
-        if (process is null || Path.GetFileNameWithoutExtension(process) != "s3d")
+        if (process is null || Path.GetFileNameWithoutExtension(process) == "dotnet")
             return "dotnet " + Path.Combine(AppContext.BaseDirectory, "s3d.dll");
         string file = Path.GetFileName(process);
         string? found = (searched ?? "").Split(Path.PathSeparator).Where(folder => folder.Length > 0)

@@ -1,4 +1,6 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
 using Predastore.Host.Config;
 
 namespace Predastore.Host.Nodes;
@@ -14,6 +16,8 @@ internal static class NodeLogging
         .AddFilter("Microsoft.AspNetCore.Server.Kestrel.BadRequests", LogLevel.Warning)
         // While this logger is on at any level, the web server makes an activity and a scope for every request.
         .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None)
-        .AddConsoleFormatter<NodeLogFormatter, NodeLogFormatterOptions>(format => format.Node = options.AllInProcess && !options.Cluster.IsAlone ? options.Node : null)
-        .AddConsole(console => console.FormatterName = NodeLogFormatter.FormatterName));
+        .AddConsole(console => console.FormatterName = NodeLogFormatter.FormatterName)
+        .Services.AddSingleton<ConsoleFormatter, NodeLogFormatter>()
+        .Configure<NodeLogFormatterOptions>(
+            format => format.Node = options.AllInProcess && !options.Cluster.IsAlone ? options.Node : null));
 }

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Xml.Linq;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
@@ -203,18 +203,19 @@ internal static class ShortActions
     // A policy for the buckets that the call names, and for those of the policy before; null if it names none.
     private static ByteString? Buckets(IamCall call, NamedPolicy? before = null)
     {
-        var statements = new List<object>();
+        var statements = new List<JsonNode?>();
         Add(call.Members("MayRead"), Reading);
         Add(call.Members("MayWrite"), [.. Reading, .. Writing]);
         if (statements.Count == 0)
             return null;
         if (before is not null)
         {
-            using JsonDocument old = JsonDocument.Parse(before.Text.Memory);
-            statements.InsertRange(0, old.RootElement.GetProperty("Statement").EnumerateArray().Select(statement => (object)statement.Clone()));
+            JsonArray old = JsonNode.Parse(before.Text.Span)!["Statement"]!.AsArray();
+            statements.InsertRange(0, old.Select(statement => statement?.DeepClone()));
         }
 
-        return PolicyActions.Checked(JsonSerializer.Serialize(new { Version = "2012-10-17", Statement = statements }), PolicyKind.Identity);
+        var policy = new JsonObject { ["Version"] = "2012-10-17", ["Statement"] = new JsonArray([.. statements]) };
+        return PolicyActions.Checked(policy.ToJsonString(), PolicyKind.Identity);
 
         void Add(IEnumerable<string> places, string[] actions)
         {
@@ -224,23 +225,30 @@ internal static class ShortActions
     }
 
     // A place is a bucket, or BUCKET/PREFIX: then only keys that begin so may be listed and used.
-    private static IEnumerable<object> Place(string place, string[] actions)
+    private static IEnumerable<JsonObject> Place(string place, string[] actions)
     {
         string[] names = place.Split('/', 2);
         if (!Protocol.ResourceName.IsValidBucket(names[0]))
             throw IamError.Invalid($"{place} is neither a bucket name nor BUCKET/PREFIX.");
         string prefix = names.ElementAtOrDefault(1) ?? "";
         ILookup<bool, string> ofBucket = actions.ToLookup(action => S3Actions.Find(action)!.Resource == S3ResourceType.Bucket);
-        yield return new { Effect = "Allow", Action = ofBucket[false], Resource = S3Arn.Object(names[0], prefix + "*") };
+        yield return Allow(ListOf(ofBucket[false]), S3Arn.Object(names[0], prefix + "*"));
         if (prefix.Length == 0)
         {
-            yield return new { Effect = "Allow", Action = ofBucket[true], Resource = S3Arn.Bucket(names[0]) };
+            yield return Allow(ListOf(ofBucket[true]), S3Arn.Bucket(names[0]));
             yield break;
         }
 
-        var begins = new { StringLike = new Dictionary<string, string> { ["s3:prefix"] = prefix + "*" } };
-        yield return new { Effect = "Allow", Action = ofBucket[true].Where(action => action.StartsWith("s3:List", StringComparison.Ordinal)), Resource = S3Arn.Bucket(names[0]), Condition = begins };
-        yield return new { Effect = "Allow", Action = "s3:GetBucketLocation", Resource = S3Arn.Bucket(names[0]) };
+        JsonObject listing = Allow(
+            ListOf(ofBucket[true].Where(action => action.StartsWith("s3:List", StringComparison.Ordinal))), S3Arn.Bucket(names[0]));
+        listing["Condition"] = new JsonObject { ["StringLike"] = new JsonObject { ["s3:prefix"] = prefix + "*" } };
+        yield return listing;
+        yield return Allow("s3:GetBucketLocation", S3Arn.Bucket(names[0]));
+
+        static JsonArray ListOf(IEnumerable<string> actions) => new([.. actions.Select(action => (JsonNode)action)]);
+
+        static JsonObject Allow(JsonNode action, string resource)
+            => new() { ["Effect"] = "Allow", ["Action"] = action, ["Resource"] = resource };
     }
 
     private static async Task<object?[]> SetPolicyAsync(IamCall call)

@@ -60,7 +60,7 @@ internal sealed class MinioPolicy(string? bucket = null)
                     "It is not a statement")))
                 {
                     if (texts.Add(converted.ToJsonString()))
-                        statements.Add(converted);
+                        statements.Add((JsonNode)converted);
                 }
             }
             catch (FormatException error)
@@ -284,5 +284,5 @@ internal sealed class MinioPolicy(string? bucket = null)
             ? value.ToJsonString()
             : TextOf(value) ?? throw new FormatException("A value of its condition is not a string, number or boolean"));
 
-    private static JsonArray ListOf(IEnumerable<string> texts) => [.. texts.Select(text => JsonValue.Create(text))];
+    private static JsonArray ListOf(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
 }

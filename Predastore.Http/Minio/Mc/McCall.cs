@@ -33,7 +33,8 @@ internal sealed record McCall(RawTarget Target, JsonElement Body)
         {
             JsonElement json = JsonElement.Parse(body.Length == 0 ? "{}"u8 : body);
             // Reading a string later would throw for half of a surrogate pair.
-            _ = JsonSerializer.Serialize(json);
+            using (var writer = new Utf8JsonWriter(Stream.Null))
+                json.WriteTo(writer);
             return json.ValueKind == JsonValueKind.Object
                 ? new McCall(target, json)
                 : throw new JsonException("It is not a JSON object.");
