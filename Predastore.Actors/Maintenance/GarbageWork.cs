@@ -21,6 +21,10 @@ internal sealed class GarbageWork(MaintenanceParts parts, ILogger log)
     private const int RowsOfCommand = 512;
 
     private readonly ConcurrentDictionary<uint, ByteString> _after = [];
+    private readonly ConcurrentDictionary<uint, bool> _foundRows = [];
+
+    /// <summary>True if the last batch of a partition was not empty.</summary>
+    public bool FoundRows(uint partition) => _foundRows.GetValueOrDefault(partition);
 
     /// <summary>One round over a partition. True if the time ran out.</summary>
     public async Task<bool> RunAsync(uint partition, CancellationToken cancel)
@@ -41,6 +45,7 @@ internal sealed class GarbageWork(MaintenanceParts parts, ILogger log)
             }
             while (page.Truncated && batch.Count < PagesOfBatch * parts.Settings.PageRows && !parts.IsOver(started));
 
+            _foundRows[partition] = batch.Count > 0;
             await CollectAsync(batch, cancel).ConfigureAwait(false);
             _after[partition] = after;
         }

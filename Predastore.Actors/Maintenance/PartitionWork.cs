@@ -74,6 +74,9 @@ internal sealed class PartitionWork : IPartitionWork
     public bool HasMore(int partition) => _hasMore.GetValueOrDefault(partition);
 
     /// <inheritdoc/>
+    public bool ExpectsWork(int partition) => _parts.Metadata.News?.HasGarbage ?? _garbage.FoundRows((uint)partition);
+
+    /// <inheritdoc/>
     public void HandOver(int partition)
     {
         _disks.Forget((uint)partition);

@@ -13,6 +13,8 @@ namespace Predastore.Actors.Hosting.Partitions;
 /// <param name="BackoffMax">The longest pause.</param>
 internal sealed record PartitionTimes(TimeSpan Tick, TimeSpan Deadline, TimeSpan BackoffMin, TimeSpan BackoffMax)
 {
+    private const int Groups = 8;
+
     public static PartitionTimes From(Akka.Configuration.Config config) => new(
         config.GetTimeSpan("predastore.partitions.tick-interval"),
         config.GetTimeSpan("predastore.partitions.run-deadline"),
@@ -24,6 +26,12 @@ internal sealed record PartitionTimes(TimeSpan Tick, TimeSpan Deadline, TimeSpan
     /// rounds of the metadata group.
     /// </summary>
     public TimeSpan UntilBeat(TimeSpan now) => (1.5 * Tick) - TimeSpan.FromTicks(now.Ticks % Math.Max(1, Tick.Ticks));
+
+    /// <summary>
+    /// The same for rounds that have work: they begin in groups, spread over the tick. Together they would need more connections
+    /// than a node keeps open, and the TLS handshakes would stall the clients at every tick.
+    /// </summary>
+    public TimeSpan UntilStaggered(TimeSpan now, int partition) => UntilBeat(now + (Tick * (partition % Groups) / Groups));
 
     /// <summary>Pause after so many failures in a row.</summary>
     public TimeSpan After(int failures) => failures == 0 ? Tick : ExponentialBackoff.Delay(failures - 1, BackoffMin, BackoffMax);
@@ -99,7 +107,13 @@ internal sealed class PartitionKeeper : UntypedActor, IWithTimers
         if (error is null && _work.HasMore(_partition))
             Self.Tell(Tick.Instance);
         else
-            Timers.StartSingleTimer(Tick.Instance, Tick.Instance, error is null ? _times.UntilBeat(Context.System.Scheduler.MonotonicClock) : _times.After(_failures));
+            Timers.StartSingleTimer(Tick.Instance, Tick.Instance, error is null ? UntilNextRound() : _times.After(_failures));
+    }
+
+    private TimeSpan UntilNextRound()
+    {
+        TimeSpan now = Context.System.Scheduler.MonotonicClock;
+        return _work.ExpectsWork(_partition) ? _times.UntilStaggered(now, _partition) : _times.UntilBeat(now);
     }
 
     private static async Task<RoundEnded> RunAsync(IPartitionWork work, int partition, TimeSpan deadline, CancellationToken stopped)

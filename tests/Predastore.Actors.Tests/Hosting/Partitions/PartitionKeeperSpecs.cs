@@ -123,6 +123,21 @@ public sealed class PartitionKeeperSpecs() : TestKit(StrictMessages.Setup("akka.
     }
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(1_001)]
+    [InlineData(123_456)]
+    public void Rounds_with_work_should_begin_in_small_groups_once_a_tick(int nowMs)
+    {
+        PartitionTimes times = Quick with { Tick = TimeSpan.FromSeconds(2) };
+        var now = TimeSpan.FromMilliseconds(nowMs);
+
+        TimeSpan[] starts = [.. Enumerable.Range(0, 64).Select(partition => now + times.UntilStaggered(now, partition))];
+
+        Assert.All(starts.CountBy(start => start), group => Assert.Equal(8, group.Value));
+        Assert.All(starts, (start, partition) => Assert.Equal(times.Tick, times.UntilStaggered(start, partition)));
+    }
+
+    [Theory]
     [InlineData(0u, "0")]
     [InlineData(63u, "63")]
     [InlineData(64u, null)]
