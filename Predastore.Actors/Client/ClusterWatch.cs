@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Topology;
 
@@ -20,6 +21,7 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
 
     // A new cluster gets its feature level as soon as all nodes have come: a gate without a replica hears of it here.
     private int _earlyReads = 30;
+    private long _reads;
 
     /// <summary>Creates the actor.</summary>
     public ClusterWatch(IMetadata metadata, ClusterViewHolder holder, ITopology topology)
@@ -30,7 +32,7 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
             MetadataNews? news = metadata.News;
             if (news is not null && news == _followed)
             {
-                Timers!.StartSingleTimer(Read.Instance, Read.Instance, ReadInterval);
+                Timers!.StartSingleTimer(Read.Instance, Read.Instance, StartupPolling.Pause(_reads++, ReadInterval));
                 return;
             }
 
@@ -40,7 +42,7 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
                 if (await reader.ReadAsync(holder.Current, CancellationToken.None) is { } view)
                 {
                     Publish(view, holder, topology);
-                    if (view.FeatureLevel == FeatureLevels.Max || --_earlyReads <= 0)
+                    if (view.FeatureLevel == FeatureLevels.Max || (_reads >= StartupPolling.QuickAttempts && --_earlyReads <= 0))
                         (next, _followed) = (ReadInterval, news);
                 }
             }
@@ -49,7 +51,7 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
                 _log.Debug("Could not read the ring and the disk list: {0}", error.Message);
             }
 
-            Timers!.StartSingleTimer(Read.Instance, Read.Instance, next);
+            Timers!.StartSingleTimer(Read.Instance, Read.Instance, StartupPolling.Pause(_reads++, next));
         });
     }
 

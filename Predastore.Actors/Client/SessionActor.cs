@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Client;
@@ -20,6 +21,7 @@ public sealed class SessionActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly SessionReports _reports;
     private bool _busy;
+    private long _retries;
 
     /// <summary>Creates the actor; see <see cref="SessionSettings"/>.</summary>
     public SessionActor(SessionSettings settings)
@@ -63,7 +65,7 @@ public sealed class SessionActor : ReceiveActor, IWithTimers
         {
             _reports.Fail();
             _log.Debug("Could not renew the write session: {0}", answer.Error);
-            Timers.StartSingleTimer("retry", Tick.Instance, OpenRetryInterval);
+            Retry();
             return;
         }
 
@@ -77,13 +79,16 @@ public sealed class SessionActor : ReceiveActor, IWithTimers
                 // A new cluster refuses sessions until its first command is applied.
                 if (_settings.Epoch() > 0)
                     _log.Warning("Could not open a write session: {0} {1}", result.Code, result.Message);
-                Timers.StartSingleTimer("retry", Tick.Instance, OpenRetryInterval);
+                Retry();
                 break;
             case SessionStep.Opened:
                 _log.Info("Write session {0} is open", result.Session);
+                _retries = StartupPolling.QuickAttempts;
                 break;
         }
     }
+
+    private void Retry() => Timers.StartSingleTimer("retry", Tick.Instance, StartupPolling.Pause(_retries++, OpenRetryInterval));
 
     private sealed record Answer(WriteSession? Session, CommandResult? Result, string? Error);
 

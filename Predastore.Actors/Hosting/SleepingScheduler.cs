@@ -75,10 +75,17 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
     {
         var entry = new Entry(action, (long)Math.Ceiling(interval.TotalMilliseconds), cancelable);
         long dueMs = _clock.ElapsedMilliseconds + 1 + (long)Math.Ceiling(delay.TotalMilliseconds);
+        long stepMs = entry.IntervalMs switch
+        {
+            >= RepeatedStepMs => RepeatedStepMs,
+            // Rounding would multiply a short delay.
+            0 when delay.TotalMilliseconds < OnceStepMs => 1,
+            _ => OnceStepMs,
+        };
         lock (_lock)
         {
             if (!_ended)
-                Enqueue(entry, RoundUp(dueMs, entry.IntervalMs >= RepeatedStepMs ? RepeatedStepMs : OnceStepMs));
+                Enqueue(entry, RoundUp(dueMs, stepMs));
         }
     }
 

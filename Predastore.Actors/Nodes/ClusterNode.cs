@@ -345,8 +345,8 @@ public sealed class ClusterNode : IAsyncDisposable
             else if (_settings.System.Trust is null && Store.FeatureLevel < Feature.MetadataOnDisks)
                 Log.UpgradeUnfinished(_log);
             await Disks.OpenAsync(clusterId, registrar).ConfigureAwait(false);
-            while (_objects.Cluster.Current is null)
-                await Task.Delay(Registrar.Pause, cancel).ConfigureAwait(false);
+            for (int attempt = 0; _objects.Cluster.Current is null; attempt++)
+                await Task.Delay(StartupPolling.Pause(attempt, Registrar.Pause), cancel).ConfigureAwait(false);
             _readiness.Joined = true;
             Log.Joined(_log, Node);
             if (_replica is not null)

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Bootstrap;
@@ -81,7 +82,7 @@ internal sealed class Registrar(
     /// <summary>The rows of the cluster, once it exists.</summary>
     public async Task<QueryResult> ReadClusterAsync(CancellationToken cancel)
     {
-        while (true)
+        for (int attempt = 0; ; attempt++)
         {
             try
             {
@@ -95,7 +96,7 @@ internal sealed class Registrar(
                 // No replica answers yet.
             }
 
-            await Task.Delay(Pause, _time, cancel).ConfigureAwait(false);
+            await Task.Delay(StartupPolling.Pause(attempt, Pause), _time, cancel).ConfigureAwait(false);
         }
     }
 
@@ -129,7 +130,7 @@ internal sealed class Registrar(
                 // Repeat these commands until there is an answer. It is harmless to apply them twice.
             }
 
-            await Task.Delay(Pause, _time, cancel).ConfigureAwait(false);
+            await Task.Delay(StartupPolling.Pause(attempt, Pause), _time, cancel).ConfigureAwait(false);
         }
     }
 

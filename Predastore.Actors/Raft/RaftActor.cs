@@ -11,7 +11,7 @@ namespace Predastore.Actors.Raft;
 /// Hosts the <see cref="ReplicaLoop"/> of a node with a mailbox, a timer and the journal. After a failed write the actor stops, and the next one
 /// recovers before it sends anything.
 /// </summary>
-public sealed class RaftActor : ReceivePersistentActor, IReplicaHost
+public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
 {
     /// <summary>Name under <c>/user</c>, the same on every node with a replica.</summary>
     public const string Name = "raft";
@@ -23,6 +23,7 @@ public sealed class RaftActor : ReceivePersistentActor, IReplicaHost
     private readonly RaftGroup _group;
     private readonly IActorRef _self;
     private readonly LoopTurns _turns;
+    private readonly JournalFold _journal;
     private ReplicaLoop? _loop;
     private ICancelable? _ticks;
     private string _failure = "";
@@ -32,13 +33,8 @@ public sealed class RaftActor : ReceivePersistentActor, IReplicaHost
     {
         (_settings, _group, _self) = (settings, group, Self);
         _turns = new LoopTurns(settings.Peers, ((IReplicaHost)this).Post);
-        var journal = new JournalFold(settings.Initial);
+        _journal = new JournalFold(settings.Initial);
         JournalPluginId = RaftJournal.PluginId;
-        Recover<JournalEvent>(journal.Add);
-        Recover<RecoveryCompleted>(_ => Start(settings, journal));
-        Command<DeleteMessagesSuccess>(_ => { });
-        Command<DeleteMessagesFailure>(failure => Log.Warning("Could not delete old events of the journal: {0}", failure.Cause.Message));
-        Command<object>(message => _turns.Receive(message));
     }
 
     /// <inheritdoc/>
@@ -60,6 +56,26 @@ public sealed class RaftActor : ReceivePersistentActor, IReplicaHost
     void IReplicaHost.Offer(object message) => _turns.Offer(message);
 
     void IReplicaHost.RunAside(Func<Task> work) => _ = Task.Run(work);
+
+    /// <inheritdoc/>
+    protected override void OnRecover(object message)
+    {
+        switch (message)
+        {
+            case JournalEvent saved: _journal.Add(saved); break;
+            case RecoveryCompleted: Start(_settings, _journal); break;
+            default: Unhandled(message); break;
+        }
+    }
+
+    /// <summary>The handlers of a <see cref="ReceivePersistentActor"/> would be interpreted in the native executable.</summary>
+    protected override void OnCommand(object message)
+    {
+        if (message is DeleteMessagesFailure failure)
+            Log.Warning("Could not delete old events of the journal: {0}", failure.Cause.Message);
+        else if (message is not DeleteMessagesSuccess && !_turns.Receive(message))
+            Unhandled(message);
+    }
 
     /// <inheritdoc/>
     protected override void PostStop()
@@ -123,6 +139,10 @@ public sealed class RaftActor : ReceivePersistentActor, IReplicaHost
         }
 
         _turns.Serve(_loop.Receive);
+
+        // A single server elects itself at its first tick, and its start waits for that.
+        if (settings.Nodes.Count == 1)
+            _self.Tell(ReplicaLoop.Tick);
 
         // A timer of the actor would wake its thread for every tick.
         _ticks = Context.System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(

@@ -20,6 +20,7 @@ internal sealed partial class FileBuckets(NodeOptions options, IObjectStore stor
 
     private readonly Queue<BucketEntry> _left = new(options.Cluster.Buckets);
     private HashSet<BucketEntry> _found = [];
+    private long _rounds;
     private bool _mustIgnoreAcls = options.IgnoresPublicAcls;
 
     private volatile bool _isDone = options is { Cluster.Buckets.Count: 0, FindBuckets: null, IgnoresPublicAcls: false };
@@ -32,6 +33,7 @@ internal sealed partial class FileBuckets(NodeOptions options, IObjectStore stor
 
     private async Task CreateAsync(JobRound round)
     {
+        round.Pause = StartupPolling.Pause(_rounds++, ReadyPoll);
         if (!isReady())
             return;
         round.Pause = Retry;

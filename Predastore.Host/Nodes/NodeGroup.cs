@@ -1,3 +1,4 @@
+using Predastore.Actors.Hosting;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 
@@ -75,9 +76,9 @@ internal static class NodeGroup
         bool noticed = false;
         try
         {
-            while (!running.TrueForAll(node => node.IsReady))
+            for (long attempt = 0; !running.TrueForAll(node => node.IsReady); attempt++)
             {
-                await Task.Delay(ReadyPoll, context.Time, ended);
+                await Task.Delay(StartupPolling.Pause(attempt, ReadyPoll), context.Time, ended);
                 if (noticed || context.Time.GetElapsedTime(started) < ReadyNotice)
                     continue;
                 noticed = true;

@@ -48,6 +48,8 @@ public sealed class BootstrapActor : ReceiveActor, IWithTimers
             _replica.Start(Context.System);
         else if (_peers.Count > 0)
             _log.Info("Replica {0} is empty; asking nodes {1} whether the cluster exists", _replica.Self, string.Join(' ', _peers.Keys));
+        else
+            Self.Tell(Poll.Instance);
         Timers.StartPeriodicTimer(Poll.Instance, Poll.Instance, TimeSpan.Zero, _replica.Settings.BootstrapInterval);
     }
 
