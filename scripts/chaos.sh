@@ -28,7 +28,7 @@
 #   scripts/chaos.sh foreign [KILLS]         replicate to MinIO and Garage, and kill the leader meanwhile (default 50 times); needs root
 # The results go to the terminal and are added to $CHAOS_REPORT (default artifacts/chaos.txt). CHAOS_SEED repeats the random choices of a run.
 # CHAOS_NODES=5 uses five nodes and RS(3,2) for kill, power and restart. CHAOS_WRITERS (4) sets the load. CHAOS_ORPHAN_SECONDS (900) is how long
-# leftovers may stay. CHAOS_PRECOMPILED=1 compiles s3d ahead of time: that takes a minute, and nodes then start in two thirds of the time.
+# leftovers may stay. CHAOS_PRECOMPILED=1 tests the native executable, which takes minutes to build.
 # CHAOS_DISKS (1) is the number of disks of each node for kill, rolling and events.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh

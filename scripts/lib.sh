@@ -135,6 +135,21 @@ sources_newer_than() {
     -o -name scripts -o -name config -o -name deploy -o -name docs -o -name '*.md' \) -prune -o \( -type f -o -type d ! -name '*.*' \) -newer "$1" -print 2> /dev/null | head -n 1) ]]
 }
 
+# Runs a command that builds, unless its product exists and no source has changed since. The caller must have "set -e" in force,
+# or the command must return its failure.
+#   build_if_stale PRODUCT STAMP COMMAND...
+build_if_stale() {
+  local product=$1 stamp=$2 code
+  shift 2
+  [[ ! -e $product ]] || sources_newer_than "$stamp" || return 0
+  mkdir -p "$(dirname "$stamp")"
+  # The stamp is as old as the start of the build, so files that were edited meanwhile are built next time.
+  : > "$stamp.new"
+  "$@"
+  code=$?
+  ((code == 0)) && mv "$stamp.new" "$stamp"
+}
+
 # True if a process runs from the build in folder $1.
 runs_from() {
   local pid
@@ -166,39 +181,29 @@ compile() {
 # Publishes s3d in Release below artifacts/ unless the newest build is newer than the sources. Every build has a folder of its own:
 # running nodes load assemblies from theirs until they end.
 publish_s3d() {
+  build_if_stale "$ROOT/artifacts/s3d/current/s3d.dll" "$ROOT/artifacts/s3d/stamp" publish_new_s3d
+}
+
+publish_new_s3d() {
   local builds=$ROOT/artifacts/s3d new log
-  if [[ -e $builds/current/s3d.dll ]] && ! sources_newer_than "$builds/stamp"; then
-    return 0
-  fi
   require_dotnet
-  mkdir -p "$builds"
   new=$builds/$(date +%Y%m%d-%H%M%S)-$$
   log=$builds/build.log
-  : > "$builds/stamp.new"
   echo "building s3d (Release)"
   if ! compile publish "$ROOT/Predastore.Host" -c Release -o "$new" -v quiet > "$log" 2>&1; then
     grep -E 'error|warn' "$log" | sort -u | head -n 20 >&2
     die "the build failed; its whole output is in $log"
   fi
   ln -sfn "$new" "$builds/current"
-  # As old as the start of the build: what was edited meanwhile is built the next time.
-  mv "$builds/stamp.new" "$builds/stamp"
   find "$builds" -mindepth 1 -maxdepth 1 -type d | sort -r | tail -n +$((BUILDS_KEPT + 1)) | while read -r old; do
     runs_from "$old" || rm -rf "$old"
   done
 }
 
-# Publishes s3d compiled ahead of time, unless that was done since the sources changed, and lets the cluster tests run it: nodes start in
-# two thirds of the time.
+# Lets the cluster tests and scripts run the native executable, unless S3D_PROGRAM already names a program.
 precompile_s3d() {
-  local program=$ROOT/artifacts/s3d-precompiled stamp=$ROOT/artifacts/s3d-precompiled.stamp
-  if sources_newer_than "$stamp"; then
-    mkdir -p "$ROOT/artifacts"
-    : > "$stamp.new"
-    compile publish "$ROOT/Predastore.Host" -c Release -v quiet "${PRECOMPILED[@]}" -o "$program" || return
-    mv "$stamp.new" "$stamp"
-  fi
-  export S3D_PROGRAM=$program/s3d.dll
+  [[ -n ${S3D_PROGRAM:-} ]] || S3D_PROGRAM=$("$ROOT/scripts/native.sh" 9>&-) || return
+  export S3D_PROGRAM
 }
 
 # Runs s3d of the newest build.

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Builds a package of this version in FOLDER, and prints its path.
 #   scripts/package.sh tarball|deb|image|tool FOLDER
-# tarball: s3d with the .NET runtime, for any Linux with glibc. deb: the same with a systemd unit. image: an archive for "docker load".
-# tool: a .NET tool. PACKAGE_ARCH is x64 or arm64 (default: that of this machine). image needs mmdebstrap, deb needs dpkg-deb.
-# PACKAGE_MSQUIC names a folder with libmsquic.so.2 and its LICENSE. All packages but the tool then take that library along.
+# tarball: the native s3d with its libraries, for any Linux with glibc. deb: the same with a systemd unit. image: an archive for "docker load".
+# tool: a .NET tool, which uses the JIT. The others need clang or gcc; image also needs mmdebstrap, and deb needs dpkg-deb.
+# PACKAGE_ARCH is x64 or arm64 (default: that of this machine; another needs clang and a cross-linker).
+# PACKAGE_MSQUIC names a folder with libmsquic.so.2 and its LICENSE, as scripts/msquic.sh makes it. All packages but the tool then include it.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -27,23 +28,14 @@ require() {
 
 # Builds in folders of its own, because a build with other properties would make the usual one start anew. The version is without the commit, so that package
 # managers can compare it.
-dotnet_package() {
-  compile "$@" -c Release -v quiet --artifacts-path "$ROOT/artifacts/packages" -p:IncludeSourceRevisionInInformationalVersion=false \
-    -p:SatelliteResourceLanguages=en >&2
-}
+BUILDS=$ROOT/artifacts/packages
+BUILD_FLAGS=(--artifacts-path "$BUILDS" -p:IncludeSourceRevisionInInformationalVersion=false -p:SatelliteResourceLanguages=en)
 
-# Sets PROGRAM, a folder with s3d, its libraries and the runtime.
+# Sets PROGRAM, a folder with s3d and its libraries.
 publish() {
   PROGRAM=$WORK/program
-  # One image of program and runtime also holds the generic code between them, which every start would otherwise compile.
-  dotnet_package publish "$ROOT/Predastore.Host" -r "linux-$ARCH" --self-contained true -p:PublishReadyToRun=true -p:PublishReadyToRunComposite=true -o "$PROGRAM"
-  # RocksDB comes three times: with glibc, with musl, and with an allocator that the machine may not have. Nothing uses LMDB, which needs a newer glibc.
-  rm -f "$PROGRAM"/librocksdb-*.so "$PROGRAM/liblmdb.so" "$PROGRAM/createdump"
-  # So does librdkafka. Keep the one that needs only glibc.
-  rm -f "$PROGRAM/alpine-librdkafka.so"
-  [[ ! -e $PROGRAM/centos8-librdkafka.so ]] || mv "$PROGRAM/centos8-librdkafka.so" "$PROGRAM/librdkafka.so"
-  find "$PROGRAM" -type f -exec chmod 0644 {} +
-  chmod 0755 "$PROGRAM/s3d"
+  NATIVE_ARCH=$ARCH NATIVE_DIR=$BUILDS/native-$ARCH "$ROOT/scripts/native.sh" "${BUILD_FLAGS[@]}" -p:StripSymbols=true > /dev/null
+  cp -r "$BUILDS/native-$ARCH" "$PROGRAM"
   cp "$ROOT/LICENSE" "$PROGRAM/"
   third_party > "$PROGRAM/THIRD-PARTY.txt"
   [[ -n ${PACKAGE_MSQUIC:-} ]] || return 0
@@ -60,8 +52,8 @@ third_party() {
     [[ -f $spec ]] || continue
     printf '\n%s %s\n' "$id" "$version"
     sed -nE 's/^ *<(license|copyright|projectUrl)( [^>]*)?>(.*)<.*/  \3/p' "$spec"
-  done < <(sed -nE 's/^    "([^"]+\/[0-9][^"]*)": \{$/\1/p' "$PROGRAM/s3d.deps.json" | sed 's/^runtimepack\.//' | sort -u)
-  for spec in "$folder/microsoft.netcore.app.runtime.linux-$ARCH"/*/THIRD-PARTY-NOTICES.TXT "$folder"/librdkafka.redist/*/LICENSES.txt; do
+  done < <(sed -nE 's/^    "([^"]+\/[0-9][^"]*)": \{$/\1/p' "$BUILDS/obj/Predastore.Host/project.assets.json" | sort -u)
+  for spec in "$folder/microsoft.netcore.app.runtime.nativeaot.linux-$ARCH"/*/THIRD-PARTY-NOTICES.TXT "$folder"/librdkafka.redist/*/LICENSES.txt; do
     printf '\n\n'
     cat "$spec"
   done
@@ -217,7 +209,7 @@ path_of() {
 }
 
 tool() {
-  dotnet_package pack "$ROOT/Predastore.Host" -p:PackAsTool=true -o "$WORK/tool"
+  compile pack "$ROOT/Predastore.Host" -c Release -v quiet "${BUILD_FLAGS[@]}" -p:PackAsTool=true -o "$WORK/tool" >&2
   finish "tool/predastore.$VERSION.nupkg"
 }
 

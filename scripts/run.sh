@@ -10,19 +10,15 @@ STAMP=$ROOT/artifacts/run.stamp
 PROGRAM=$ROOT/Predastore.Host/bin/Release/net10.0/s3d
 
 build() {
-  [[ ! -x $PROGRAM ]] || sources_newer_than "$STAMP" || return 0
   echo "Building s3d (4 projects). The first build takes about a minute on two cores."
-  : > "$STAMP.new"
   # The nullable analysis only produces warnings, which editors and CI report.
   compile build "$ROOT/Predastore.Host" -c Release -v minimal -tl:off -p:Features=run-nullable-analysis=never < /dev/null \
     | sed -uE '/Determining projects|Restored |up-to-date for restore| 0 (Warning|Error)|^$/d; s/ -> .*/ is built/' \
     || die "the build failed; see the errors above"
-  # The stamp is as old as the start of the build, so files that were edited meanwhile are built next time.
-  mv "$STAMP.new" "$STAMP"
 }
 
 require_dotnet
 # Standard output belongs to s3d, so that its JSON can be piped.
-with_lock "$ROOT/artifacts/build.lock" build >&2
+with_lock "$ROOT/artifacts/build.lock" build_if_stale "$PROGRAM" "$STAMP" build >&2
 # Like "dotnet run", find the runtime of an SDK that is not in a standard location.
 DOTNET_ROOT=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")} exec "$PROGRAM" "$@"

@@ -94,6 +94,9 @@ try_nodes() {
   done
   "$s3d" wait --config "$cluster/cluster.toml" --timeout "$READY_SECONDS" || die "$(tail -n 5 "$WORK"/*.log)"
   try_s3 "$cluster" before
+  if [[ -e ${s3d%/*}/libmsquic.so.2 ]]; then
+    grep -qF "${s3d%/*}/libmsquic.so.2" "/proc/${STARTED[0]}/maps" || die "the node did not load the libmsquic of its package"
+  fi
   kill -KILL "${STARTED[2]}"
   lose_third
   try_s3 "$cluster" after

@@ -6,6 +6,7 @@
 # The quick tests need no download and no root. They leave out tests with the trait Tier=CI, and cluster tests without Tier=Quick.
 # With --ci, a skip that .ci/skips.txt does not list is a failure.
 # TEST_JOBS (default 2): test projects at the same time, beside the simulation; with --ci and --long the cluster tests run alone.
+# With --ci and --long the cluster tests run the native executable. S3D_PROGRAM names another executable, or an s3d.dll.
 # TEST_CONFIGURATION: default Release.
 # TEST_ANALYZERS=true runs the analyzers as well, which makes the build half as long again.
 # Two runs may be started at once, also in one clone. They keep their results apart, and take turns building and testing: the
@@ -137,7 +138,7 @@ run_project() {
     # On a busy machine it may get no core until the other projects have ended.
     local HANG_LIMIT=30m
   fi
-  # Its nodes are compiled ahead of time, and most end before a second compilation pays.
+  # Most nodes of the last release end before a second compilation pays.
   [[ $name != *Cluster.Tests || $MODE == long ]] || local -x DOTNET_TC_CallCountThreshold=4000
   case $MODE:$name in
     long:*) filter=(--filter "$(cut -f 3 "$LISTED" | sed 's/^/FullyQualifiedName=Predastore./' | paste -sd '|' -)") ;;
@@ -168,7 +169,6 @@ judge() {
 }
 
 # Builds the programs that the cluster tests run, unless they are there, and names them.
-# Each of the two builds uses about one core, so they run beside each other.
 build_programs() {
   [[ $MODE != quick ]] || return 0
   if [[ -z ${UPGRADE_FROM:-} ]] && { [[ $MODE != long ]] || grep -q 'older program' "$LISTED"; }; then
@@ -183,9 +183,9 @@ build_programs() {
       echo "This clone lacks the last release, so no upgrade is tested. To get it, run: git fetch --unshallow"
     fi
   fi
-  # These tests start hundreds of processes, and each would compile the same code.
-  if [[ $CONFIGURATION == Release && -z ${S3D_PROGRAM:-} ]]; then
-    precompile_s3d > "$RESULTS/precompile.txt" 2>&1 || echo "s3d was not compiled ahead of time, so the cluster tests take longer; see $RESULTS/precompile.txt"
+  # Akka.NET does not promise to work with Native AOT, so the cluster tests run the program that the packages ship.
+  if [[ $CONFIGURATION == Release && ! -e $RESULTS/native.rows ]] && ! precompile_s3d 2> "$RESULTS/native.log"; then
+    tail -n 20 "$RESULTS/native.log" | failure_row native scripts/native.sh > "$RESULTS/native.rows"
   fi
   wait
 }
@@ -226,18 +226,15 @@ alone=() together=() beside=()
 for project in "$ROOT"/tests/*.Tests; do
   name=$(basename "$project")
   grep -qF -e "$WORDS" <<< "$name" || continue
-  case $name in
+  case $MODE:$name in
+    # The quick tier has one cluster test, which needs no machine of its own.
+    quick:*Cluster.Tests) together+=("$project") ;;
     *Cluster.Tests) alone+=("$project") ;;
     *Simulation.Tests) beside+=("$project") ;;
     *) together+=("$project") ;;
   esac
 done
 
-# The quick tier has one cluster test, which needs no machine of its own.
-if [[ $MODE == quick ]]; then
-  together+=(${alone[@]+"${alone[@]}"})
-  alone=()
-fi
 chosen=(${together[@]+"${together[@]}"} ${beside[@]+"${beside[@]}"} ${alone[@]+"${alone[@]}"})
 ((${#chosen[@]} > 0)) || die "no test project has '$*' in its name; there are: $(short_names "$ROOT"/tests/*.Tests)"
 # No test uses the benchmarks, but they must keep compiling.

@@ -10,3 +10,4 @@ if ! VAULT_PROGRAM=$(command -v "${VAULT_PROGRAM:-vault}"); then
 fi
 export VAULT_PROGRAM
 run_specs Predastore.Http.Tests RealVaultSpecs
+run_specs Predastore.Cluster.Tests key_of_vault

@@ -7,7 +7,7 @@ on:
   workflow_call:
     inputs:
       release:
-        description: Also audit the packages, and search for all planted bugs.
+        description: Also audit the packages, test QUIC, and search for all planted bugs.
         type: boolean
         default: false
 permissions:
@@ -59,6 +59,13 @@ jobs:
             echo PREDA_ALL_BUGS=1 >> "$GITHUB_ENV"
           fi
       - run: .ci/run
+      - name: Test QUIC, also between native nodes
+        if: inputs.release
+        env:
+          MSQUIC_FEED: ${{ vars.MSQUIC_FEED }}
+        run: |
+          scripts/msquic.sh "$RUNNER_TEMP/msquic"
+          scripts/test.sh --long Shards.Tests QuicSpecs
       - uses: actions/upload-artifact@v4
         if: failure()
         with: {name: test-results, path: artifacts/test-results}

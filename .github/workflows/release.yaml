@@ -1,6 +1,7 @@
 # A tag such as v0.3.0 runs all of CI, and then publishes packages, image and chart.
 # The variable REGISTRY names an OCI registry with a path, such as registry.example.com/team. The secrets REGISTRY_USER and
-# REGISTRY_PASSWORD open it; without them the workflow signs in with its own token.
+# REGISTRY_PASSWORD open it; without them the workflow signs in with its own token. The variable MSQUIC_FEED is the URL of
+# Microsoft's Linux package repository, from which the packages get libmsquic.
 name: Release
 on:
   push:
@@ -33,14 +34,18 @@ jobs:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
-    container: debian:13
-    timeout-minutes: 45
+    # The executable needs the glibc that it was linked with, or a newer one. So link on the oldest supported Debian.
+    container: debian:12
+    timeout-minutes: 60
     steps:
-      - run: apt-get update && apt-get install -y ca-certificates curl git libicu76 mmdebstrap xz-utils
+      - run: apt-get update && apt-get install -y ca-certificates clang curl git libicu72 libnuma1 mmdebstrap procps xz-utils
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
         with: {dotnet-version: 10.0.x}
-      - run: for kind in tarball deb image; do scripts/package.sh "$kind" out; done
+      - run: scripts/msquic.sh "$RUNNER_TEMP/msquic"
+        env:
+          MSQUIC_FEED: ${{ vars.MSQUIC_FEED }}
+      - run: for kind in tarball deb image; do PACKAGE_MSQUIC=$RUNNER_TEMP/msquic scripts/package.sh "$kind" out; done
       - if: runner.arch == 'X64'
         run: scripts/package.sh tool out
       - run: PACKAGES=$PWD/out scripts/test-packages.sh tarball

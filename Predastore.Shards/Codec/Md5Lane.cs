@@ -101,7 +101,7 @@ internal sealed class Md5Lane(Md5Lockstep group, int bufferBytes) : IDisposable
         if (lanes.Length == 1)
             states[0] = Md5Kernel.Append(_state, Bytes(0));
         else
-            Md5Kernel.AppendFour(states, Bytes(0), Bytes(1), Bytes(2), Bytes(3));
+            KernelLibrary.AppendFourMd5(states, Bytes(0), Bytes(1), Bytes(2), Bytes(3));
         for (int lane = 0; lane < lanes.Length; lane++)
         {
             lanes[lane]._state = states[lane];

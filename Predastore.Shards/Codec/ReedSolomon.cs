@@ -28,7 +28,7 @@ public sealed unsafe class ReedSolomon
     /// <summary>Makes a code with the fastest kernel of this CPU.</summary>
     /// <param name="data">K, at least 1.</param>
     /// <param name="parity">M, at least 0; K+M at most <see cref="CellsMax"/>.</param>
-    public ReedSolomon(int data, int parity) : this(data, parity, GaloisKernels.Best)
+    public ReedSolomon(int data, int parity) : this(data, parity, KernelLibrary.Best)
     {
     }
 
@@ -39,7 +39,7 @@ public sealed unsafe class ReedSolomon
         ArgumentOutOfRangeException.ThrowIfLessThan(data, 1);
         ArgumentOutOfRangeException.ThrowIfNegative(parity);
         ArgumentOutOfRangeException.ThrowIfGreaterThan((long)data + parity, CellsMax, nameof(parity));
-        if (!GaloisKernels.IsSupported(kernel)) throw new PlatformNotSupportedException($"This CPU cannot run {kernel}.");
+        if (!KernelLibrary.IsSupported(kernel)) throw new PlatformNotSupportedException($"This CPU cannot run {kernel}.");
         (Data, Parity, _kernel) = (data, parity, kernel);
         _matrix = GaloisMatrix.Systematic(data, parity);
         _parityRows = new CoefficientRow[parity];
@@ -154,7 +154,7 @@ public sealed unsafe class ReedSolomon
                 outputPointers[i] = (byte*)(pins[pinned++] = outputs[i].Pin()).Pointer;
                 rowPointers[i] = rows[i].Pointer;
             }
-            GaloisKernels.Run(_kernel, rowPointers, inputPointers, inputs.Length, outputPointers, outputs.Length, length);
+            KernelLibrary.RunGalois(_kernel, rowPointers, inputPointers, inputs.Length, outputPointers, outputs.Length, length);
             GC.KeepAlive(rows);
         }
         finally

@@ -16,7 +16,7 @@ public sealed class ReplicationClientSpecs
         {
             ["PATH"] = $"{Environment.GetEnvironmentVariable("PATH")}:{TestVariables.Clients}/python/bin",
             ["PYTHONPATH"] = Path.Combine(TestVariables.Clients, "python"),
-            ["S3D_PROGRAM"] = S3dProcess.Program,
+            ["S3D_COMMAND"] = S3dProcess.ShellCommand,
         };
         (int missing, string why) = await ClientSpecs.RunAsync("bash", ["-c", "aws --version"], near[""], variables);
         Skip.If(missing != 0, $"aws-cli is not here; scripts/clients.sh fetches it where a registry has it: {why.Trim()}");

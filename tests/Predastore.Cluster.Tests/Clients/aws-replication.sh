@@ -7,7 +7,7 @@ export AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null AWS_EC2_M
 
 near() { timeout 90 aws --endpoint-url "$S3_ENDPOINT" --output text s3api "$@"; }
 far() { timeout 90 aws --endpoint-url "$FAR_ENDPOINT" --output text s3api "$@"; }
-admin() { timeout 90 dotnet "$S3D_PROGRAM" admin "$@"; }
+admin() { timeout 90 sh -c "exec $S3D_COMMAND \"\$@\"" s3d admin "$@"; }
 
 rules() {
   near put-bucket-replication --bucket photos --replication-configuration '{

@@ -4,14 +4,14 @@ using System.Text;
 namespace Predastore.Cluster.Tests.Harness;
 
 /// <summary>
-/// One running <c>s3d</c>: the <c>s3d.dll</c> that the caller names, else the one that <c>S3D_PROGRAM</c> names, else the one that was built
+/// One running <c>s3d</c>: the program that the caller names, else the one that <c>S3D_PROGRAM</c> names, else the one that was built
 /// beside the tests. What it writes goes to a file and, at its end, is kept for failures.
 /// </summary>
 public sealed class S3dProcess : IDisposable
 {
     private const int TailLinesMax = 60;
 
-    /// <summary>The assembly that <c>dotnet</c> runs.</summary>
+    /// <summary>The native executable, or an <c>s3d.dll</c>.</summary>
     internal static readonly string Program =
         Environment.GetEnvironmentVariable("S3D_PROGRAM") is { Length: > 0 } program ? program : Path.Combine(AppContext.BaseDirectory, "s3d.dll");
 
@@ -39,7 +39,7 @@ public sealed class S3dProcess : IDisposable
     {
         _log = logFile is null ? null : new StreamWriter(logFile, append: true) { AutoFlush = true };
         _output = keepOutput ? new StringBuilder() : null;
-        string[] command = [.. prefix ?? [], "dotnet", program ?? Program, .. args];
+        string[] command = [.. prefix ?? [], .. CommandOf(program ?? Program), .. args];
         var start = new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardOutput = true,
@@ -63,6 +63,11 @@ public sealed class S3dProcess : IDisposable
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
+
+    /// <summary>What a shell script types to run <see cref="Program"/>.</summary>
+    internal static string ShellCommand => string.Join(' ', CommandOf(Program).Select(word => $"'{word}'"));
+
+    internal static bool IsNative => CommandOf(Program).Length == 1;
 
     public int Pid => _process.Id;
 
@@ -112,7 +117,7 @@ public sealed class S3dProcess : IDisposable
     /// <param name="args">The command line.</param>
     /// <param name="environment">Variables beside those of the tests.</param>
     /// <param name="prefix">A program that runs the command, with its own arguments.</param>
-    /// <param name="program">Another <c>s3d.dll</c> than that of the tests.</param>
+    /// <param name="program">Another program than that of the tests.</param>
     /// <exception cref="TimeoutException">It did not end; it was killed.</exception>
     public static async Task<CommandResult> RunAsync(
         IEnumerable<string> args, IReadOnlyDictionary<string, string>? environment = null, IReadOnlyList<string>? prefix = null, string? program = null)
@@ -185,6 +190,8 @@ public sealed class S3dProcess : IDisposable
         lock (_gate)
             _log?.Dispose();
     }
+
+    private static string[] CommandOf(string program) => Path.GetExtension(program) == ".dll" ? ["dotnet", program] : [program];
 
     private void TryKill()
     {

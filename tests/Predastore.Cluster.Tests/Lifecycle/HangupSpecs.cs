@@ -42,7 +42,7 @@ public sealed class HangupSpecs(ITestOutputHelper output)
         string code = cluster.Files["exit-code"], pid = cluster.Files["pid"];
 
         // What a shell does whose terminal is closed: it hands the signal on to its jobs.
-        string inside = $"dotnet {S3dProcess.Program} {string.Join(' ', cluster.Files.NodeArgs(1, OneNode))} & p=$!; "
+        string inside = $"{S3dProcess.ShellCommand} {string.Join(' ', cluster.Files.NodeArgs(1, OneNode))} & p=$!; "
             + $"echo $p > {pid}; trap \"kill -HUP $p\" HUP; wait $p; wait $p; echo $? > {code}";
         using Process terminal = Process.Start(new ProcessStartInfo("env", [DefaultSignals, "script", "-qc", inside, "/dev/null"])
         {

@@ -31,7 +31,7 @@ internal sealed class PageShell : IDisposable
     {
         Folder = Directory.CreateDirectory(Path.Combine(_root.Path, "work")).FullName;
         string bin = Directory.CreateDirectory(Path.Combine(_root.Path, "bin")).FullName, s3d = Path.Combine(bin, "s3d");
-        File.WriteAllText(s3d, $"#!/bin/sh\nexec dotnet '{S3dProcess.Program}' \"$@\"\n");
+        File.WriteAllText(s3d, $"#!/bin/sh\nexec {S3dProcess.ShellCommand} \"$@\"\n");
         File.SetUnixFileMode(s3d, UnixFileMode.UserRead | UnixFileMode.UserExecute);
 
         var start = new ProcessStartInfo("setsid", ["bash", "--norc"])

@@ -89,7 +89,7 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
 
         async Task<string> TypeAsync(string line, int wanted = 0)
         {
-            string script = $"mc() {{ '{mc}' \"$@\"; }}; s3d() {{ dotnet '{S3dProcess.Program}' \"$@\"; }}; "
+            string script = $"mc() {{ '{mc}' \"$@\"; }}; s3d() {{ {S3dProcess.ShellCommand} \"$@\"; }}; "
                 + line.Replace("https://minio.example.com:9000", minio.Url, StringComparison.Ordinal);
             (int code, string text) = await ClientSpecs.RunAsync("bash", ["-c", script], minio[""], variables);
             output.WriteLine($"$ {line}\n{text}");

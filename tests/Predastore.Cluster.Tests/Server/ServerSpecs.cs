@@ -113,7 +113,7 @@ public sealed class ServerSpecs(ITestOutputHelper output) : IDisposable
             // A name makes the page an insecure one, for which browsers have no hash functions.
             ["CONSOLE_URL"] = "http://store.test:9000/",
             ["CONSOLE_HOST"] = _server.Host,
-            ["S3D_PROGRAM"] = S3dProcess.Program,
+            ["S3D_COMMAND"] = S3dProcess.ShellCommand,
         });
     }
 

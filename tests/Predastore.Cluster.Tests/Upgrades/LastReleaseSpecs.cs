@@ -14,7 +14,7 @@ public sealed class LastReleaseSpecs(ITestOutputHelper output)
     {
         string? old = UpgradeSpecs.OldProgram;
         Skip.If(string.IsNullOrEmpty(old), "no older program is there: scripts/test.sh builds one if the clone has its commit");
-        Assert.True(File.Exists(old), $"{old} was not built; see build.log in the folder above");
+        Assert.True(File.Exists(old), $"{old} was not built; see build.log below artifacts/upgrade");
 
         var options = new ChaosOptions { Seed = 1, Writers = 2 };
         ClusterShape shape = ClusterShape.Three with { Program = old };

@@ -10,7 +10,8 @@ import { startProvider } from './provider.mjs';
 
 const { env } = process;
 const admin = (...words) =>
-  promisify(execFile)('dotnet', [env.S3D_PROGRAM, 'admin', ...words, '--endpoint', `http://${env.CONSOLE_HOST}:9000`]);
+  promisify(execFile)(
+    'sh', ['-c', `exec ${env.S3D_COMMAND} "$@"`, 's3d', 'admin', ...words, '--endpoint', `http://${env.CONSOLE_HOST}:9000`]);
 const { url, ca } = await startProvider(scratch, env.CONSOLE_HOST, 'http://store.test:9001/');
 await admin('provider', 'add', '--url', url, '--ca', ca, '--client-id', 'console', '--console');
 await admin('provider', 'allow', '--url', url, '--group', 'ann', '--may-write', 'home/ann/');
