@@ -3,6 +3,7 @@
 #   scripts/bench.sh CLUSTER [--quick]         a cluster (3node, 5node or 7node) beside a bare web server and the raw disk
 #   scripts/bench.sh against COMMIT [--quick]  three nodes beside the bare server and three nodes of an older commit
 #   scripts/bench.sh minio [CLUSTER] [--quick] a cluster (default 3node) beside the MinIO of the PATH, with and without encryption at rest
+#   scripts/bench.sh loads [CLUSTER] [--quick] the same with warp's default mix, and with 4 KiB range reads during uploads
 #   scripts/bench.sh reads                     GETs of 8 MiB beside MinIO: healthy, with plain reads, and with a node dead
 #   scripts/bench.sh copies                    objects of 64 KiB and 1 MiB as shards and as copies
 #   scripts/bench.sh ceph [--quick]            three nodes beside the Ceph gateway that runs at CEPH_URL; docs/testing.md says what it needs
@@ -15,6 +16,9 @@
 #   scripts/bench.sh policies                  decisions of the policy engine; fails if one costs over 10 us
 # BENCH_DIR (default $PREDA_DIR/bench) is a folder on the disk to measure. BENCH_CELLS is a regular expression that chooses cells.
 # BENCH_SECONDS and BENCH_ROUNDS are the time and the number of rounds of each cell.
+# BENCH_WARM is the time of each step of the warm-up, in seconds.
+# S3D_PROGRAM names an s3d executable or an s3d.dll to measure, so that no package is built. BENCH_BASELINE names a second one,
+# which CLUSTER, minio and loads measure beside it. PREDASTORE_BENCHMARKS names a Predastore.Benchmarks.dll that is already built.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -23,17 +27,18 @@ source "$ROOT/scripts/old-state.sh"
 # shellcheck source=scripts/minio.sh
 source "$ROOT/scripts/minio.sh"
 
-BENCHMARKS=$ROOT/tests/Predastore.Benchmarks/bin/Release/net10.0/Predastore.Benchmarks.dll
-S3D=$ROOT/artifacts/s3d-packaged/s3d
+BENCHMARKS=${PREDASTORE_BENCHMARKS:-$ROOT/tests/Predastore.Benchmarks/bin/Release/net10.0/Predastore.Benchmarks.dll}
+S3D=${S3D_PROGRAM:-$ROOT/artifacts/s3d-packaged/s3d}
 cells=. seconds=3 rounds=3 warm=30 idle=20 pids=() args=() net=20
 
 usage() {
-  sed -n '3,15s/^# *//p' "${BASH_SOURCE[0]}" >&2
+  sed -n '3,16s/^# *//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 }
 
 build_benchmark() {
   local log=$ROOT/artifacts/bench-build.log
+  [[ -z ${PREDASTORE_BENCHMARKS:-} ]] || return 0
   compile build "$ROOT/tests/Predastore.Benchmarks" -c Release -v quiet > "$log" 2>&1 || {
     grep -E 'error|warn' "$log" | sort -u | head -n 20 >&2
     die "the build failed; all of it is in $log"
@@ -43,6 +48,7 @@ build_benchmark() {
 # Users run the program of the packages, so measure that one.
 unpack_program() {
   local folder=${S3D%/*} tarball
+  [[ -z ${S3D_PROGRAM:-} ]] || return 0
   sources_newer_than "$folder.stamp" || return 0
   echo "building the package; this takes a few minutes" >&2
   : > "$folder.stamp.new"
@@ -50,6 +56,16 @@ unpack_program() {
   rm -rf "$folder"
   mkdir "$folder"
   tar -xf "$tarball" -C "$folder" --strip-components 1 && mv "$folder.stamp.new" "$folder.stamp"
+}
+
+# Replaces the shell with program $1, so that the pid of a background job is that of the node.
+exec_program() {
+  [[ $1 != *.dll ]] || exec dotnet "$@"
+  exec "$(cd "$(dirname "$1")" && pwd -P)/${1##*/}" "${@:2}"
+}
+
+s3d() {
+  (exec_program "$S3D" "$@")
 }
 
 tidy() {
@@ -65,8 +81,8 @@ prepare() {
   dir=$WORK/$((++net))
   mkdir -p "$dir"
   sed -e "${EDIT:-}" -e "s/127\.11\.12\./127.11.$net./; s/^port = 999/port = ${net}99/; /^console_port/d; /^\[metrics\]/,/^$/d" "$ROOT/config/$2.toml" > "$dir/cluster.toml"
-  "$S3D" keygen --out "$dir/master.key" > /dev/null
-  "$S3D" certs --config "$dir/cluster.toml" --out "$dir" > /dev/null
+  s3d keygen --out "$dir/master.key" > /dev/null
+  s3d certs --config "$dir/cluster.toml" --out "$dir" > /dev/null
   cat "$dir/ca.pem" >> "$WORK/ca.pem"
   echo "starting $1" >&2
 }
@@ -84,7 +100,7 @@ start_bare() {
   done
 }
 
-# start_cluster NAME CLUSTER [FLAG...]; HOST in a flag stands for the address of each node, and PROGRAM names another s3d.dll.
+# start_cluster NAME CLUSTER [FLAG...]; HOST in a flag stands for the address of each node, and PROGRAM names another s3d.
 # EDIT is a script of sed for the cluster file.
 start_cluster() {
   local name=$1 node host urls='' own=''
@@ -92,17 +108,23 @@ start_cluster() {
   shift 2
   while read -r node host; do
     add_loopback_alias "$host"
-    ${PROGRAM:+dotnet} "${PROGRAM:-$S3D}" --config "$dir/cluster.toml" --node "$node" --base-path "$dir" --tls-ca "$dir/ca.pem" --tls-cert "$dir/node-$node.pem" \
+    exec_program "${PROGRAM:-$S3D}" --config "$dir/cluster.toml" --node "$node" --base-path "$dir" \
+      --tls-ca "$dir/ca.pem" --tls-cert "$dir/node-$node.pem" \
       --tls-key "$dir/node-$node-key.pem" --encryption-key-file "$dir/master.key" "${@/HOST/$host}" > "$dir/node-$node.log" 2>&1 < /dev/null &
     pids+=($!)
     urls+=,https://$host:8443 own+=,$!
-  done < <("$S3D" check --config "$dir/cluster.toml" --list-nodes)
-  "$S3D" wait --config "$dir/cluster.toml" --tls-ca "$dir/ca.pem" --timeout 120 > /dev/null || {
+  done < <(s3d check --config "$dir/cluster.toml" --list-nodes)
+  s3d wait --config "$dir/cluster.toml" --tls-ca "$dir/ca.pem" --timeout 120 > /dev/null || {
     tail -n 15 "$dir"/node-*.log >&2
     die "the cluster did not start; see its logs above"
   }
   args+=(--server "$name=${urls#,}@${own#,}")
   use_development_key
+}
+
+start_with_baseline() {
+  [[ -z ${BENCH_BASELINE:-} ]] || PROGRAM=$BENCH_BASELINE start_cluster baseline "$1"
+  start_cluster predastore "$1"
 }
 
 use_development_key() {
@@ -123,17 +145,24 @@ add_minio() {
 }
 
 [[ ${1:-} != minio ]] || cells='(put|get)-(4k-16|64k|1m|8m)' rounds=5
+[[ ${1:-} != loads ]] || cells='mixed-10m|block' seconds=10 idle=0
 if [[ $# -gt 1 && ${!#} == --quick ]]; then
-  [[ $1 == minio ]] || cells='(put|get)-(4k-16|1m|64m)'
+  [[ $1 == minio || $1 == loads ]] || cells='(put|get)-(4k-16|1m|64m)'
   rounds=3 seconds=1 warm=6 idle=5
   set -- "${@:1:$#-1}"
 fi
 case ${1:-}/$# in
-  against/2 | minio/2 | other/3 | scale/* | real/2 | real/3) ;;
+  against/2 | minio/2 | loads/2 | other/3 | scale/* | real/2 | real/3) ;;
   against/* | other/* | real/* | -*) usage ;;
   */1) ;;
   *) usage ;;
 esac
+for program in "${S3D_PROGRAM:-}" "${BENCH_BASELINE:-}"; do
+  [[ -z $program || (-f $program && (-x $program || $program == *.dll)) ]] ||
+    die "$program is neither an executable nor an s3d.dll; correct S3D_PROGRAM or BENCH_BASELINE"
+done
+[[ -z ${BENCH_BASELINE:-} || $1 == minio || $1 == loads || -f $ROOT/config/$1.toml ]] ||
+  die "'$1' measures no baseline; unset BENCH_BASELINE, or use minio, loads or the name of a cluster"
 require_dotnet
 if [[ $1 == real ]]; then
   [[ $2 =~ ^[1-9][0-9]{3,8}$ ]] || usage
@@ -174,10 +203,10 @@ case $1 in
     [[ -z ${AWS_CA_BUNDLE:-} ]] || cat "$AWS_CA_BUNDLE" >> "$WORK/ca.pem"
     args+=(--server "other=$2@$3")
     ;;
-  minio)
+  minio | loads)
     add_minio minio-sealed 9010 on
     add_minio minio 9020 off
-    start_cluster predastore "${2:-3node}"
+    start_with_baseline "${2:-3node}"
     ;;
   reads)
     cells=get-8m rounds=9 seconds=2 warm=15 idle=0
@@ -214,8 +243,8 @@ case $1 in
     ;;
   *)
     start_bare
-    start_cluster predastore "$1"
+    start_with_baseline "$1"
     ;;
 esac
 dotnet "$BENCHMARKS" load "${args[@]}" --ca "$WORK/ca.pem" --json "$ROOT/artifacts/bench.json" --cells "${BENCH_CELLS:-$cells}" \
-  --seconds "${BENCH_SECONDS:-$seconds}" --rounds "${BENCH_ROUNDS:-$rounds}" --warm "$warm" --idle "$idle"
+  --seconds "${BENCH_SECONDS:-$seconds}" --rounds "${BENCH_ROUNDS:-$rounds}" --warm "${BENCH_WARM:-$warm}" --idle "$idle"

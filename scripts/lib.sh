@@ -97,7 +97,7 @@ running_pid() {
   pid=$(cat "$DIR/pids/node-$1.pid" 2> /dev/null) || return 1
   [[ $pid =~ ^[0-9]+$ ]] || return 1
   words=$(command_of "$pid")
-  [[ $words == *"s3d.dll "*" --node $1 --base-path $DIR "* ]] || return 1
+  [[ $words == *" --config "*" --node $1 --base-path $DIR "* ]] || return 1
   echo "$pid"
 }
 

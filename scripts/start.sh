@@ -3,6 +3,7 @@
 #   scripts/start.sh [-w] CLUSTER    CLUSTER is 3node, 5node or 7node
 # -w waits until every node is ready, then prints endpoint, CA file, keys, metrics and commands to try. READY_SECONDS (default 60) limits the wait.
 # Clusters are stored in PREDA_DIR (default /tmp/predastore). S3D_ARGS is added to the command line of every node.
+# S3D_PROGRAM names an s3d executable or an s3d.dll to run instead, and then nothing is built.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -33,7 +34,7 @@ prepare() {
 }
 
 start_node() {
-  local node=$1 host=$2 pid build
+  local node=$1 host=$2 pid
   local detach=(nohup)
   command -v setsid > /dev/null && detach=(setsid nohup)
   if pid=$(running_pid "$node"); then
@@ -41,9 +42,8 @@ start_node() {
     return
   fi
   add_loopback_alias "$host"
-  build=$(cd "$ROOT/artifacts/s3d/current" && pwd -P)
   # shellcheck disable=SC2086 # S3D_ARGS is a list of words
-  "${detach[@]}" dotnet "$build/s3d.dll" --config "$CONFIG" --node "$node" --base-path "$DIR" --tls-ca "$DIR/ca.pem" \
+  "${detach[@]}" "${PROGRAM[@]}" --config "$CONFIG" --node "$node" --base-path "$DIR" --tls-ca "$DIR/ca.pem" \
     --tls-cert "$DIR/certs/node-$node.pem" --tls-key "$DIR/certs/node-$node-key.pem" \
     --encryption-key-file "$DIR/master.key" ${S3D_ARGS:-} >> "$DIR/logs/node-$node.log" 2>&1 < /dev/null 9>&- &
   pid=$!
@@ -53,12 +53,27 @@ start_node() {
 }
 
 start_all() {
-  publish_s3d_locked
+  choose_program
   prepare
   local node host
   while read -r node host <&3; do
     start_node "$node" "$host"
   done 3< <(s3d check --config "$CONFIG" --list-nodes)
+}
+
+# Sets PROGRAM to the words that run s3d. They have the real folder, because the next build moves the link "current".
+choose_program() {
+  local file=${S3D_PROGRAM:-$ROOT/artifacts/s3d/current/s3d.dll}
+  [[ -n ${S3D_PROGRAM:-} ]] || publish_s3d_locked
+  [[ -f $file && (-x $file || $file == *.dll) ]] || die "$file is neither an executable nor an s3d.dll; correct S3D_PROGRAM"
+  PROGRAM=("$(cd "$(dirname "$file")" && pwd -P)/${file##*/}")
+  [[ $file == *.dll ]] || return 0
+  require_dotnet
+  PROGRAM=(dotnet "${PROGRAM[@]}")
+}
+
+s3d() {
+  "${PROGRAM[@]}" "$@" 9>&-
 }
 
 publish_s3d_locked() {
@@ -102,6 +117,5 @@ done
 shift $((OPTIND - 1))
 [[ $# == 1 ]] || usage
 use_cluster "$1" new
-require_dotnet
 with_lock "$DIR/.lock" start_all
 [[ $WAIT == 0 ]] || wait_ready

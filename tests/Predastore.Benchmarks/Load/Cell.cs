@@ -1,11 +1,18 @@
 namespace Predastore.Benchmarks.Load;
 
 /// <summary>One kind of load: a row of the table.</summary>
-/// <param name="Operation">A method of HTTP, LIST, or MIXED: 45 % GET, 30 % HEAD, 15 % PUT and 10 % DELETE.</param>
+/// <param name="Operation">
+/// A method of HTTP, LIST, BLOCK for the <see cref="BlockLoad"/>, or MIXED: 45 % GET, 30 % HEAD, 15 % PUT and 10 % DELETE.
+/// </param>
 /// <param name="Keys">Objects of each client.</param>
 internal sealed record Cell(string Operation, int Bytes, int Clients, int Keys = 16)
 {
     private const int Small = 4 << 10;
+
+    /// <summary>The default mix of MinIO's benchmark <c>warp</c>, on fewer objects.</summary>
+    public static Cell Warp { get; } = new("MIXED", 10 << 20, 20, Keys: 2);
+
+    public static Cell Block { get; } = new("BLOCK", 4 << 20, 4, Keys: 4);
 
     public static IReadOnlyList<Cell> All { get; } =
     [
@@ -13,6 +20,7 @@ internal sealed record Cell(string Operation, int Bytes, int Clients, int Keys =
         new("HEAD", Small, 16), new("DELETE", Small, 16, Keys: 256), new("MIXED", Small, 16), new("LIST", Small, 4, Keys: 250),
         new("PUT", 64 << 10, 16), new("GET", 64 << 10, 16), new("PUT", 1 << 20, 16, Keys: 4), new("GET", 1 << 20, 16, Keys: 4),
         new("PUT", 8 << 20, 6, Keys: 2), new("GET", 8 << 20, 6, Keys: 2), new("PUT", 64 << 20, 3, Keys: 2), new("GET", 64 << 20, 3, Keys: 2),
+        Warp, Block,
     ];
 
     /// <summary>Such as <c>put-4k-16</c>.</summary>
@@ -23,6 +31,8 @@ internal sealed record Cell(string Operation, int Bytes, int Clients, int Keys =
     public Measurement Run(Server server, string? caFile, TimeSpan duration, bool first)
     {
         byte[] body = Body();
+        if (Operation == Block.Operation)
+            return new BlockLoad(this, server, caFile, body).Run(duration, first);
         var connections = new Connection?[Clients];
         var requests = new Request[Clients][];
         try
@@ -37,6 +47,12 @@ internal sealed record Cell(string Operation, int Bytes, int Clients, int Keys =
                 requests[client] = [.. keys.SelectMany(key => StepsOn(server, key)).Select(step => step.Method == "PUT"
                     ? server.Sign(client, step.Method, step.Target, body)
                     : server.Sign(client, step.Method, step.Target) with { AnswerBytes = step.Method == "DELETE" || Operation == "LIST" ? null : Bytes })];
+                if (Operation != "MIXED")
+                    return;
+
+                // Each client starts at another step, so that a short round has the whole mix. A first DELETE needs its object.
+                requests[client] = [.. requests[client][client..], .. requests[client][..client]];
+                connection.Send(server.Sign(client, "PUT", keys[0] + "-new", body));
             });
             return Measurement.Run(
                 Clients, duration, server.Pids, (client, i) => connections[client]!.Send(requests[client][i % requests[client].Length]),

@@ -43,7 +43,9 @@ internal sealed class LoadProgram(LoadOptions options)
             Measure(cell, servers);
         WatchIdle("after the load");
         Console.WriteLine();
-        MinioTable.Print(_rows.ToDictionary(row => (row.Cell, row.Server), row => row.Median));
+        var medians = _rows.ToDictionary(row => (row.Cell, row.Server), row => row.Median);
+        MinioTable.Print(medians);
+        BaselineTable.Print(medians);
         foreach (Figure figure in _figures.OrderBy(figure => figure.Server, StringComparer.Ordinal))
             Console.WriteLine($"{figure.Server}: {figure.What}: {figure.Value:0.0}");
         if (options.JsonFile is { } file)
@@ -72,18 +74,22 @@ internal sealed class LoadProgram(LoadOptions options)
     private void WarmUp(Server server)
     {
         TimeSpan warm = server.Name.StartsWith("minio", StringComparison.Ordinal) ? options.Warm / 10 : options.Warm;
-        Cell small = Cell.All.Single(cell => cell.Operation == "MIXED"), large = small with { Bytes = (1 << 20) + (64 << 10), Keys = 4 };
+        Cell small = Cell.All.First(cell => cell.Operation == "MIXED");
+        Cell large = small with { Bytes = (1 << 20) + (64 << 10), Keys = 4 };
         small.Run(server, options.CaFile, warm, first: true);
         if (options.Cells.Any(cell => cell.Bytes > small.Bytes))
             (small with { Bytes = 64 << 10 }).Run(server, options.CaFile, 2 * warm, first: true);
-        foreach (string operation in options.Cells.Where(cell => cell.Bytes > large.Bytes).Select(cell => cell.Operation).Distinct())
+        foreach (string operation in options.Cells.Where(cell => cell.Bytes > large.Bytes && Serves(server, cell))
+            .Select(cell => cell.Operation).Distinct())
             (large with { Operation = operation }).Run(server, options.CaFile, operation == "PUT" ? 2 * warm : warm, first: true);
     }
 
+    // The bare server has neither listings nor ranges.
+    private static bool Serves(Server server, Cell cell) => server.Name != "bare" || cell.Operation is not ("LIST" or "BLOCK");
+
     private void Measure(Cell cell, Server[] servers)
     {
-        // The bare server cannot list.
-        Server[] able = [.. servers.Where(server => cell.Operation != "LIST" || server.Name != "bare")];
+        Server[] able = [.. servers.Where(server => Serves(server, cell))];
         var rounds = able.ToDictionary(server => server, _ => new List<Measurement>());
         for (int round = 0; round <= options.Rounds; round++)
         {

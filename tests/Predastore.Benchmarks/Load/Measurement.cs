@@ -5,6 +5,9 @@ namespace Predastore.Benchmarks.Load;
 /// <summary>What one server did in one cell. CPU, switches, bytes and flushes are those of one operation.</summary>
 internal sealed record Measurement(double Rate, double P50Ms, double P99Ms, double CpuUs, double Switches, double DiskBytes, double Flushes)
 {
+    /// <summary>Uploads per second beside the reads of the <see cref="BlockLoad"/>.</summary>
+    public double UploadRate { get; init; }
+
     /// <summary>Runs an operation over and over by some clients at once, until the time is over.</summary>
     /// <param name="operation">Takes the client's number and that of its operation.</param>
     /// <param name="eachMax">A client stops early after this many operations.</param>
@@ -40,6 +43,11 @@ internal sealed record Measurement(double Rate, double P50Ms, double P99Ms, doub
     public static Measurement Median(IReadOnlyList<Measurement> rounds)
     {
         double Of(Func<Measurement, double> figure) => rounds.Select(figure).Order().ElementAt(rounds.Count / 2);
-        return new Measurement(Of(m => m.Rate), Of(m => m.P50Ms), Of(m => m.P99Ms), Of(m => m.CpuUs), Of(m => m.Switches), Of(m => m.DiskBytes), Of(m => m.Flushes));
+        return new Measurement(
+            Of(m => m.Rate), Of(m => m.P50Ms), Of(m => m.P99Ms), Of(m => m.CpuUs), Of(m => m.Switches), Of(m => m.DiskBytes),
+            Of(m => m.Flushes))
+        {
+            UploadRate = Of(m => m.UploadRate),
+        };
     }
 }

@@ -18,6 +18,33 @@ internal static class MinioTable
     {
         if (!medians.Keys.Any(key => key.Server == Plain))
             return;
+        if (Goals.Any(goal => medians.ContainsKey((goal.Cell, Ours))))
+            PrintCells(medians);
+        if (medians.Keys.Any(key => key.Cell == Cell.Warp.Name || key.Cell == Cell.Block.Name))
+            PrintLoads(medians);
+    }
+
+    private static void PrintLoads(IReadOnlyDictionary<(string Cell, string Server), Measurement> medians)
+    {
+        Console.WriteLine("| cell | figure | Predastore | MinIO, encrypted | MinIO, plain | share, encrypted | goal |");
+        Console.WriteLine("|---|---|---|---|---|---|---|");
+        Row(Cell.Warp, "op/s", m => m.Rate, "at least 1.00");
+        Row(Cell.Block, "p99 of reads, ms", m => m.P99Ms, "at most 0.50");
+        Row(Cell.Block, "uploads/s", m => m.UploadRate, "");
+        Console.WriteLine();
+
+        void Row(Cell cell, string name, Func<Measurement, double> figure, string goal)
+        {
+            if (!medians.TryGetValue((cell.Name, Ours), out Measurement? ours))
+                return;
+            double encrypted = figure(medians[(cell.Name, Sealed)]), plain = figure(medians[(cell.Name, Plain)]);
+            Console.WriteLine($"| {cell.Name} | {name} | {figure(ours):0.0} | {encrypted:0.0} | {plain:0.0} "
+                + $"| {figure(ours) / encrypted:0.00} | {goal} |");
+        }
+    }
+
+    private static void PrintCells(IReadOnlyDictionary<(string Cell, string Server), Measurement> medians)
+    {
         Console.WriteLine("| cell | op/s | op/s of MinIO, encrypted | op/s of MinIO, plain "
             + "| CPU share, encrypted | CPU share, plain | goal | reached |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|");

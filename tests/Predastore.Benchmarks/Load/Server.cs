@@ -56,4 +56,11 @@ internal sealed record Request(byte[] Head, ReadOnlyMemory<byte> Body)
 {
     /// <summary>Bytes that the answer must have, if they are known.</summary>
     public long? AnswerBytes { get; init; }
+
+    /// <summary>Adds a Range header, which need not be signed.</summary>
+    public Request WithRange(int offset, int bytes) => this with
+    {
+        Head = [.. Head.AsSpan(..^2), .. Encoding.ASCII.GetBytes($"range:bytes={offset}-{offset + bytes - 1}\r\n\r\n")],
+        AnswerBytes = bytes,
+    };
 }
