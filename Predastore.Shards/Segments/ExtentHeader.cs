@@ -48,7 +48,7 @@ public readonly record struct ExtentHeader(ShardRow Shard, uint Part, uint Parts
 
     private static ReadOnlySpan<byte> Magic => "PEXT"u8;
 
-    /// <summary>CRC32C of the sealed bytes of a shard that has only this extent; 0 if the header does not say.</summary>
+    /// <summary>CRC32C of the sealed bytes of this extent; 0 if the header does not say.</summary>
     public uint BytesCrc { get; init; }
 
     /// <summary>Bytes of file that an extent with <paramref name="length"/> sealed bytes takes.</summary>

@@ -26,16 +26,15 @@ public readonly record struct ExtentRequest(ShardKey Shard, ulong WriteId, Guid 
 public sealed class ExtentWriter : IDisposable
 {
     private readonly SegmentStore _store;
+    private readonly ReplayLimit _replay;
     private readonly Lock _sync = new();
     private State _state;
     private bool _writing;
     private bool _broken;
-    private Crc? _crc;
 
-    internal ExtentWriter(SegmentStore store, ulong id, ExtentRequest request, bool checksummed)
+    internal ExtentWriter(SegmentStore store, ulong id, ExtentRequest request, ReplayLimit replay)
     {
-        if (checksummed && request.SizeHint <= SegmentStore.ReplayedBytesMax)
-            _crc = Crc.Start(CrcKind.Crc32C);
+        _replay = replay;
         _store = store;
         Id = id;
         Request = request;
@@ -59,8 +58,8 @@ public sealed class ExtentWriter : IDisposable
     /// <summary>Sealed bytes written so far.</summary>
     public long Written { get; private set; }
 
-    /// <summary>CRC32C of the bytes written so far; 0 if it is not computed.</summary>
-    internal uint BytesCrc => (uint)(_crc?.Value ?? 0);
+    /// <summary>True while every slot has the checksum of its bytes. Once it is false, it stays false.</summary>
+    internal bool IsChecksummed => Math.Max(Written, Request.SizeHint) <= _replay.Bytes && Slots.Count <= _replay.Extents;
 
     /// <summary>Rooms in use, in the order of the shard's bytes. Changed by the store under its lock.</summary>
     internal List<Slot> Slots { get; } = [];
@@ -74,7 +73,6 @@ public sealed class ExtentWriter : IDisposable
         BeginWrite();
         try
         {
-            Checksum(sealedBytes.Span);
             while (sealedBytes.Length > 0)
             {
                 if (Slots.Count == 0 || Slots[^1].Length == Slots[^1].Capacity)
@@ -82,6 +80,8 @@ public sealed class ExtentWriter : IDisposable
                 var slot = Slots[^1];
                 slot.Segment.ThrowIfFenced();
                 var count = (int)Math.Min(sealedBytes.Length, slot.Capacity - slot.Length);
+                if (IsChecksummed)
+                    slot.Checksum(sealedBytes.Span[..count]);
                 await slot.Segment.File.WriteAsync(slot.DataOffset + slot.Length, sealedBytes[..count], cancel).ConfigureAwait(false);
                 slot.Length += count;
                 Written += count;
@@ -156,17 +156,6 @@ public sealed class ExtentWriter : IDisposable
             _state = committed ? State.Committed : State.Aborted;
     }
 
-    private void Checksum(ReadOnlySpan<byte> bytes)
-    {
-        if (_crc is not { } crc || Written + bytes.Length > SegmentStore.ReplayedBytesMax)
-        {
-            _crc = null;
-            return;
-        }
-        crc.Append(bytes);
-        _crc = crc;
-    }
-
     private void BeginWrite()
     {
         lock (_sync)
@@ -193,6 +182,8 @@ public sealed class ExtentWriter : IDisposable
     /// <summary>Contiguous room for one extent.</summary>
     internal sealed class Slot(Segment segment, long offset, long end)
     {
+        private Crc _crc = Crc.Start(CrcKind.Crc32C);
+
         public Segment Segment { get; } = segment;
 
         /// <summary>Of the extent's header.</summary>
@@ -208,5 +199,10 @@ public sealed class ExtentWriter : IDisposable
 
         /// <summary>Sealed bytes written.</summary>
         public long Length { get; set; }
+
+        /// <summary>CRC32C of the bytes that <see cref="Checksum"/> has seen.</summary>
+        public uint BytesCrc => (uint)_crc.Value;
+
+        public void Checksum(ReadOnlySpan<byte> bytes) => _crc.Append(bytes);
     }
 }

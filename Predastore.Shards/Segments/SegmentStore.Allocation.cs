@@ -25,7 +25,7 @@ public sealed partial class SegmentStore
             if (_reservations.Count >= _options.ReservationsMax)
                 throw new StoreBusyException(
                     $"too many shards ({_reservations.Count}) are being written to disk {_options.StorageId}");
-            var writer = new ExtentWriter(this, _nextReservation++, request, _options.MayReplayTail());
+            var writer = new ExtentWriter(this, _nextReservation++, request, ReplayLimit.Of(_options));
             var slot = Allocate(StepOf(writer));
             slot.Segment.Reservations++;
             writer.Slots.Add(slot);

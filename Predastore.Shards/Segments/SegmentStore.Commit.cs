@@ -123,7 +123,7 @@ public sealed partial class SegmentStore
                     var slot = pending.Writer.Slots[part];
                     slot.Segment.ThrowIfFenced();
                     new ExtentHeader(pending.Row.Shard, (uint)part, (uint)pending.Writer.Slots.Count, slot.Length,
-                        pending.Row.CommitSequence) { BytesCrc = pending.BytesCrc }.Encode(bytes);
+                        pending.Row.CommitSequence) { BytesCrc = pending.IsReplayable ? slot.BytesCrc : 0 }.Encode(bytes);
                     slot.Segment.File.Write(slot.Offset, bytes);
                 }
             }
@@ -269,8 +269,8 @@ public sealed partial class SegmentStore
 
         public ExtentWriter Writer { get; } = writer;
 
-        /// <summary>Not 0 if the row can be replayed from the shard's header.</summary>
-        public uint BytesCrc { get; } = writer.Slots.Count == 1 ? writer.BytesCrc : 0;
+        /// <summary>True if the row can be replayed from the shard's headers, in which a checksum of 0 means none.</summary>
+        public bool IsReplayable { get; } = writer.IsChecksummed && writer.Slots.TrueForAll(slot => slot.BytesCrc != 0);
 
         public IndexRow Row { get; set; } = null!;
     }

@@ -15,6 +15,9 @@ public sealed partial class SegmentStore
     /// <summary>Space that the index can use even on a full disk.</summary>
     public long ReserveBytes => SpaceReserve.BytesIn(_disk, Path.GetDirectoryName(_options.IndexPath)!);
 
+    /// <summary>The result of the last <see cref="RefreshSpace"/>. Takes no lock, so a disk that hangs delays nobody.</summary>
+    public SpaceState Space => _space;
+
     /// <summary>Asks the file system how full it is.</summary>
     public SpaceState RefreshSpace()
     {

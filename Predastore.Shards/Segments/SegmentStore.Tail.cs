@@ -1,28 +1,26 @@
 using Predastore.Shards.Codec;
 using Predastore.Shards.Disk;
-using Predastore.Shards.Protocol;
 
 namespace Predastore.Shards.Segments;
 
 /// <content>
-/// One sync for a small shard. Its row need not be synced if a durable <see cref="TailMark"/> covers its extent, because the next
-/// open finds the header there. The header carries a checksum of the bytes: a power cut during the sync may leave the one
-/// without the others. Deletes and compaction sync the index, and with it all rows before them.
+/// One sync for a shard within the <see cref="ReplayLimit"/>. Its row need not be synced if a durable <see cref="TailMark"/>
+/// covers all its extents, because the next open finds the headers there. Each header carries a checksum of its bytes: a power
+/// cut during the sync may leave the one without the others. Deletes and compaction sync the index, and with it all earlier rows.
 /// </content>
 public sealed partial class SegmentStore
 {
-    /// <summary>The largest shard whose row may be replayed. Above it the checksum costs more than a sync.</summary>
-    public const int ReplayedBytesMax = (1 << 20) + (16 << 10);
+    private const int ChecksumBufferBytes = 64 << 10;
 
     // Its place is durable. Guarded by the index lock.
     private TailMark? _tail;
 
     private void WriteRowsOfCommit(KvBatch batch, List<Pending> group)
     {
-        bool replayable = _tail is { } covering && group.TrueForAll(p => p.BytesCrc != 0 && covering.Covers(p.Row.Extents[0]));
-        TailMark? tail = replayable || group.FindAll(p => p.BytesCrc != 0) is not [_, ..] small
+        bool replayable = _tail is { } covering && group.TrueForAll(p => p.IsReplayable && p.Row.Extents.All(covering.Covers));
+        TailMark? tail = replayable || group.FindAll(p => p.IsReplayable) is not [_, ..] checksummed
             ? _tail
-            : TailMark.Around(small.Select(p => p.Row.Extents[0]).MaxBy(extent => (extent.Segment, extent.Offset)));
+            : TailMark.Around(checksummed.Select(p => p.Row.Extents[^1]).MaxBy(extent => (extent.Segment, extent.Offset)));
         if (tail is { } mark)
             batch.Put(TailMark.Key, (mark with { CommitSequence = _commitSequence }).Value());
         _index.Write(batch, sync: !replayable && !Planted.Has(PlantedBug.IndexRowNotSynced));
@@ -50,7 +48,7 @@ public sealed partial class SegmentStore
         if (_index.Get(TailMark.Key) is not { } value)
             return null;
         var mark = TailMark.Decode(value);
-        var replayed = new Dictionary<(ShardKey, Guid), IndexRow>();
+        var replayed = new SortedDictionary<ulong, Candidate>();
         bool sound = true;
         if (files.TryGetValue(mark.Segment, out string? path) && !Planted.Has(PlantedBug.TailNotReplayed))
         {
@@ -75,7 +73,10 @@ public sealed partial class SegmentStore
                 try
                 {
                     if (header.CommitSequence > mark.CommitSequence && header.BytesCrc != 0 && IsWhole(segment, header, extent))
-                        replayed[(header.Shard.Key, header.Shard.AttemptId)] = new(header.Shard, header.CommitSequence, [extent]);
+                    {
+                        replayed.TryAdd(header.CommitSequence, new Candidate(header));
+                        replayed[header.CommitSequence].Add(header, extent);
+                    }
                 }
                 catch (IOException)
                 {
@@ -84,8 +85,10 @@ public sealed partial class SegmentStore
             }
         }
 
+        // A shard with a torn or missing extent has no row. Of two commits of one attempt, the newer one counts.
         var batch = new KvBatch();
-        foreach (IndexRow row in replayed.Values)
+        foreach (IndexRow row in replayed.Values.Reverse().SelectMany(shard => shard.Rows())
+            .DistinctBy(row => (row.Shard.Key, row.Shard.AttemptId)))
         {
             // A commit that was refused as a duplicate has left its header too.
             if (_index.Get(IndexRow.Key(row.Shard.Key, row.Shard.AttemptId)) is not null)
@@ -100,10 +103,16 @@ public sealed partial class SegmentStore
 
     private static bool IsWhole(Segment segment, ExtentHeader header, ExtentLocation extent)
     {
-        if (header.Parts != 1 || header.Length > ReplayedBytesMax)
-            return false;
-        byte[] bytes = new byte[header.Length];
-        return segment.File.Read(extent.Offset + ExtentHeader.Bytes, bytes) == bytes.Length
-            && Checksums.Compute(CrcKind.Crc32C, bytes) == header.BytesCrc;
+        var crc = Crc.Start(CrcKind.Crc32C);
+        byte[] buffer = new byte[Math.Min(header.Length, ChecksumBufferBytes)];
+        for (long at = 0; at < header.Length; at += buffer.Length)
+        {
+            Span<byte> piece = buffer.AsSpan(0, (int)Math.Min(buffer.Length, header.Length - at));
+            if (segment.File.Read(extent.Offset + ExtentHeader.Bytes + at, piece) < piece.Length)
+                return false;
+            crc.Append(piece);
+        }
+
+        return crc.Value == header.BytesCrc;
     }
 }

@@ -7,6 +7,9 @@ namespace Predastore.Shards.Segments;
 /// <param name="DiskUuid">From the identity file.</param>
 public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint StorageId, Guid DiskUuid)
 {
+    /// <summary>The default of <see cref="LowSpacePercent"/>.</summary>
+    public const int LowSpacePercentDefault = 15;
+
     private const long SegmentBytesLowest = 64L << 20;
     private const long SegmentBytesHighest = 4L << 30;
     private const int SegmentsPerDisk = 256;
@@ -21,6 +24,9 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
     /// True once small shards may be committed without a sync of the index. Programs before that feature would lose them after a power cut.
     /// </summary>
     public Func<bool> MayReplayTail { get; init; } = static () => false;
+
+    /// <summary>True once the same holds for large shards, and for shards with several extents.</summary>
+    public Func<bool> MayReplayLargeShards { get; init; } = static () => false;
 
     /// <summary>True once the store may keep the totals of its segments in the index.</summary>
     public Func<bool> MayStoreTotals { get; init; } = static () => false;
@@ -74,7 +80,7 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
     public int CompactionFloorPercent { get; init; } = 2;
 
     /// <summary>Below this share of free space the store asks for compaction, in percent.</summary>
-    public int LowSpacePercent { get; init; } = 15;
+    public int LowSpacePercent { get; init; } = LowSpacePercentDefault;
 
     /// <summary>Below this share of free space the store takes no new shards, in percent.</summary>
     public int FullSpacePercent { get; init; } = 5;

@@ -47,12 +47,16 @@ public sealed class SegmentCrashSpecs
 
     private sealed class Run(int seed)
     {
-        // Every other workload commits with one sync. Only shards of one extent can, so its first step is larger.
-        private SegmentStoreOptions Options
-            => (seed % 2 == 0 ? Tiny("/d") : Tiny("/d") with { MayReplayTail = static () => true, FirstStepBytes = 4096 }) with
-            {
-                MayStoreTotals = () => seed % 4 != 0,
-            };
+        // Every other workload commits with one sync as at level 3. Only shards of one extent can, so its first step is larger.
+        // Every third one does so as at level 4, with shards of several extents.
+        private SegmentStoreOptions Options => Tiny("/d") with
+        {
+            MayReplayTail = () => seed % 2 == 1 || seed % 3 == 1,
+            MayReplayLargeShards = () => seed % 3 == 1,
+            FirstStepBytes = seed % 2 == 1 ? 4096 : 1024,
+            ExtentBytesMax = seed % 3 == 1 ? 1536 : 4096,
+            MayStoreTotals = () => seed % 4 != 0,
+        };
 
         public CrashPoint Power { get; } = new();
 
