@@ -47,6 +47,9 @@ internal enum PlantedBug
     /// <summary>A copy does not count as a reference.</summary>
     CopyNotCounted,
 
+    /// <summary>A part that shares the data of its source does not count as a reference.</summary>
+    SharedPartNotCounted,
+
     /// <summary>Preconditions are not decided when a command is applied.</summary>
     PreconditionsIgnored,
 

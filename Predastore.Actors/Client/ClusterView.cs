@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Placement;
+using Predastore.Shards.Segments;
 using Predastore.Shards.Striping;
 
 namespace Predastore.Actors.Client;
@@ -21,6 +22,12 @@ public sealed record ClusterView(
     public SpaceBalance Balance { get; } = new(Storages.Values
         .Where(disk => disk.Space is { BytesTotal: > 0 } && Ring.Nodes.ContainsKey(disk.Id))
         .ToDictionary(disk => disk.Id, disk => new DiskSpace((long)disk.Space.BytesTotal, (long)disk.Space.BytesFree)));
+
+    /// <summary>The disks of the ring that were low on space when they last registered.</summary>
+    public IReadOnlyList<uint> LowDisks { get; } = [.. Storages.Values
+        .Where(disk => disk.Space is { } space && Ring.Nodes.ContainsKey(disk.Id)
+            && space.BytesFree * 100.0 < (double)space.BytesTotal * SegmentStoreOptions.LowSpacePercentDefault)
+        .Select(disk => disk.Id)];
 
     /// <summary>Nodes that have a disk in the ring.</summary>
     public int StorageNodes { get; } = Math.Max(1, Ring.Nodes.Values.Distinct().Count());

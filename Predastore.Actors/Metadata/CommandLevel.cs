@@ -104,8 +104,9 @@ public static class CommandLevel
         From(Feature.Events, put.Origin is not null), From(Feature.QuickWrites, put.DecidedOn is not null), Of(put.Version), Of(put.Data),
         From(Feature.Moves, put.Fill is not null), From(Feature.Stamps, put.Merge), From(Feature.Links, put.Link is not null));
 
-    private static uint Of(PutPart put)
-        => Highest(Of(put.Part), Of(put.Data), From(Feature.Moves, put.Fill is not null), From(Feature.Links, put.Link is not null));
+    private static uint Of(PutPart put) => Highest(
+        Of(put.Part), Of(put.Data), From(Feature.Moves, put.Fill is not null), From(Feature.Links, put.Link is not null),
+        From(Feature.SharedParts, put.Shared is not null));
 
     private static uint Of(ChangeMove change)
         => change.CurrentOnly || change.Accept || change.Notes.Any(note => note.Kind == NoteKind.NoteMismatch)

@@ -171,6 +171,12 @@ public static class Feature
     /// <summary>A restore or a replication stream replaces the unreadable data of a version that exists.</summary>
     public const uint DataRepair = 4;
 
+    /// <summary>A copied part that shares the data of its source.</summary>
+    public const uint SharedParts = 4;
+
+    /// <summary>As <see cref="ReplayedRows"/>, for shards of up to 16 MiB and with several extents.</summary>
+    public const uint ReplayedLargeShards = 4;
+
     /// <summary>Versions stay covered through edits of replication rules, and changes wait while no rule fits.</summary>
     public const uint RuleHistory = 4;
 

@@ -129,6 +129,7 @@ public sealed class ClusterNode : IAsyncDisposable
         var opener = new DiskOpener(_disk, databases, _diskMetrics, Scrubs.IndexRebuilt, _log, settings)
         {
             MayReplayTail = () => Store.FeatureLevel >= Feature.ReplayedRows,
+            MayReplayLargeShards = () => Store.FeatureLevel >= Feature.ReplayedLargeShards,
             MayStoreTotals = () => Store.FeatureLevel >= Feature.SegmentTotals,
             MayRecordSequence = () => Store.FeatureLevel >= Feature.RollbackDetection,
         };
@@ -202,6 +203,9 @@ public sealed class ClusterNode : IAsyncDisposable
 
     /// <summary>True from the moment this node begins to stop.</summary>
     public bool IsLeaving => Topology.IsLeaving(Node);
+
+    /// <summary>True while a disk of the ring is low on space.</summary>
+    public bool IsNearlyFull => _objects.Cluster.Current is { } cluster && LowSpace.IsInRing(cluster, Disks.Stores());
 
     /// <summary>How this node's replica stands; null without one.</summary>
     public RaftStatus? Replica => _replica?.Status;

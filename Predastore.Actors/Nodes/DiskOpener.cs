@@ -19,6 +19,9 @@ internal sealed class DiskOpener(
     /// <inheritdoc cref="SegmentStoreOptions.MayStoreTotals"/>
     public Func<bool> MayStoreTotals { get; init; } = static () => false;
 
+    /// <inheritdoc cref="SegmentStoreOptions.MayReplayLargeShards"/>
+    public Func<bool> MayReplayLargeShards { get; init; } = static () => false;
+
     /// <inheritdoc cref="SegmentStoreOptions.MayRecordSequence"/>
     public Func<bool> MayRecordSequence { get; init; } = static () => false;
 
@@ -177,7 +180,7 @@ internal sealed class DiskOpener(
         => new SegmentStoreOptions(folder, identity.ClusterId, storageId, identity.DiskUuid)
         {
             WatchesFolder = true, PunchesWait = true, MayReplayTail = MayReplayTail, MayStoreTotals = MayStoreTotals,
-            MayRecordSequence = MayRecordSequence,
+            MayRecordSequence = MayRecordSequence, MayReplayLargeShards = MayReplayLargeShards,
             IndexDirectory = IndexPlace.Settle(disk, databases, folder, Paths[storageId].IndexFolder),
         }.SizedFor(disk.Space(folder).TotalBytes);
 }

@@ -54,6 +54,21 @@ public interface IObjectStore
     Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel);
 
     /// <summary>
+    /// Commits a part that shares the data of an open version. The caller fills everything but the size and the data fields. The
+    /// result is CONFLICT or REWRITTEN if the data was deleted or re-encoded since the version was opened.
+    /// </summary>
+    Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel);
+
+    /// <summary>
+    /// Reads the staged bytes of a refused write with <see cref="PutVersion.DecidedOn"/>. Such a write keeps its shards until
+    /// <paramref name="staged"/> is disposed. Not for inline objects.
+    /// </summary>
+    /// <param name="staged">The bytes.</param>
+    /// <param name="bucket">The bucket that they were staged for.</param>
+    /// <param name="version">Their plaintext size and their <see cref="InnerSeal"/>.</param>
+    IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version);
+
+    /// <summary>
     /// Opens a version for reading: its rows at a linearizable point, held against collection until the reader is disposed. A missing
     /// bucket, key or version is in <see cref="IObjectReader.Version"/>'s code, not an exception.
     /// </summary>
@@ -61,8 +76,8 @@ public interface IObjectStore
 }
 
 /// <summary>
-/// Bytes that are durable and not yet visible. Disposing it before it was proposed aborts its shards; afterwards disposing does
-/// nothing, for a proposed write is never aborted.
+/// Bytes that are durable and not yet visible. Disposing it before it was proposed aborts its shards; afterwards only
+/// a definite refusal lets them be aborted.
 /// </summary>
 public interface IStagedObject : IAsyncDisposable
 {

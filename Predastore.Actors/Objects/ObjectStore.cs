@@ -111,6 +111,22 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         }
     }
 
+    /// <inheritdoc/>
+    public Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel)
+    {
+        put.Part.Size = source.Data.Size;
+        put.Shared = Rewrap(source.Bucket, target, source.Data);
+        return ExecuteAsync(new Command { PutPart = put }, cancel);
+    }
+
+    /// <inheritdoc/>
+    public IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version)
+    {
+        var shards = (StagedShards)staged;
+        var rows = new QueryResult { Bucket = bucket, Version = new(version) { DataId = shards.Row.DataId }, Data = shards.Row };
+        return new ObjectReader(parts.Reads, rows, shards.Session, shards.Session.BeginRead());
+    }
+
     private async Task<CommandResult> CopyBytesAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
     {
         long size = (long)source.Version.Version.Size;
@@ -218,11 +234,13 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
 
             case StagedShards shards:
                 setShards(shards);
+                if (command.PutVersion?.DecidedOn is not null)
+                    shards.KeepUntilDisposed();
                 shards.HandOver();
                 CommandResult result = await parts.Proposer.RunAsync(command, shards.Session, shards.Row.WriteId, cancel)
                     .ConfigureAwait(false);
                 if (result.Code != ResultCode.ResultOk)
-                    await shards.AbortAsync().ConfigureAwait(false);
+                    await shards.RefuseAsync().ConfigureAwait(false);
                 return result;
 
             default:

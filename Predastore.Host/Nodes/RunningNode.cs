@@ -127,6 +127,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                     CorsOrigins = options.Cluster.S3.CorsOrigins,
                     AnyBucketRegion = options.Cluster.S3.AnyBucketRegion,
                     Listeners = node.Listeners,
+                    IsNearlyFull = () => node.IsNearlyFull,
                     Region = options.Cluster.Region,
                     StrictRegion = options.Cluster.S3.StrictRegion,
                     AllowsKeysOverHttp = options.Cluster.S3.CustomerKeysOverHttp,

@@ -28,15 +28,32 @@ internal static class CopyChecksum
     {
         VersionRow version = source.Version;
         Checksum? has = version.Checksum;
-        if (asked is not { } algorithm || (has?.Algorithm == algorithm && has.Type == ChecksumType.ChecksumFullObject))
+        if (asked is not { } algorithm || Fits(has, algorithm))
             return has;
+        return await ComputeAsync(request, source, key, 0, (long)version.Size, algorithm) ?? throw CopySources.Changed();
+    }
+
+    /// <summary>The checksum of the part at an offset of the source. Null if the source has changed meanwhile.</summary>
+    public static async Task<Checksum?> OfPartAsync(
+        S3Request request, QueryResult source, SharablePart part, long offset, ChecksumAlgorithm algorithm)
+        => Fits(part.Checksum, algorithm) && part.Checksum!.Value.Length == ChecksumHash.BytesOf(algorithm)
+            ? part.Checksum
+            : await ComputeAsync(request, source, null, offset, (long)part.Data.Size, algorithm);
+
+    private static bool Fits(Checksum? stored, ChecksumAlgorithm algorithm)
+        => stored?.Algorithm == algorithm && stored.Type == ChecksumType.ChecksumFullObject;
+
+    private static async Task<Checksum?> ComputeAsync(
+        S3Request request, QueryResult source, InnerKey? key, long offset, long length, ChecksumAlgorithm algorithm)
+    {
         using var hash = new ChecksumHash(algorithm);
-        if (version.Size > 0)
-            await ReadAsync(request, source, key, hash);
+        if (length > 0 && !await TryReadAsync(request, source, key, offset, length, hash))
+            return null;
         return new Checksum { Algorithm = algorithm, Type = ChecksumType.ChecksumFullObject, Value = ByteString.CopyFrom(hash.Finish()) };
     }
 
-    private static async Task ReadAsync(S3Request request, QueryResult source, InnerKey? key, ChecksumHash hash)
+    private static async Task<bool> TryReadAsync(
+        S3Request request, QueryResult source, InnerKey? key, long offset, long length, ChecksumHash hash)
     {
         VersionRow version = source.Version;
         await using IObjectReader reader = await request.Store.OpenAsync(
@@ -44,15 +61,16 @@ internal static class CopyChecksum
 
         // The null version may be another one by now.
         if (reader.Version.Code != ResultCode.ResultOk || !version.Position.Equals(reader.Version.Version.Position))
-            throw CopySources.Changed();
+            return false;
         reader.Key = key;
-        await reader.StartAsync(0, (long)version.Size, request.Cancel);
+        await reader.StartAsync(offset, length, request.Cancel);
         await using var body = new CopyStream(reader, request.Cancel);
         byte[] buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         try
         {
             while (await body.ReadAsync(buffer, request.Cancel) is > 0 and int count)
                 hash.Append(buffer.AsSpan(0, count));
+            return true;
         }
         finally
         {

@@ -69,6 +69,7 @@ internal static class CopyObject
         if (result.Code == ResultCode.ResultConflict)
             throw CopySources.Changed();
         StoreResults.Require(result.Code, result.Message);
+        PoolPressure.Write(request);
 
         // Too late if the headers were already sent.
         if (!request.Response.HasStarted)

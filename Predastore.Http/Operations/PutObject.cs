@@ -17,11 +17,11 @@ internal static class PutObject
     public const long BytesMax = 5L << 30;
 
     /// <summary>From this size on, one more question to the metadata costs nothing beside the body that it may save.</summary>
-    private const long EarlyQuotaBytesMin = 32 << 20;
+    public const long EarlyQuotaBytesMin = 32 << 20;
 
     public static async Task RunAsync(S3Request request)
     {
-        if (await request.Gate.QuickWrites.TryPutAsync(request, WriteAsync))
+        if (await request.Gate.QuickWrites.TryPutAsync(request, WriteAsync) || await StreamedQuickPut.TryAsync(request))
             return;
         BucketRow bucket = await request.Gate.QuickWrites.AskAsync(request);
         Access.Require(request, bucket);
@@ -84,6 +84,7 @@ internal static class PutObject
         ObjectHeaders.WriteNewVersionId(request, result.Version);
         BucketLifecycle.WriteExpiry(request, bucket, result.Version);
         ServerSideEncryption.Write(request, put.Version.InnerSeal);
+        PoolPressure.Write(request);
     }
 
     /// <summary>A version as far as headers describe it.</summary>

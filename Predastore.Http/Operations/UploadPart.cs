@@ -26,6 +26,7 @@ internal static class UploadPart
         request.Response.Headers.ETag = ETags.Quote(part.Etag);
         request.Response.Headers[ChecksumNames.Header(body.Digest.Algorithm)] = ChecksumNames.Text(body.Digest.Checksum, 0);
         ServerSideEncryption.Write(request, upload.InnerSeal);
+        PoolPressure.Write(request);
         await request.Empty(StatusCodes.Status200OK);
     }
 
@@ -47,40 +48,73 @@ internal static class UploadPart
         ChecksumAlgorithm algorithm = upload.ChecksumAlgorithm != ChecksumAlgorithm.ChecksumNone
             ? upload.ChecksumAlgorithm
             : ChecksumAlgorithm.ChecksumCrc64Nvme;
-        await source.StartAsync(offset, length, request.Cancel);
-        await using var copied = new CopyStream(source, request.Cancel);
-        await using var body = new VerifiedBody(copied, new BodyExpectations(length, null, null, algorithm, null, null), null);
+        SharablePart? whole = seal is null
+            ? await SharablePart.FindAsync(request.Store, source.Version, offset, length, request.Cancel)
+            : null;
+        if (whole is null)
+            await source.StartAsync(offset, length, request.Cancel);
         CopySources.WriteVersionId(request, source);
         ServerSideEncryption.Write(request, upload.InnerSeal);
-        PartRow part = await LongAnswer.WaitAsync(request, StoreAsync(request, bucket, number, body, length, seal));
+        PartRow part = await LongAnswer.WaitAsync(request, whole is null ? CopyBytesAsync() : ShareAsync(whole));
+        PoolPressure.Write(request);
         await request.WriteAsync(xml =>
         {
             xml.Declaration().Root("CopyPartResult").Time("LastModified", part.ModifiedMs).Element("ETag", ETags.Quote(part.Etag));
             if (upload.ChecksumAlgorithm != ChecksumAlgorithm.ChecksumNone)
-                xml.Element(ChecksumNames.Element(algorithm), ChecksumNames.Text(body.Digest.Checksum, 0));
+                xml.Element(ChecksumNames.Element(algorithm), ChecksumNames.Text(part.Checksum, 0));
             xml.Close();
         });
+
+        async Task<PartRow> ShareAsync(SharablePart part)
+        {
+            await request.Gate.RequireWritableSiteAsync(request.Cancel);
+            if (await CopyChecksum.OfPartAsync(request, source.Version, part, offset, algorithm) is { } checksum)
+            {
+                PutPart put = NewPut(request, bucket, new PartRow { Number = number, Etag = part.Etag, Checksum = checksum });
+                CommandResult result = await request.Store.SharePartAsync(part, bucket, put, request.Cancel);
+                if (result.Code is not (ResultCode.ResultConflict or ResultCode.ResultRewritten))
+                    return Require(result);
+            }
+
+            // The source was deleted or re-encoded meanwhile. Its reader still holds the old shards.
+            await source.StartAsync(offset, length, request.Cancel);
+            return await CopyBytesAsync();
+        }
+
+        async Task<PartRow> CopyBytesAsync()
+        {
+            await using var copied = new CopyStream(source, request.Cancel);
+            var expected = new BodyExpectations(length, null, null, algorithm, null, null);
+            await using var body = new VerifiedBody(copied, expected, null);
+            return await StoreAsync(request, bucket, number, body, length, seal);
+        }
     }
 
     private static async Task<PartRow> StoreAsync(S3Request request, BucketRow bucket, uint number, VerifiedBody body, long length, OpenSeal? seal)
     {
         await request.Gate.RequireWritableSiteAsync(request.Cancel);
         await using IStagedObject staged = await OpenSeal.StageAsync(request, bucket, body, length, seal);
-        var put = new PutPart
+        var part = new PartRow
         {
-            Bucket = bucket.Name,
-            BucketId = bucket.Id,
-            Key = request.Key,
-            UploadId = Multipart.UploadId(request),
-            Part = new PartRow
-            {
-                Number = number,
-                Etag = OpenSeal.ETagOf(body, seal),
-                Checksum = body.Digest.Checksum,
-                InnerSalt = seal?.Salt ?? ByteString.Empty,
-            },
+            Number = number,
+            Etag = OpenSeal.ETagOf(body, seal),
+            Checksum = body.Digest.Checksum,
+            InnerSalt = seal?.Salt ?? ByteString.Empty,
         };
-        CommandResult result = await request.Store.PutPartAsync(staged, put, request.Cancel);
+        return Require(await request.Store.PutPartAsync(staged, NewPut(request, bucket, part), request.Cancel));
+    }
+
+    private static PutPart NewPut(S3Request request, BucketRow bucket, PartRow part) => new()
+    {
+        Bucket = bucket.Name,
+        BucketId = bucket.Id,
+        Key = request.Key,
+        UploadId = Multipart.UploadId(request),
+        Part = part,
+    };
+
+    private static PartRow Require(CommandResult result)
+    {
         StoreResults.Require(result.Code, result.Message);
         return result.Part;
     }

@@ -61,6 +61,9 @@ public sealed class Gate
     /// <inheritdoc cref="GateOptions.Hindrance"/>
     public Func<CancellationToken, Task<string>>? Hindrance => _options.Hindrance;
 
+    /// <inheritdoc cref="GateOptions.IsNearlyFull"/>
+    public Func<bool> IsNearlyFull => _options.IsNearlyFull;
+
     public TimeProvider Time => _options.Time;
 
     /// <summary>

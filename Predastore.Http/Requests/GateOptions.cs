@@ -37,5 +37,8 @@ public record GateOptions
     /// <summary>Says which nodes hold an upgrade back; null if nobody can say.</summary>
     public Func<CancellationToken, Task<string>>? Hindrance { get; init; }
 
+    /// <summary>True while a disk of the cluster is low on space. Every PUT calls it, so it must not block.</summary>
+    public Func<bool> IsNearlyFull { get; init; } = static () => false;
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 }

@@ -68,6 +68,14 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
         => Tell(await store.CopyAsync(source, target, put, cancel), target, put);
 
     /// <inheritdoc/>
+    public Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel)
+        => store.SharePartAsync(source, target, put, cancel);
+
+    /// <inheritdoc/>
+    public IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version)
+        => store.OpenRefused(staged, bucket, version);
+
+    /// <inheritdoc/>
     public async Task AdmitAsync(GetVersion query, QueryResult found)
     {
         await request.HeedAsync(found);

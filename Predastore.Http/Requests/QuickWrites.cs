@@ -15,8 +15,9 @@ namespace Predastore.Http.Requests;
 /// </summary>
 public sealed class QuickWrites(TimeProvider time)
 {
-    // The body stays in memory, to start again. Beside a larger one the second round hardly counts. There is room for the framing of aws-chunked.
-    private const int BodyBytesMax = (1 << 20) + 512;
+    /// <summary>The largest body that stays in memory, to start again. There is room for the framing of aws-chunked.</summary>
+    internal const int BodyBytesMax = (1 << 20) + 512;
+
     private const int KeptBytesMax = 32 << 20;
     private const int BucketsMax = 256;
 
@@ -54,7 +55,9 @@ public sealed class QuickWrites(TimeProvider time)
     /// <summary>Writes the object and answers. False means that nothing has changed, and that the body can be read from its beginning.</summary>
     internal async Task<bool> TryPutAsync(S3Request request, Func<S3Request, BucketRow, DecidedOn, Func<Task>, Task> write)
     {
-        if (request.Http.Request.ContentLength is not (<= BodyBytesMax and long length) || Known(request) is not { } known)
+        // Signatures of chunks can be checked only once.
+        if (request.Http.Request.ContentLength is not (<= BodyBytesMax and long length) || request.Auth.Chunks is not null
+            || Known(request) is not { } known)
             return false;
         byte[]? body = null;
         bool reading = false;
@@ -92,21 +95,23 @@ public sealed class QuickWrites(TimeProvider time)
         }
     }
 
-    private QueryResult? Known(S3Request request)
+    /// <summary>The cached answer for the bucket of a request; null if the request must read the metadata first.</summary>
+    internal QueryResult? Known(S3Request request)
         => CanStartAgain(request) && _answers.TryGet(request.Bucket, out (QueryResult Answer, long At) known) && time.GetElapsedTime(known.At) <= Fresh
             ? known.Answer
             : null;
 
-    private static async ValueTask<DecidedOn> BeginAsync(S3Request request, QueryResult known)
+    /// <summary>Begins an attempt on a cached answer, and returns what its command must carry.</summary>
+    internal static async ValueTask<DecidedOn> BeginAsync(S3Request request, QueryResult known)
     {
         request.BeginTrial();
         await request.HeedAsync(known);
         return new DecidedOn { BucketGeneration = known.Bucket.Generation, IdentityIndex = known.IdentityIndex };
     }
 
-    // Signatures of chunks can be checked only once, and headers for a browser cannot be taken back.
-    private static bool CanStartAgain(S3Request request) => request.Store.FeatureLevel >= Feature.QuickWrites
-        && request.Auth.Chunks is null && request.Headers.Origin.Count == 0;
+    // Headers for a browser cannot be taken back.
+    private static bool CanStartAgain(S3Request request)
+        => request.Store.FeatureLevel >= Feature.QuickWrites && request.Headers.Origin.Count == 0;
 
     private static void SetBody(HttpContext http, byte[] body, int length)
     {

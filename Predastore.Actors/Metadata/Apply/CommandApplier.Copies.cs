@@ -19,7 +19,7 @@ internal sealed partial class CommandApplier
         {
             case VersionRow.DataOneofCase.DataId:
                 DataRow data = _rows.Data(from.DataId)!;
-                if (AddKey(data, source, target.Id) is { } refused) return refused;
+                if (AddKey(data, source.Keys, target.Id) is { } refused) return refused;
                 Reference(data);
                 row.DataId = from.DataId;
                 break;
@@ -46,6 +46,22 @@ internal sealed partial class CommandApplier
         return null;
     }
 
+    /// <summary>Gives a part an existing data row and adds the reference; null, or the refusal with nothing written.</summary>
+    private CommandResult? ShareData(BucketRow bucket, PutPart put, PartRow part)
+    {
+        if (put is not { Data: null, Fill: null, Link: null, Shared.DataId.Length: HashBytes } || !part.InnerSalt.IsEmpty)
+            return Refuse(ResultCode.ResultInvalidArgument, "this part cannot share data");
+        if (_rows.Data(put.Shared.DataId) is not { } data) return SourceGone();
+
+        // The quota was checked with this size. It also refuses SSE-C and SSE-KMS data, which is longer than its plaintext.
+        if (data.Size != part.Size) return Refuse(ResultCode.ResultInvalidArgument, "the part and its data differ in size");
+        if (AddKey(data, [put.Shared], bucket.Id) is { } refused) return refused;
+        if (Planted.Has(PlantedBug.SharedPartNotCounted)) data.References--;
+        Reference(data);
+        part.DataId = data.DataId;
+        return null;
+    }
+
     private VersionRow? FindSource(CopySource source) =>
         source.Position is null ? null
         : _rows.Version(source.BucketId, source.Key, source.Position) is { DeleteMarker: false, Remote: null } row ? row : null;
@@ -58,10 +74,10 @@ internal sealed partial class CommandApplier
     private static CommandResult Rewritten() => Refuse(ResultCode.ResultRewritten, "the source's data was written anew meanwhile");
 
     // Adds the wrapped key to the row in memory; the caller stores it. Null, or the refusal with nothing changed.
-    private static CommandResult? AddKey(DataRow data, CopySource source, ulong bucketId)
+    private static CommandResult? AddKey(DataRow data, IEnumerable<RewrappedKey> keys, ulong bucketId)
     {
         if (data.Keys.Any(k => k.BucketId == bucketId)) return null;
-        if (source.Keys.FirstOrDefault(k => k.DataId == data.DataId && k.Key?.BucketId == bucketId) is not { } key) return NoKey();
+        if (keys.FirstOrDefault(k => k.DataId == data.DataId && k.Key?.BucketId == bucketId) is not { } key) return NoKey();
         if (!Opens(key, data)) return Rewritten();
         data.Keys.Add(key.Key);
         return null;

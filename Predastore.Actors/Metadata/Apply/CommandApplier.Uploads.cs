@@ -88,6 +88,7 @@ internal sealed partial class CommandApplier
         InlineData? inline = part.Inline;
         part.ClearData();
         part.Offset = 0;
+        if (put.Shared is not null) return ShareData(bucket, put, part);
         if (put.Data is not null)
         {
             if (CheckNewData(put.Data) is { } wrong) return wrong;

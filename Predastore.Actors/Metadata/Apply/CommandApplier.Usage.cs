@@ -67,7 +67,9 @@ internal sealed partial class CommandApplier
     private CommandResult? CheckQuota(BucketRow bucket, PutPart put, PartRow? replaced)
     {
         if (!Quotas.Bind(_rows, bucket)) return null;
-        ulong size = PlainSize(put.Data?.Size ?? put.Part.Inline?.Size ?? 0, !put.Part.InnerSalt.IsEmpty);
+        ulong size = put.Shared is not null
+            ? put.Part.Size
+            : PlainSize(put.Data?.Size ?? put.Part.Inline?.Size ?? 0, !put.Part.InnerSalt.IsEmpty);
         return OverQuota(Quotas.Refusal(_rows, bucket, (long)size - (long)(replaced?.Size ?? 0), addsObject: false));
     }
 

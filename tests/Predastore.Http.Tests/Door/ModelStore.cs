@@ -129,6 +129,16 @@ public sealed class ModelStore : IObjectStore, IDisposable
         return ExecuteAsync(new Command { PutVersion = put }, cancel);
     }
 
+    public Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel)
+    {
+        put.Part.Size = source.Data.Size;
+        put.Shared = new RewrappedKey { DataId = source.Data.DataId, Key = new WrappedKey { BucketId = target.Id } };
+        return ExecuteAsync(new Command { PutPart = put }, cancel);
+    }
+
+    public IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version)
+        => new Reader(this, new QueryResult { Bucket = bucket, Version = version, Data = ((Bytes)staged).Row });
+
     public async Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel)
     {
         await BeforeOpen(query);
@@ -158,6 +168,7 @@ public sealed class ModelStore : IObjectStore, IDisposable
                 };
                 row.DataId = row.ObjectHash;
                 _bytes[row.DataId] = bytes.Body;
+                bytes.Row = row;
                 set(row);
             }
 
@@ -227,6 +238,8 @@ public sealed class ModelStore : IObjectStore, IDisposable
     private sealed record Bytes(BucketRow Bucket, byte[] Body) : IStagedObject
     {
         public long Size => Body.Length;
+
+        public DataRow? Row { get; set; }
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }

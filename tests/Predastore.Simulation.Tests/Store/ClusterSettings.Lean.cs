@@ -77,7 +77,7 @@ internal sealed partial record ClusterSettings
             PlantedBug.LoneMarkerExpiredEarly => CalmMove(drawn),
             PlantedBug.HeadersNotReadAgain or PlantedBug.UnknownLockIgnored => CalmMove(drawn) with { MoveJobMs = 200_000 },
             PlantedBug.StaleListingMerged => CalmMove(drawn) with { MoveJobMs = 100, OldSlowPerMille = 400 },
-            PlantedBug.BucketGenerationIgnored => drawn with { RaisePerMille = 0 },
+            PlantedBug.BucketGenerationIgnored or PlantedBug.SharedPartNotCounted => drawn with { RaisePerMille = 0 },
             PlantedBug.ReturnedDiskNotHealed => Returning(drawn with { Troubles = [], TroubleMs = soon, RaisePerMille = 0 }),
             _ => drawn,
         };

@@ -177,6 +177,7 @@ internal sealed partial class ClusterSimulation
         if (etag is null)
             return;
         InvariantException.Check((int)reader.Version.Version.Size == _bodies.Of(etag).Length, $"{key} has {reader.Version.Version.Size} bytes of {etag}");
+        CheckDataRows(reader.Version);
         int[] parts = _bodies.PartsOf(etag);
         await CheckRangeAsync(reader, etag, 0, parts.Sum());
 
@@ -268,16 +269,17 @@ internal sealed partial class ClusterSimulation
         int count = 1 + _workRandom.Next(3);
         for (uint number = 1; number <= count; number++)
         {
-            string etag = _bodies.MakePart(SizeOf(), out byte[] body);
-            await using IStagedObject staged = await gate.Store.StageAsync(row, new MemoryStream(body), body.Length, CancellationToken.None);
-            CommandResult put = await gate.Store.PutPartAsync(
-                staged,
-                new PutPart { Bucket = bucket, BucketId = row.Id, Key = key, UploadId = created.UploadId, Part = new PartRow { Number = number, Etag = etag } },
-                CancellationToken.None);
-            if (put.Code != ResultCode.ResultOk)
+            var put = new PutPart { Bucket = bucket, BucketId = row.Id, Key = key, UploadId = created.UploadId };
+            put.Part = new PartRow { Number = number };
+
+            // A part may be shared several times over, and then be overwritten by an uploaded one.
+            bool shared = false;
+            while (gate.Store.FeatureLevel >= Feature.SharedParts && _workRandom.Chance(600))
+                shared = await TrySharePartAsync(gate, row, put);
+            if (!shared && !await TryUploadPartAsync(gate, row, put))
                 return;
-            parts.Add(body);
-            complete.Parts.Add(new CompletePart { Number = number, Etag = etag });
+            parts.Add(_bodies.Of(put.Part.Etag));
+            complete.Parts.Add(new CompletePart { Number = number, Etag = put.Part.Etag });
         }
 
         if (_workRandom.Chance(150))
@@ -290,6 +292,48 @@ internal sealed partial class ClusterSimulation
         string whole = _bodies.Join($"{bucket}/{key}", parts);
         await RecordAsync(gate, $"{bucket}/{key}", start, KeyAction.Write, whole, null, false,
             () => gate.Store.ExecuteAsync(new Command { CompleteUpload = complete }, CancellationToken.None));
+    }
+
+    private async Task<bool> TryUploadPartAsync(SimProcess gate, BucketRow bucket, PutPart put)
+    {
+        put.Part.Etag = _bodies.MakePart(SizeOf(), out byte[] body);
+        await using IStagedObject staged =
+            await gate.Store.StageAsync(bucket, new MemoryStream(body), body.Length, CancellationToken.None);
+        return (await gate.Store.PutPartAsync(staged, put, CancellationToken.None)).Code == ResultCode.ResultOk;
+    }
+
+    // Takes any part of any object, while other clients delete it and maintenance re-encodes it.
+    private async Task<bool> TrySharePartAsync(SimProcess gate, BucketRow bucket, PutPart put)
+    {
+        var query = new GetVersion { Bucket = _workRandom.Pick(Buckets), Key = $"k{_workRandom.Next(Settings.Keys)}" };
+        await using IObjectReader source = await gate.Store.OpenAsync(query, CancellationToken.None);
+        if (source.Version.Code != ResultCode.ResultOk)
+            return false;
+        CheckDataRows(source.Version);
+        int[] sizes = _bodies.PartsOf(source.Version.Version.Etag);
+        int index = _workRandom.Next(sizes.Length), offset = sizes[..index].Sum();
+        if (await SharablePart.FindAsync(gate.Store, source.Version, offset, sizes[index], CancellationToken.None)
+            is not { } part)
+            return false;
+        InvariantException.Check(
+            _bodies.Of(source.Version.Version.Etag).AsSpan(offset, sizes[index]).SequenceEqual(_bodies.Of(part.Etag)),
+            $"the part at {offset} of {query.Key} is not {part.Etag}");
+        put.Part.Etag = part.Etag;
+        ResultCode code = (await gate.Store.SharePartAsync(part, bucket, put.Clone(), CancellationToken.None)).Code;
+        InvariantException.Check(code != ResultCode.ResultInvalidArgument, $"a part of {query.Key} cannot be shared");
+        return code == ResultCode.ResultOk;
+    }
+
+    // Whoever else has dropped a reference, a version has all its data rows, each with a key for its bucket.
+    private static void CheckDataRows(QueryResult found)
+    {
+        foreach ((ByteString id, DataRow? data) in found.Parts.Select(part => (part.Row.DataId, part.Data))
+            .Append((found.Version.DataId, found.Data)))
+        {
+            InvariantException.Check(
+                id.IsEmpty || data?.Keys.Any(key => key.BucketId == found.Bucket.Id) == true,
+                $"{found.Version.Key} lacks a data row or its key");
+        }
     }
 
     private async Task ListAsync(SimProcess gate, string bucket)

@@ -46,6 +46,7 @@ internal sealed class SimStore : MinimalActorRef
         SegmentStoreOptions options = simulation.OptionsOf(host, storageId) with
         {
             MayReplayTail = () => Level() >= Predastore.Actors.Metadata.Feature.ReplayedRows,
+            MayReplayLargeShards = () => Level() >= Predastore.Actors.Metadata.Feature.ReplayedLargeShards,
             MayStoreTotals = () => Level() >= Predastore.Actors.Metadata.Feature.SegmentTotals,
             MayRecordSequence = () => Level() >= Predastore.Actors.Metadata.Feature.RollbackDetection,
         };
