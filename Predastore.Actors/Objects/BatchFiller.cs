@@ -4,7 +4,7 @@ using Predastore.Shards.Striping;
 namespace Predastore.Actors.Objects;
 
 /// <summary>
-/// Reads a body into batches, and puts every byte directly into its place in its fragment. It reads one byte ahead, because the last fragment of a
+/// Reads a body into batches, and puts every byte into its place in its fragment. It reads one byte ahead, because the last fragment of a
 /// shard carries an end flag, and the end of a stream is known only when it is reached. One caller at a time.
 /// </summary>
 internal sealed class BatchFiller(Stream body, BatchShape shape, BatchScope scope)
@@ -26,13 +26,17 @@ internal sealed class BatchFiller(Stream body, BatchShape shape, BatchScope scop
         int filled = 0;
         while (filled < shape.PlainBytes)
         {
-            int read = await ReadAsync(Place(batch, filled), cancel).ConfigureAwait(false);
+            // Each read passes through the web server and all digests, so ask for a cell and not for a fragment.
+            Memory<byte> room = From(batch, filled);
+            int read = await ReadAsync(room[..(StripeLayout.CellBytes - (filled % StripeLayout.CellBytes))], cancel)
+                .ConfigureAwait(false);
             if (read == 0)
             {
                 _ended = true;
                 break;
             }
 
+            BatchBodies.Spread(room.Span, filled % FragmentLayout.BodyBytesMax, read);
             filled += read;
         }
 
@@ -77,12 +81,15 @@ internal sealed class BatchFiller(Stream body, BatchShape shape, BatchScope scop
 
     // The rest of the fragment body that holds plain byte n of the batch, while every cell is full.
     private Memory<byte> Place(ShardBatch batch, int n)
+        => From(batch, n)[..(FragmentLayout.BodyBytesMax - (n % FragmentLayout.BodyBytesMax))];
+
+    // The same place, up to the end of its shard's region.
+    private Memory<byte> From(ShardBatch batch, int n)
     {
         int stripeBytes = StripeLayout.StripeBytesOf(shape.Geometry);
         int inStripe = n % stripeBytes;
         int inShard = n / stripeBytes * StripeLayout.CellBytes + inStripe % StripeLayout.CellBytes;
-        int room = FragmentLayout.BodyBytesMax - inShard % FragmentLayout.BodyBytesMax;
-        return batch.Shard(inStripe / StripeLayout.CellBytes).Slice(BatchShape.SealedOffset(inShard), room);
+        return batch.Shard(inStripe / StripeLayout.CellBytes)[BatchShape.SealedOffset(inShard)..];
     }
 
     // A stripe that is not full has shorter cells, so move the bytes that were laid out for full ones. Returns the body bytes of each shard.
@@ -131,6 +138,20 @@ internal static class BatchBodies
             plain[..count].CopyTo(sealedRegion[BatchShape.SealedOffset(bodyOffset)..]);
             plain = plain[count..];
             bodyOffset += count;
+        }
+    }
+
+    /// <summary>Moves contiguous bytes apart, to leave room for the tag and the header between two fragment bodies.</summary>
+    /// <param name="region">Begins with the bytes.</param>
+    /// <param name="inBody">Offset of the first byte in its fragment body.</param>
+    /// <param name="count">Number of bytes.</param>
+    public static void Spread(Span<byte> region, int inBody, int count)
+    {
+        for (int fragment = (inBody + count - 1) / FragmentLayout.BodyBytesMax; fragment > 0; fragment--)
+        {
+            int start = (fragment * FragmentLayout.BodyBytesMax) - inBody;
+            region[start..count].CopyTo(region[(start + (fragment * FragmentLayout.OverheadBytes))..]);
+            count = start;
         }
     }
 

@@ -61,6 +61,9 @@ internal sealed class DataReader : IDisposable
     /// <summary>If false, parity is read only in the place of a data shard that fails or is late.</summary>
     public bool PrefersNear { get; set; } = true;
 
+    /// <summary>If true, the chosen shards are read as <see cref="ShardRun.Deferred"/> runs.</summary>
+    public bool DefersDecryption { get; set; }
+
     /// <summary>If set, it times the reads, and a missing shard is computed from the fastest disks.</summary>
     public DiskSpeeds? Speeds { get; init; }
 
@@ -199,7 +202,7 @@ internal sealed class DataReader : IDisposable
         ShardStream? stream = chosen ? _streams?.At(storageId, key, sealedOffset) : null;
         bool asks = stream is not { HasBegun: true };
         using Phase? phase = Trace?.TimeShard("shard read", storageId, key, sealedOffset);
-        byte[] sealedBytes = TransferArrays.Pool.Rent((int)sealedLength);
+        byte[]? sealedBytes = TransferArrays.Pool.Rent((int)sealedLength);
         ShardRun? run = null;
         try
         {
@@ -213,6 +216,15 @@ internal sealed class DataReader : IDisposable
             if (counts)
                 _hedge.Observe(storageId, _hedge.Time.GetElapsedTime(started));
             Speeds?.Observe(storageId, _hedge.Time.GetElapsedTime(started));
+
+            // Check the bytes of a plain connection at once, so that its stream can change to TLS.
+            if (chosen && DefersDecryption && !plain)
+            {
+                run = ShardRun.Deferred(shard, fragments, shardBytes, new(_key, _objectHash, row.WriteId), sealedBytes);
+                sealedBytes = null;
+                return run;
+            }
+
             run = ShardRun.Rent(shard, fragments, shardBytes);
             using var opener = new FragmentOpener(_key, _objectHash, row.WriteId);
             FragmentRunResult result = opener.OpenShardRun(
@@ -256,7 +268,8 @@ internal sealed class DataReader : IDisposable
         }
         finally
         {
-            TransferArrays.Pool.Return(sealedBytes);
+            if (sealedBytes is not null)
+                TransferArrays.Pool.Return(sealedBytes);
         }
     }
 

@@ -26,6 +26,7 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
     private PieceList? _pieces;
     private IPiece? _first;
     private bool _started;
+    private bool _metDamage;
     private long _offset;
     private long _end;
     private int _disposed;
@@ -63,10 +64,18 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
             while (true)
             {
                 // The list of the first piece goes on, with its streams. A slow client must not hold them.
-                using (PieceList pieces = Interlocked.Exchange(ref _pieces, null) ?? List(_offset + paced.Written, small: false))
+                try
                 {
+                    using PieceList pieces = Interlocked.Exchange(ref _pieces, null)
+                        ?? List(_offset + paced.Written, small: false);
                     if (quick && _offset + paced.Written < _end)
                         await StreamAsync(pieces, paced, ending.Token).ConfigureAwait(false);
+                }
+                catch (DeferredDecryptionException)
+                {
+                    // Read the rest again, and decrypt each shard as it arrives. That reports the damage and uses parity.
+                    _metDamage = true;
+                    continue;
                 }
 
                 await paced.SettleAsync().ConfigureAwait(false);
@@ -105,6 +114,15 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
         using IDisposable? permits = context.Pieces.TryTake(pieces.ReadAhead);
         if (permits is null)
             return;
+        using IDisposable? prefetch = pieces.ReadAhead == 1 ? context.Prefetches.TryTake(1) : null;
+        using IDisposable? secondPiece = prefetch is null ? null : context.Pieces.TryTake(1);
+        if (secondPiece is not null)
+        {
+            pieces.DefersDecryption = !_metDamage;
+            await PiecePrefetcher.CopyAsync(pieces, paced, cancel).ConfigureAwait(false);
+            return;
+        }
+
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var ahead = new Queue<Task<IPiece>>(pieces.ReadAhead);
         try
@@ -122,11 +140,7 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
             // Drop pieces that were read ahead. Wait for their reads, because they use the readers of the list. CancelAsync would change the thread.
             ending.Cancel();
             foreach (Task<IPiece> unused in ahead)
-            {
-                await ((Task)unused).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (unused.IsCompletedSuccessfully)
-                    unused.Result.Dispose();
-            }
+                await PiecePrefetcher.DropAsync(unused).ConfigureAwait(false);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.IO.Pipelines;
 
 namespace Predastore.Actors.Objects;
@@ -39,7 +38,7 @@ internal sealed class PacedOutput(PipeWriter output, TimeProvider time, Permits?
         int waiting = 0;
         using (piece)
         {
-            foreach (ReadOnlyMemory<byte> slice in piece.Runs.SelectMany(Slices))
+            foreach (PieceSlice slice in piece.Slices.SelectMany(Slices))
             {
                 if (waiting >= SliceBytes && (waiting >= LargeSliceBytes || (_large ??= largeSlices?.TryTake(1)) is null))
                 {
@@ -48,7 +47,7 @@ internal sealed class PacedOutput(PipeWriter output, TimeProvider time, Permits?
                     waiting = 0;
                 }
 
-                output.Write(slice.Span);
+                slice.WriteTo(output);
                 Written += slice.Length;
                 waiting += slice.Length;
             }
@@ -78,7 +77,7 @@ internal sealed class PacedOutput(PipeWriter output, TimeProvider time, Permits?
         Interlocked.Exchange(ref _large, null)?.Dispose();
     }
 
-    private static IEnumerable<ReadOnlyMemory<byte>> Slices(ReadOnlyMemory<byte> run)
+    private static IEnumerable<PieceSlice> Slices(PieceSlice run)
     {
         for (int at = 0; at < run.Length; at += SliceBytes)
             yield return run.Slice(at, Math.Min(SliceBytes, run.Length - at));

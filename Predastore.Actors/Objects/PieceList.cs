@@ -29,6 +29,9 @@ internal sealed record ReadContext(
     /// <summary>The most responses of a gate that hold a large slice, which their clients have not taken yet.</summary>
     public const int LargeSlicesMax = 32;
 
+    /// <summary>The most downloads of a gate that hold a second piece, so that most pieces remain for other downloads.</summary>
+    public const int PrefetchesMax = 32;
+
     /// <summary>If false, the row is not re-read when its shards have moved.</summary>
     public bool Follows { get; init; } = true;
 
@@ -46,6 +49,9 @@ internal sealed record ReadContext(
 
     /// <summary>The bound on <see cref="LargeSlicesMax"/>, shared likewise.</summary>
     public Permits LargeSlices { get; init; } = new(LargeSlicesMax);
+
+    /// <summary>The bound on <see cref="PrefetchesMax"/>, shared likewise.</summary>
+    public Permits Prefetches { get; init; } = new(PrefetchesMax);
 }
 
 /// <summary>Gives the cluster id once it is known.</summary>
@@ -114,6 +120,12 @@ internal sealed class PieceList : IDisposable
     /// </summary>
     public int ReadAhead => _innerKey is null ? 1 : InnerReadAhead;
 
+    /// <inheritdoc cref="DataReader.DefersDecryption"/>
+    public bool DefersDecryption { get; set; }
+
+    /// <summary>True if there is no next piece.</summary>
+    public bool IsAtEnd => _next >= _end;
+
     /// <summary>Readers not yet disposed.</summary>
     public int Readers
     {
@@ -127,7 +139,7 @@ internal sealed class PieceList : IDisposable
     /// <summary>The next piece, or null at the end of the range.</summary>
     public async Task<PieceRead?> NextAsync(CancellationToken cancel)
     {
-        if (_next >= _end)
+        if (IsAtEnd)
             return null;
         while (_part is null || _next >= (long)(_part.Row.Offset + _part.Row.Size))
             await NextPartAsync(cancel).ConfigureAwait(false);
@@ -150,6 +162,7 @@ internal sealed class PieceList : IDisposable
         }
 
         DataReader reader = _reader ??= Open(_part.Data, inPart, left);
+        reader.DefersDecryption = DefersDecryption;
         int length = (int)Math.Min(left, _innerKey is not null
             ? InnerPiece.RoomAt(inPart, Math.Min(reader.PieceBytes, _pieceBytesMax))
             : Math.Min(reader.PieceBytes - (inPart % reader.PieceBytes), _pieceBytesMax - (inPart % _pieceBytesMax)));

@@ -7,6 +7,9 @@ internal interface IPiece : IDisposable
 {
     /// <summary>The bytes in object order, until the piece is disposed.</summary>
     IEnumerable<ReadOnlyMemory<byte>> Runs { get; }
+
+    /// <summary>The same bytes, to be written to a response.</summary>
+    IEnumerable<PieceSlice> Slices => Runs.Select(run => new PieceSlice(run));
 }
 
 /// <summary>Plain bytes of one range, still lying in the runs of their shards.</summary>
@@ -18,6 +21,10 @@ internal sealed class PlainPiece(IReadOnlyList<CellSlice> slices, IReadOnlyDicti
         ShardRun run = runs[slice.Cell];
         return run.Bodies.Slice((int)(slice.ShardOffset - run.Start), slice.Length);
     });
+
+    /// <inheritdoc/>
+    public IEnumerable<PieceSlice> Slices
+        => slices.Select(slice => new PieceSlice(runs[slice.Cell], slice.ShardOffset, slice.Length));
 
     /// <inheritdoc/>
     public void Dispose()

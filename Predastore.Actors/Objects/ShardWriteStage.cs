@@ -49,7 +49,7 @@ internal sealed class ShardWriteStage(ShardTarget upload) : GraphStage<SinkShape
             Exception? failure = null;
             try
             {
-                await _stage._upload.SendAsync(batch).ConfigureAwait(false);
+                await _stage._upload.SendInBackgroundAsync(batch).ConfigureAwait(false);
             }
             catch (Exception error)
             {

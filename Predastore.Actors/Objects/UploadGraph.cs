@@ -6,7 +6,8 @@ namespace Predastore.Actors.Objects;
 
 /// <summary>
 /// The graph of one upload, fused into one island: body -> batches -> code and seal -> digests -> one sink for each shard.
-/// Bounded: two batches sealing, one in the sinks, one filling.
+/// Bounded: two batches sealing, one in the sinks, one filling. Stages of an island share a thread, so reading, sealing and
+/// writing run on the thread pool, where they overlap.
 /// </summary>
 internal static class UploadGraph
 {
@@ -46,7 +47,7 @@ internal static class UploadGraph
         }
 
         Source<ShardBatch, UniqueKillSwitch> source = Source
-            .UnfoldAsync<ShardBatch?, ShardBatch>(first, given => calls.RunAsync(() => NextAsync(given)))
+            .UnfoldAsync<ShardBatch?, ShardBatch>(first, given => calls.RunAsync(() => Task.Run(() => NextAsync(given))))
             .ViaMaterialized(KillSwitches.Single<ShardBatch>(), Keep.Right)
             .SelectAsync(ObjectSealer.Parallel, batch => calls.RunAsync(() => Task.Run(() =>
             {

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using System.IO.Pipelines;
-using System.Security.Cryptography;
 using System.Text;
 using Predastore.Http.Protocol;
 using Predastore.Shards;
@@ -44,7 +43,7 @@ public sealed class AwsChunkedBody(
     private static ReadOnlySpan<byte> LineEnd => "\r\n"u8;
 
     private readonly Dictionary<string, string> _trailers = new(StringComparer.Ordinal);
-    private readonly IncrementalHash? _sha256 = signer is null ? null : IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly ChunkVerifier? _verifier = signer is null ? null : ChunkVerifier.For(signer, decodedLength);
     private string _signature = "";
     private long _decoded;
     private long _chunkLeft;
@@ -75,7 +74,7 @@ public sealed class AwsChunkedBody(
     /// <inheritdoc/>
     protected override void Dispose(bool disposing)
     {
-        _sha256?.Dispose();
+        _verifier?.Dispose();
         base.Dispose(disposing);
     }
 
@@ -94,7 +93,7 @@ public sealed class AwsChunkedBody(
         int count = (int)Math.Min(Math.Min(buffer.Length, _chunkLeft), bytes.Length);
         ReadOnlySequence<byte> taken = bytes.Slice(0, count);
         taken.CopyTo(buffer.Span);
-        _sha256?.AppendData(buffer.Span[..count]);
+        _verifier?.Append(buffer.Span[..count]);
         input.AdvanceTo(taken.End);
         _chunkLeft -= count;
         _decoded += count;
@@ -121,6 +120,7 @@ public sealed class AwsChunkedBody(
                 throw new S3Exception(S3Error.InvalidChunkSize);
         }
 
+        _verifier?.BeginChunk(length);
         _inChunk = true;
         _chunkSize = _chunkLeft = length;
         if (length == 0)
@@ -131,18 +131,12 @@ public sealed class AwsChunkedBody(
     {
         if (await ReadLineAsync(cancel) is not "")
             throw S3Error.IncompleteBody.Because("A chunk is not followed by a line end.");
-        CheckChunkSignature();
-    }
-
-    private void CheckChunkSignature()
-    {
-        if (signer is not null && !signer.TryChunk(Convert.ToHexStringLower(_sha256!.GetHashAndReset()), _signature))
-            throw S3Error.SignatureDoesNotMatch.Because("The signature of a chunk does not match.");
+        _verifier?.EndChunk(_signature);
     }
 
     private async ValueTask EndBodyAsync(CancellationToken cancel)
     {
-        CheckChunkSignature();
+        _verifier?.EndChunk(_signature);
         if (_decoded != decodedLength)
             throw new S3Exception(S3Error.IncompleteBody);
         var signed = new StringBuilder();

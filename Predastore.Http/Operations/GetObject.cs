@@ -58,8 +58,12 @@ internal static class GetObject
         }
 
         response.ContentLength = length;
-        if (!head && length > 0)
-            await reader.CopyToAsync(response.BodyWriter, request.Cancel);
+        if (head || length == 0)
+            return;
+
+        // Kestrel copies a second time what is written before the response has started.
+        await response.StartAsync(request.Cancel);
+        await reader.CopyToAsync(response.BodyWriter, request.Cancel);
     }
 
     /// <summary>Throws the error of a version that cannot be read, with the headers that go with it.</summary>

@@ -18,7 +18,12 @@ public sealed class Md5Lockstep
     /// <summary>Messages in lockstep now.</summary>
     public int Lanes => Volatile.Read(ref _lanes).Length;
 
-    /// <summary>Begins a message. One that is small, or has no company, goes to the library of the system.</summary>
+    internal int Cores { get; init; } = Environment.ProcessorCount;
+
+    /// <summary>True if each message can have one core that reads it and another that hashes it.</summary>
+    internal bool HasSpareCores => 2 * Volatile.Read(ref _large) <= Cores;
+
+    /// <summary>Begins a message. The system library hashes a small one, and one of up to 1 MiB that is alone.</summary>
     /// <param name="sizeHint">Expected bytes, or -1.</param>
     public Message Begin(long sizeHint)
     {
@@ -26,7 +31,7 @@ public sealed class Md5Lockstep
             return new Message(null, null);
         lock (_lock)
         {
-            if (++_large == 1 || _lanes.Length == LanesMax)
+            if ((++_large == 1 && sizeHint is >= 0 and <= BufferBytesMax) || _lanes.Length == LanesMax)
                 return new Message(this, null);
             int bytes = sizeHint is < 0 or > BufferBytesMax ? BufferBytesMax : (int)sizeHint + (-(int)sizeHint & 63);
             var lane = new Md5Lane(this, bytes);

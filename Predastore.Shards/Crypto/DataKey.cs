@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-
 namespace Predastore.Shards.Crypto;
 
 /// <summary>
@@ -29,8 +27,9 @@ public sealed class DataKey : IDisposable
     /// <summary>The key bytes; do not copy them.</summary>
     internal ReadOnlySpan<byte> Bytes => _bytes.Span;
 
-    /// <summary>A new cipher for one thread. On Linux two threads that share an <see cref="AesGcm"/> corrupt data without an error.</summary>
-    internal AesGcm CreateCipher() => new(_bytes.Span, FragmentLayout.TagBytes);
+    /// <summary>A new cipher for one thread. On Linux two threads that share one corrupt data without an error.</summary>
+    internal IFragmentCipher CreateCipher()
+        => OpenSslCipher.IsSupported ? new OpenSslCipher(_bytes.Span) : new PortableCipher(_bytes.Span);
 
     /// <inheritdoc/>
     public void Dispose() => _bytes.Dispose();

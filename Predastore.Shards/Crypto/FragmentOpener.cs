@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-
 namespace Predastore.Shards.Crypto;
 
 /// <summary>
@@ -8,7 +6,7 @@ namespace Predastore.Shards.Crypto;
 /// </summary>
 public sealed class FragmentOpener : IDisposable
 {
-    private readonly AesGcm _cipher;
+    private readonly IFragmentCipher _cipher;
     private readonly ObjectHash _objectHash;
     private readonly ulong _shardNum;
     private SingleUser _user;
@@ -49,14 +47,9 @@ public sealed class FragmentOpener : IDisposable
         _user.Enter();
         try
         {
-            _cipher.Decrypt(nonce, sealedBytes.Slice(FragmentLayout.HeaderBytes, bodySize),
+            bool authentic = _cipher.TryDecrypt(nonce, sealedBytes.Slice(FragmentLayout.HeaderBytes, bodySize),
                 sealedBytes[(FragmentLayout.HeaderBytes + bodySize)..], destination[..bodySize], aad);
-            return FragmentFault.None;
-        }
-        catch (AuthenticationTagMismatchException)
-        {
-            CryptographicOperations.ZeroMemory(destination[..bodySize]);
-            return FragmentFault.Tag;
+            return authentic ? FragmentFault.None : FragmentFault.Tag;
         }
         finally
         {

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-
 namespace Predastore.Shards.Crypto;
 
 /// <summary>
@@ -9,7 +7,7 @@ namespace Predastore.Shards.Crypto;
 /// </summary>
 public sealed class FragmentSealer : IDisposable
 {
-    private readonly AesGcm _cipher;
+    private readonly IFragmentCipher _cipher;
     private readonly ObjectHash _objectHash;
     private readonly ulong _shardNum;
     private readonly Dictionary<uint, ulong> _next = [];

@@ -27,11 +27,19 @@ public sealed class ShardDigest : IDisposable
     {
         if (!FragmentLayout.TryShardBytes(sealedBytes.Length, out _))
             throw new ArgumentException("The bytes end inside a fragment.", nameof(sealedBytes));
+
+        // A call to the library costs more than hashing a tag, so pass many at once.
+        Span<byte> tags = stackalloc byte[64 * FragmentLayout.TagBytes];
         while (!sealedBytes.IsEmpty)
         {
-            int length = Math.Min(FragmentLayout.FragmentBytesMax, sealedBytes.Length);
-            _hash.AppendData(sealedBytes.Slice(length - FragmentLayout.TagBytes, FragmentLayout.TagBytes));
-            sealedBytes = sealedBytes[length..];
+            int filled = 0;
+            for (; filled < tags.Length && !sealedBytes.IsEmpty; filled += FragmentLayout.TagBytes)
+            {
+                int length = Math.Min(FragmentLayout.FragmentBytesMax, sealedBytes.Length);
+                sealedBytes[(length - FragmentLayout.TagBytes)..length].CopyTo(tags[filled..]);
+                sealedBytes = sealedBytes[length..];
+            }
+            _hash.AppendData(tags[..filled]);
         }
     }
 

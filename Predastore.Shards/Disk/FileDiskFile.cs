@@ -66,6 +66,8 @@ internal sealed partial class FileDiskFile : IDiskFile
         return default;
     }
 
+    public void StartWriteBack(long offset, long length) => NativeDisk.StartWriteBack(_handle, offset, length);
+
     public void Allocate(long offset, long length)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);

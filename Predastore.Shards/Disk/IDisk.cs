@@ -82,6 +82,11 @@ public interface IDiskFile : IDisposable
     {
     }
 
+    /// <summary>Starts to write a range to the disk. It makes nothing durable, and leaves errors to the next sync.</summary>
+    void StartWriteBack(long offset, long length)
+    {
+    }
+
     /// <summary>Gives the blocks of the range back; it reads as zeros afterwards.</summary>
     /// <returns>False if the file system cannot do that, and still holds the blocks.</returns>
     bool PunchHole(long offset, long length);

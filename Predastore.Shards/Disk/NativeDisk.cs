@@ -24,6 +24,7 @@ internal static partial class NativeDisk
 
     // linux/fs.h
     private const int RwfNoWait = 8;
+    private const uint SyncFileRangeWrite = 2;
 
     // fcntl.h
     private const int OpenReadOnly = 0;
@@ -47,6 +48,13 @@ internal static partial class NativeDisk
             nint* part = stackalloc nint[] { (nint)start, buffer.Length };
             return (int)Math.Max(0, PReadV2(handle, part, 1, offset, RwfNoWait));
         }
+    }
+
+    // Do not add a flag that waits: the call would then consume a write error that the next fdatasync must report.
+    public static void StartWriteBack(SafeFileHandle handle, long offset, long length)
+    {
+        if (OperatingSystem.IsLinux() && Environment.Is64BitProcess)
+            _ = SyncFileRange(handle, offset, length, SyncFileRangeWrite);
     }
 
     public static void SyncData(SafeFileHandle handle, string path)
@@ -118,6 +126,9 @@ internal static partial class NativeDisk
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int FDataSync(SafeFileHandle file);
+
+    [LibraryImport("libc", EntryPoint = "sync_file_range")]
+    private static partial int SyncFileRange(SafeFileHandle file, long offset, long length, uint flags);
 
     [LibraryImport("libc", EntryPoint = "preadv2")]
     private static unsafe partial nint PReadV2(SafeFileHandle file, nint* parts, int count, long offset, int flags);

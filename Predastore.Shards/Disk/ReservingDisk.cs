@@ -96,6 +96,8 @@ public sealed class ReservingDisk(IDisk inner, IEnumerable<string> directories, 
 
         public void ReadAhead(long offset, long length) => file.ReadAhead(offset, length);
 
+        public void StartWriteBack(long offset, long length) => file.StartWriteBack(offset, length);
+
         public void Allocate(long offset, long length) => file.Allocate(offset, length);
 
         public bool PunchHole(long offset, long length) => file.PunchHole(offset, length);

@@ -46,6 +46,8 @@ internal sealed class MeasuredFile(IDiskFile inner, DiskMetrics.OfStorage metric
 
     public void ReadAhead(long offset, long length) => inner.ReadAhead(offset, length);
 
+    public void StartWriteBack(long offset, long length) => inner.StartWriteBack(offset, length);
+
     public void Allocate(long offset, long length) => Watch(() => inner.Allocate(offset, length));
 
     public bool PunchHole(long offset, long length)

@@ -84,6 +84,7 @@ public sealed class ExtentWriter : IDisposable
                 var count = (int)Math.Min(sealedBytes.Length, slot.Capacity - slot.Length);
                 await slot.Segment.File.WriteAsync(slot.DataOffset + slot.Length, sealedBytes[..count], cancel).ConfigureAwait(false);
                 slot.Length += count;
+                EarlyWriteBack.After(slot, count);
                 Written += count;
                 sealedBytes = sealedBytes[count..];
             }

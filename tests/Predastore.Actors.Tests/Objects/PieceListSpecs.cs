@@ -8,7 +8,7 @@ namespace Predastore.Actors.Tests.Objects;
 public sealed class PieceListSpecs
 {
     private const int Parts = 20;
-    private const int PartBytes = 600_000;
+    internal const int PartBytes = 600_000;
 
     [Fact]
     public async Task Readers_should_not_grow_with_the_parts_that_were_read()
@@ -59,7 +59,7 @@ public sealed class PieceListSpecs
         Assert.True(await paced.WriteAsync(await read(CancellationToken.None)));
     }
 
-    private static async Task<QueryResult> VersionAsync(StreamFixture fixture, byte[] body)
+    internal static async Task<QueryResult> VersionAsync(StreamFixture fixture, byte[] body)
     {
         var version = new QueryResult
         {

@@ -129,6 +129,7 @@ public sealed class SlowReaderSpecs
         using IDisposable? pieces = fixture.Pieces.TryTake(ReadContext.PiecesMax);
         using IDisposable? beginnings = fixture.Beginnings.TryTake(ReadContext.BeginningsMax);
         using IDisposable? streams = fixture.Streams.TryTake(ReadContext.StreamsMax);
-        return pieces is not null && beginnings is not null && streams is not null;
+        using IDisposable? prefetches = fixture.Prefetches.TryTake(ReadContext.PrefetchesMax);
+        return pieces is not null && prefetches is not null && beginnings is not null && streams is not null;
     }
 }

@@ -50,6 +50,8 @@ internal sealed class StreamFixture : IAsyncDisposable
 
     public Permits LargeSlices { get; init; } = new(0);
 
+    public Permits Prefetches { get; init; } = new(ReadContext.PrefetchesMax);
+
     public BucketRow Bucket { get; }
 
     public ClusterView Cluster { get; }
@@ -88,7 +90,7 @@ internal sealed class StreamFixture : IAsyncDisposable
             Faults.Add(fault);
     })
     {
-        Pieces = Pieces, Beginnings = Beginnings, Streams = Streams, LargeSlices = LargeSlices,
+        Pieces = Pieces, Beginnings = Beginnings, Streams = Streams, LargeSlices = LargeSlices, Prefetches = Prefetches,
     };
 
     public DataReader OpenData(DataRow row) => new(Shards, row, Keys.Unwrap(Bucket, row.Keys), Hedge, static _ => { });

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using Predastore.Shards.Codec;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Codec;
@@ -74,6 +75,31 @@ public sealed class Md5LockstepSpecs
             }
         }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
         Assert.Equal(0, group.Lanes);
+    }
+
+    [Fact]
+    public async Task Long_message_should_be_hashed_in_the_background_while_cores_are_spare()
+    {
+        byte[] bytes = Bytes(3_000_001, 5);
+        using var lane = new Md5Lane(new Md5Lockstep(), 4 * Large);
+
+        lane.Append(bytes);
+        await Poll.UntilAsync(() => lane.Waiting < Large, TimeSpan.FromSeconds(60));
+        foreach (byte[] part in bytes.Chunk(50_001))
+            lane.Append(part);
+
+        Assert.Equal(MD5.HashData([.. bytes, .. bytes]), lane.Finish());
+    }
+
+    [Fact]
+    public void Full_buffer_without_spare_cores_should_keep_most_of_its_bytes_for_a_partner()
+    {
+        var group = new Md5Lockstep { Cores = -1 };
+        using var lane = new Md5Lane(group, 16 * Large);
+
+        lane.Append(new byte[17 * Large]);
+
+        Assert.Equal(15 * Large, lane.Waiting);
     }
 
     private static byte[] Bytes(int count, int seed)

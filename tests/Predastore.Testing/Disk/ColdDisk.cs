@@ -28,6 +28,9 @@ public sealed class ColdDisk(IDisk inner) : DiskWrapper(inner)
 
     public long FetchedBytes { get; private set; }
 
+    /// <summary>The ranges whose write-back was started. Read it after the writes have ended.</summary>
+    public List<(long From, long To)> WriteBacks { get; } = [];
+
     public override IDiskFile Open(string path, DiskOpenMode mode)
         => Counts(path) ? new Handle(this, base.Open(path, mode)) : base.Open(path, mode);
 
@@ -61,6 +64,12 @@ public sealed class ColdDisk(IDisk inner) : DiskWrapper(inner)
 
         public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
             => file.WriteAsync(offset, bytes, cancel);
+
+        public void StartWriteBack(long offset, long length)
+        {
+            lock (disk._lock)
+                disk.WriteBacks.Add((offset, offset + length));
+        }
 
         public void Allocate(long offset, long length) => file.Allocate(offset, length);
 
