@@ -4,8 +4,8 @@ using Predastore.Shards.Striping;
 namespace Predastore.Actors.Objects;
 
 /// <summary>
-/// Reads a body into batches, and puts every byte into its place in its fragment. It reads one byte ahead, because the last fragment of a
-/// shard carries an end flag, and the end of a stream is known only when it is reached. One caller at a time.
+/// Reads a body into batches, and puts every byte into its place in its fragment. It reads one byte ahead, because the last
+/// fragment of a shard carries an end flag, and the end of a stream is known only when it is reached. One caller at a time.
 /// </summary>
 internal sealed class BatchFiller(Stream body, BatchShape shape, BatchScope scope)
 {

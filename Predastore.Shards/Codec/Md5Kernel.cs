@@ -16,7 +16,7 @@ internal static class Md5Kernel
 
     private const int Words = BlockBytes / sizeof(uint);
 
-    private static readonly uint[] Sines = [.. Enumerable.Range(1, 64).Select(i => (uint)(Math.Abs(Math.Sin(i)) * (1L << 32)))];
+    public static readonly uint[] Sines = [.. Enumerable.Range(1, 64).Select(i => (uint)(Math.Abs(Math.Sin(i)) * (1L << 32)))];
 
     public static Word Start => Vector128.Create(0x67452301u, 0xefcdab89, 0x98badcfe, 0x10325476);
 
