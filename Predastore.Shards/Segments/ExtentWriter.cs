@@ -84,6 +84,7 @@ public sealed class ExtentWriter : IDisposable
                     slot.Checksum(sealedBytes.Span[..count]);
                 await slot.Segment.File.WriteAsync(slot.DataOffset + slot.Length, sealedBytes[..count], cancel).ConfigureAwait(false);
                 slot.Length += count;
+                EarlyWriteBack.After(slot, count);
                 Written += count;
                 sealedBytes = sealedBytes[count..];
             }
