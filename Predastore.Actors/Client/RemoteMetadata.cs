@@ -97,12 +97,11 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
         }
     }
 
-    private IEnumerable<uint> Candidates()
+    private IOrderedEnumerable<uint> Candidates()
     {
         uint[] usable = [.. topology.View.DbNodes.Where(topology.IsUsable)];
         uint first = (uint)Interlocked.Increment(ref _turn);
-        for (uint i = 0; i < usable.Length; i++)
-            yield return usable[(first + i) % (uint)usable.Length];
+        return usable.Select((_, at) => usable[(first + at) % usable.Length]).OrderBy(node => topology.Slow.Nodes.Contains(node));
     }
 
     private static StoreException Failed(MetadataReply reply) => new(

@@ -14,6 +14,7 @@ internal sealed class HealWork(MaintenanceParts parts, RowKeeper keeper, Rewrite
     private const uint PagesOfBatch = 4;
 
     private readonly ConcurrentDictionary<(uint Partition, uint ShardsMin), ByteString> _after = [];
+    private readonly PostponedRewrites _postponed = new(parts);
 
     /// <summary>One round over a partition's queue, from where the one before stood. True if the time ran out.</summary>
     public async Task<bool> RunAsync(uint partition, CancellationToken cancel)
@@ -39,18 +40,19 @@ internal sealed class HealWork(MaintenanceParts parts, RowKeeper keeper, Rewrite
             var walk = new WalkHeals { Partition = partition, Limit = PagesOfBatch * parts.Settings.PageRows, ShardsMin = shardsMin };
             walk.After = _after.GetValueOrDefault((partition, shardsMin), ByteString.Empty);
             QueryResult page = await parts.QueryAsync(new Query { WalkHeals = walk }, cancel).ConfigureAwait(false);
+            IReadOnlyList<HealRow> due = _postponed.Due(page.Heals);
 
             // A rewrite needs the row as the heal has left it, so it follows in a batch of its own.
             ConcurrentQueue<RowTask> rewrites = [];
-            IEnumerable<RowTask> heals = page.Heals.Select(
+            IEnumerable<RowTask> heals = due.Select(
                 heal => new RowTask(heal.DataId, parity - heal.Shards.Count, turn => HealAsync(heal, turn, rewrites, cancel)));
             int begun = (await RowBatch.RunAsync(parts, heals, started, cancel).ConfigureAwait(false)).Length;
             await RowBatch.RunAsync(parts, rewrites, parts.Time.GetTimestamp(), cancel).ConfigureAwait(false);
 
-            bool hasMore = begun < page.Heals.Count || page.Truncated;
-            _after[(partition, shardsMin)] = begun < page.Heals.Count ? (begun == 0 ? walk.After : page.Heals[begun - 1].DataId)
+            bool hasMore = begun < due.Count || page.Truncated;
+            _after[(partition, shardsMin)] = begun < due.Count ? (begun == 0 ? walk.After : due[begun - 1].DataId)
                 : hasMore ? page.NextCursor : ByteString.Empty;
-            if (!hasMore || begun < page.Heals.Count || parts.IsOver(started))
+            if (!hasMore || begun < due.Count || parts.IsOver(started))
                 return hasMore;
         }
     }
@@ -61,6 +63,8 @@ internal sealed class HealWork(MaintenanceParts parts, RowKeeper keeper, Rewrite
         if (await parts.BucketAsync(row, cancel).ConfigureAwait(false) is not { } bucket)
             return true;
         uint[] wanted = [.. row.Missing.Concat(heal.Shards).Distinct().Where(shard => shard < row.Placement.Count)];
+        if (wanted.Length == 0 && heal.Rewrite && _postponed.TryPostpone(row))
+            return false;
         if (wanted.Length == 0)
             return !heal.Rewrite || await rewrite.RunAsync(row, bucket, contradicts: false, cancel).ConfigureAwait(false);
 

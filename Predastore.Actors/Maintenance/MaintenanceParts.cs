@@ -37,6 +37,9 @@ internal sealed record MaintenanceParts(
     /// </summary>
     public Func<uint, bool> IsFull { get; init; } = static _ => false;
 
+    /// <summary>True for slow disks and for the disks of slow nodes, including this node. They are usable.</summary>
+    public Func<uint, bool> IsSlow { get; init; } = Shards.IsSlow;
+
     /// <summary>True for storage ids that are worth a new shard now.</summary>
     public bool TakesWrites(uint storageId) => Usable(storageId) && !IsFull(storageId);
 

@@ -156,6 +156,9 @@ public static class Feature
     /// <summary>The encrypted copy of the metadata and of the tail of its log on the data disks.</summary>
     public const uint MetadataOnDisks = 4;
 
+    /// <summary>Nodes probe each other and their disks, and avoid the slow ones.</summary>
+    public const uint SlowDetection = 4;
+
     /// <summary>The store-wide setting for public ACLs, and the document that marks a bucket from MinIO.</summary>
     public const uint StoreAcls = 4;
 

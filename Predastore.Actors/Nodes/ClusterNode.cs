@@ -7,6 +7,7 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.DiskCopies;
+using Predastore.Actors.Health;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
@@ -46,6 +47,7 @@ public sealed class ClusterNode : IAsyncDisposable
     private readonly HealReporter _reporter;
     private readonly NodeReadiness _readiness;
     private readonly ClockWatch _clocks;
+    private readonly Job _latencyJob;
     private readonly DiskMetrics _diskMetrics;
     private readonly Meter _meter;
     private readonly CancellationTokenSource _stopping = new();
@@ -146,6 +148,8 @@ public sealed class ClusterNode : IAsyncDisposable
         Levels = new NodeLevels(metadata, peers, Reports, Maintenance.Clock, _log);
         _reporter = new HealReporter(_objects.Proposer, _log, Jobs);
         _clocks = new ClockWatch(peers, _objects.Clock, _log);
+        _latencyJob = new NodeLatency(peers, Disks, settings.Disk)
+            .Connect(SlowSettings.From(_hocon), _objects.Sessions, service, _replica, _log);
         _readiness = new NodeReadiness(_settings.System, _keeper, _replica, _objects, _clocks);
         _meter = new NodeMetrics(this, _settings, _disk, _replica, _objects.Maintenance.Progress).MakeMeter();
         Jobs.Observe(_meter);
@@ -354,7 +358,7 @@ public sealed class ClusterNode : IAsyncDisposable
             var counts = new BootCounts(_disk, Disks, registrar, TimeOf("predastore.count-interval"), _log);
             Disks.RunForEach(id => [counts.OfDisk(id), rollbacks.JobOf(id, Disks.FolderOf)]);
             Job[] jobs = [.. counts.Jobs(_replica?.Raft, refused => _ended.TrySetException(refused)), _clocks.Job, .. Masters.Jobs()];
-            loops.Add(Jobs.RunAsync([.. jobs, Maintenance.Clock.Job, .. _copies.Start()], cancel));
+            loops.Add(Jobs.RunAsync([.. jobs, Maintenance.Clock.Job, _latencyJob, .. _copies.Start()], cancel));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -397,6 +401,8 @@ public sealed class ClusterNode : IAsyncDisposable
             Replica = _replica?.Report(),
             Storages = { Disks.Report() },
             CopyKeys = { _copies.NeededKeys },
+            SlowNodes = { Topology.Slow.Nodes.Remove(Node) },
+            SlowDisks = { Topology.Slow.Disks.Intersect(Disks.Ids) },
             Jobs = { Jobs.States.Select(NodeReports.Of) },
         };
         Masters.Describe(report, _settings.Accounts);

@@ -37,7 +37,8 @@ internal sealed class NodeLeave(ActorSystemKeeper keeper, RaftReplica? replica, 
         if (replica is not { Group: var group } || group.Status is not { Role: RaftRole.Leader } status)
             return;
         ReplicaId heir = status.Members.Voters.Where(voter => voter != status.Id && keeper.Topology.IsUsable(voter.Node))
-            .OrderByDescending(voter => status.Matches.GetValueOrDefault(voter)).FirstOrDefault();
+            .OrderBy(voter => keeper.Topology.Slow.Nodes.Contains(voter.Node))
+            .ThenByDescending(voter => status.Matches.GetValueOrDefault(voter)).FirstOrDefault();
         if (heir == ReplicaId.None)
             return;
         try

@@ -57,6 +57,9 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
             node.Topology.View.Nodes.Values
                 .Where(peer => peer.Node != node.Node && (peer.Alive || node.NodesInFile.Contains(peer.Node)))
                 .Select(peer => Of("peer", peer.Node, peer.Alive ? 1 : 0)));
+        Gauge(meter, "predastore.peer.slow", null, "1 while the other node responds much more slowly than the rest.", () =>
+            node.NodesInFile.Where(peer => peer != node.Node)
+                .Select(peer => Of("peer", peer, node.Topology.Slow.Nodes.Contains(peer) ? 1 : 0)));
         Gauge(meter, "predastore.clock.skew", "s", "Clock offset of the other node relative to this node; "
             + "negative if the other node is behind.", () =>
             node.ClocksAhead.Select(clock => Of("peer", clock.Key, clock.Value.TotalSeconds)));
@@ -71,6 +74,8 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
         GaugeOfDisks("shards", null, "Shards on a disk.", stats => stats.Shards);
         Gauge(meter, "predastore.disk.state", null, "1 for the state that a disk is in: ok, low, full, failed or offline.", () =>
             node.Disks.Ids.SelectMany(StatesOf));
+        Gauge(meter, "predastore.disk.slow", null, "1 while a disk is much slower than the other disks.", () =>
+            node.Disks.Ids.Select(id => Of("storage", id, node.Topology.Slow.Disks.Contains(id) ? 1 : 0)));
 
         void GaugeOfDisks(string name, string? unit, string what, Func<StoreStats, double> value) =>
             Gauge(meter, $"predastore.disk.{name}", unit, what, () => node.Disks.Stores().Select(disk => Of("storage", disk.Id, value(disk.Store.Stats()))));

@@ -107,6 +107,9 @@ internal sealed class NodeReplica : IDisposable
 
     public ReplicaScrub Scrub { get; }
 
+    /// <summary>The mirror on this node's disks; null if it has none.</summary>
+    public ReplicaCopies? Copies => _copies;
+
     /// <summary>Commands and queries through this replica.</summary>
     public MetadataReplica Local { get; }
 

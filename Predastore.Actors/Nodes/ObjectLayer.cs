@@ -49,7 +49,8 @@ internal sealed class ObjectLayer : IDisposable
         Clock = new MedianClock(below.Time);
         Proposer = new Proposer(below.Metadata, Sessions, below.Time) { SettingLevels = below.SettingLevels, Now = Clock.Now };
         Reads = MakeReads();
-        Store = new ObjectStore(new ObjectStoreParts(below.Metadata, Proposer, Sessions, Cluster, Keys, Uploader(Sessions, IsWorthWriting), Reads)
+        ObjectUploader uploader = Uploader(Sessions, IsWorthWriting, below.Shards.IsSlow);
+        Store = new ObjectStore(new ObjectStoreParts(below.Metadata, Proposer, Sessions, Cluster, Keys, uploader, Reads)
         {
             ReplicaLevel = below.ReplicaLevel,
         });
@@ -61,6 +62,7 @@ internal sealed class ObjectLayer : IDisposable
             Progress = new MaintenanceProgress(below.Time),
             Away = new AwayClock(Topology.IsStorageUsable, below.Time) { MayAnswer = Topology.MayStorageAnswer },
             IsFull = Topology.IsStorageFull,
+            IsSlow = id => below.Shards.IsSlow(id) || (Topology.Slow.Nodes.Contains(below.Node) && below.Shards.IsLocal(id)),
         };
     }
 
@@ -93,7 +95,7 @@ internal sealed class ObjectLayer : IDisposable
         => new(_below.Node, kind, Metadata, kind == SessionKind.SessionGate ? Sessions : MaintenanceSessions, () => Cluster.Current?.Epoch ?? 0);
 
     public RewriteWork MakeRewrite(ILogger log)
-        => new(Maintenance, Uploader(MaintenanceSessions, Maintenance.TakesWrites), MakeReads(), log);
+        => new(Maintenance, Uploader(MaintenanceSessions, Maintenance.TakesWrites, isSlow: static _ => false), MakeReads(), log);
 
     public int UsableDisks(ClusterView cluster) => cluster.Ring.Members.Count(member => Topology.IsStorageUsable(member.StorageId));
 
@@ -109,8 +111,9 @@ internal sealed class ObjectLayer : IDisposable
     // Each context has permits of its own, so maintenance takes none from clients.
     private ReadContext MakeReads() => new(_below.Shards, Metadata, Keys, _hedge, () => Cluster.Require().ClusterId, _below.Fault);
 
-    private ObjectUploader Uploader(SessionHolder sessions, Func<uint, bool> usable)
-        => new(_below.Shards, sessions, Cluster, Keys, usable, _below.Streams, new UploadLimits { Time = _below.Time, CopiesBytesMax = _below.CopiesBytesMax });
+    private ObjectUploader Uploader(SessionHolder sessions, Func<uint, bool> usable, Func<uint, bool> isSlow)
+        => new(_below.Shards, sessions, Cluster, Keys, usable, _below.Streams,
+            new UploadLimits { Time = _below.Time, CopiesBytesMax = _below.CopiesBytesMax, IsSlow = isSlow });
 
     // Avoid suspect and full disks only while enough others are left for a write. Otherwise use them too, because the suspicion
     // may come from a handshake that was slow while all nodes started. Disks of a node that stops come last: it takes shards

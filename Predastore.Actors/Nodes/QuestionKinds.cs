@@ -12,6 +12,7 @@ internal static class QuestionKinds
     public const uint DiskTrace = 41;
     public const uint Listen = 43;
     public const uint Load = 44;
+    public const uint Latency = 45;
     public const uint Renew = 50;
     public const uint CopyTail = 60;
     public const uint CopySnapshot = 61;

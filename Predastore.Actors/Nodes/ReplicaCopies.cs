@@ -25,6 +25,9 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
     /// <summary>How many copies there should be.</summary>
     public int Wanted => _wanted;
 
+    /// <inheritdoc cref="MirrorWish.SlowDisks"/>
+    public Func<string[]> SlowDisks { get; set; } = static () => [];
+
     /// <summary>Null for a node that keeps no copies, and has none left.</summary>
     /// <exception cref="IOException">Nobody can tell which copy is current.</exception>
     public static ReplicaCopies? Open(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases)
@@ -98,6 +101,7 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
         // Nobody knows which device has a folder beside the disks, so that copy is an extra one.
         int extra = settings.DiskOfReplica is null ? 1 : 0;
         _wanted = parity > 0 && MayCopy(settings) ? Math.Min(mirror.Places, parity + 1 + extra) : 1;
-        mirror.Keep(new MirrorWish(replica.Self.Incarnation, replica.Identity?.ClusterId, Wanted, parity), cancel);
+        var wish = new MirrorWish(replica.Self.Incarnation, replica.Identity?.ClusterId, Wanted, parity);
+        mirror.Keep(wish with { SlowDisks = SlowDisks() }, cancel);
     }
 }

@@ -184,6 +184,9 @@ internal sealed class DataReader : IDisposable
     /// <summary>True if the shard's node stops: it is read where there is no other.</summary>
     internal bool IsLeaving(int shard) => _shards.IsLeaving(StorageOf(shard));
 
+    /// <summary>True if the shard is read only after the others have failed.</summary>
+    internal bool IsLastResort(int shard) => IsLeaving(shard) || Choice.Bypasses(_row, shard);
+
     /// <summary>
     /// Reads and opens fragments of one shard; null if that shard cannot give them. <paramref name="onTrouble"/> is called if the shard itself may be
     /// intact: the node is too busy (<see cref="StoreFailure.Busy"/>), or the disk does not answer. Only a read that is <paramref name="chosen"/>

@@ -239,7 +239,7 @@ internal sealed class ObjectUploader(
             Key = DataKey.Generate();
             try
             {
-                Plan = UploadPlan.Make(cluster, ObjectHash, usable, tries.Avoided, small);
+                Plan = SlowDiskBypass.Plan(cluster, ObjectHash, usable, tries, small);
             }
             catch
             {

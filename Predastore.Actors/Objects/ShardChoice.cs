@@ -5,7 +5,8 @@ namespace Predastore.Actors.Objects;
 
 /// <summary>
 /// Chooses the K shards that a download reads. It prefers those on this node, also parity, because decoding costs far less than
-/// TLS at both ends. It avoids shards that have failed this download or were late. Thread-safe; what it remembers is a hint.
+/// TLS at both ends. It avoids shards that have failed this download or were late, and slow disks.
+/// Thread-safe; what it remembers is a hint.
 /// </summary>
 internal sealed class ShardChoice(IShardAccess shards, int total)
 {
@@ -18,9 +19,13 @@ internal sealed class ShardChoice(IShardAccess shards, int total)
     public int[] Best(DataRow row) =>
     [
         .. Enumerable.Range(0, total).Where(shard => !row.Missing.Contains((uint)shard))
-            .OrderBy(shard => (IsDoubtful(row, shard) ? 2 : 0) + (shards.IsLocal(row.Placement[shard]) ? 0 : 1))
+            .OrderBy(shard => (IsDoubtful(row, shard) ? 4 : 0) + (shards.IsSlow(row.Placement[shard]) ? 2 : 0)
+                + (shards.IsLocal(row.Placement[shard]) ? 0 : 1))
             .Take((int)row.DataShards).Reverse(),
     ];
+
+    /// <summary>True if a shard is on a slow disk, and K others are likely to be faster.</summary>
+    public bool Bypasses(DataRow row, int shard) => shards.IsSlow(row.Placement[shard]) && !Best(row).Contains(shard);
 
     /// <summary>Notes whether a piece was complete before the read of a shard.</summary>
     public void Note(int shard, bool late) => _late[shard] = late ? _late[shard] + 1 : 0;

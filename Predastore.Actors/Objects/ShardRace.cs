@@ -34,7 +34,7 @@ internal sealed class ShardRace(
             {
                 if (reader.IsMissing(shard))
                     _failed.Add(shard);
-                else if (!reader.IsLeaving(shard))
+                else if (!reader.IsLastResort(shard))
                     Start(shard, fragments, reads.Token);
             }
 
@@ -153,7 +153,7 @@ internal sealed class ShardRace(
         Queue<int> candidates = new(Enumerable.Range(0, total)
             .Where(shard => !_failed.Contains(shard) && !whole.ContainsKey(shard) && !reader.IsMissing(shard)
                 && !(_running.ContainsKey(shard) && first[shard] == union))
-            .OrderBy(shard => _got.ContainsKey(shard) ? 0 : _running.ContainsKey(shard) ? 2 : reader.IsLeaving(shard) ? 3 : 1)
+            .OrderBy(shard => _got.ContainsKey(shard) ? 0 : _running.ContainsKey(shard) ? 2 : reader.IsLastResort(shard) ? 3 : 1)
             .ThenByDescending(reader.IsLocal).ThenBy(shard => reader.Speeds?.SecondsOf(reader.StorageOf(shard))));
         var extra = new Dictionary<int, Task<ShardRun?>>();
         try

@@ -9,6 +9,9 @@ public sealed record UploadLimits
     /// <summary>The largest object that is stored as copies; 0 for none.</summary>
     public int CopiesBytesMax { get; init; } = CopiesBytesDefault;
 
+    /// <summary>True for a disk that an upload waits for only if redundancy requires it.</summary>
+    public Func<uint, bool> IsSlow { get; init; } = static _ => false;
+
     /// <summary>Time for a storage id to accept a shard.</summary>
     public TimeSpan OpenMax { get; init; } = TimeSpan.FromSeconds(2);
 

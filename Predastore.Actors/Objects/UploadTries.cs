@@ -16,6 +16,9 @@ internal sealed class UploadTries(UploadLimits limits)
     /// <summary>Storage ids that failed an earlier attempt.</summary>
     public IReadOnlySet<uint> Avoided => _avoided;
 
+    /// <inheritdoc cref="UploadLimits.IsSlow"/>
+    public Func<uint, bool> IsSlow => limits.IsSlow;
+
     /// <summary>True if the disks have no room, which does not pass in a moment.</summary>
     public bool IsFull { get; set; }
 

@@ -21,6 +21,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <summary>Counts what happens in the group; null where nobody asks.</summary>
     internal RaftMetrics? Metrics { get; init; }
 
+    /// <summary>Receives the duration of each journal write.</summary>
+    internal Action<TimeSpan>? SyncTimed { get; set; }
+
     /// <summary>Reads that wait for the next round.</summary>
     internal GatheredReads Reads { get; } = new();
 

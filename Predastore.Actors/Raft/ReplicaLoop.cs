@@ -231,6 +231,7 @@ internal sealed partial class ReplicaLoop
         {
             TimeSpan took = _settings.Time.GetElapsedTime(from);
             _group.Metrics?.Synced(took);
+            _group.SyncTimed?.Invoke(took);
             _group.Metrics?.Timeline.Synced(ready.LastIndex, from);
             Measure(ready.LastIndex, took);
             Carry(ready);

@@ -41,6 +41,9 @@ public interface IShardAccess
     /// <summary>True if the node of the storage id stops: others are read where there is a choice.</summary>
     bool IsLeaving(uint storageId) => false;
 
+    /// <summary>True if the disk is slow, or is on another node that is slow. It is still usable.</summary>
+    bool IsSlow(uint storageId) => false;
+
     /// <summary>False if the storage id is suspect, or its node is down or stops.</summary>
     bool IsUsable(uint storageId) => !IsLeaving(storageId);
 }

@@ -38,6 +38,10 @@ public sealed class ShardAccess(
     public bool IsUsable(uint storageId) => topology.IsStorageUsable(storageId);
 
     /// <inheritdoc/>
+    public bool IsSlow(uint storageId) => topology.Slow is { IsEmpty: false } slow && (slow.Disks.Contains(storageId)
+        || (topology.TryNodeOf(storageId, out uint node) && node != self && slow.Nodes.Contains(node)));
+
+    /// <inheritdoc/>
     public void Suspect(uint storageId)
     {
         topology.SuspectStorage(storageId);

@@ -26,6 +26,9 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
     /// <summary>Storage ids that are open.</summary>
     public IReadOnlyCollection<StoreHandle> Stores => [.. _stores.Values];
 
+    /// <summary>Receives the time that each shard took to become durable.</summary>
+    internal Action<TimeSpan>? CommitTimed { get; set; }
+
     /// <summary>Makes a storage id available, or replaces its actor after a restart of the actor system.</summary>
     public void Serve(StoreHandle store)
     {
@@ -159,6 +162,7 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
         if (store.Actor is not { } actor)
             throw new ShardException(ShardError.Unavailable,
                 $"the node of disk {store.StorageId} is reconnecting to the cluster");
+        long started = _time.GetTimestamp();
         actor.Tell(message);
         try
         {
@@ -171,6 +175,11 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
         catch (SegmentStoreException error)
         {
             throw Translate(error);
+        }
+        finally
+        {
+            if (message is StoreMessages.Commit)
+                CommitTimed?.Invoke(_time.GetElapsedTime(started));
         }
     }
 

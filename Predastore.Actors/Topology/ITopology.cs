@@ -11,6 +11,9 @@ public interface ITopology
     /// <summary>The picture of this moment.</summary>
     TopologyView View { get; }
 
+    /// <summary>The nodes and disks that requests avoid if they have a choice. Only the latency monitor sets it.</summary>
+    SlowSet Slow { get; set; }
+
     /// <summary>The node is up, reachable, not suspect to this node, and does not stop.</summary>
     bool IsUsable(uint node);
 

@@ -34,6 +34,8 @@ internal sealed partial class NodeTopology : ITopology
 
     public TopologyView View => _view;
 
+    public SlowSet Slow { get; set; } = SlowSet.Empty;
+
     public NodeSettings Settings => _settings;
 
     public bool IsUsable(uint node) =>

@@ -18,6 +18,7 @@ internal static class StatusWarnings
     public static IEnumerable<string> Of(ClusterFile file, StatusInputs inputs) =>
     [
         .. Group(inputs), .. Restored(inputs), .. Nodes(file, inputs), .. Clocks(inputs), .. Replicas(inputs.Reports), .. Disks(inputs.Reports), .. FileWarnings.Of(inputs),
+        .. Slow(inputs.Reports),
         .. RecoveryWarnings.Of(inputs.Rows, inputs.Now),
         .. SingleCopy(file, inputs),
         .. RedundancyStatusOf.Warnings(inputs),
@@ -138,6 +139,22 @@ internal static class StatusWarnings
             else if (disk.Space != DiskStates.Normal)
                 yield return disk.Space == DiskStates.Full ? $"Disk {disk.Id} is full: free some space or add disks."
                     : $"Disk {disk.Id} is low on space: add disks.";
+        }
+    }
+
+    private static IEnumerable<string> Slow(IReadOnlyDictionary<uint, NodeReport> reports)
+    {
+        foreach (uint slow in reports.Values.SelectMany(report => report.SlowNodes).Distinct().Order())
+        {
+            string reporters = string.Join(", ", reports.Keys.Where(node => reports[node].SlowNodes.Contains(slow)).Order());
+            yield return $"Node {slow} is slow (measured by node {reporters}), so requests avoid it where redundancy allows: "
+                + "check its CPU, memory and network.";
+        }
+
+        foreach ((uint node, NodeReport report) in reports.OrderBy(report => report.Key))
+        {
+            foreach (uint disk in report.SlowDisks)
+                yield return $"Disk {disk} of node {node} is slow, so requests avoid it where redundancy allows: check the disk.";
         }
     }
 

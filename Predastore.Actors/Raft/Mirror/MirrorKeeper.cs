@@ -10,7 +10,14 @@ namespace Predastore.Actors.Raft.Mirror;
 /// </param>
 /// <param name="Copies">How many there should be, with the one in its own folder.</param>
 /// <param name="Losses">How many places a start may miss.</param>
-internal sealed record MirrorWish(ulong Replica, Guid? Cluster, int Copies, int Losses);
+internal sealed record MirrorWish(ulong Replica, Guid? Cluster, int Copies, int Losses)
+{
+    /// <summary>The directories of slow disks. Every write waits for all members, so their copies move to other disks.</summary>
+    public IReadOnlyCollection<string> SlowDisks { get; init; } = [];
+
+    /// <summary>A single copy must be in the replica's own directory, however slow that is.</summary>
+    public bool Avoids(MirrorPlace place) => Copies > 1 && place.Disk is { } disk && SlowDisks.Contains(disk);
+}
 
 /// <summary>
 /// Drops copies that have vanished, makes missing ones while the replica runs, and deletes the others. One thread.
@@ -36,28 +43,40 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
             set.Stamp();
         }
 
-        set.Check(place => Look(place, hasCluster: wish.Cluster is not null));
+        set.Check(place => Look(place, wish));
         MirrorPlace[] used = wish.Copies == 1 && set.Members.Contains(Own) ? [Own] : [.. set.Places];
         Enlist(used, wish);
-        foreach (MirrorPlace place in used.Where(place => place.Id != 0 && !set.Members.Contains(place)))
+        foreach (MirrorPlace place in used.Where(place => place.Id != 0 && !set.Members.Contains(place)).OrderBy(wish.Avoids))
         {
-            if ((place == Own || set.Members.Count < wish.Copies) && IsDue(place))
+            if (NeedsCopy(place, wish) && IsDue(place))
                 Build(place, wish, cancel);
         }
 
         while (set.Members.Count > wish.Copies)
         {
-            MirrorPlace extra = set.Members.Last(place => place != Own);
-            set.Drop(extra, null);
+            MirrorPlace extra = set.Members.LastOrDefault(wish.Avoids) ?? set.Members.Last(place => place != Own);
+
+            // Requests wait while the next member replays its journal, so leave it little to replay.
+            if (wish.Avoids(extra) && databases.States is [var state] && state.Place == extra)
+                state.Flush();
+            set.DropSurplus(extra, wish.Copies);
         }
 
         if (set.Members.Count == wish.Copies)
             Tidy(used, wish, cancel);
     }
 
-    private void Look(MirrorPlace place, bool hasCluster)
+    // A slow member is dropped only after its replacement is complete. A slow disk gets a copy if no other disk can take it.
+    private bool NeedsCopy(MirrorPlace place, MirrorWish wish) => wish.Avoids(place)
+        ? set.Members.Count < wish.Copies
+        : place == Own || set.Members.Count(member => !wish.Avoids(member)) < wish.Copies;
+
+    private void Look(MirrorPlace place, MirrorWish wish)
     {
-        bool isWhole = !hasCluster || !set.Members.Contains(place)
+        // Journal writes wait for this check.
+        if (wish.Avoids(place) && !set.Members.Contains(place))
+            return;
+        bool isWhole = wish.Cluster is null || !set.Members.Contains(place)
             || (Disk.Exists(place[IdentityFile.Name]) && Disk.Exists(RocksKvFactory.MarkOf(place[CopyFiles.Journal])));
         if (!isWhole || CopyStamp.Read(Disk, place.Folder)?.Self != place.Id)
             throw new IOException($"{place.Folder} has disappeared");
@@ -156,7 +175,7 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
         foreach (MirrorPlace place in set.Places.Except(set.Members).Where(place => place.Id != 0 && IsFree(place)))
         {
             bool hasCopy = false;
-            if (!Run(place, patience, () => hasCopy = OldCopies.IsAt(Disk, place)))
+            if (wish.Avoids(place) || !Run(place, patience, () => hasCopy = OldCopies.IsAt(Disk, place)))
                 continue;
             if (hasCopy && verified is null)
             {

@@ -109,6 +109,16 @@ internal sealed class MirrorSet : IDisposable
         }
     }
 
+    /// <summary>Drops a working member, unless a failure has meanwhile left no more than the wanted copies.</summary>
+    public void DropSurplus(MirrorPlace place, int wanted)
+    {
+        lock (Gate)
+        {
+            if (_members.Length > wanted)
+                Drop(place, null);
+        }
+    }
+
     /// <summary>Makes a member of a place that has got a whole copy. The caller has held <see cref="Gate"/> since.</summary>
     public void Add(MirrorPlace place)
     {

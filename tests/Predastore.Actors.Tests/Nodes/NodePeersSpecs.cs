@@ -48,6 +48,8 @@ public sealed class NodePeersSpecs
 
     private sealed class Members : ITopology
     {
+        public SlowSet Slow { get; set; } = SlowSet.Empty;
+
         public bool IsUp { get; set; } = true;
 
         public TopologyView View => new(1, 1, [new NodeView(2, Other.Host, 6660, [], IsUp, Reachable: true, Uid: 1)], [], []);

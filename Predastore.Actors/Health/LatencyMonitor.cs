@@ -1,0 +1,101 @@
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Client;
+using Predastore.Actors.Topology;
+
+namespace Predastore.Actors.Health;
+
+/// <summary>
+/// Runs the probes that <see cref="LatencyState"/> chooses, and publishes the result as <see cref="ITopology.Slow"/>. No round
+/// waits for a probe, so a hung node or disk does not delay the others. Nodes and the simulation run this class. Thread-safe.
+/// </summary>
+internal sealed partial class LatencyMonitor(
+    SlowSettings settings, ITopology topology, SessionHolder gateway, ILatencyProbes probes, TimeProvider time, ILogger log)
+{
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _lock = new();
+    private readonly LatencyState _state = new(topology.View.Self, settings);
+    private TimeSpan _clientsWaited;
+
+    /// <summary>Null on a node without a metadata replica.</summary>
+    public LeaderEviction? Eviction { get; init; }
+
+    private TimeSpan Now => time.GetElapsedTime(0);
+
+    /// <summary>Takes the duration of a durable write on this node.</summary>
+    public void NoteSync(TimeSpan took)
+    {
+        if (took < settings.DiskLatency)
+            return;
+        lock (_lock)
+            _state.NoteLateSync(Now);
+    }
+
+    /// <summary>Responds to the probe of a peer.</summary>
+    public LatencyReport Respond(uint node, LatencyReport report)
+    {
+        lock (_lock)
+        {
+            _state.Receive(node, report, Now);
+            return _state.Report(Now);
+        }
+    }
+
+    /// <summary>Runs one round, and returns the pause before the next. One caller at a time.</summary>
+    public TimeSpan RunRound()
+    {
+        TopologyView view = topology.View;
+        uint[] disks = probes.Disks(), reporters;
+        TimeSpan waited = gateway.Current?.Waited ?? TimeSpan.Zero;
+        ProbeRound round;
+        LatencyReport report;
+        SlowSet slow;
+        lock (_lock)
+        {
+            round = _state.Begin(view.Nodes.Keys.Where(view.IsAlive), disks, hasClients: waited != _clientsWaited, Now);
+            (report, slow, reporters) = (_state.Report(Now), _state.Verdict, [.. _state.Reporters]);
+        }
+
+        _clientsWaited = waited;
+        foreach (uint node in round.Nodes)
+            _ = MeasureAsync(_state.Nodes, node, ExchangeAsync(node, report));
+        foreach (uint disk in round.Disks)
+            _ = MeasureAsync(_state.Disks, disk, probes.ProbeDiskAsync(disk));
+
+        LogChanges("Node", topology.Slow.Nodes, slow.Nodes);
+        LogChanges("Disk", topology.Slow.Disks, slow.Disks);
+        topology.Slow = slow;
+        if (slow.Nodes.Contains(view.Self))
+            _ = Eviction?.TransferAsync([.. reporters.Except(slow.Nodes).Where(topology.IsUsable)], Now);
+        return round.Pause;
+    }
+
+    private async Task ExchangeAsync(uint node, LatencyReport report)
+    {
+        using var limit = new CancellationTokenSource(ProbeTimeout, time);
+        LatencyReport response = await probes.ProbeNodeAsync(node, report, limit.Token).ConfigureAwait(false);
+        lock (_lock)
+            _state.Receive(node, response, Now);
+    }
+
+    private async Task MeasureAsync(SlowDetector detector, uint id, Task probe)
+    {
+        await probe.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_lock)
+            detector.End(id, probe.IsCompletedSuccessfully, Now);
+    }
+
+    private void LogChanges(string kind, IReadOnlyList<uint> before, IReadOnlyList<uint> after)
+    {
+        foreach (uint id in after.Except(before))
+            LogSlow(log, kind, id);
+        foreach (uint id in before.Except(after))
+            LogRecovered(log, kind, id);
+    }
+
+    [LoggerMessage(LogLevel.Warning, "{Kind} {Id} is much slower than the others. Requests avoid it where redundancy allows")]
+    private static partial void LogSlow(ILogger log, string kind, uint id);
+
+    [LoggerMessage(LogLevel.Information, "{Kind} {Id} is no longer marked as slow")]
+    private static partial void LogRecovered(ILogger log, string kind, uint id);
+}
