@@ -72,6 +72,25 @@ groups:
           summary: "The p99 disk sync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           description: "The slow disk is disk {{ $labels.storage }}, or the metadata disk if no ID is shown. Uploads wait for it."
 
+      # An average, because a node or disk that is slow only under load is tried again from time to time.
+      - alert: PredastoreSlowNodeAvoided
+        expr: max by (job, peer) (avg_over_time(predastore_peer_slow[5m])) > 0.5
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.peer }} is much slower than the other nodes"
+          description: "Requests avoid it where redundancy allows. Check its CPU, memory and network."
+
+      - alert: PredastoreSlowDiskAvoided
+        expr: avg_over_time(predastore_disk_slow[5m]) > 0.5
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Disk {{ $labels.storage }} on {{ $labels.instance }} is much slower than the other disks"
+          description: "Requests avoid it where redundancy allows. Check the disk, and replace it if it stays slow."
+
       - alert: PredastoreDataAtRisk
         expr: predastore_heal_backlog_objects > 0 or time() - predastore_scrub_last_completed_timestamp_seconds > 35 * 86400
         for: 1h

@@ -99,6 +99,26 @@ tests:
           - labels: '{alertname="PredastoreSlowRequests"}'
             value: 1
 
+  - name: a node and a disk stay slow, and another disk is slow for a moment
+    interval: 1m
+    input_series:
+      - series: 'predastore_peer_slow{instance="a", peer="2"}'
+        values: "1x20"
+      - series: 'predastore_peer_slow{instance="c", peer="2"}'
+        values: "1x20"
+      - series: 'predastore_disk_slow{instance="a", storage="1"}'
+        values: "1x16 0 1x2"
+      - series: 'predastore_disk_slow{instance="c", storage="3"}'
+        values: "0x18 1 1"
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*Avoided"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="PredastoreSlowDiskAvoided"}'
+            value: 1
+          - labels: '{alertname="PredastoreSlowNodeAvoided"}'
+            value: 1
+
   - name: events wait and are dropped while the leader changes
     interval: 1m
     input_series:

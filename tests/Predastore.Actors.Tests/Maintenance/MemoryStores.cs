@@ -21,6 +21,10 @@ internal sealed class MemoryStores(string? folder = null) : IShardAccess, IDispo
     /// <summary>Storage ids that answer nothing.</summary>
     public ConcurrentDictionary<uint, bool> Down { get; } = [];
 
+    public uint? Slow { get; set; }
+
+    public bool IsSlow(uint storageId) => storageId == Slow;
+
     /// <summary>Storage ids that have failed on nodes that live: they refuse everything, and look usable again a while after that.</summary>
     public ConcurrentDictionary<uint, bool> Dead { get; } = [];
 

@@ -32,6 +32,29 @@ public sealed class RewriteWorkSpecs
     }
 
     [Fact]
+    public async Task Slow_disk_should_postpone_a_rewrite_but_not_the_repair_of_a_lost_shard()
+    {
+        await using var fixture = new MaintenanceFixture(2, 1, 3);
+        fixture.Stores.Down[2] = true;
+        await fixture.PutAsync("intact", 100_000);
+        DataRow damaged = await fixture.PutAsync("damaged", 100_000);
+        fixture.Stores.Down.Clear();
+        fixture.Stores.Slow = damaged.Placement[0];
+        await fixture.RoundAsync();
+        fixture.Lose(damaged, 0);
+        fixture.Queue(damaged, 0);
+
+        await fixture.RoundAsync();
+        Assert.Equal(1u, fixture.Row("intact").DataShards);
+        Assert.Equal(1, fixture.Parts.Progress.HealedShards);
+
+        fixture.Stores.Slow = null;
+        await fixture.RoundAsync();
+        Assert.Equal(2u, fixture.Row("intact").DataShards);
+        Assert.Equal(0u, fixture.HealBacklog());
+    }
+
+    [Fact]
     public async Task Copy_into_another_bucket_of_data_that_was_written_anew_since_it_was_read_should_open()
     {
         await using var fixture = new MaintenanceFixture(3, 2, 5);

@@ -66,6 +66,10 @@ internal sealed class MemoryShards : IShardAccess
 
     public bool IsLeaving(uint storageId) => Leaving.ContainsKey(storageId);
 
+    public uint? Slow { get; set; }
+
+    public bool IsSlow(uint storageId) => storageId == Slow;
+
     public void Suspect(uint storageId) => Suspects[storageId] = true;
 
     public async ValueTask<IShardSink> BeginPutAsync(PutShardRequest request, CancellationToken cancel)

@@ -74,6 +74,25 @@ public sealed class ShardRaceSpecs
             run.Dispose();
     }
 
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(100, false)]
+    [InlineData(2 * Cell, true)]
+    [InlineData(2 * Cell, false)]
+    public async Task Slow_disk_should_be_read_only_where_there_is_no_choice(int length, bool choice)
+    {
+        await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(new FakeTimeProvider()) };
+        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(2 * Cell, 5));
+        fixture.Shards.Slow = staged.Row.Placement[0];
+        if (!choice)
+            fixture.Shards.Down[staged.Row.Placement[2]] = true;
+        using var reader = fixture.OpenData(staged.Row);
+
+        using PlainPiece piece = await reader.ReadAsync(0, length, CancellationToken.None);
+
+        Assert.Equal(choice ? 0 : 1, fixture.Shards.Reads.GetValueOrDefault(staged.Row.Placement[0]));
+    }
+
     [Fact]
     public async Task Parity_should_wait_while_more_reads_are_late_than_it_can_replace()
     {

@@ -38,6 +38,20 @@ public sealed class ClusterStatusOfSpecs
     }
 
     [Fact]
+    public void Slow_node_and_disk_should_be_named_once_and_not_count_as_failed()
+    {
+        _reports[1].SlowNodes.Add(2);
+        _reports[3].SlowNodes.Add(2);
+        _reports[3].SlowDisks.Add(3);
+
+        Assert.Equal(ClusterHealth.Warning, Make().Health);
+        Assert.Collection(
+            Make().Warnings,
+            node => Assert.StartsWith("Node 2 is slow (measured by node 1, 3)", node, StringComparison.Ordinal),
+            disk => Assert.StartsWith("Disk 3 of node 3 is slow", disk, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Whole_cluster_should_be_ok_with_its_numbers()
     {
         ClusterStatus status = Make();

@@ -44,6 +44,9 @@ internal sealed class SimHost
     /// <summary>Milliseconds that a sync takes, on average.</summary>
     public int DiskMs { get; set; } = 2;
 
+    /// <summary>How much longer a sync takes on single data disks.</summary>
+    public Dictionary<uint, int> ExtraDiskMs { get; } = [];
+
     /// <summary>The running process, or null.</summary>
     public SimProcess? Process { get; set; }
 

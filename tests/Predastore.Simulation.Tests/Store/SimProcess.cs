@@ -46,9 +46,9 @@ internal sealed class SimProcess
             Time);
         Service = new ShardService(Time);
         Server = new ShardServer(Service, new ShardServerOptions { Time = Time });
-        var client = new ShardClient(new SimTransport(this, simulation.Network, _clock), Time);
-        Shards = new ShardAccess(
-            host.Node, Service, client, Topology, simulation.Hosts.ToDictionary(h => h.Node, h => new Peer(h.Node, $"h{h.Node}", 2)), Time);
+        Client = new ShardClient(new SimTransport(this, simulation.Network, _clock), Time);
+        Peers = simulation.Hosts.ToDictionary(h => h.Node, h => new Peer(h.Node, $"h{h.Node}", 2));
+        Shards = new ShardAccess(host.Node, Service, Client, Topology, Peers, Time);
         foreach (uint id in simulation.DisksToOpen(host))
             Open(id);
 
@@ -109,6 +109,10 @@ internal sealed class SimProcess
     public ShardService Service { get; }
 
     public ShardServer Server { get; }
+
+    public ShardClient Client { get; }
+
+    public IReadOnlyDictionary<uint, Peer> Peers { get; }
 
     public ShardAccess Shards { get; }
 

@@ -60,7 +60,7 @@ internal sealed class SimStore : MinimalActorRef
         }
     }
 
-    private void RunAside(Action work, Action then) => _process.After(_simulation.DiskDelay(_process.Host), () =>
+    private void RunAside(Action work, Action then) => _process.After(_simulation.DiskDelay(_process.Host, StorageId), () =>
     {
         work();
         _process.Do(then);

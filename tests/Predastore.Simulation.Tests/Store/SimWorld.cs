@@ -143,6 +143,8 @@ internal abstract class SimWorld : IDisposable
 
     public int DiskDelay(SimHost host) => _diskRandom.Exponential(_healed ? Math.Min(host.DiskMs, HealedDiskMs) : host.DiskMs);
 
+    public int DiskDelay(SimHost host, uint storageId) => DiskDelay(host) + host.ExtraDiskMs.GetValueOrDefault(storageId);
+
     /// <summary>Something is broken: the run ends after this step, wherever it was found.</summary>
     public void Fail(Exception violation) => _violation ??= violation;
 

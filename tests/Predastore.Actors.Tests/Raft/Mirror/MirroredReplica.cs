@@ -41,6 +41,12 @@ internal sealed class MirroredReplica : IDisposable
 
     public int Copies => _mirror!.Copies;
 
+    public int[] SlowDisks { get; set; } = [];
+
+    /// <summary>The disks with a current copy.</summary>
+    public IEnumerable<int> Members
+        => Enumerable.Range(0, 4).Where(disk => _mirror!.MemberDirectories.Contains(MirrorSettings.CopyOn(this[disk])));
+
     public string this[int disk] => Path.Combine(_root, $"d{disk}");
 
     private string Own => MirrorSettings.CopyOn(this[0]);
@@ -70,7 +76,8 @@ internal sealed class MirroredReplica : IDisposable
 
     public void Keep(int copies = 3)
     {
-        _mirror!.Keep(new MirrorWish(_folder!.Self.Incarnation, Cluster, copies, Losses: copies - 1), CancellationToken.None);
+        var wish = new MirrorWish(_folder!.Self.Incarnation, Cluster, copies, Losses: copies - 1);
+        _mirror!.Keep(wish with { SlowDisks = [.. SlowDisks.Select(disk => this[disk])] }, CancellationToken.None);
         if (_hasMoved)
             Recover();
     }

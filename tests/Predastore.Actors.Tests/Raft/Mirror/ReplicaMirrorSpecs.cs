@@ -121,6 +121,30 @@ public sealed class ReplicaMirrorSpecs : IDisposable
         Assert.True(File.Exists(Path.Combine(MirrorSettings.CopyOn(replica[3]), IdentityFile.Name)));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Slow_disk_should_have_a_copy_only_while_no_other_disk_can_take_it(int slow)
+    {
+        Begin(_replica);
+        _replica.SlowDisks = [slow];
+        Away(3);
+        _replica.Keep();
+        Assert.Equal([0, 1, 2], _replica.Members);
+
+        Back(3);
+        _replica.Keep();
+        Work(_replica);
+        _replica.Stop();
+        _replica.Start();
+        _replica.Keep();
+        Assert.Equal([1 - slow, 2, 3], _replica.Members);
+
+        Away(2);
+        _replica.Keep();
+        Assert.Equal([0, 1, 3], _replica.Members);
+    }
+
     [Fact]
     public void Failure_during_a_flush_should_leave_no_member_behind()
     {
