@@ -68,7 +68,9 @@ internal sealed class LatencyState(uint self, SlowSettings settings)
     {
         _onlineSince = online.ToDictionary(node => node, node => _onlineSince.GetValueOrDefault(node, now));
         uint[] warm = [.. _onlineSince.Where(node => now - node.Value >= settings.WarmUp).Select(node => node.Key).Order()];
-        uint[] peers = [.. warm.Where(node => node != self)];
+
+        // A slow node may drop out of the cluster now and then. That must not clear its mark.
+        uint[] peers = [.. warm.Where(node => node != self).Union(Nodes.Slow)];
         Refresh(peers, disks, now);
 
         uint[] dueNodes = ChooseNodes(peers, hasClients, now);

@@ -401,7 +401,7 @@ public sealed class ClusterNode : IAsyncDisposable
             Replica = _replica?.Report(),
             Storages = { Disks.Report() },
             CopyKeys = { _copies.NeededKeys },
-            SlowNodes = { Topology.Slow.Nodes.Remove(Node) },
+            SlowNodes = { Topology.Slow.Nodes.Remove(Node).Where(Topology.View.IsAlive) },
             SlowDisks = { Topology.Slow.Disks.Intersect(Disks.Ids) },
             Jobs = { Jobs.States.Select(NodeReports.Of) },
         };

@@ -55,10 +55,6 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
         while (set.Members.Count > wish.Copies)
         {
             MirrorPlace extra = set.Members.LastOrDefault(wish.Avoids) ?? set.Members.Last(place => place != Own);
-
-            // Requests wait while the next member replays its journal, so leave it little to replay.
-            if (wish.Avoids(extra) && databases.States is [var state] && state.Place == extra)
-                state.Flush();
             set.DropSurplus(extra, wish.Copies);
         }
 
@@ -128,12 +124,14 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
             return;
         Count(place);
         OldCopies.VerifySuccessor(state, cancel);
+        long flushes = state.Flushes;
         // The first pass copies nearly everything while the replica goes on flushing.
         if (!Run(place, RetryMax, () => Clear(place, wish, state, state.Name)) || !CopyState())
             return;
         lock (state.FlushGate)
         {
-            if (CopyState())
+            // Without a flush since, the journal still reaches back to the first pass. A pass costs a slow primary many syncs.
+            if (state.Flushes == flushes || CopyState())
                 Join(place, state);
         }
 

@@ -114,8 +114,13 @@ internal sealed class MirrorSet : IDisposable
     {
         lock (Gate)
         {
-            if (_members.Length > wanted)
-                Drop(place, null);
+            if (_members.Length <= wanted)
+                return;
+
+            // Requests wait while the next primary replays its journal, and the newest member has the least to replay.
+            if (place == Primary)
+                _members = [place, _members[^1], .. _members[1..^1]];
+            Drop(place, null);
         }
     }
 

@@ -18,9 +18,13 @@ internal sealed class MirroredState(MirrorSet set, MirrorPlace place, string nam
     public const string Outgoing = "outgoing";
 
     private volatile bool _isClosed;
+    private long _flushes;
 
     /// <summary>While it is held no flush ends, so the journal is not cut. Take it before the gate of the set.</summary>
     public Lock FlushGate { get; } = new();
+
+    /// <summary>How many flushes have begun.</summary>
+    public long Flushes => Interlocked.Read(ref _flushes);
 
     public MirrorPlace Place => place;
 
@@ -60,6 +64,7 @@ internal sealed class MirroredState(MirrorSet set, MirrorPlace place, string nam
     {
         lock (FlushGate)
         {
+            Interlocked.Increment(ref _flushes);
             RequirePrimary();
             try
             {

@@ -32,6 +32,23 @@ public sealed class LatencyStateSpecs
     }
 
     [Fact]
+    public void Slow_node_should_stay_marked_through_a_short_outage()
+    {
+        TimeSpan now = TimeSpan.Zero;
+        while (now < 2 * Warm)
+        {
+            ProbeRound round = _state.Begin([1, 2, 3], Disks, hasClients: true, now);
+            _state.Nodes.End(2, succeeded: true, now);
+            _state.Nodes.End(3, succeeded: true, now + Late);
+            now += round.Pause;
+        }
+
+        _state.Begin([1, 2], Disks, hasClients: true, now);
+
+        Assert.Equal(3u, Assert.Single(_state.Verdict.Nodes));
+    }
+
+    [Fact]
     public void Node_should_consider_itself_slow_only_while_several_peers_report_it()
     {
         var report = new LatencyReport { SlowNodes = { 1 } };

@@ -47,6 +47,9 @@ internal sealed class SimHost
     /// <summary>How much longer a sync takes on single data disks.</summary>
     public Dictionary<uint, int> ExtraDiskMs { get; } = [];
 
+    /// <summary>True if its freezes are too short for the failure detector.</summary>
+    public bool StallsBriefly { get; set; }
+
     /// <summary>The running process, or null.</summary>
     public SimProcess? Process { get; set; }
 

@@ -226,7 +226,8 @@ internal sealed class SimProcess
     {
         foreach (SimHost other in _simulation.Hosts)
         {
-            if (other == Host || (other.Process is { Frozen: false } && !_simulation.Network.IsCut(Node, other.Node)
+            bool responds = other.Process is { Frozen: false } or { Host.StallsBriefly: true };
+            if (other == Host || (responds && !_simulation.Network.IsCut(Node, other.Node)
                 && !_simulation.Network.IsCut(other.Node, Node)))
                 _heard[other.Node] = _clock.Now;
         }

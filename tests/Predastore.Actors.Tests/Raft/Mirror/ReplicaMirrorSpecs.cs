@@ -146,6 +146,29 @@ public sealed class ReplicaMirrorSpecs : IDisposable
     }
 
     [Fact]
+    public void New_copy_should_get_what_is_flushed_while_it_is_built()
+    {
+        Begin(_replica);
+        _replica.SlowDisks = [0];
+        string newState = Path.Combine(MirrorSettings.CopyOn(_replica[3]), CopyFiles.State);
+        _replica.Disk.Fault = call =>
+        {
+            if (call.Path.StartsWith(newState, StringComparison.Ordinal) && call.Path.Contains(".sst", StringComparison.Ordinal))
+            {
+                _replica.Disk.Fault = null;
+                Work(_replica);
+            }
+
+            return null;
+        };
+
+        _replica.Keep();
+
+        Assert.Null(_replica.Disk.Fault);
+        Assert.Equal([1, 2, 3], _replica.Members);
+    }
+
+    [Fact]
     public void Failure_during_a_flush_should_leave_no_member_behind()
     {
         Begin(_replica);

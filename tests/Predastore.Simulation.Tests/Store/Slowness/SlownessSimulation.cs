@@ -139,6 +139,7 @@ internal sealed class SlownessSimulation(ClusterSettings settings, SlowPart part
         {
             SimProcess slow = Processes.Last(one => one != _gateway && (one.Node == Leader) == (part == SlowPart.Leader));
             _expected = new([slow.Node], []);
+            slow.Host.StallsBriefly = true;
             Stall(slow);
         }
     }
