@@ -45,7 +45,7 @@ internal sealed class LatencyState(uint self, SlowSettings settings)
 
     private IEnumerable<LatencyReport> Reports => _reports.Values.Select(peer => peer.Report);
 
-    /// <summary>A real write was late. It only starts the probes, because writes differ too much in size to be compared.</summary>
+    /// <summary>A late write only starts the probes, because writes differ too much in size to be compared.</summary>
     public void NoteLateSync(TimeSpan now) => _lateSyncAt = now;
 
     public void Receive(uint node, LatencyReport report, TimeSpan now) => _reports[node] = (report, now);

@@ -153,7 +153,7 @@ public sealed class ReplicaMirrorSpecs : IDisposable
         string newState = Path.Combine(MirrorSettings.CopyOn(_replica[3]), CopyFiles.State);
         _replica.Disk.Fault = call =>
         {
-            if (call.Path.StartsWith(newState, StringComparison.Ordinal) && call.Path.Contains(".sst", StringComparison.Ordinal))
+            if (call.Path.StartsWith(newState, StringComparison.Ordinal) && Path.GetFileName(call.Path) == "incoming")
             {
                 _replica.Disk.Fault = null;
                 Work(_replica);
