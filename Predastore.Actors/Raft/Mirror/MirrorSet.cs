@@ -109,6 +109,21 @@ internal sealed class MirrorSet : IDisposable
         }
     }
 
+    /// <summary>Drops a working member, unless a failure has meanwhile left no more than the wanted copies.</summary>
+    public void DropSurplus(MirrorPlace place, int wanted)
+    {
+        lock (Gate)
+        {
+            if (_members.Length <= wanted)
+                return;
+
+            // Requests wait while the next primary replays its journal, and the newest member has the least to replay.
+            if (place == Primary)
+                _members = [place, _members[^1], .. _members[1..^1]];
+            Drop(place, null);
+        }
+    }
+
     /// <summary>Makes a member of a place that has got a whole copy. The caller has held <see cref="Gate"/> since.</summary>
     public void Add(MirrorPlace place)
     {
