@@ -167,7 +167,7 @@ require_dotnet
 if [[ $1 == real ]]; then
   [[ $2 =~ ^[1-9][0-9]{3,8}$ ]] || usage
   # A node of the packages is compiled ahead of time too, and the times of starts are compared.
-  [[ -n ${S3D_PROGRAM:-} ]] || precompile_s3d
+  precompile_s3d
   (with_lock "$ROOT/artifacts/build.lock" build_benchmark)
   PREDASTORE_BENCHMARKS=$BENCHMARKS PREDASTORE_SCALE_OBJECTS=$2 run_specs Predastore.Cluster.Tests "ManyObjectsSpecs.${3:-}"
   exit

@@ -206,9 +206,11 @@ precompile_s3d() {
   export S3D_PROGRAM
 }
 
-# Runs s3d of the newest build.
+# Runs s3d of S3D_PROGRAM, or else of the newest build.
 s3d() {
-  dotnet "$ROOT/artifacts/s3d/current/s3d.dll" "$@" 9>&-
+  local program=("${S3D_PROGRAM:-$ROOT/artifacts/s3d/current/s3d.dll}")
+  [[ ${program[0]} != *.dll ]] || program=(dotnet "${program[0]}")
+  "${program[@]}" "$@" 9>&-
 }
 
 # Builds a test project and runs those of its tests whose full name contains FILTER; what they print goes to the terminal.

@@ -11,5 +11,5 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 }
 use_cluster "$1"
 shift
-[[ -e $ROOT/artifacts/s3d/current/s3d.dll && -e $DIR/ca.pem ]] || die "the cluster $CLUSTER was never started; run: scripts/start.sh -w $CLUSTER"
+[[ -e ${S3D_PROGRAM:-$ROOT/artifacts/s3d/current/s3d.dll} && -e $DIR/ca.pem ]] || die "the cluster $CLUSTER was never started; run: scripts/start.sh -w $CLUSTER"
 s3d "$@" --config "$CONFIG" --tls-ca "$DIR/ca.pem"

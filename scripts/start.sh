@@ -72,10 +72,6 @@ choose_program() {
   PROGRAM=(dotnet "${PROGRAM[@]}")
 }
 
-s3d() {
-  "${PROGRAM[@]}" "$@" 9>&-
-}
-
 publish_s3d_locked() {
   # Two clusters share one build, so it has a lock of its own.
   (with_lock "$ROOT/artifacts/build.lock" publish_s3d)

@@ -35,8 +35,9 @@ trap tidy EXIT
 s3d admin events set --name hook --kind webhook --address "http://$NET.1:9/" --skip-test --config "$CONFIG" --tls-ca "$DIR/ca.pem"
 
 # Replication rules need a store that takes the copies.
-FAR=(env MINIO_ROOT_USER=far-user MINIO_ROOT_PASSWORD=far-password "S3D_BUCKETS=copies,copies-cold"
-  dotnet "$ROOT/artifacts/s3d/current/s3d.dll")
+FAR=(env MINIO_ROOT_USER=far-user MINIO_ROOT_PASSWORD=far-password "S3D_BUCKETS=copies,copies-cold")
+[[ ${S3D_PROGRAM:-.dll} != *.dll ]] || FAR+=(dotnet)
+FAR+=("${S3D_PROGRAM:-$ROOT/artifacts/s3d/current/s3d.dll}")
 "${FAR[@]}" server "$work/far" --address "$NET.9:9000" > "$work/far.log" 2>&1 9>&- &
 far=$!
 end=$((SECONDS + 60))

@@ -31,7 +31,7 @@ internal sealed class ChunkVerifier(ChunkSigner signer, SemaphoreSlim? permits) 
 
     /// <summary>A verifier that collects chunks if that is faster for a body of this size on this processor.</summary>
     public static ChunkVerifier For(ChunkSigner signer, long bodyBytes)
-        => new(signer, Sha256Kernel.IsFaster && bodyBytes >= BodyBytesMin ? SharedPermits : null);
+        => new(signer, bodyBytes >= BodyBytesMin && Sha256Batch.IsFaster ? SharedPermits : null);
 
     /// <exception cref="S3Exception">SignatureDoesNotMatch, for an earlier chunk.</exception>
     public void BeginChunk(long length)
@@ -80,7 +80,7 @@ internal sealed class ChunkVerifier(ChunkSigner signer, SemaphoreSlim? permits) 
         if (_signatures.Count == 0)
             return;
         Span<byte> digests = stackalloc byte[Sha256Kernel.Lanes * SHA256.HashSizeInBytes];
-        Sha256Kernel.Hash(_buffer.AsSpan(0, _filled), _signatures.Count, digests);
+        Sha256Batch.Hash(_buffer.AsSpan(0, _filled), _signatures.Count, digests);
         for (int i = 0; i < _signatures.Count; i++)
             Check(digests.Slice(i * SHA256.HashSizeInBytes, SHA256.HashSizeInBytes), _signatures[i]);
         _signatures.Clear();

@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
+using System.Runtime.Intrinsics.X86;
+using System.Security.Cryptography;
 
 namespace Predastore.Shards.Codec;
 
@@ -13,6 +15,7 @@ internal static unsafe class KernelLibrary
 {
     private static readonly delegate* unmanaged<GaloisKernel, byte**, byte**, int, byte**, int, nint, void> Galois;
     private static readonly delegate* unmanaged<Vector128<uint>*, byte*, byte*, byte*, byte*, int, void> Md5;
+    private static readonly delegate* unmanaged<byte*, int, int, byte*, void> Sha256;
 
 #pragma warning disable CA1810 // One load sets all members.
     static KernelLibrary()
@@ -26,10 +29,13 @@ internal static unsafe class KernelLibrary
             NativeLibrary.GetExport(library, "s3d_galois_run");
         Md5 = (delegate* unmanaged<Vector128<uint>*, byte*, byte*, byte*, byte*, int, void>)
             NativeLibrary.GetExport(library, "s3d_md5_append_four");
+        Sha256 = (delegate* unmanaged<byte*, int, int, byte*, void>)NativeLibrary.GetExport(library, "s3d_sha256");
     }
 
     /// <summary>The fastest erasure coding kernel of this CPU.</summary>
     public static GaloisKernel Best { get; }
+
+    public static bool HasAvx2 => Avx2.IsSupported || Sha256 is not null;
 
     public static bool IsSupported(GaloisKernel kernel) => kernel == Best || GaloisKernels.IsSupported(kernel);
 
@@ -57,5 +63,18 @@ internal static unsafe class KernelLibrary
         fixed (Vector128<uint>* lanes = states[..Md5Kernel.Lanes])
         fixed (byte* first = w, second = x[..w.Length], third = y[..w.Length], fourth = z[..w.Length])
             Md5(lanes, first, second, third, fourth, w.Length);
+    }
+
+    /// <inheritdoc cref="Sha256Kernel.HashTogether"/>
+    public static void HashSha256(ReadOnlySpan<byte> messages, int count, int length, Span<byte> digests)
+    {
+        if (Sha256 is null)
+        {
+            Sha256Kernel.HashTogether(messages, count, length, digests);
+            return;
+        }
+
+        fixed (byte* input = messages[..(count * length)], output = digests[..(count * SHA256.HashSizeInBytes)])
+            Sha256(input, count, length, output);
     }
 }

@@ -21,15 +21,6 @@ public static class Sha256Kernel
     private const int Rounds = 64;
     private const int StateWords = 8;
 
-    // With fewer messages the system library is faster.
-    private const int MessagesMin = 4;
-
-    // CPUID leaf 7, register EBX.
-    private const int ShaExtensions = 1 << 29;
-
-    /// <summary>True if this processor hashes eight messages faster together than one by one.</summary>
-    public static bool IsFaster { get; } = Avx2.IsSupported && (X86Base.CpuId(7, 0).Ebx & ShaExtensions) == 0;
-
     private static ReadOnlySpan<uint> InitialState =>
         [0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a, 0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19];
 
@@ -45,25 +36,8 @@ public static class Sha256Kernel
         0x748f82ee, 0x78a5636f, 0x84c87814, 0x8cc70208, 0x90befffa, 0xa4506ceb, 0xbef9a3f7, 0xc67178f2,
     ];
 
-    /// <summary>Hashes messages that follow each other in a buffer.</summary>
-    /// <param name="messages">All messages, without gaps.</param>
-    /// <param name="count">Their number, from 1 to <see cref="Lanes"/>.</param>
-    /// <param name="digests">Receives 32 bytes for each message.</param>
-    public static void Hash(ReadOnlySpan<byte> messages, int count, Span<byte> digests)
-    {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, Lanes);
-        int length = messages.Length / count;
-        if (Avx2.IsSupported && count >= MessagesMin)
-        {
-            HashTogether(messages, count, length, digests);
-            return;
-        }
-
-        for (int i = 0; i < count; i++)
-            SHA256.HashData(messages.Slice(i * length, length), digests[(i * SHA256.HashSizeInBytes)..]);
-    }
-
-    private static void HashTogether(ReadOnlySpan<byte> messages, int count, int length, Span<byte> digests)
+    /// <summary>Hashes <paramref name="count"/> messages that follow each other in a buffer. It needs AVX2.</summary>
+    internal static void HashTogether(ReadOnlySpan<byte> messages, int count, int length, Span<byte> digests)
     {
         Span<Word> state = stackalloc Word[StateWords];
         for (int word = 0; word < StateWords; word++)

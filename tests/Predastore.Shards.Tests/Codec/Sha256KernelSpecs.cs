@@ -15,7 +15,7 @@ public sealed class Sha256KernelSpecs
             for (int count = 1; count <= Sha256Kernel.Lanes; count++)
             {
                 byte[] messages = bytes[..(count * length)], digests = new byte[count * SHA256.HashSizeInBytes];
-                Sha256Kernel.Hash(messages, count, digests);
+                Sha256Batch.Hash(messages, count, digests);
                 Assert.Equal(messages.Chunk(length).SelectMany(message => SHA256.HashData(message)).ToArray(), digests);
             }
         }
