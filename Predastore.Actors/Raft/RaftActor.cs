@@ -73,6 +73,7 @@ public sealed class RaftActor : ReceivePersistentActor, IReplicaHost
             Reason = _loop?.HaltReason ?? _failure,
             Readable = false,
         });
+        _group.AbandonRequests();
         base.PostStop();
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Google.Protobuf;
 using Predastore.Actors.Raft.Core;
@@ -8,12 +9,14 @@ namespace Predastore.Actors.Raft;
 /// <summary>
 /// The door of a process to its <see cref="RaftActor"/>: stays the same when the actor is restarted. Thread-safe.
 /// </summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "Its token source has no timer")]
 public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
 {
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly Lock _lock = new();
     private volatile Action<object> _post = static _ => { };
     private volatile RaftStatus _status = RaftStatus.Initial;
+    private CancellationTokenSource _actorStopped = new();
     private uint? _leader;
     private int _readers;
     private int _readersMax = int.MaxValue;
@@ -47,6 +50,12 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
             _leader = leader;
         }
     }
+
+    /// <summary>
+    /// Ends the reads and proposals that were still in the mailbox when the actor stopped, so that they are retried at once and
+    /// not after their timeout. Publish the new phase first.
+    /// </summary>
+    internal void AbandonRequests() => _ = Interlocked.Exchange(ref _actorStopped, new()).CancelAsync();
 
     /// <summary>Says for good that the replica may not take part.</summary>
     public void Refuse(string reason)
@@ -82,6 +91,7 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <inheritdoc/>
     public async Task<ProposeResult> Propose(ReadOnlyMemory<byte> command, TimeSpan timeout, bool grows = false)
     {
+        CancellationToken stopped = Volatile.Read(ref _actorStopped).Token;
         if (_status.Phase != RaftPhase.Running)
             return ProposeResult.NotProposed($"the replica is {_status.Phase}");
         var message = new RaftRequests.Propose(ByteString.CopyFrom(command.Span), grows);
@@ -89,7 +99,7 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
         _post(message);
         try
         {
-            ProposeResult result = await message.Answer.Task.WaitAsync(timeout, _time).ConfigureAwait(false);
+            ProposeResult result = await message.Answer.Task.WaitAsync(timeout, _time, stopped).ConfigureAwait(false);
             Metrics?.Proposed(result.Outcome, _time.GetElapsedTime(begun));
             Metrics?.Timeline.Explain(result.Position.Index, begun);
             return result;
@@ -99,11 +109,16 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
             Metrics?.Proposed(ProposeOutcome.Unknown, timeout);
             return ProposeResult.Unknown($"no response within {timeout.TotalSeconds:0.#} s");
         }
+        catch (OperationCanceledException)
+        {
+            return ProposeResult.Unknown("the replica has stopped");
+        }
     }
 
     /// <inheritdoc/>
     public async Task<ulong> ReadIndex(TimeSpan timeout)
     {
+        CancellationToken stopped = Volatile.Read(ref _actorStopped).Token;
         if (_status.Phase != RaftPhase.Running)
             throw new TimeoutException($"The read failed because the metadata replica is not running ({_status.Phase}).");
         try
@@ -113,7 +128,11 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
             RaftRequests.Read message = Reads.Join(out bool send);
             if (send)
                 _post(message);
-            return await message.Answer.Task.WaitAsync(timeout, _time).ConfigureAwait(false);
+            return await message.Answer.Task.WaitAsync(timeout, _time, stopped).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            throw RequestBook.Refused("the replica has stopped");
         }
         finally
         {
