@@ -89,6 +89,7 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
             Reason = _loop?.HaltReason ?? _failure,
             Readable = false,
         });
+        _group.AbandonRequests();
         base.PostStop();
     }
 
