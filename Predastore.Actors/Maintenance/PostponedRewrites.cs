@@ -40,6 +40,6 @@ internal sealed class PostponedRewrites(MaintenanceParts parts)
         return true;
     }
 
-    private bool NeedsSlowDisk(ClusterView cluster) => cluster.Ring.Nodes.Keys.Any(parts.IsSlow)
+    private bool NeedsSlowDisk(ClusterView cluster) => cluster.LowDisks.Count == 0 && cluster.Ring.Nodes.Keys.Any(parts.IsSlow)
         && !UploadPlan.IsFullWidth(cluster, id => parts.TakesWrites(id) && !parts.IsSlow(id));
 }

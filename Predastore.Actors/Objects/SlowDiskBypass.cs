@@ -6,7 +6,7 @@ namespace Predastore.Actors.Objects;
 
 /// <summary>
 /// Plans an upload without slow disks, because it would wait for its slowest shard. Redundancy comes first: the plan keeps all
-/// parity shards, and survives the loss of as many zones, hosts and nodes as the ring promises. Otherwise slow disks are used.
+/// parity shards, and survives the loss of as many zones, hosts and nodes as it would with them. Otherwise slow disks are used.
 /// </summary>
 internal static class SlowDiskBypass
 {
@@ -25,24 +25,14 @@ internal static class SlowDiskBypass
         if (fast.Count <= cluster.Geometry.M)
             return usual;
         UploadPlan bypass = UploadPlan.Make(cluster, hash, fast.Contains, tries.Avoided, small);
-        if (cluster.Spread.IsCrowded(bypass.Placement))
+        if (cluster.Spread.IsCrowded(bypass.Placement) || FailureDomains.Any(domain
+            => LossesSurvived(cluster, bypass.Placement, domain) < LossesSurvived(cluster, usual.Placement, domain)))
             return usual;
 
-        IReadOnlyList<uint> fullWidth = cluster.Ring.Place(hash, cluster.Geometry.Total);
-        bool needsRewrite = bypass.Narrow;
-        foreach (Func<RingMember, string> domain in FailureDomains)
-        {
-            int survived = LossesSurvived(cluster, bypass.Placement, domain);
-            if (survived >= LossesSurvived(cluster, usual.Placement, domain))
-                continue;
-            if (survived == 0 || survived < LossesSurvived(cluster, fullWidth, domain))
-                return usual;
-
-            // The copies of a small object are usually further apart than the ring promises. A rewrite restores that.
-            needsRewrite = true;
-        }
-
-        return bypass with { Narrow = needsRewrite, Spares = () => bypass.Spares().Union(usual.Placement.Except(fast)) };
+        // Fewer data shards take more space, and a full disk would also prevent the re-encoding that frees it.
+        if (bypass.Narrow && cluster.LowDisks.Count > 0)
+            return usual;
+        return bypass with { Spares = () => bypass.Spares().Union(usual.Placement.Except(fast)) };
     }
 
     // How many failure domains may be lost in the worst case.
