@@ -20,6 +20,10 @@ public sealed record SharablePart(BucketRow Bucket, DataRow Data, string Etag, C
         if (store.FeatureLevel < Feature.SharedParts || version.InnerSeal is not null)
             return null;
 
+        // Another store has supplied the ETag, so it may not be the MD5. And a replication source can repair its replica's data.
+        if (version.Replica || Stamp.IsImported(version.Position))
+            return null;
+
         // Inline data, and data that is still in a migration source, has no data row.
         SharablePart? found = null;
         if (version.DataCase == VersionRow.DataOneofCase.UploadId)

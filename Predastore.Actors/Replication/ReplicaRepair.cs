@@ -49,10 +49,16 @@ internal static class ReplicaRepair
             || (part?.Data ?? found.Data) is not { } data || request.BodyBytes != data.Size + ReplicationBody.TrailerBytes)
             return new ReplicationResponse();
         (bool differs, string etag) = (request.Repair.Differs, part?.Row.Etag ?? row.Etag);
-        if (await store.IsReadableAsync(bucket, data, cancel).ConfigureAwait(false)
-            && !(differs && await MismatchesEtagAsync(new StoredVersion(store, bucket, row), piece.Part, etag, cancel)
-                .ConfigureAwait(false)))
-            return new ReplicationResponse { Same = true };
+        if (await store.IsReadableAsync(bucket, data, cancel).ConfigureAwait(false))
+        {
+            var stored = new StoredVersion(store, bucket, row);
+            if (!differs || !await MismatchesEtagAsync(stored, piece.Part, etag, cancel).ConfigureAwait(false))
+                return new ReplicationResponse { Same = true };
+
+            // The sender chose the ETag. It must not change the content of copies that users have made, and may have locked.
+            if (!key.Site && (data.References > 1 || data.Keys.Count > 1))
+                return new ReplicationResponse();
+        }
 
         // The disks may just be offline, and locked versions in other buckets may share the data. So a sender with a replication
         // key for buckets must always match the ETag.

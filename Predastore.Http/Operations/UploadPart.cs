@@ -51,8 +51,9 @@ internal static class UploadPart
         SharablePart? whole = seal is null
             ? await SharablePart.FindAsync(request.Store, source.Version, offset, length, request.Cancel)
             : null;
-        if (whole is null)
-            await source.StartAsync(offset, length, request.Cancel);
+
+        // Also for a shared part: this fails if the shards of the source are lost.
+        await source.StartAsync(offset, length, request.Cancel);
         CopySources.WriteVersionId(request, source);
         ServerSideEncryption.Write(request, upload.InnerSeal);
         PartRow part = await LongAnswer.WaitAsync(request, whole is null ? CopyBytesAsync() : ShareAsync(whole));
@@ -77,7 +78,6 @@ internal static class UploadPart
             }
 
             // The source was deleted or re-encoded meanwhile. Its reader still holds the old shards.
-            await source.StartAsync(offset, length, request.Cancel);
             return await CopyBytesAsync();
         }
 

@@ -82,6 +82,14 @@ public sealed class UploadPartCopySpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Replica_should_not_be_shared_because_its_source_can_repair_it()
+    {
+        _door.Store.Bend = (_, result) => result.Version?.Replica = result.Bucket.Name == "source";
+
+        Assert.Equal("written", await CopyAsync(await BeginAsync(), Content));
+    }
+
+    [Fact]
     public async Task Source_that_is_deleted_before_the_commit_should_be_copied_as_it_was_opened()
     {
         Upload upload = await BeginAsync();
