@@ -7,8 +7,8 @@ using System.Security.Cryptography;
 namespace Predastore.Shards.Codec;
 
 /// <summary>
-/// Runs the vector kernels with the best instructions of this CPU. The native executable must start on CPUs without AVX, so it has
-/// only 128-bit kernels. The same source is therefore also compiled into a library for each newer level of x86-64, and the dynamic
+/// Runs the vector kernels with the best instructions of this CPU. The native executable must start on CPUs without AVX, so it
+/// has only 128-bit kernels. The same source is also compiled into a library for each newer level of x86-64, and the dynamic
 /// loader picks one that the CPU supports. With the JIT, or without a suitable library, the program's own kernels run.
 /// </summary>
 internal static unsafe class KernelLibrary

@@ -10,7 +10,7 @@ namespace Predastore.Actors.Tests.Sites;
 /// <summary>
 /// A store whose bytes all stand in rows, unsealed. An inner key "wrapped" by its keyring is the text of that key.
 /// </summary>
-internal sealed class InlineStore(Bench bench, TimeProvider time) : IReplicationStore, IReplicationKeyring
+internal class InlineStore(Bench bench, TimeProvider time) : IReplicationStore, IReplicationKeyring
 {
     public uint FeatureLevel { get; set; } = FeatureLevels.Max;
 
@@ -27,13 +27,14 @@ internal sealed class InlineStore(Bench bench, TimeProvider time) : IReplication
         return bench.Execute(command);
     }
 
-    public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => Task.FromResult(bench.Ask(query));
+    public virtual Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => Task.FromResult(bench.Ask(query));
 
     public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel) => Task.FromResult(Run(command));
 
     public Task<bool> IsReadableAsync(BucketRow bucket, DataRow data, CancellationToken cancel) => Task.FromResult(true);
 
-    public Task<CommandResult> ReplaceDataAsync(BucketRow bucket, DataRow damaged, Stream storedBytes, CancellationToken cancel)
+    public virtual Task<CommandResult> ReplaceDataAsync(
+        BucketRow bucket, DataRow damaged, Stream storedBytes, CancellationToken cancel)
         => throw new NotSupportedException();
 
     public byte[] Open(BucketRow bucket, InlineData inline) => inline.Sealed.ToByteArray();
@@ -51,7 +52,8 @@ internal sealed class InlineStore(Bench bench, TimeProvider time) : IReplication
 
     public Task<InnerKey> OpenAsync(InnerSeal seal, CancellationToken cancel) => throw new NotSupportedException();
 
-    public Task<IObjectReader> OpenStoredAsync(GetVersion query, CancellationToken cancel) => throw new NotSupportedException();
+    public virtual Task<IObjectReader> OpenStoredAsync(GetVersion query, CancellationToken cancel)
+        => throw new NotSupportedException();
 
     public Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel) => throw new NotSupportedException();
 

@@ -14,25 +14,12 @@ using Xunit;
 namespace Predastore.Host.Tests.Nodes;
 
 /// <summary>The numbers of <c>s3d status</c> while something is away: three nodes with a vote and a disk each, RS(2,1).</summary>
-public sealed class ClusterStatusOfSpecs
+public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
 {
-    private static readonly ClusterFile File = ClusterFile.Parse(Sample.Three, "x.toml");
-    private static readonly DateTimeOffset Now = new(2026, 5, 1, 0, 0, 0, TimeSpan.Zero);
-    private static readonly byte[] Id = [.. Enumerable.Range(0, 16).Select(i => (byte)i)];
-
-    private readonly Dictionary<uint, NodeReport> _reports = [];
-    private QueryResult? _rows = Rows();
-
-    public ClusterStatusOfSpecs()
-    {
-        for (uint node = 1; node <= 3; node++)
-            _reports[node] = Report(node, node == 1 ? "leader" : "follower", incarnation: node);
-    }
-
     [Fact]
     public void Warning_of_another_node_should_be_shown_with_its_number()
     {
-        _reports[2].Warnings.Add("Vault refuses the token");
+        Reports[2].Warnings.Add("Vault refuses the token");
 
         Assert.Equal(["Node 2: Vault refuses the token."], Make().Warnings);
     }
@@ -40,9 +27,9 @@ public sealed class ClusterStatusOfSpecs
     [Fact]
     public void Slow_node_and_disk_should_be_named_once_and_not_count_as_failed()
     {
-        _reports[1].SlowNodes.Add(2);
-        _reports[3].SlowNodes.Add(2);
-        _reports[3].SlowDisks.Add(3);
+        Reports[1].SlowNodes.Add(2);
+        Reports[3].SlowNodes.Add(2);
+        Reports[3].SlowDisks.Add(3);
 
         Assert.Equal(ClusterHealth.Warning, Make().Health);
         Assert.Collection(
@@ -68,7 +55,7 @@ public sealed class ClusterStatusOfSpecs
     public void Replicas_that_do_not_vote_should_not_count_as_voters()
     {
         // Node 3 was wiped and waits with a new replica; its old one still has the vote.
-        _reports[3] = Report(3, "waiting", incarnation: 77);
+        Reports[3] = Report(3, "waiting", incarnation: 77);
 
         ClusterStatus status = Make();
 
@@ -77,77 +64,12 @@ public sealed class ClusterStatusOfSpecs
     }
 
     [Fact]
-    public void Healing_disk_should_be_named_also_beside_an_unrelated_warning()
-    {
-        _rows!.Storages[1].State = StorageState.StorageHealing;
-        _reports[2].Warnings.Add("Vault refuses the token");
-
-        ClusterStatus status = Make();
-
-        Assert.Equal(ClusterHealth.Critical, status.Health);
-        Assert.Equal(
-            ["Node 2: Vault refuses the token.", "Disk 2 is healing, so one more failure may make objects unreadable."],
-            status.Warnings);
-    }
-
-    [Fact]
-    public void Every_state_but_ok_should_have_a_reason()
-    {
-        Action[] troubles =
-        [
-            () => _rows!.Storages[0].State = StorageState.StorageHealing,
-            () => _rows!.HealBacklog = 1,
-            () => Count(([1, 0, 0, 1], 30), ([2, 1, 0, 1, 1, 1], 12)),
-            () => _reports[1].Replica.Role = "candidate",
-            () => _reports[1].Storages[0].Space = "full",
-            () => _reports[2].Storages[0].FencedSegments = 1,
-            () => _reports[2].Replica = null,
-            () => _reports[3].Storages.Clear(),
-            () => _reports.Remove(3),
-            () => _rows = null,
-        ];
-        for (int chosen = 0; chosen < 1 << troubles.Length; chosen++)
-        {
-            _rows = Rows();
-            for (uint node = 1; node <= 3; node++)
-                _reports[node] = Report(node, node == 1 ? "leader" : "follower", incarnation: node);
-            foreach (Action trouble in troubles.Where((_, at) => ((chosen >> at) & 1) == 1))
-                trouble();
-
-            ClusterStatus status = Make();
-
-            Assert.True((chosen == 0) == (status.Warnings.Count == 0), $"troubles {chosen:B}: {status.Health} has no reason");
-            Assert.Distinct(status.Warnings);
-        }
-    }
-
-    [Fact]
-    public void Reasons_should_name_voters_nodes_and_objects_with_less_redundancy()
-    {
-        ClusterStatus status = Make();
-        status = status with
-        {
-            Raft = status.Raft with { Voters = 5, VotersReachable = 4 },
-            Nodes = [status.Nodes[1] with { State = "unreachable" }],
-            Redundancy = new RedundancyStatus([new(1, 30)], true, 5, 2, 30, true),
-        };
-
-        Assert.Equal(
-            [
-                "The metadata group reaches 4 of its 5 voters.", "Node 2 is running, but node 1 sees it as unreachable.",
-                "30 objects can survive fewer host failures than new objects (1 instead of 2) "
-                    + "until healing, rebalancing or re-encoding finishes.",
-            ],
-            HealthReasons.AddTo(status).Warnings);
-    }
-
-    [Fact]
     public void Lost_majority_should_leave_identity_and_geometry()
     {
-        _rows = null;
-        _reports.Remove(2);
-        _reports.Remove(3);
-        _reports[1].Replica.Role = "candidate";
+        Rows = null;
+        Reports.Remove(2);
+        Reports.Remove(3);
+        Reports[1].Replica.Role = "candidate";
 
         ClusterStatus status = Make();
 
@@ -164,8 +86,8 @@ public sealed class ClusterStatusOfSpecs
     public void Gate_should_count_the_voters_of_the_group_and_not_of_the_file()
     {
         // The file gives three nodes a replica; node 3's was removed.
-        _reports[3].Replica = null;
-        foreach (NodeReport report in _reports.Values.Where(report => report.Replica is not null))
+        Reports[3].Replica = null;
+        foreach (NodeReport report in Reports.Values.Where(report => report.Replica is not null))
             report.Replica.Members = new Membership([new ReplicaId(1, 1), new ReplicaId(2, 2)], []).ToWire();
 
         Assert.Equal((2, 2), (Make().Raft.Voters, Make().Raft.VotersReachable));
@@ -177,7 +99,7 @@ public sealed class ClusterStatusOfSpecs
     public void Disks_away_should_be_held_against_parity(int away, string health)
     {
         for (uint node = 3; node > 3 - away; node--)
-            _reports[node].Storages.Clear();
+            Reports[node].Storages.Clear();
 
         Assert.Equal(health, Make().Health);
     }
@@ -185,7 +107,7 @@ public sealed class ClusterStatusOfSpecs
     [Fact]
     public void Cluster_that_reads_all_and_takes_no_upload_should_be_down()
     {
-        _reports[3].Storages.Clear();
+        Reports[3].Storages.Clear();
         ClusterStatus status = Make();
         Assert.Empty(StatusWarnings.Uploads(status));
 
@@ -205,13 +127,13 @@ public sealed class ClusterStatusOfSpecs
     public void Node_should_be_stoppable_unless_the_rest_would_not_do(string trouble, bool stoppable)
     {
         if (trouble is "own disk" or "other disk")
-            _reports[trouble == "own disk" ? 1u : 2u].Storages.Clear();
+            Reports[trouble == "own disk" ? 1u : 2u].Storages.Clear();
         if (trouble == "voter")
-            _reports[3] = Report(3, "waiting", incarnation: 77);
-        _reports[2].Stopping = trouble == "stopping";
-        _rows!.HealBacklog = trouble == "heal" ? 1u : 0;
+            Reports[3] = Report(3, "waiting", incarnation: 77);
+        Reports[2].Stopping = trouble == "stopping";
+        Rows!.HealBacklog = trouble == "heal" ? 1u : 0;
         if (trouble == "rows")
-            _rows = null;
+            Rows = null;
 
         Assert.Equal(stoppable, ClusterHealth.CanSpareAnswerer(Make()));
     }
@@ -264,12 +186,12 @@ public sealed class ClusterStatusOfSpecs
         using var old = new MasterKeys(new MasterKey(new byte[32]));
         using var both = new MasterKeys(new MasterKey([.. Enumerable.Repeat((byte)1, 32)]), new MasterKey(new byte[32]));
         byte[] accounts = ClusterFileKeys.Accounts(File);
-        _reports[1].AccountsDigest = ByteString.CopyFrom(old.Marks(accounts));
-        _reports[2].AccountsDigest = _reports[3].AccountsDigest = ByteString.CopyFrom(both.Marks(accounts));
+        Reports[1].AccountsDigest = ByteString.CopyFrom(old.Marks(accounts));
+        Reports[2].AccountsDigest = Reports[3].AccountsDigest = ByteString.CopyFrom(both.Marks(accounts));
         Assert.Empty(Make().Warnings);
 
         byte[] others = ClusterFileKeys.Accounts(ClusterFile.Parse(Sample.Three.Replace("abcdefghijklmnop", "another-secret"), "x.toml"));
-        _reports[3].AccountsDigest = ByteString.CopyFrom(both.Marks(others));
+        Reports[3].AccountsDigest = ByteString.CopyFrom(both.Marks(others));
 
         Assert.StartsWith(
             "The accounts ([[auth]]) differ between the cluster files of nodes 1, 2 and node 3, "
@@ -281,31 +203,31 @@ public sealed class ClusterStatusOfSpecs
     [Fact]
     public void Change_of_the_master_key_should_be_shown_with_the_next_step()
     {
-        foreach (NodeReport report in _reports.Values)
+        foreach (NodeReport report in Reports.Values)
             report.MasterKeys.Add(1);
         Assert.Equal("", Make().MasterKeys!.Message);
 
-        _reports[1].MasterKeys.Add(2);
-        _reports[2].MasterKeys.Add(2);
+        Reports[1].MasterKeys.Add(2);
+        Reports[2].MasterKeys.Add(2);
         Assert.Equal("Master key 0000000000000002 is new, and is still missing on node 3: "
             + "copy the same key file to all nodes.", Make().MasterKeys!.Message);
-        _reports[3].MasterKeys.Add(2);
+        Reports[3].MasterKeys.Add(2);
         Assert.Contains("s3d admin master-key rotate --key 0000000000000002", Make().MasterKeys!.Message);
 
-        _rows!.Cluster.MasterKeys.Add(new MasterKeyRow { Id = 1, State = MasterKeyState.MasterKeyFormer });
-        _rows.Cluster.MasterKeys.Add(new MasterKeyRow { Id = 2, State = MasterKeyState.MasterKeyCurrent });
-        _reports[2].Rewrapping = new MasterKeyReport { Left = 1234 };
+        Rows!.Cluster.MasterKeys.Add(new MasterKeyRow { Id = 1, State = MasterKeyState.MasterKeyFormer });
+        Rows.Cluster.MasterKeys.Add(new MasterKeyRow { Id = 2, State = MasterKeyState.MasterKeyCurrent });
+        Reports[2].Rewrapping = new MasterKeyReport { Left = 1234 };
         Assert.Equal("1,234 secrets are still to be rewrapped with the new master key. "
             + "Until then, all nodes also need 0000000000000001.", Make().MasterKeys!.Message);
         Assert.Equal(["current", "former"], Make().MasterKeys!.Keys.Select(key => key.State));
 
-        _rows.Cluster.MasterKeys[0].State = MasterKeyState.MasterKeyRetired;
-        _rows.Cluster.MasterKeys[0].SinceMs = Now.ToUnixTimeMilliseconds();
+        Rows.Cluster.MasterKeys[0].State = MasterKeyState.MasterKeyRetired;
+        Rows.Cluster.MasterKeys[0].SinceMs = Now.ToUnixTimeMilliseconds();
         Assert.Equal(
             "Master key 0000000000000001 is no longer needed: remove it from the key files. "
             + "That may invalidate temporary credentials issued before the rotation; "
             + "the last of them expire on 2026-05-02 at 12:00 UTC.", Make().MasterKeys!.Message);
-        foreach (NodeReport report in _reports.Values)
+        foreach (NodeReport report in Reports.Values)
             report.MasterKeys.Remove(1);
         Assert.Equal("", Make().MasterKeys!.Message);
     }
@@ -313,7 +235,7 @@ public sealed class ClusterStatusOfSpecs
     [Fact]
     public void Clock_and_certificate_should_be_warnings()
     {
-        _reports[2].CertificateEndsMs = Now.AddDays(10).ToUnixTimeMilliseconds();
+        Reports[2].CertificateEndsMs = Now.AddDays(10).ToUnixTimeMilliseconds();
 
         ClusterStatus status = Make(clocks: new() { [2] = 900, [3] = 7_200_000 });
 
@@ -331,8 +253,8 @@ public sealed class ClusterStatusOfSpecs
     public void Objects_of_an_earlier_code_should_keep_the_status_from_ok_and_the_node_from_stopping()
     {
         Count(([1, 0, 0, 1], 30), ([2, 1, 0, 1, 1, 1], 12));
-        _reports[1].Maintenance = new MaintenanceReport { RewrittenRate = 2 };
-        _reports[2].Maintenance = new MaintenanceReport { RewrittenRate = 1 };
+        Reports[1].Maintenance = new MaintenanceReport { RewrittenRate = 2 };
+        Reports[2].Maintenance = new MaintenanceReport { RewrittenRate = 1 };
 
         ClusterStatus status = Make();
 
@@ -350,8 +272,8 @@ public sealed class ClusterStatusOfSpecs
     [Fact]
     public void Code_that_survives_no_host_should_be_a_warning_where_there_are_several()
     {
-        (_rows!.Rings[0].DataShards, _rows.Rings[0].ParityShards) = (1, 0);
-        _rows.Cluster.FormerCodes.Add(new CodeRow { DataShards = 2, ParityShards = 1 });
+        (Rows!.Rings[0].DataShards, Rows.Rings[0].ParityShards) = (1, 0);
+        Rows.Cluster.FormerCodes.Add(new CodeRow { DataShards = 2, ParityShards = 1 });
 
         Assert.EndsWith("run 's3d admin erasure set --data 2 --parity 1'.", Assert.Single(Make().Warnings), StringComparison.Ordinal);
     }
@@ -362,7 +284,7 @@ public sealed class ClusterStatusOfSpecs
     public void Node_should_be_stoppable_during_healing_if_every_object_can_spare_it(byte goodShards, bool stoppable)
     {
         Count(([1, 2, 1, .. Enumerable.Repeat((byte)1, goodShards)], 1), ([2, 1, 0, 1, 1, 1], 41));
-        _rows!.HealBacklog = 1;
+        Rows!.HealBacklog = 1;
 
         Assert.Equal(stoppable, ClusterHealth.CanSpareAnswerer(Make()));
     }
@@ -370,12 +292,12 @@ public sealed class ClusterStatusOfSpecs
     [Fact]
     public void Disks_that_are_still_to_be_added_should_not_make_a_store_down()
     {
-        RingRow ring = _rows!.Rings[0];
+        RingRow ring = Rows!.Rings[0];
         (ring.DataShards, ring.ParityShards) = (1, 0);
         ring.Members.RemoveAt(2);
         ring.Members.RemoveAt(1);
-        _reports[2].Storages.Clear();
-        _reports[3].Storages.Clear();
+        Reports[2].Storages.Clear();
+        Reports[3].Storages.Clear();
 
         Assert.Equal("warning", Make().Health);
         Assert.StartsWith("All objects are on one host", Assert.Single(Make().Warnings), StringComparison.Ordinal);
@@ -385,63 +307,11 @@ public sealed class ClusterStatusOfSpecs
     public void Store_on_one_machine_should_say_how_many_disks_its_objects_can_lose()
     {
         Count(([2, 1, 0, 3], 42));
-        foreach (RingMember disk in _rows!.Rings[0].Members)
+        foreach (RingMember disk in Rows!.Rings[0].Members)
             disk.Host = "one";
 
         Assert.Equal(["every object survives the loss of 1 disk"], Predastore.Host.Client.RedundancyLines.Tolerance(Make().Redundancy));
-        _reports[3].Storages.Clear();
+        Reports[3].Storages.Clear();
         Assert.Equal(["objects cannot survive the loss of a disk"], Predastore.Host.Client.RedundancyLines.Tolerance(Make().Redundancy));
     }
-
-    private void Count(params (byte[] Shape, ulong Rows)[] shapes)
-    {
-        _rows!.Counters = new Counters { ShapesCounted = ByteString.CopyFrom(0xFF) };
-        _rows.Shapes.AddRange(shapes.Select(shape => new ShapeRow { Shape = ByteString.CopyFrom(shape.Shape), Rows = shape.Rows }));
-        _rows.StorageUse.AddRange(_rows.Storages.Select(disk => new StorageUse { StorageId = disk.Id, DataRows = 42 }));
-    }
-
-    private static QueryResult Rows()
-    {
-        var ring = new RingRow { Epoch = 1, DataShards = 2, ParityShards = 1 };
-        var rows = new QueryResult { Cluster = new ClusterRow { ClusterId = ByteString.CopyFrom(Id), Region = "eu-west-1", FeatureLevel = 2 } };
-        for (uint id = 1; id <= 3; id++)
-        {
-            ring.Members.Add(new RingMember { StorageId = id, Node = id, Host = $"127.9.9.{id}", Weight = 1 });
-            rows.Storages.Add(new StorageRow { Id = id, Node = id });
-        }
-
-        rows.Rings.Add(ring);
-        return rows;
-    }
-
-    private static NodeReport Report(uint node, string role, ulong incarnation) => new()
-    {
-        Node = node,
-        Version = "1.2.3",
-        LevelMin = 1,
-        LevelMax = 2,
-        Replica = new ReplicaReport
-        {
-            Role = role, Term = 5, Commit = 100, Applied = 100, Incarnation = incarnation, ClusterId = ByteString.CopyFrom(Id),
-            Members = role == "waiting" ? new Configuration() : new Membership([new ReplicaId(1, 1), new ReplicaId(2, 2), new ReplicaId(3, 3)], []).ToWire(),
-        },
-        Storages = { new StorageReport { Id = node, Space = "normal", BytesTotal = 1000, BytesFree = 900, Shards = 42 } },
-    };
-
-    private ClusterStatus Make(
-        Dictionary<uint, IReadOnlyDictionary<string, string>>? files = null, Dictionary<uint, long>? clocks = null) => ClusterStatusOf.Make(
-        File,
-        new StatusInputs
-        {
-            Node = 1,
-            Rows = _rows,
-            LastSeen = null,
-            Reports = _reports,
-            Topology = new TopologyView(
-                1, 1, File.Nodes.Select(node => new NodeView(node, File.HostOf(node), 6660, [], _reports.ContainsKey(node), _reports.ContainsKey(node), 1)), [1, 2, 3], []),
-            Files = files ?? [],
-            ClocksAheadMs = clocks ?? [],
-            Now = Now,
-        },
-        []);
 }
