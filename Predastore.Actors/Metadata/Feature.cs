@@ -177,6 +177,9 @@ public static class Feature
     /// <summary>A copied part that shares the data of its source.</summary>
     public const uint SharedParts = 4;
 
+    /// <summary>A range read asks only for the parts up to its last byte.</summary>
+    public const uint PartsOfRange = 4;
+
     /// <summary>As <see cref="ReplayedRows"/>, for shards of up to 16 MiB and with several extents.</summary>
     public const uint ReplayedLargeShards = 4;
 

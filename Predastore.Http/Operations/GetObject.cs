@@ -16,15 +16,7 @@ internal static class GetObject
     {
         bool head = HttpMethods.IsHead(request.Http.Request.Method);
         uint part = PartNumber(request);
-        await using IObjectReader reader = await request.Store.OpenAsync(
-            new GetVersion
-            {
-                Bucket = request.Bucket,
-                Key = request.Key,
-                VersionId = request.VersionId,
-                PartNumber = part,
-            },
-            request.Cancel);
+        await using IObjectReader reader = await request.Store.OpenAsync(QueryOf(request, part), request.Cancel);
         QueryResult found = reader.Version;
         RequireFound(request, found);
         VersionRow version = found.Version;
@@ -86,6 +78,20 @@ internal static class GetObject
         }
 
         throw StoreResults.ErrorOf(found.Code, found.Message);
+    }
+
+    // Reading the rows of 64 parts would cost more than a small range itself. With If-Range the response may be the whole object.
+    private static GetVersion QueryOf(S3Request request, uint part)
+    {
+        var query = new GetVersion { Bucket = request.Bucket, Key = request.Key, VersionId = request.VersionId, PartNumber = part };
+        if (request.Header("If-Range") is not null || !ByteRange.TryParse(request.Header("Range"), out ByteRange range))
+            return query;
+        query.Offset = (ulong)(range.First ?? 0);
+        if (range.Suffix is { } suffix)
+            query.Suffix = (ulong)suffix;
+        if (range.Last is { } last && request.Store.FeatureLevel >= Feature.PartsOfRange)
+            query.LastByte = (ulong)last;
+        return query;
     }
 
     // Send the checksum of the whole object or of the requested part. There is none for a range.

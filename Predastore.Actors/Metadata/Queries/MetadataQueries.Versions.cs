@@ -71,7 +71,7 @@ public sealed partial class MetadataQueries
         }
 
         ulong offset = query.HasSuffix ? row.Size - Math.Min(row.Size, query.Suffix) : query.Offset;
-        result.Truncated = AddParts(result, row.UploadId, offset, PartsMax);
+        result.Truncated = AddParts(result, row.UploadId, offset, PartsMax, query.HasLastByte ? query.LastByte : null);
         return ResultCode.ResultOk;
     }
 
@@ -84,7 +84,7 @@ public sealed partial class MetadataQueries
 
     // From the part that holds the offset on. The index by offset outlives the upload row, so a reader that opened the object before
     // it was deleted still gets its parts.
-    private bool AddParts(QueryResult result, ByteString uploadId, ulong offset, int limit)
+    private bool AddParts(QueryResult result, ByteString uploadId, ulong offset, int limit, ulong? lastByte = null)
     {
         byte[] prefix = KeySchema.PartOffsets(uploadId.Span);
         using IKvCursor cursor = _view.CursorBefore(KeySchema.After(prefix));
@@ -93,6 +93,7 @@ public sealed partial class MetadataQueries
         for (; cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             if (result.Parts.Count == limit) return true;
+            if (result.Parts is [.., { Row: var last }] && last.Offset + last.Size > lastByte) return true;
             uint number = System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(cursor.Key[^4..]);
             if (_rows.Part(uploadId, number) is { } part) result.Parts.Add(WithData(part));
         }

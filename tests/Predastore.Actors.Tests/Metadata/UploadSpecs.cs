@@ -18,6 +18,24 @@ public sealed class UploadSpecs : IDisposable
 
     public void Dispose() => _bench.Dispose();
 
+    [Theory]
+    [InlineData(0, 9, "1")]
+    [InlineData(9, 10, "1 2")]
+    [InlineData(10, 19, "2")]
+    [InlineData(19, 1000, "2 3")]
+    public void Range_should_get_only_its_parts(ulong first, ulong last, string parts)
+    {
+        ByteString id = Create();
+        Part(id, 1, 10);
+        Part(id, 2, 10);
+        Part(id, 3, 10);
+        Complete(id, 1, 2, 3);
+
+        var range = new GetVersion { Bucket = "b", Key = "k", WithData = true, Offset = first, LastByte = last };
+
+        Assert.Equal(parts, string.Join(' ', _bench.Ask(new Query { GetVersion = range }).Parts.Select(part => part.Row.Number)));
+    }
+
     [Fact]
     public void Complete_should_join_the_named_parts_and_drop_the_others()
     {
