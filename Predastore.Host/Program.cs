@@ -1,4 +1,5 @@
 using Predastore.Host.Commands;
+using Predastore.Host.Files;
 using Predastore.Host.Nodes;
 using Predastore.Host.Terminal;
 
@@ -6,5 +7,9 @@ namespace Predastore.Host;
 
 internal static class Program
 {
-    private static Task<int> Main(string[] args) => CommandLine.RunAsync(args, CommandContext.OfProcess(new NodeLauncher()));
+    private static Task<int> Main(string[] args)
+    {
+        OpenFilesLimit.Raise();
+        return CommandLine.RunAsync(args, CommandContext.OfProcess(new NodeLauncher()));
+    }
 }

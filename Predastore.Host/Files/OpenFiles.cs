@@ -7,7 +7,7 @@ using Predastore.Shards.Segments;
 namespace Predastore.Host.Files;
 
 /// <summary>
-/// How many files and sockets the system lets this process open, and what its nodes need. The runtime raises the soft limit to the hard one
+/// How many files and sockets the system lets this process open, and what its nodes need. The program raises the soft limit to the hard one
 /// when it starts. A node that runs out of them fails in ways that name everything but the cause.
 /// </summary>
 internal static class OpenFiles
