@@ -35,7 +35,7 @@ internal sealed class LoadProgram(LoadOptions options)
         Server[] servers = [.. options.Servers.SelectMany(Begin)];
         WatchIdle("after the start");
         if (options.Warm > TimeSpan.Zero)
-            foreach (Server server in servers)
+            foreach (Server server in servers.Where(UsesJit))
                 WarmUp(server);
         Console.WriteLine("| cell | server | op/s | rate ratio | MB/s | p50 ms | p99 ms | CPU us/op | CPU ratio | switches/op | disk KiB/op | flushes/op |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|");
@@ -70,10 +70,10 @@ internal sealed class LoadProgram(LoadOptions options)
     }
 
     // The runtime optimizes a method after about a thousand calls. Objects with shards run other code than small ones, those above 1 MiB other code
-    // again, and their cells alone make too few calls. MinIO is compiled ahead of time.
+    // again, and their cells alone make too few calls.
     private void WarmUp(Server server)
     {
-        TimeSpan warm = server.Name.StartsWith("minio", StringComparison.Ordinal) ? options.Warm / 10 : options.Warm;
+        TimeSpan warm = options.Warm;
         Cell small = Cell.All.First(cell => cell.Operation == "MIXED");
         Cell large = small with { Bytes = (1 << 20) + (64 << 10), Keys = 4 };
         small.Run(server, options.CaFile, warm, first: true);
@@ -83,6 +83,10 @@ internal sealed class LoadProgram(LoadOptions options)
             .Select(cell => cell.Operation).Distinct())
             (large with { Operation = operation }).Run(server, options.CaFile, operation == "PUT" ? 2 * warm : warm, first: true);
     }
+
+    // Native programs are measured as they start. Without /proc, every server is warmed up.
+    private static bool UsesJit(Server server) => server.Pids.Select(pid => $"/proc/{pid}/maps")
+        .Any(maps => !File.Exists(maps) || File.ReadAllText(maps).Contains("libclrjit", StringComparison.Ordinal));
 
     // The bare server has neither listings nor ranges.
     private static bool Serves(Server server, Cell cell) => server.Name != "bare" || cell.Operation is not ("LIST" or "BLOCK");
