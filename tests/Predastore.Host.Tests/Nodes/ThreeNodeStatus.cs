@@ -61,7 +61,12 @@ public abstract class ThreeNodeStatus
         LevelMax = 2,
         Replica = new ReplicaReport
         {
-            Role = role, Term = 5, Commit = 100, Applied = 100, Incarnation = incarnation, ClusterId = ByteString.CopyFrom(Id),
+            Role = role,
+            Term = 5,
+            Commit = 100,
+            Applied = 100,
+            Incarnation = incarnation,
+            ClusterId = ByteString.CopyFrom(Id),
             Members = role == "waiting"
                 ? new Configuration()
                 : new Membership([new ReplicaId(1, 1), new ReplicaId(2, 2), new ReplicaId(3, 3)], []).ToWire(),
