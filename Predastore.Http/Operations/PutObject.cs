@@ -73,6 +73,9 @@ internal static class PutObject
     /// <summary>Makes the bytes the object, and describes it in the headers of the answer.</summary>
     public static async Task CommitAsync(S3Request request, BucketRow bucket, PutVersion put, IStagedObject staged, VerifiedBody body, OpenSeal? seal)
     {
+        // The body may have been read under a cached bucket row that had no bandwidth limit yet.
+        if (RequestRecord.Of(request.Http) is { } record)
+            await record.PaceReceivedAsync(request.Cancel);
         put.Version.Etag = OpenSeal.ETagOf(body, seal);
         put.Version.Checksum = body.Digest.Checksum;
         put.Version.InnerSeal = seal?.OfVersion();

@@ -120,6 +120,10 @@ internal sealed class RequestRecord
         _body?.Pace = PaceAsync;
     }
 
+    /// <summary>Counts the bytes that were received before a bandwidth limit became known, and waits as it demands.</summary>
+    public ValueTask PaceReceivedAsync(CancellationToken cancel)
+        => _body?.PaceUpToAsync(_body.Consumed, cancel) ?? ValueTask.CompletedTask;
+
     /// <summary>What access logs say of it.</summary>
     public AccessLine ToLine(string id) => new(
         _cameAt, id, GeneralFacts.AddressOf(Http), Caller?.Principal.Arn, Caller?.Id, Operation, NullIfEmpty(Name.Bucket), NullIfEmpty(Name.Key),

@@ -48,9 +48,17 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
     /// <inheritdoc/>
     /// <exception cref="S3Exception">RequestTimeout.</exception>
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
-        => Pace is { } pace && Consumed > _paid ? ReadAsync(pace, cancellationToken)
-            : TryRead(out ReadResult ready) ? new ValueTask<ReadResult>(ready)
-            : WaitAsync(cancellationToken);
+        => Pace is null ? ReadUnpacedAsync(cancellationToken) : ReadPacedAsync(cancellationToken);
+
+    /// <summary>Counts the bytes before an offset against the limit, each only once.</summary>
+    public ValueTask PaceUpToAsync(long offset, CancellationToken cancel)
+    {
+        long bytes = offset - _paid;
+        if (Pace is not { } pace || bytes <= 0)
+            return ValueTask.CompletedTask;
+        _paid = offset;
+        return pace(bytes, cancel);
+    }
 
     /// <inheritdoc/>
     public override bool TryRead(out ReadResult result)
@@ -125,12 +133,23 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
         }
     }
 
-    private async ValueTask<ReadResult> ReadAsync(Func<long, CancellationToken, ValueTask> pace, CancellationToken cancel)
+    private ValueTask<ReadResult> ReadUnpacedAsync(CancellationToken cancel)
+        => TryRead(out ReadResult ready) ? new ValueTask<ReadResult>(ready) : WaitAsync(cancel);
+
+    // Bytes count before the caller gets them, because no further read may follow.
+    private async ValueTask<ReadResult> ReadPacedAsync(CancellationToken cancel)
     {
-        long bytes = Consumed - _paid;
-        _paid = Consumed;
-        await pace(bytes, cancel);
-        return await ReadAsync(cancel);
+        ReadResult read = await ReadUnpacedAsync(cancel);
+        try
+        {
+            await PaceUpToAsync(Consumed + read.Buffer.Length, cancel);
+            return read;
+        }
+        catch (OperationCanceledException)
+        {
+            AdvanceTo(read.Buffer.Start);
+            throw;
+        }
     }
 
     private async ValueTask<ReadResult> WaitAsync(CancellationToken cancel)

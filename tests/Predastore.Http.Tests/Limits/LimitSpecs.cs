@@ -81,13 +81,16 @@ public sealed class LimitSpecs : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("GET")]
-    [InlineData("PUT")]
-    public async Task Transfer_should_be_slowed_down_to_the_limit(string method)
+    [InlineData("GET", false)]
+    [InlineData("PUT", false)]
+    [InlineData("PUT", true)]
+    public async Task Transfer_should_be_slowed_down_to_the_limit(string method, bool cacheKnowsLimit)
     {
         const int Size = 3_000_000;
         Assert.Equal(200, (await _iam.Door.Call("PUT", "/full/a", new byte[Size]).SendAsync()).Status);
         await _iam.AdminAsync("SetBucketLimits", ("BucketName", "full"), ("Bytes", "1M"));
+        if (cacheKnowsLimit)
+            Assert.Equal(200, (await _iam.Door.Call("PUT", "/full/empty", []).SendAsync()).Status);
         Task<RawAnswer> transfer = _iam.Door.Call(method, "/full/a", method == "PUT" ? new byte[Size] : []).SendAsync();
         TimeSpan step = TimeSpan.FromSeconds(0.1), passed = TimeSpan.Zero;
         for (; !transfer.IsCompleted; passed += step)
@@ -97,7 +100,7 @@ public sealed class LimitSpecs : IAsyncLifetime
         }
 
         Assert.Equal(200, (await transfer).Status);
-        Assert.True(passed > TimeSpan.FromSeconds(1), $"{passed}");
+        Assert.True(passed > TimeSpan.FromSeconds(1.5), $"{passed}");
     }
 
     [Fact]
