@@ -111,7 +111,7 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
         }
         catch (OperationCanceledException)
         {
-            return ProposeResult.Unknown("the replica has stopped");
+            return ProposeResult.Unknown(RequestBook.Stopped);
         }
     }
 
@@ -132,7 +132,7 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
         }
         catch (OperationCanceledException)
         {
-            throw RequestBook.Refused("the replica has stopped");
+            throw RequestBook.Refused(RequestBook.Stopped);
         }
         finally
         {

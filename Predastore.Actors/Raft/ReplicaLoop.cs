@@ -116,7 +116,7 @@ internal sealed partial class ReplicaLoop
     public void Stop()
     {
         _ending.Cancel();
-        FailPending("the replica is stopping");
+        FailPending(RequestBook.Stopped);
         _cut.Dispose();
         AwaitAside();
     }

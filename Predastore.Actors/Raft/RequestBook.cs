@@ -14,6 +14,9 @@ internal sealed partial class RequestBook(
     /// <summary>Why a request beyond the bound is refused.</summary>
     public const string TooMany = "too many requests are waiting on this replica";
 
+    /// <summary>Why the requests that wait at a shutdown fail.</summary>
+    public const string Stopped = "the replica has stopped";
+
     private const int ForwardTicksMax = 50;
     private const string NoRoom = "the metadata disk has less than 5 % free space";
 

@@ -59,7 +59,7 @@ public sealed class ForwardingSpecs
         Assert.Contains("too many requests", refused.Message, StringComparison.Ordinal);
         await bench.StopAsync();
         foreach (Task<ulong> read in waiting)
-            Assert.Contains("stopping", (await Assert.ThrowsAsync<TimeoutException>(() => read.WaitAsync(ShellBench.Patience))).Message, StringComparison.Ordinal);
+            Assert.Contains("has stopped", (await Assert.ThrowsAsync<TimeoutException>(() => read.WaitAsync(ShellBench.Patience))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
