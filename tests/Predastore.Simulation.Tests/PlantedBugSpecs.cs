@@ -49,7 +49,7 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
         [nameof(PlantedBug.LostWriteNotCopied)] = 5,
         [nameof(PlantedBug.ReplacedNullForgotten)] = 14,
         [nameof(PlantedBug.ClockNotRaised)] = 8,
-        [nameof(PlantedBug.SettingsNotAwaited)] = 114,
+        [nameof(PlantedBug.SettingsNotAwaited)] = 305,
         [nameof(PlantedBug.RollbackNotDetected)] = 7,
         [nameof(PlantedBug.LinkIgnoresLock)] = 6,
         [nameof(PlantedBug.OwnProtectionForgotten)] = 11,

@@ -70,6 +70,9 @@ internal sealed class RecoveryNode(RecoverySimulation store, SimProcess process,
         (IDisk disk, string path) = (process.Host.DiskOf(id), process.Host.StoragePath(id));
         var guard = new RollbackGuard(_settings, disk, process.Cluster, () => _joined, Log) { UsesDiskThreads = false };
         var registrar = new Registrar(_settings, disk, process.Objects, process.Metadata, guard, Log);
+
+        // As in NodeJoin, a start is counted only once the metadata responds.
+        await registrar.ReadClusterAsync(CancellationToken.None);
         bool empty = !disk.Exists(path);
         await process.JoinAsync(id, registrar.JoinAsync(CountBoot(), path, empty, replaces: false, CancellationToken.None));
         if (process.Stores.Find(open => open.StorageId == id) is not { } opened)

@@ -8,8 +8,8 @@ internal sealed class SimOperator(RecoverySimulation store, SimRandom random)
 {
     private const long MonthMs = 30 * TimeSpan.MillisecondsPerDay, YearMs = 365 * TimeSpan.MillisecondsPerDay;
 
-    // A node has refreshed its view of the cluster, and its disks have written that into their checkpoints.
-    private const int CheckpointMs = 7_000;
+    // The disks of a node have written its view of the cluster into their checkpoints.
+    private const int CheckpointMs = 4_000;
 
     private readonly List<MetadataBackup> _backups = [];
     private readonly List<MetadataImage> _copies = [];
@@ -233,7 +233,14 @@ internal sealed class SimOperator(RecoverySimulation store, SimRandom random)
         store.Execute(SafetyHolds.Release(SafetyHolds.ShardsName));
     }
 
-    private void AwaitCheckpoints() => store.RunUntil(store.Clock.Now + CheckpointMs);
+    private void AwaitCheckpoints()
+    {
+        // A lost message can delay the next read of a node's view until its timeout.
+        Counters now = store.Cluster.Counters;
+        store.Await("the refresh of all cluster views", () => store.Hosts.All(
+            host => host.Process?.Cluster.Current?.Counters is { } seen && seen.Origin == now.Origin && seen.Stamp >= now.Stamp));
+        store.RunUntil(store.Clock.Now + CheckpointMs);
+    }
 
     private void AwaitClockRecord() => store.Await(
         "recording the right time",
