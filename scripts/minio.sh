@@ -4,9 +4,13 @@
 # start_minio FOLDER PORT ENCRYPTION: three processes with 2+1 and TLS, on the three ports after PORT. ENCRYPTION is on or off.
 # They take their key and region from AWS_*. Sets MINIO_URLS and MINIO_PIDS; the CA is FOLDER/certs/public.crt.
 start_minio() {
-  local folder=$1 port=$2 encryption=$3 node disks=() key
+  local folder=$1 port=$2 encryption=$3 node disks=() key program
   mkdir -p "$folder"/{certs/CAs,proc,dev,etc,tmp,disk-{1,2,3}}
-  cp "$(command -v minio)" "$folder/minio"
+  # The chroot needs the executable itself, and scripts/clients.sh installs a script that starts it.
+  program=$(command -v minio)
+  [[ $(head -c 2 "$program") != '#!' ]] || program=$(sed -n 's/^exec "\([^"]*\)".*/\1/p' "$program")
+  [[ -x $program ]] || die "the minio on the PATH is a script; put the directory of the executable first on the PATH"
+  cp "$program" "$folder/minio"
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj "/CN=minio-$port" \
     -addext subjectAltName=IP:127.0.0.1 -keyout "$folder/certs/private.key" -out "$folder/certs/public.crt" 2> /dev/null
   cp "$folder/certs/public.crt" "$folder/certs/CAs"
