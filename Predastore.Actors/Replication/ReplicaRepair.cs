@@ -56,7 +56,7 @@ internal static class ReplicaRepair
                 return new ReplicationResponse { Same = true };
 
             // The sender chose the ETag. It must not change the content of copies that users have made, and may have locked.
-            if (!key.Site && (data.References > 1 || data.Keys.Count > 1))
+            if (!key.Site && (data.References > 1 || data.Keys.Count > 1 || found.Upload?.References > 1))
                 return new ReplicationResponse();
         }
 

@@ -67,6 +67,9 @@ public sealed partial class MetadataQueries
         {
             if (_rows.Part(row.UploadId, query.PartNumber) is not { } part) return ResultCode.ResultInvalidPart;
             result.Parts.Add(WithData(part));
+
+            // A repair by the replication source must know whether copies share the parts.
+            if (_rows.Upload(row.UploadId) is { References: > 1 } shared) result.Upload = shared;
             return ResultCode.ResultOk;
         }
 

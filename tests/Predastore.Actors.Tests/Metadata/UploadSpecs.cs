@@ -61,6 +61,22 @@ public sealed class UploadSpecs : IDisposable
     }
 
     [Fact]
+    public void Query_for_a_part_should_tell_that_a_copy_in_the_same_bucket_shares_it()
+    {
+        ByteString id = Create();
+        Part(id, 1, 10);
+        VersionRow source = Complete(id, 1).Version;
+        var query = new Query { GetVersion = new GetVersion { Bucket = "b", Key = "k", PartNumber = 1, WithData = true } };
+        Assert.Null(_bench.Ask(query).Upload);
+
+        var copy = new PutVersion { Bucket = "b", BucketId = _bucket.Id, Version = new VersionRow { Key = "copy" } };
+        copy.Source = new CopySource { BucketId = source.BucketId, Key = source.Key, Position = source.Position };
+        Assert.Equal(ResultCode.ResultOk, _bench.Execute(new Command { PutVersion = copy }).Code);
+
+        Assert.Equal(2u, _bench.Ask(query).Upload?.References);
+    }
+
+    [Fact]
     public void Copy_of_parts_should_be_refused_with_the_key_of_a_part_that_was_written_anew_since()
     {
         ByteString id = Create();

@@ -13,15 +13,17 @@ public sealed class SharedDataRepairSpecs
     [InlineData(false, 1, 1, true)]
     [InlineData(false, 2, 1, false)]
     [InlineData(false, 1, 2, false)] // The copy of a multipart object adds a key to each part, but no reference.
+    [InlineData(false, 1, 1, false, 2)] // Within one bucket, it adds only a reference to the upload.
     [InlineData(true, 2, 2, true)]
     public async Task Only_a_primary_site_should_replace_data_that_copies_share(
-        bool isSite, uint references, int buckets, bool replaced)
+        bool isSite, uint references, int buckets, bool replaced, uint uploadReferences = 1)
     {
         var rows = new QueryResult
         {
             Bucket = new() { Id = 1, Name = "replicas" },
             Version = new() { Key = "key", Position = new() { Index = 1 }, Replica = true, Size = 1, Etag = new('0', 32) },
             Data = new() { Size = 1, References = references },
+            Upload = new() { References = uploadReferences },
         };
         for (int bucket = 1; bucket <= buckets; bucket++)
             rows.Data.Keys.Add(new WrappedKey { BucketId = (ulong)bucket });

@@ -69,6 +69,9 @@ public sealed class ModelStore : IObjectStore, IDisposable
     /// <summary>Done before a version is opened.</summary>
     public Func<GetVersion, Task> BeforeOpen { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>Runs before the first bytes of an open version are read.</summary>
+    public Action BeforeRead { get; set; } = () => { };
+
     /// <summary>Done to every answer to a query: what only a store of another size would say.</summary>
     public Action<Query, QueryResult> Bend { get; set; } = (_, _) => { };
 
@@ -256,6 +259,7 @@ public sealed class ModelStore : IObjectStore, IDisposable
 
         public Task StartAsync(long offset, long length, CancellationToken cancel)
         {
+            store.BeforeRead();
             _range = store.Read(found, Key).AsMemory((int)offset, (int)length);
             return Task.CompletedTask;
         }

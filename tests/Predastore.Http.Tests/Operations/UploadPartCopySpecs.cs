@@ -90,6 +90,29 @@ public sealed class UploadPartCopySpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Migrated_object_should_not_be_shared_because_its_etag_is_unchecked()
+    {
+        _door.Store.Bend = (_, result) =>
+        {
+            if (result is { Bucket.Name: "source", Version: { } version })
+                version.Position = new() { Index = Stamp.Imported(version.ModifiedMs) };
+        };
+
+        Assert.Equal("written", await CopyAsync(await BeginAsync(), Content));
+    }
+
+    [Fact]
+    public async Task Source_with_lost_shards_should_become_no_part()
+    {
+        string upload = $"uploadId={(await BeginAsync()).Id}";
+        _door.Store.BeforeRead = () => throw new StoreException(StoreFailure.Damaged, "too few shards");
+        S3Call copy = _door.Call("PUT", "/target/key") with { Headers = [("x-amz-copy-source", "/source/key")] };
+
+        Assert.Equal(500, (await (copy with { Query = ["partNumber=1", upload] }).SendAsync()).Status);
+        Assert.DoesNotContain("<Part>", (await SendAsync(_door.Call("GET", "/target/key") with { Query = [upload] })).Body);
+    }
+
+    [Fact]
     public async Task Source_that_is_deleted_before_the_commit_should_be_copied_as_it_was_opened()
     {
         Upload upload = await BeginAsync();
