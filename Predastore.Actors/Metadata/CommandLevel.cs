@@ -45,6 +45,7 @@ public static class CommandLevel
         Op.CountUsage or Op.SetAccountQuota => Feature.Quotas,
         Op.PutTarget or Op.RemoveTarget or Op.SettleEvents or Op.MoveOutbox => Feature.Events,
         Op.SetJobCursor => Feature.JobCursors,
+        Op.SetDefinition => Feature.ClusterDefinition,
         Op.PlaceMany => Feature.RowBatches,
         Op.CountShapes => Feature.Shapes,
         Op.SetMaintenance => Feature.Maintenance,

@@ -156,6 +156,9 @@ public static class Feature
     /// <summary>The encrypted copy of the metadata and of the tail of its log on the data disks.</summary>
     public const uint MetadataOnDisks = 4;
 
+    /// <summary>The hosts and shared settings of a cluster without a cluster file.</summary>
+    public const uint ClusterDefinition = 4;
+
     /// <summary>Nodes probe each other and their disks, and avoid the slow ones.</summary>
     public const uint SlowDetection = 4;
 

@@ -65,7 +65,7 @@ public sealed class NodeLevels
     /// soon as all configured nodes have come. All of them do, so that the death of one does not matter. A node that runs an older program
     /// ends that for good, for then somebody upgrades, and decides himself when there is no way back.
     /// </summary>
-    internal Job RaiseNewCluster()
+    public Job RaiseNewCluster()
     {
         TimeSpan pause = RaisePauseMin;
         return new Job("raise of the feature level", JobEffects.None, pause, TryAsync)

@@ -17,6 +17,7 @@ internal static class CommandLine
     {
         RootCommand root = RunCommand.Create(context);
         root.Subcommands.Add(ServerCommand.Create(context));
+        root.Subcommands.Add(TokenCommand.Create(context));
         root.Subcommands.Add(SetupCommand.Create(context));
         root.Subcommands.Add(StatusCommand.Create(context));
         Command admin = AdminCommand.Create(context);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
 using Predastore.Host.Config;
+using Predastore.Host.Formation;
 using Predastore.Host.Standalone;
 using Predastore.Host.Terminal;
 
@@ -36,6 +37,8 @@ internal static class ServerCommand
         {
             directories, address, console, cert, key, certs, settings, masters, quiet, anonymous,
         };
+        var cluster = new ClusterOptions();
+        cluster.AddTo(command);
         var common = new NodeFlagOptions();
         common.AddCommonTo(command);
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
@@ -57,12 +60,17 @@ internal static class ServerCommand
                     LogLevel = node.LogLevel ?? LogLevel.Warning,
                 },
             };
-            ServerStart start = await ServerStart.PrepareAsync(ServerSettings.Read(flags, context), context, cancel);
+            ServerSettings read = ServerSettings.Read(flags, context);
+            if (cluster.Read(result, read, context) is { } member)
+                return await new ClusterServer(member, context, RunAsync).RunAsync(read, cancel);
+            ServerStart start = await ServerStart.PrepareAsync(read, context, cancel);
             using ITimer? keys = start.Keys?.Watch(context.Time);
-            return await RunCommand.RunAsync(context, start.Nodes, Guide, cancel);
+            return await RunAsync(context, start, cancel);
 
-            void Guide(TextWriter output)
-                => ServerGuide.Write(result.GetValue(quiet) ? TextWriter.Null : output, start, result.GetValue(anonymous));
+            Task<ExitCode> RunAsync(CommandContext world, ServerStart server, CancellationToken stop) => RunCommand.RunAsync(
+                world, server.Nodes,
+                output => ServerGuide.Write(result.GetValue(quiet) ? TextWriter.Null : output, server, result.GetValue(anonymous)),
+                stop);
         }));
         return command;
     }

@@ -47,6 +47,9 @@ public sealed record ClusterFile
     /// <summary>True for the store of <c>s3d server</c>: one node that has no file, no certificate and no port for other nodes.</summary>
     public bool IsAlone { get; init; }
 
+    /// <summary>True for a cluster that <c>s3d server</c> formed: it has no certificate files, and nobody edits its file.</summary>
+    public bool IsGenerated { get; init; }
+
     public required TransportChoice Transport { get; init; }
 
     /// <summary>The port for sealed fragments without a second encryption; null for none.</summary>

@@ -66,8 +66,11 @@ public sealed record NodeOptions
     /// <summary>Address the data plane listens on; may be a wildcard.</summary>
     public required string DataBind { get; init; }
 
-    /// <summary>Null for a node that is alone.</summary>
+    /// <summary>Null for a node that is alone, or has a <see cref="Membership"/>.</summary>
     public required TlsFiles? Tls { get; init; }
+
+    /// <summary>Null unless <c>s3d server</c> has formed the cluster.</summary>
+    public IMembership? Membership { get; init; }
 
     /// <summary>Master key files: the first seals, all open.</summary>
     public required IReadOnlyList<string> MasterKeyFiles { get; init; }

@@ -97,7 +97,7 @@ public static class NodeOptionsResolver
             ControlBind = file.Cluster.Bind ?? control.Host,
             Data = data,
             DataBind = file.Cluster.Bind ?? data.Host,
-            Tls = file.IsAlone ? null : Tls(file, flags, node),
+            Tls = file.IsAlone || file.IsGenerated ? null : Tls(file, flags, node),
             Certificate = file.S3.Certificate is { } own ? new CertificateFiles(OfNode(own.Cert)!, OfNode(own.Key)!) : null,
             Nats = file.Nats?.WithPaths(OfNode),
             MasterKeyFiles = keys,

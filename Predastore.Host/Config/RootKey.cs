@@ -56,7 +56,8 @@ internal sealed record RootKey(string Id, string Secret, string Source)
     /// <summary>Names no secret, because records print all their members.</summary>
     public override string ToString() => $"RootKey {{ {Id} }}";
 
-    private static string? Read(string name, Func<string, string?> environment)
+    /// <summary>The value of a secret variable, or of the file that its <c>_FILE</c> variable names.</summary>
+    public static string? Read(string name, Func<string, string?> environment)
     {
         string? value = environment(name) is { Length: > 0 } given ? given : null;
         if (environment(name + OfFile) is not { Length: > 0 } path)

@@ -44,6 +44,16 @@ internal sealed partial class CurrentFile
 
     public Job Job => _watch.Job;
 
+    /// <inheritdoc cref="NodeOptions.Membership"/>
+    public IMembership? Membership => _options.Membership;
+
+    /// <summary>Takes the nodes and their addresses.</summary>
+    public void TakeMembers(ClusterFile file)
+    {
+        _node.Take(AddressesOf(file));
+        _now = file;
+    }
+
     private void Read()
     {
         try
@@ -52,8 +62,7 @@ internal sealed partial class CurrentFile
             if (!file.Nodes.Contains(_node.Node))
                 throw new StartupException($"{file.Source} no longer lists node {_node.Node}");
             ClusterFile before = _now;
-            _node.Take(AddressesOf(file));
-            _now = file;
+            TakeMembers(file);
             if (_watch.HasSeenChange || !file.SharedDigest().AsSpan().SequenceEqual(before.SharedDigest()))
                 LogRead(_log, string.Join(", ", file.Nodes));
             if (!_node.DiskChanges.Take(DisksOf(file, _options)) || NeedsStart(before, file))

@@ -22,7 +22,9 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
     public async Task<IRunningNode> StartAsync(NodeOptions options, CancellationToken cancellation)
     {
         ILoggerFactory loggers = NodeLogging.Create(options);
-        ClusterTrust? trust = options.Tls is { } tls ? ClusterTrust.LoadFiles(tls.CaFile, tls.CertFile, tls.KeyFile) : null;
+        ClusterTrust? trust = options.Tls is { } tls
+            ? ClusterTrust.LoadFiles(tls.CaFile, tls.CertFile, tls.KeyFile)
+            : options.Membership?.IssueCertificate();
         trust?.Members = options.Cluster.Nodes.ToHashSet();
         try
         {

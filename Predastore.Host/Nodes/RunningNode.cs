@@ -45,6 +45,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private readonly PublicCertificate? _certificate;
     private readonly FileBuckets _buckets;
     private readonly MigrationService _mover;
+    private readonly IReadOnlyList<Job> _memberJobs;
     private readonly ILoggerFactory _loggers;
     private readonly ILogger _log;
     private readonly CancellationTokenSource _stopping = new();
@@ -68,7 +69,9 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         _file = new CurrentFile(options, node, _log);
         _status = new NodeStatusSource(_file, node);
         _certificate = options.Certificate is { } files ? new PublicCertificate(files) : null;
-        _buckets = new FileBuckets(options, node.Store, () => node.IsReady, _log);
+        _buckets = new FileBuckets(options, node.Store, () => HasJoined, _log);
+        _memberJobs = options.Membership?.Attach(
+            new MemberNode(node, trust!, _file.TakeMembers, new MemberAdmin(_file, node).AddSelfAsync, _log)) ?? [];
         _mover = new MigrationService(
             node.Store, row => RemoteMigrationSource.Open(row, node.Masters.Keys, TimeProvider.System), TimeProvider.System);
     }
@@ -80,7 +83,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         get
         {
             // A job that has waited for the health check writes to these buckets at once.
-            bool ready = _node.IsReady && (_buckets.IsDone || !Options.Cluster.IsAlone);
+            bool ready = HasJoined && (_buckets.IsDone || Options.Cluster is { IsAlone: false, IsGenerated: false });
             if (ready)
                 _hasBeenReady = true;
             return ready;
@@ -91,7 +94,9 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     public int ServingNodes => Options.Cluster.Nodes.Count(_node.Topology.IsUsable);
 
-    public string WaitsFor => _node.WaitsFor();
+    public string WaitsFor => _node.IsReady && !HasJoined ? "a new cluster waits until all its hosts have started" : _node.WaitsFor();
+
+    private bool HasJoined => _node.IsReady && Options.Membership is not { IsFormed: false };
 
     public Task Completion => _node.Completion;
 
@@ -164,7 +169,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
             running._backups = new BackupMonitor(options.Cluster, node, meters, loggers.CreateLogger<ScheduledBackup>(), TimeProvider.System);
             if (running._certificate is { } certificate)
                 node.Reports.AddWarnings(() => certificate.Warnings(TimeProvider.System.GetUtcNow()));
-            running._jobs = node.Jobs.RunAsync([.. running.Jobs(running._door)], running._stopping.Token);
+            running._jobs = node.Jobs.RunAsync([.. running.Jobs(running._door), .. running._memberJobs], running._stopping.Token);
             return running;
         }
         catch (IOException error)

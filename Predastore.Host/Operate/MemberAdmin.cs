@@ -27,6 +27,10 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
         NodeActions.Remove.By(RemoveAsync),
     ];
 
+    /// <summary>One step of adding this node. A disk that the operator is draining stays out.</summary>
+    public Task<NodeChange> AddSelfAsync(CancellationToken cancel)
+        => AddOnceAsync(new NodeTarget(node.Node), disk => disk.State is DiskStates.Draining or DiskStates.Removed, cancel);
+
     private async Task<NodeChange> AddAsync(NodeTarget target, CancellationToken cancel)
     {
         long started = TimeProvider.System.GetTimestamp();
@@ -34,7 +38,7 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
         {
             try
             {
-                return await AddOnceAsync(target, cancel);
+                return await AddOnceAsync(target, _ => false, cancel);
             }
             catch (Exception early) when (
                 early is StorageChangeException or AdminException { Fault: AdminFault.Refused or AdminFault.NotFound }
@@ -83,11 +87,18 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
                 + "Leave it running, and run the same command again to continue.");
         }
 
+        if (current.Membership is { } membership)
+        {
+            await membership.ForgetAsync(target.Node, cancel);
+            return new NodeChange(true, $"Node {target.Node} is no longer needed, and stops by itself. "
+                + "Disable its service, and erase its directories, because they hold the keys of the cluster.");
+        }
+
         return new NodeChange(true, $"Node {target.Node} is no longer needed: "
             + "stop it, remove it from the cluster file, and copy the file to all other nodes.");
     }
 
-    private async Task<NodeChange> AddOnceAsync(NodeTarget target, CancellationToken cancel)
+    private async Task<NodeChange> AddOnceAsync(NodeTarget target, Func<StorageEntry, bool> staysOut, CancellationToken cancel)
     {
         ClusterFile file = current.Now;
         await RequireKnownAsync(file, target.Node, cancel);
@@ -100,12 +111,12 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
         }
 
         uint[] disks = [.. file.StoragesOf(target.Node).Select(storage => storage.Id).Order()];
-        StorageEntry[] listed = [.. (await _ring.ListAsync(cancel)).Storages.Where(storage => disks.Contains(storage.Id))];
+        StorageEntry[] listed = [.. (await _ring.ListAsync(cancel)).Storages.Where(storage => disks.Contains(storage.Id) && !staysOut(storage))];
         if (listed.FirstOrDefault(storage => storage.State == DiskStates.Unregistered) is { } closed)
             return new NodeChange(false, $"Node {target.Node} is not finished yet: it is still opening disk {closed.Id}. "
                 + "Run the same command again to continue.");
         if (listed.Any(storage => !storage.InRing || storage.HostInFile is not null))
-            await _ring.AddAsync(new StorageIds { Ids = disks }, cancel);
+            await _ring.AddAsync(new StorageIds { Ids = [.. listed.Select(storage => storage.Id)] }, cancel);
         string votes = file.DbOf(target.Node) is null ? "" : " Its metadata replica is a voter.";
         string stores = disks.Length == 0 ? "" : $" New objects are also stored on its disks ({string.Join(", ", disks)}), "
             + "and the cluster rebalances or rebuilds shards onto them. "

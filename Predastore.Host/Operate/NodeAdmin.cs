@@ -29,6 +29,7 @@ internal static class NodeAdmin
         .. new SiteAdmin(gate, site).Actions(),
         .. new MigrationAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new MemberAdmin(current, node).Actions(),
+        .. new SettingsAdmin(current.Membership).Actions(),
         .. new ReplicaAdmin(current, node).Actions(),
         .. new RingAdmin(current, node).Actions(),
         .. new RedundancyAdmin(node).Actions(),

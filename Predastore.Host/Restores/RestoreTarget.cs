@@ -2,6 +2,7 @@ using Predastore.Actors.Backups;
 using Predastore.Actors.Metadata;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Host.Formation;
 using Predastore.Host.Standalone;
 using Predastore.Host.Terminal;
 using Predastore.Shards.Crypto;
@@ -21,6 +22,7 @@ internal sealed class RestoreTarget : IDisposable
 
     private readonly Dictionary<uint, string> _indexes = [], _disks = [];
     private (StoreFolders Found, StoreNote Note)? _server;
+    private Action? _restoreMembership;
     private bool _replaces;
 
     private RestoreTarget(uint node) => (Node, Founder) = (node, node);
@@ -64,7 +66,8 @@ internal sealed class RestoreTarget : IDisposable
     {
         if (!file.Nodes.Contains(node))
             throw Usage($"{file.Source} does not have node {node}; --node must be one of {string.Join(", ", file.Nodes)}");
-        return new RestoreTarget(node) { _replaces = replace }.Load(file, flags, environment);
+        return new RestoreTarget(node) { _replaces = replace, _restoreMembership = GeneratedClusterFile.PrepareRestore(file, node) }
+            .Load(file, flags, environment);
     }
 
     public static RestoreTarget OfServer(string[] words, NodeFlags flags, Func<string, string?> environment, bool replace)
@@ -126,6 +129,7 @@ internal sealed class RestoreTarget : IDisposable
     /// <summary>Writes what <c>s3d server</c> needs beside its disks and metadata.</summary>
     public void Finish(BackupRows rows)
     {
+        _restoreMembership?.Invoke();
         if (_server is var (found, note) && !File.Exists(found.NoteFile))
             (note with { Region = rows.Region() }).Write(found.NoteFile);
     }

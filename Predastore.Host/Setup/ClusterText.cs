@@ -11,9 +11,9 @@ internal static class ClusterText
     /// <summary>The folder of a metadata replica, in the node's own.</summary>
     public const string DbPath = "db";
 
-    private const int ControlPort = 6660;
+    public const int ControlPort = 6660, DataPort = 9991;
+
     private const int ConsolePort = 8444;
-    private const int DataPort = 9991;
     private const string Letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
     /// <summary>The file as TOML.</summary>

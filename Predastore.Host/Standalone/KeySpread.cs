@@ -82,7 +82,7 @@ internal sealed class KeySpread(StoreFolders store, IReadOnlyList<string> named)
         try
         {
             // A home without the note is a new disk. One that lacks only a key has lost it on purpose.
-            if (StoreFolders.HasDisk(store.Home) && !File.Exists(Path.Combine(store.Home, StoreNote.FileName)))
+            if (StoreFolders.HasDisk(store.Home) && !StoreFolders.IsSetUp(store.Home))
                 Gather();
             Spread(isNew: false);
         }

@@ -38,6 +38,8 @@ internal static class ServerGuide
 
     private static string Safety(NodeOptions node) => node.Cluster switch
     {
+        { IsGenerated: true, Rs: var rs, Nodes.Count: var hosts }
+            => $"node {node.Node} of a cluster; hosts: {hosts}, erasure coding: {rs.Data}+{rs.Parity}",
         { IsAlone: false } => "three nodes of the built-in cluster",
         { Rs.Parity: 0 } => "no redundancy, so losing the disk loses the data",
         { Rs.Parity: var parity } => $"objects and metadata survive the loss of {(parity == 1 ? "one disk" : $"{parity} disks")}",

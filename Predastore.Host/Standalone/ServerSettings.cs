@@ -16,6 +16,9 @@ internal sealed record ServerSettings
 
     public required IReadOnlyList<string> Folders { get; init; }
 
+    /// <summary>The directories of a cluster, as they were written. With them, <see cref="Folders"/> is not known yet.</summary>
+    public IReadOnlyList<string> Urls { get; private init; } = [];
+
     public required HostPort Address { get; init; }
 
     /// <summary>Null for no console.</summary>
@@ -56,10 +59,13 @@ internal sealed record ServerSettings
         Given? origins = variables.Find("S3D_CORS_ORIGINS", "MINIO_API_CORS_ALLOW_ORIGIN");
         Given? address = Pick("--address", flags.Address, variables.Find("S3D_ADDRESS", "MINIO_ADDRESS"));
         HostPort s3 = address is null ? new HostPort(ServerWords.Everywhere, DefaultPort) : ServerWords.Address(address);
+        IReadOnlyList<string> words = flags.Folders.Count > 0 ? flags.Folders : volumes?.Words ?? [];
+        bool isCluster = words.Any(word => word.Contains("://", StringComparison.Ordinal));
         var settings = new ServerSettings
         {
             Flags = flags,
-            Folders = ServerWords.Folders(flags.Folders.Count > 0 ? flags.Folders : volumes?.Words ?? []),
+            Folders = isCluster ? [] : ServerWords.Folders(words),
+            Urls = isCluster ? words : [],
             Address = s3,
             Console = ConsoleOf(flags, variables, s3),
             Certificate = CertificateOf(flags, variables),

@@ -116,7 +116,7 @@ internal sealed record ServerStart(
             [first with { S3 = first.S3 ?? nodes[0].S3 }, .. nodes.Skip(1)], root, settings.Root is not null, [folder]);
     }
 
-    private static ClusterFile With(ClusterFile file, ServerSettings settings, string account) => file with
+    public static ClusterFile With(ClusterFile file, ServerSettings settings, string account) => file with
     {
         S3 = file.S3 with
         {
@@ -135,7 +135,7 @@ internal sealed record ServerStart(
         ],
     };
 
-    private static NodeOptions WithDoors(NodeOptions node, ServerSettings settings)
+    public static NodeOptions WithDoors(NodeOptions node, ServerSettings settings)
     {
         CertificateFiles? certificate = settings.Certificate ?? node.Certificate;
         return node with
@@ -153,7 +153,7 @@ internal sealed record ServerStart(
         };
     }
 
-    private static async Task CheckAsync(NodeOptions node, CancellationToken cancel)
+    public static async Task CheckAsync(NodeOptions node, CancellationToken cancel)
     {
         if (node.Metrics.Listen is { Port: var port } && (port == node.Door.Address.Port || port == node.Console?.Port))
             throw new StartupException($"--metrics: port {port} is already in use; "

@@ -50,7 +50,7 @@ internal static partial class ServerWords
         });
     }
 
-    private static IEnumerable<string> Expand(string word)
+    public static IEnumerable<string> Expand(string word)
     {
         if (!word.Contains('{', StringComparison.Ordinal) || Range().Match(word) is not { Success: true } range)
             return [word];
@@ -69,7 +69,7 @@ internal static partial class ServerWords
         ['-', ..] => throw Wrong($"'s3d server' has no flag {word} (s3d server --help lists the flags)"),
         _ when word.Contains("://", StringComparison.Ordinal)
             => throw Wrong(
-                $"{word} refers to another machine, but 's3d server' runs on a single one; use 's3d setup' to create a cluster"),
+                $"{word} is a URL; specify a local directory"),
         _ => Path.GetFullPath(word),
     };
 

@@ -24,6 +24,9 @@ namespace Predastore.Host.Standalone;
 /// <param name="Note">Null for a new store.</param>
 internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> Disks, StoreNote? Note)
 {
+    /// <summary>Marks the directories of a cluster member.</summary>
+    public const string MemberFileName = "member";
+
     private const string Own = NodeOptions.StoreFolder, DiskName = "disk", DbName = "node-1/db";
 
     public string NoteFile => Path.Combine(Home, StoreNote.FileName);
@@ -43,6 +46,10 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     /// <summary>True if the node has accepted the disk of a <c>_predastore</c>.</summary>
     public static bool HasDisk(string own) => File.Exists(Path.Combine(own, DiskName, IdentityFile.Name));
 
+    /// <summary>False for a new disk, which has neither the note nor a member file yet.</summary>
+    public static bool IsSetUp(string own)
+        => File.Exists(Path.Combine(own, StoreNote.FileName)) || File.Exists(Path.Combine(own, MemberFileName));
+
     /// <summary>The cluster that the disk of a <c>_predastore</c> belongs to, or null.</summary>
     public static Guid? ClusterOf(string own) => IdentityOf(Path.Combine(own, DiskName))?.ClusterId;
 
@@ -52,6 +59,13 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
         foreach (string folder in folders)
             RequireUsable(folder);
         string[] owns = [.. folders.Select(folder => Path.Combine(folder, Own))];
+        if (Array.Find(owns, own => File.Exists(Path.Combine(own, MemberFileName))) is { } member)
+        {
+            throw new StartupException(
+                $"{Parent(member)} belongs to a cluster, not to a single server; add hosts with 's3d server --join', "
+                + $"and restore with --config {Path.Combine(member, "cluster.toml")} --node N", ExitCode.Usage);
+        }
+
         string[] disks = [.. owns.Select(own => Path.Combine(own, DiskName))];
         DiskIdentity?[] identities = [.. disks.Select(IdentityOf)];
         uint?[] ids = [.. identities.Select(identity => identity?.Number)];
@@ -115,7 +129,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     }
 
     // The node itself reports a disk that it cannot read, and goes on without it.
-    private static DiskIdentity? IdentityOf(string disk)
+    public static DiskIdentity? IdentityOf(string disk)
     {
         try
         {
@@ -134,7 +148,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
             .Where(name => ResourceName.IsValidBucket(name) && IsEmptyFolder(Path.Combine(folder, name))),
     ];
 
-    private static void RequireUsable(string folder)
+    public static void RequireUsable(string folder)
     {
         if (File.Exists(folder))
             throw new StartupException($"{folder} is a file; specify a data directory");

@@ -6,9 +6,9 @@ namespace Predastore.Host.Standalone;
 
 /// <summary>Keeps the spares of the <see cref="StoreFiles"/> while the store runs, and repairs damaged files from them.</summary>
 /// <param name="store">The directories.</param>
-/// <param name="note">The layout that the store starts with.</param>
+/// <param name="note">The layout that the store starts with; null for a cluster member.</param>
 /// <param name="named">Master key files that the operator has named.</param>
-internal sealed class StoreSpares(StoreFolders store, StoreNote note, IReadOnlyList<string> named)
+internal sealed class StoreSpares(StoreFolders store, StoreNote? note, IReadOnlyList<string> named)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2), ReadyPoll = TimeSpan.FromMilliseconds(100);
 
@@ -49,17 +49,18 @@ internal sealed class StoreSpares(StoreFolders store, StoreNote note, IReadOnlyL
     /// <param name="needed">The ids of the master keys in use; null while no spare may be written.</param>
     public void Confirm(Guid clusterId, string region, IReadOnlySet<ulong>? needed)
     {
-        byte[] layout = (note with { Region = region }).Encode();
+        byte[] layout = note is null ? [] : (note with { Region = region }).Encode();
         var masters = new MasterKeyCopies(store.All, named);
         string rootFile = Path.Combine(store.Home, StoreKeys.RootName);
 
         // A directory without the note is a new disk, which the KeySpread fills first.
         foreach (string own in store.All.Where(
-            own => StoreFolders.ClusterOf(own) == clusterId && File.Exists(Path.Combine(own, StoreNote.FileName))))
+            own => StoreFolders.ClusterOf(own) == clusterId && StoreFolders.IsSetUp(own)))
         {
             StoreFiles.Try(() =>
             {
-                StoreFiles.Write(Path.Combine(own, StoreNote.FileName), layout);
+                if (note is not null)
+                    StoreFiles.Write(Path.Combine(own, StoreNote.FileName), layout);
                 if (needed is not { Count: > 0 })
                     return;
                 masters.Confirm(own, needed);

@@ -35,8 +35,13 @@ public sealed class DevelopmentCa : IDisposable
     /// <summary>Makes a new CA whose subject is <c>CN=name</c>, valid for ten years.</summary>
     public static DevelopmentCa Create(string name, TimeProvider? time = null)
     {
-        time ??= TimeProvider.System;
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        return Create(name, key, time ?? TimeProvider.System);
+    }
+
+    /// <summary>The same with an existing key. All CAs with one name and key accept each other's certificates.</summary>
+    public static DevelopmentCa Create(string name, ECDsa key, TimeProvider time)
+    {
         var request = new CertificateRequest(Subject(name), key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, critical: true));
         request.CertificateExtensions.Add(

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Predastore.Shards.Transport;
 
 /// <summary>Listens on TCP ports for other nodes.</summary>
-internal static class TcpPorts
+public static class TcpPorts
 {
     /// <exception cref="SocketException">The address cannot be bound.</exception>
     public static Socket Listen(IPEndPoint endpoint)

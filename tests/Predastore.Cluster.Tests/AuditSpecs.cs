@@ -22,6 +22,9 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // It sends an event, and changes nothing.
         "events/test",
 
+        // They need a cluster without a cluster file. ServerGrowthSpecs looks for their rows.
+        "settings/set", "master-key/confirm-saved",
+
         // It needs a schedule. BackupScheduleSpecs looks for this row.
         "backup/accept",
 

@@ -151,6 +151,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.SettleEvents => Settle(_command.SettleEvents),
             Command.OpOneofCase.MoveOutbox => Move(_command.MoveOutbox),
             Command.OpOneofCase.SetJobCursor => JobCursorCommands.Set(_rows, _command.SetJobCursor),
+            Command.OpOneofCase.SetDefinition => DefinitionCommands.Set(_rows, _command.SetDefinition),
             Command.OpOneofCase.PutRemote => RemoteCommands.Put(_context, _command.PutRemote),
             Command.OpOneofCase.RemoveRemote => RemoteCommands.Remove(_rows, _command.RemoveRemote),
             Command.OpOneofCase.ChangeMove => _migration.Apply(_command.ChangeMove),

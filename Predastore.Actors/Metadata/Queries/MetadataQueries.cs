@@ -55,6 +55,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.CheckQuota => Answer(query.CheckQuota),
             Query.OpOneofCase.ListEvents => Answer(query.ListEvents),
             Query.OpOneofCase.ListOutboxes => AllOutboxes(),
+            Query.OpOneofCase.GetDefinition => new QueryResult { Definition = _rows.Definition() },
             Query.OpOneofCase.GetJobCursor => Answer(query.GetJobCursor),
             Query.OpOneofCase.ListMoves => Answer(query.ListMoves),
             Query.OpOneofCase.ListMoveNotes => Answer(query.ListMoveNotes),

@@ -29,6 +29,9 @@ public partial class MetadataReader(IKvView view)
     /// <summary>The text that is stored under the name of a job; empty if there is none.</summary>
     public string JobCursor(string name) => System.Text.Encoding.UTF8.GetString(View.Get(KeySchema.JobCursor(name)) ?? []);
 
+    /// <summary>The hosts and shared settings; null for a cluster with a cluster file.</summary>
+    public DefinitionRow? Definition() => Row(KeySchema.Definition, DefinitionRow.Parser);
+
     /// <summary>A bucket by name.</summary>
     public BucketRow? Bucket(string name) => Row(KeySchema.Bucket(name), BucketRow.Parser);
 

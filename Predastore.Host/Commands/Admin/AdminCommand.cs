@@ -21,6 +21,7 @@ internal static class AdminCommand
             CodeCommands.Create(context).WithAlias("code"),
             CensusCommand.Create(context).WithAlias("census"),
             TraceCommand.Create(context),
+            SettingsCommands.Create(context),
             UpgradeCommand.Create(context),
             MasterKeyCommands.Create(context),
             BackupCommand.Create(context),

@@ -1,8 +1,12 @@
 using System.CommandLine;
 using System.Globalization;
+using Predastore.Host.Config;
+using Predastore.Host.Formation;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.MasterKeys;
+using Predastore.Http.Admin.SharedSettings;
+using Predastore.Shards.Crypto;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
@@ -14,6 +18,7 @@ internal static class MasterKeyCommands
     {
         List().Create(context),
         Use().Create(context).WithAlias("use"),
+        ConfirmSaved().Create(context),
     };
 
     private static AdminVerb<NoArguments, MasterKeyList> List() => new(MasterKeyActions.List)
@@ -31,6 +36,20 @@ internal static class MasterKeyCommands
             Options = [key],
             Read = result => new MasterKeyRequest(result.GetRequiredValue(key)),
             Show = Show,
+        };
+    }
+
+    private static AdminVerb<SavedKeys, SavedKeys> ConfirmSaved()
+    {
+        Option<string> file = new("--file") { Description = "The copy. Only its key IDs are sent.", HelpName = "FILE", Required = true };
+        return new(SettingsActions.ConfirmSaved)
+        {
+            Options = [file],
+            Read = result => Path.GetFullPath(result.GetRequiredValue(file)) is var path
+                && path.Contains(NodeOptions.StoreFolder, StringComparison.Ordinal)
+                    ? throw new StartupException($"{path} is in a data directory; specify a copy outside the cluster", ExitCode.Usage)
+                    : new SavedKeys([.. MemberKeys.IdsIn(File.ReadAllBytes(path)).Take(MasterKeys.KeysMax).Select(MasterKey.NameOf)]),
+            Show = (console, saved) => console.MarkupLineInterpolated($"The copy has master key {string.Join(" and ", saved.Keys)}."),
         };
     }
 

@@ -42,6 +42,16 @@ public sealed class NetworkNamespace : IDisposable
         }
     }
 
+    /// <summary>A namespace for one host, whose device <c>tests</c> is attached to a bridge.</summary>
+    public static async Task<NetworkNamespace> OnBridgeAsync(string bridge)
+    {
+        var made = new NetworkNamespace("");
+        await made.AddDeviceAsync();
+        await RunAsync([], $"ip link set {made.Device} master {bridge} up");
+        await RunAsync(made.Enter, "ip link set lo up; ip link set tests up");
+        return made;
+    }
+
     /// <summary>Moves a device into this namespace, and sends all packets for another namespace through it.</summary>
     public async Task RouteAsync(string device, NetworkNamespace to)
     {
@@ -63,14 +73,19 @@ public sealed class NetworkNamespace : IDisposable
         _holder.Dispose();
     }
 
-    // The kernel carries addresses below 127.0.0.0/8 over other devices only with route_localnet.
-    private async Task ConnectAsync(int nodes)
+    private async Task AddDeviceAsync()
     {
         Assert.True(
             await _holder.StandardOutput.ReadLineAsync().WaitAsync(Limit) == "made",
             "No network namespace can be made. Run the test as root.");
+        await RunAsync([], $"ip link add {Device} type veth peer name tests netns {_holder.Id}");
+    }
+
+    // The kernel carries addresses below 127.0.0.0/8 over other devices only with route_localnet.
+    private async Task ConnectAsync(int nodes)
+    {
+        await AddDeviceAsync();
         await RunAsync([], $"""
-            ip link add {Device} type veth peer name tests netns {_holder.Id}
             echo 1 > /proc/sys/net/ipv4/conf/{Device}/route_localnet
             ip address add {_prefix}254/32 dev {Device} scope global
             ip link set {Device} up
@@ -86,7 +101,7 @@ public sealed class NetworkNamespace : IDisposable
             """);
     }
 
-    private static async Task RunAsync(IReadOnlyList<string> prefix, string script)
+    public static async Task RunAsync(IReadOnlyList<string> prefix, string script)
     {
         string[] command = [.. prefix, "sh", "-ec", script];
         using Process process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true })!;

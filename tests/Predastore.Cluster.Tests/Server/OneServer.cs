@@ -46,9 +46,11 @@ internal sealed class OneServer : IDisposable
         Assert.False(Process.HasExited, Process.Tail);
     }
 
-    public AmazonS3Client Client(string user = User, string password = Password) => new(
+    public AmazonS3Client Client(string user = User, string password = Password) => ClientOf(Url, user, password);
+
+    public static AmazonS3Client ClientOf(string url, string user = User, string password = Password) => new(
         new BasicAWSCredentials(user, password),
-        new AmazonS3Config { ServiceURL = Url, ForcePathStyle = true, HttpClientFactory = new Direct(), MaxErrorRetry = 0 });
+        new AmazonS3Config { ServiceURL = url, ForcePathStyle = true, HttpClientFactory = new Direct(), MaxErrorRetry = 0 });
 
     public static HttpClient Http()
         => new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = Limit };

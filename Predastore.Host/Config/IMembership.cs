@@ -1,0 +1,40 @@
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Nodes;
+using Predastore.Http.Admin.Nodes;
+using Predastore.Http.Admin.SharedSettings;
+using Predastore.Shards.Transport;
+
+namespace Predastore.Host.Config;
+
+/// <summary>Takes the place of the cluster file and the certificate files, in a cluster that <c>s3d server</c> formed.</summary>
+public interface IMembership
+{
+    /// <summary>False until all hosts of a new cluster have arrived.</summary>
+    bool IsFormed { get; }
+
+    /// <summary>Issues a node certificate.</summary>
+    ClusterTrust IssueCertificate();
+
+    /// <summary>Called once, before the node accepts requests. It returns the jobs that the node must run.</summary>
+    IReadOnlyList<Job> Attach(MemberNode node);
+
+    /// <summary>Removes a node that the cluster no longer needs.</summary>
+    Task ForgetAsync(uint node, CancellationToken cancel);
+
+    Task<SettingsDocument> ShowSettingsAsync(CancellationToken cancel);
+
+    Task<SettingsDocument> SetSettingsAsync(SettingsChange change, CancellationToken cancel);
+
+    Task<SavedKeys> ConfirmSavedAsync(SavedKeys keys, CancellationToken cancel);
+}
+
+/// <summary>A running node, as its <see cref="IMembership"/> uses it.</summary>
+/// <param name="Node">The node.</param>
+/// <param name="Trust">Its certificates.</param>
+/// <param name="Apply">Gives it a new list of hosts.</param>
+/// <param name="AddSelfAsync">Takes the next step of adding its replica and its disks to the cluster.</param>
+/// <param name="Log">Its log.</param>
+public sealed record MemberNode(
+    ClusterNode Node, ClusterTrust Trust, Action<ClusterFile> Apply, Func<CancellationToken, Task<NodeChange>> AddSelfAsync,
+    ILogger Log);

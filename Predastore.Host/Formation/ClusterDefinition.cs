@@ -1,0 +1,122 @@
+using System.Text.Json;
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Formation;
+
+/// <summary>Where a member runs. Only that member changes it, so a new address spreads without a quorum.</summary>
+/// <param name="Host">The name or address that the other hosts connect to.</param>
+/// <param name="Directories">The data directory of each disk ID.</param>
+/// <param name="Home">The data directory that also holds the node directory.</param>
+/// <param name="Revision">The higher one is newer.</param>
+internal sealed record MemberLocation(string Host, IReadOnlyDictionary<uint, string> Directories, string Home, long Revision);
+
+/// <summary>A host of the cluster.</summary>
+/// <param name="Node">Its node number.</param>
+/// <param name="Disks">Its disk IDs.</param>
+/// <param name="Enrollment">The hash of the enrollment ID with which it was last admitted.</param>
+/// <param name="Location">Where it runs.</param>
+/// <param name="HasReplica">True if it keeps a metadata replica.</param>
+internal sealed record ClusterMember(
+    uint Node, IReadOnlyList<uint> Disks, string Enrollment, MemberLocation Location, bool HasReplica = false);
+
+/// <summary>A join token that was spent, and the enrollment that may repeat its request.</summary>
+internal sealed record SpentToken(string Id, string Enrollment);
+
+/// <summary>
+/// What replaces the cluster file. The metadata holds it, and each host keeps a copy, because a node must know its peers before
+/// it can read the metadata. Pure.
+/// </summary>
+/// <param name="Id">Definitions with different IDs are never merged.</param>
+/// <param name="Region">The S3 region.</param>
+/// <param name="Data">Data shards of new objects.</param>
+/// <param name="Parity">Their parity shards.</param>
+/// <param name="Settings">The shared settings.</param>
+internal sealed record ClusterDefinition(string Id, string Region, int Data, int Parity, SharedSettings Settings)
+{
+    /// <summary>A metadata command has at most 256 KiB.</summary>
+    public const int BytesMax = 200 << 10;
+
+    /// <summary>Only the metadata raises it. It is 0 until the first formation has finished.</summary>
+    public ulong Version { get; init; }
+
+    public IReadOnlyList<ClusterMember> Members { get; init; } = [];
+
+    /// <summary>Node numbers and disk IDs are never used again.</summary>
+    public uint HighestNode { get; init; }
+
+    public uint HighestDisk { get; init; }
+
+    public IReadOnlyList<SpentToken> SpentTokens { get; init; } = [];
+
+    /// <summary>The IDs of the master keys that the operator has saved elsewhere.</summary>
+    public IReadOnlyList<string> SavedKeys { get; init; } = [];
+
+    public static ClusterDefinition Decode(ReadOnlySpan<byte> json)
+        => JsonSerializer.Deserialize(json, FormationJson.Default.ClusterDefinition)!;
+
+    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, FormationJson.Default.ClusterDefinition);
+
+    public bool IsSameAs(ClusterDefinition? other) => other is not null && Encode().AsSpan().SequenceEqual(other.Encode());
+
+    public ClusterMember? Find(uint node) => Members.FirstOrDefault(member => member.Node == node);
+
+    /// <summary>While hosts swap addresses, two members may claim one. The later claim counts.</summary>
+    public ClusterMember? At(string host)
+        => Members.Where(member => member.Location.Host == host).MaxBy(member => member.Location.Revision);
+
+    /// <summary>The host of a member, or a name that never resolves if another member has taken its address.</summary>
+    public string HostOf(ClusterMember member)
+        => At(member.Location.Host)!.Node == member.Node ? member.Location.Host : $"node-{member.Node}.invalid";
+
+    public ClusterLayout Recommended() => ClusterLayout.For(Members.Count, Math.Max(1, Members.Min(one => one.Disks.Count)));
+
+    /// <summary>The higher version, or this one of two equal versions, with the newest location of each member.</summary>
+    public ClusterDefinition Merge(ClusterDefinition other)
+    {
+        if (other.Id != Id)
+            return this;
+        (ClusterDefinition newer, ClusterDefinition older) = other.Version > Version ? (other, this) : (this, other);
+        return newer with
+        {
+            Members =
+            [
+                .. newer.Members.Select(member => older.Find(member.Node)?.Location is { } known
+                    && known.Revision > member.Location.Revision ? member with { Location = known } : member),
+            ],
+        };
+    }
+
+    public ClusterDefinition With(ClusterMember changed)
+        => this with { Members = [.. Members.Select(member => member.Node == changed.Node ? changed : member)] };
+
+    /// <summary>Records where a member runs, unless the definition already says so.</summary>
+    public ClusterDefinition Relocate(uint node, MemberLocation now)
+    {
+        if (Find(node) is not { } member || (HostOf(member) == now.Host && member.Location.Home == now.Home
+            && !now.Directories.Except(member.Location.Directories).Any()))
+            return this;
+        long revision = Math.Max(now.Revision, Members.Max(other => other.Location.Revision) + 1);
+        return With(member with { Location = now with { Revision = revision } });
+    }
+
+    public ClusterDefinition Add(string host, IReadOnlyList<string> directories, string enrollment)
+    {
+        Dictionary<uint, string> disks = directories.Index().ToDictionary(
+            disk => HighestDisk + 1 + (uint)disk.Index, disk => disk.Item);
+        var location = new MemberLocation(host, disks, directories[0], 0);
+        return (this with
+        {
+            Members = [.. Members, new ClusterMember(HighestNode + 1, [.. disks.Keys], enrollment, location)],
+            HighestNode = HighestNode + 1,
+            HighestDisk = disks.Keys.Max(),
+        }).WithReplicas();
+    }
+
+    public ClusterDefinition Remove(uint node)
+        => (this with { Members = [.. Members.Where(member => member.Node != node)] }).WithReplicas();
+
+    // The newest host is preferred, because a running one needs a restart to get a replica.
+    private ClusterDefinition WithReplicas() => Members.Where(member => !member.HasReplica).Reverse()
+        .Take(Recommended().Replicas - Members.Count(member => member.HasReplica))
+        .Aggregate(this, (definition, member) => definition.With(member with { HasReplica = true }));
+}

@@ -1,0 +1,81 @@
+using Predastore.Host.Config;
+using Predastore.Host.Setup;
+using Predastore.Host.Standalone;
+using Predastore.Http.Protocol;
+
+namespace Predastore.Host.Formation;
+
+/// <summary>What the command line and the environment of <c>s3d server</c> say about a cluster.</summary>
+/// <param name="List">The hosts of the command line.</param>
+/// <param name="Join">A member to contact.</param>
+/// <param name="Token">What admits this host.</param>
+/// <param name="Advertise">Where other hosts reach this one.</param>
+/// <param name="Secret">The credential of the cluster secret.</param>
+/// <param name="RootPassword">The credential of the root password, if there is no cluster secret.</param>
+internal sealed record ClusterFlags(
+    HostList? List, string? Join, JoinToken? Token, string? Advertise, Scram? Secret, Scram? RootPassword)
+{
+    public const string SecretVariable = "S3D_CLUSTER_SECRET", TokenVariable = "S3D_JOIN_TOKEN";
+
+    private const int SecretCharsMin = 16;
+
+    /// <summary>The hosts that the command line names.</summary>
+    public IReadOnlyList<string> Contacts => List?.Hosts ?? (Join is null ? [] : [Join]);
+
+    /// <returns>Null for a single server.</returns>
+    /// <exception cref="StartupException">The options contradict each other.</exception>
+    public static ClusterFlags? Read(
+        ServerSettings settings, string? join, string? token, string? advertise, Func<string, string?> environment)
+    {
+        token ??= RootKey.Read(TokenVariable, environment);
+        if (settings.Urls.Count == 0 && (join ?? token ?? advertise) is null && !new MemberDirectories(settings.Folders).HasMemberFile)
+            return null;
+        Scram? secret = SecretOf(RootKey.Read(SecretVariable, environment)?.Trim(), settings.Root);
+        var flags = new ClusterFlags(
+            settings.Urls.Count > 0 ? HostList.Parse(settings.Urls) : null,
+            ClusterPlan.ReadHost(HostOfUrl(join), "--join"),
+            token is null ? null : JoinToken.TryParse(token) ?? throw Wrong("the join token is incomplete; copy all of it"),
+            ClusterPlan.ReadHost(advertise, "--advertise"),
+            secret,
+            secret is null && settings.Root is { } root ? Scram.OfChosen(Scram.RootUser, root.Secret) : null);
+        return flags switch
+        {
+            { List: not null, Join: not null } => throw Wrong("--join takes local directories, not URLs; remove one or the other"),
+            { Token: not null, Contacts: [] } => throw Wrong("a join token needs --join HOST"),
+            { List.Port: int port } when port != settings.Address.Port
+                => throw Wrong($"the URLs have port {port}, but S3 listens on {settings.Address.Port}; add --address :{port}"),
+            _ => flags,
+        };
+    }
+
+    /// <summary>The credential that this host has for a SCRAM user of an applicant, or why it has none.</summary>
+    public (Scram? Credential, string Refusal) CredentialOf(string user) => user switch
+    {
+        Scram.SecretUser => (Secret, $"it has no {SecretVariable}; set the same secret on all hosts, or use a join token"),
+        Scram.RootUser => (RootPassword, $"it needs {SecretVariable}; set the same secret on all hosts"),
+        _ => (null, "it is not a member of a cluster yet"),
+    };
+
+    /// <exception cref="StartupException">The URLs promise HTTPS, and the node would serve plain HTTP.</exception>
+    public void RequireScheme(NodeOptions node)
+    {
+        if (List is { IsHttps: true } && node.Certificate is null)
+            throw Wrong("the URLs begin with https, but S3 has no certificate; add --certs-dir DIR, or write http");
+    }
+
+    // People paste the S3 endpoint of the member.
+    private static string? HostOfUrl(string? given)
+        => given is not null && Urls.TryParse(given, out Uri? url) && url.Scheme is "http" or "https" ? url.IdnHost : given;
+
+    private static Scram? SecretOf(string? secret, RootKey? root) => secret switch
+    {
+        null => null,
+        { Length: < SecretCharsMin } => throw Wrong(
+            $"{SecretVariable} must have at least {SecretCharsMin} characters; 'openssl rand -hex 16' generates one"),
+        _ when secret == root?.Secret => throw Wrong(
+            $"{SecretVariable} gives access to the master key, so it must differ from the root password"),
+        _ => Scram.OfChosen(Scram.SecretUser, secret),
+    };
+
+    private static StartupException Wrong(string message) => new(message, ExitCode.Usage);
+}

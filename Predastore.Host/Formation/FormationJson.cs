@@ -1,0 +1,14 @@
+using System.Text.Json.Serialization;
+
+namespace Predastore.Host.Formation;
+
+/// <summary>The stored and the transmitted forms. Their property names are part of feature level 4.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, IgnoreReadOnlyProperties = true, UseStringEnumConverter = true,
+    RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(MemberState))]
+[JsonSerializable(typeof(ClusterSecrets))]
+[JsonSerializable(typeof(Handshake))]
+[JsonSerializable(typeof(PeerRequest))]
+[JsonSerializable(typeof(PeerResponse))]
+internal sealed partial class FormationJson : JsonSerializerContext;

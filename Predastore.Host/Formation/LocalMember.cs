@@ -1,0 +1,91 @@
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Formation;
+
+/// <summary>This host's copy of the definition: it saves each change, and exchanges it with the other members. Thread-safe.</summary>
+internal sealed class LocalMember(MemberDirectories directories, MemberState state, ClusterSecrets secrets, IReadOnlyList<string> keyFiles)
+{
+    private readonly Lock _lock = new(), _saving = new();
+    private volatile MemberState _state = state;
+    private volatile ClusterSecrets _secrets = secrets;
+
+    /// <summary>Raised under a lock, so that handlers see the definitions in order.</summary>
+    public event Action<ClusterDefinition>? Changed;
+
+    public MemberState State => _state;
+
+    public ClusterSecrets Secrets => _secrets;
+
+    public ClusterDefinition Definition => _state.Definition;
+
+    public uint Node => _state.Node;
+
+    public MemberDirectories Directories => directories;
+
+    public IReadOnlyList<string> KeyFiles => keyFiles;
+
+    /// <summary>What members prove to each other.</summary>
+    public Scram Credential { get; } = Scram.OfRandom(Scram.MemberUser, secrets.Derive($"member {state.Definition.Id}"));
+
+    public IEnumerable<string> Peers => Definition.Members.Where(member => member.Node != Node).Select(member => member.Location.Host);
+
+    /// <exception cref="StartupException">The cluster has removed this node.</exception>
+    public ClusterMember Self => Definition.Find(Node) ?? throw new StartupException(
+        $"node {Node} was removed from its cluster; to use this host again, empty its directories, and join with --join");
+
+    public void Change(Func<MemberState, MemberState> change)
+    {
+        lock (_lock)
+        {
+            MemberState next = change(_state);
+            if (next.Encode().AsSpan().SequenceEqual(_state.Encode()))
+                return;
+            _state = next with { Serial = next.Serial + 1 };
+            Changed?.Invoke(next.Definition);
+        }
+
+        Save();
+    }
+
+    public void Redefine(Func<ClusterDefinition, ClusterDefinition> change)
+        => Change(known => known with { Definition = change(known.Definition) });
+
+    /// <summary>Also repairs damaged copies, and fills a replaced disk.</summary>
+    public void Save()
+    {
+        // A disk that hangs must not collect threads. The next round of the job saves what is skipped here.
+        if (!_saving.TryEnter(TimeSpan.FromSeconds(1)))
+            return;
+        try
+        {
+            MemberState now = _state;
+            directories.Update(now, GeneratedClusterFile.TextOf(now, _secrets));
+        }
+        finally
+        {
+            _saving.Exit();
+        }
+    }
+
+    /// <summary>Encrypts the secrets again if the root key or the master keys have changed.</summary>
+    public void Reencrypt(RootKey? root, byte[] masterKeys)
+    {
+        byte[][] keys = [.. masterKeys.Chunk(Shards.Crypto.MasterKey.SizeBytes)];
+        if (AdmissionRules.AreSame(root, _secrets.Root) && keys.Length == _state.Secrets.Count
+            && keys.All(key => ClusterSecrets.Decrypt(_state.Secrets, key) is not null))
+            return;
+        _secrets = _secrets with { Root = root };
+        Change(known => known with { Secrets = _secrets.Encrypt(masterKeys) });
+    }
+
+    /// <summary>Sends the definition to the members and to more hosts, and merges theirs. This needs no quorum.</summary>
+    public async Task<MemberReport[]> GossipAsync(IEnumerable<string> more, CancellationToken cancel)
+    {
+        var client = new PeerClient(Credential);
+        PeerResponse[] responses = await Task.WhenAll(
+            Peers.Union(more).Select(host => client.AskAsync(host, new PeerRequest(Definition: Definition), cancel)));
+        MemberReport[] reports = [.. responses.Select(response => response.Report).OfType<MemberReport>().DistinctBy(one => one.Node)];
+        Redefine(known => reports.Aggregate(known, (all, report) => all.Merge(report.Definition)));
+        return reports;
+    }
+}

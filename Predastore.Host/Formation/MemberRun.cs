@@ -1,0 +1,28 @@
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Formation;
+
+/// <summary>What a node was started with. To change any of it, the node restarts within its process.</summary>
+/// <param name="Options">The node.</param>
+/// <param name="Location">Where it runs.</param>
+/// <param name="Root">The root key that it accepts.</param>
+/// <param name="OwnsRoot">False if it takes that key from the other hosts.</param>
+/// <param name="Settings">The shared settings in use.</param>
+/// <param name="Rejected">Newer settings with which it could not start.</param>
+/// <param name="Restart">Stops the node, so that it starts again.</param>
+internal sealed record MemberRun(
+    NodeOptions Options, MemberLocation Location, RootKey Root, bool OwnsRoot, SharedSettings Settings, RejectedSettings? Rejected,
+    CancellationTokenSource Restart)
+{
+    /// <summary>What a restart would apply; null for nothing.</summary>
+    public string? RestartReason(LocalMember member) => member.Definition switch
+    {
+        { Settings.Revision: var newest } when newest != Settings.Revision && newest != Rejected?.Revision => "the new settings",
+        var definition when Options.Db is null && definition.Find(member.Node) is { HasReplica: true } => "its new metadata replica",
+        _ when !OwnsRoot && !AdmissionRules.AreSame(Root, member.Secrets.Root) => "the new root credentials",
+        _ => null,
+    };
+}
+
+/// <summary>Shared settings with which a node could not start, and why.</summary>
+internal sealed record RejectedSettings(string Revision, string Reason);

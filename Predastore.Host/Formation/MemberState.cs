@@ -1,0 +1,46 @@
+using System.Text.Json;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Host.Formation;
+
+/// <summary>The file <c>member</c>: JSON with a checksum. Writing it makes a host a member.</summary>
+/// <param name="Node">The node number of this host.</param>
+/// <param name="Definition">The newest definition that it has seen.</param>
+internal sealed record MemberState(uint Node, ClusterDefinition Definition)
+{
+    /// <summary>Counts the writes, to find the newest copy.</summary>
+    public ulong Serial { get; init; }
+
+    /// <summary>The encrypted <see cref="ClusterSecrets"/>.</summary>
+    public IReadOnlyList<byte[]> Secrets { get; init; } = [];
+
+    /// <summary>True until the node has added its replica and its disks to the cluster.</summary>
+    public bool IsJoining { get; init; }
+
+    /// <summary>True while a joining host is an additional one, so that another erasure coding scheme may be possible.</summary>
+    public bool IsAdditional { get; init; }
+
+    /// <summary>True while a joining host has lost the disks that it had before.</summary>
+    public bool ReplacesDisks { get; init; }
+
+    /// <summary>The settings with which the node last became ready.</summary>
+    public SharedSettings? WorkingSettings { get; init; }
+
+    /// <summary>Null if the bytes are damaged.</summary>
+    public static MemberState? TryDecode(byte[] file)
+    {
+        try
+        {
+            return ChecksummedFile.TryDecode(file) is { } json
+                ? JsonSerializer.Deserialize(json, FormationJson.Default.MemberState)
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    public byte[] Encode()
+        => ChecksummedFile.Encode(JsonSerializer.SerializeToUtf8Bytes(this, FormationJson.Default.MemberState));
+}

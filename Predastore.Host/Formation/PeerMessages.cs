@@ -1,0 +1,57 @@
+using System.Security.Cryptography;
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Formation;
+
+/// <summary>A step of the authentication: a SCRAM message, or why there is none.</summary>
+/// <param name="Scram">The message of RFC 5802.</param>
+/// <param name="Authority">The CA certificate of a member, as PEM; null from any other host.</param>
+/// <param name="Error">Why the listener refuses the credential.</param>
+internal sealed record Handshake(string Scram = "", string? Authority = null, string? Error = null);
+
+/// <summary>A host that wants to found or join a cluster.</summary>
+/// <param name="Host">Where the others reach it.</param>
+/// <param name="Directories">Its data directories.</param>
+/// <param name="Enrollment">Random, and stored before it is sent, so that a request can be repeated after a crash.</param>
+/// <param name="Hosts">The sorted hosts of its command line; none with <c>--join</c>.</param>
+/// <param name="Root">The root key of its environment.</param>
+/// <param name="DataOf">The cluster whose data its directories hold.</param>
+internal sealed record Applicant(
+    string Host, IReadOnlyList<string> Directories, byte[] Enrollment, IReadOnlyList<string> Hosts, RootKey? Root, Guid? DataOf)
+{
+    public string EnrollmentHash() => Convert.ToHexStringLower(SHA256.HashData(Enrollment), 0, 16);
+}
+
+/// <summary>All that an admitted host needs to start.</summary>
+internal sealed record Welcome(MemberState State, ClusterSecrets Secrets, byte[] MasterKeys);
+
+/// <summary>What a member tells another one.</summary>
+/// <param name="Node">Its node number.</param>
+/// <param name="Definition">Its copy of the definition.</param>
+/// <param name="IsReady">True while it serves.</param>
+/// <param name="WantsRestart">True while it waits for its turn to restart.</param>
+/// <param name="OwnRoot">Its root key, unless it takes that from the other hosts.</param>
+internal sealed record MemberReport(uint Node, ClusterDefinition Definition, bool IsReady, bool WantsRestart, RootKey? OwnRoot)
+{
+    /// <summary>The root key on which the hosts that have their own agree; null while it is being changed.</summary>
+    public static RootKey? CommonRoot(IEnumerable<MemberReport> reports)
+        => reports.Select(report => report.OwnRoot).OfType<RootKey>().DistinctBy(root => (root.Id, root.Secret)).ToArray()
+            is [var only] ? only : null;
+
+    /// <summary>Nodes restart in the order of their numbers, and only while all others serve.</summary>
+    public static bool IsTurnOf(uint node, ClusterDefinition definition, IReadOnlyList<MemberReport> reports)
+        => definition.Members.Where(other => other.Node != node).All(other => reports.Any(
+            report => report.Node == other.Node && report.IsReady && !(report.WantsRestart && report.Node < node)));
+}
+
+/// <summary>An application, or a member's copy of the definition.</summary>
+internal sealed record PeerRequest(Applicant? Applicant = null, ClusterDefinition? Definition = null);
+
+/// <summary>The outcome of a request.</summary>
+/// <param name="Problem">Why it did not succeed.</param>
+/// <param name="IsFinal">True if a member has refused it, and repeating it will not help.</param>
+/// <param name="Empty">From a host that also waits to form the cluster.</param>
+/// <param name="Welcome">For an admitted applicant.</param>
+/// <param name="Report">For a member.</param>
+internal sealed record PeerResponse(
+    string? Problem = null, bool IsFinal = false, Applicant? Empty = null, Welcome? Welcome = null, MemberReport? Report = null);

@@ -1,0 +1,72 @@
+using System.Text;
+using Predastore.Host.Config;
+using Predastore.Host.Standalone;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.SharedSettings;
+
+namespace Predastore.Host.Formation;
+
+/// <summary>
+/// The settings that all members share. A setting that names a file could make a node send its master key to a server, or overwrite
+/// it. So such a change needs a proof that only a member host can compute, and the S3 root key is not enough.
+/// </summary>
+/// <param name="Toml">As in the file of <c>s3d server --config</c>.</param>
+/// <param name="Source">Relative paths are resolved beside this path.</param>
+/// <param name="Revision">Random, and new after each change.</param>
+internal sealed record SharedSettings(string Toml, string Source, string Revision)
+{
+    private const int BytesMax = 16 << 10;
+
+    /// <summary>The settings of the host that founds a cluster.</summary>
+    public static SharedSettings Of(ServerSettings settings)
+    {
+        string source = Path.GetFullPath(settings.Flags.SettingsFile ?? "settings.toml");
+        return new(settings.Flags.SettingsFile is null ? "" : ClusterFile.ReadText(source), source, NewRevision());
+    }
+
+    public static string ProofOf(SettingsChange change, ClusterSecrets secrets)
+        => secrets.Derive($"settings {change.IfRevision} {change.Path?.Length} {change.Path} {change.Toml}");
+
+    /// <summary>A cluster file with these settings, and without members.</summary>
+    /// <exception cref="ClusterFileException">The text is wrong.</exception>
+    public ClusterFile Parse(string region) => ClusterFileParser.AddSettings(StoreNote.For(1, region).ToCluster(Source, ["disk"]), Toml, Source);
+
+    /// <exception cref="AdminException">The change is wrong, or lacks its proof.</exception>
+    public SharedSettings Apply(SettingsChange change, ClusterSecrets secrets, string region)
+    {
+        if (Encoding.UTF8.GetByteCount(change.Toml) > BytesMax)
+            throw new AdminException(AdminFault.Invalid, $"The settings may have at most {BytesMax >> 10} KiB.");
+        if (change.IfRevision is not null && change.IfRevision != Revision)
+            throw new AdminException(AdminFault.Refused, "The settings have just been changed. Check them, and try again.");
+        if (change.Proof is not null && (change.IfRevision is null || !Scram.AreEqual(change.Proof, ProofOf(change, secrets))))
+            throw new AdminException(AdminFault.Refused, "The directory of --data-dir belongs to another cluster.");
+        SharedSettings next = this with { Toml = change.Toml, Source = change.Proof is null ? Source : change.Path ?? Source };
+        try
+        {
+            string? guarded = Guarded(next.Parse(region)).Except(Guarded(Parse(region))).Select(one => one.Name).FirstOrDefault();
+            if (guarded is not null && change.Proof is null)
+            {
+                throw new AdminException(AdminFault.Refused, $"A change of {guarded} gives access to the files of the hosts. "
+                    + "Run the command on a member host, and add --data-dir DIR.");
+            }
+        }
+        catch (ClusterFileException wrong)
+        {
+            throw new AdminException(AdminFault.Invalid, wrong.Message);
+        }
+
+        return next == this ? this : next with { Revision = NewRevision() };
+    }
+
+    private static string NewRevision() => Guid.NewGuid().ToString("N");
+
+    private static (string Name, object? Value)[] Guarded(ClusterFile file) =>
+    [
+        ("[s3] cert or key", file.S3.Certificate),
+        ("[s3] access_log", file.S3.AccessLog),
+        ("[s3] audit_log", file.S3.AuditLog),
+        ("[vault]", file.Vault is { } vault ? (vault, vault.Address.OriginalString) : null),
+        ("[nats]", file.Nats is { } nats ? (nats with { Servers = Array.Empty<Uri>() }, string.Join(' ', nats.Servers)) : null),
+        ("the target of [backup]", file.Backup is { } backup ? backup with { Every = default, At = default, Keep = default } : null),
+    ];
+}

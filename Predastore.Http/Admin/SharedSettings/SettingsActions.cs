@@ -1,0 +1,47 @@
+using System.Text.Json.Serialization;
+
+namespace Predastore.Http.Admin.SharedSettings;
+
+/// <summary>The shared settings of a cluster that <c>s3d server</c> formed.</summary>
+public static class SettingsActions
+{
+    public static readonly AdminContract<NoArguments, SettingsDocument> Show = new(
+        "settings/show", AdminEffect.Reads, SettingsJson.Default.NoArguments, SettingsJson.Default.SettingsDocument,
+        "Show the shared settings of a cluster without a cluster file.");
+
+    public static readonly AdminContract<SettingsChange, SettingsDocument> Set = new(
+        "settings/set", AdminEffect.Changes, SettingsJson.Default.SettingsChange, SettingsJson.Default.SettingsDocument,
+        "Replace the shared settings. The nodes restart one at a time to apply them.");
+
+    public static readonly AdminContract<SavedKeys, SavedKeys> ConfirmSaved = new(
+        "master-key/confirm-saved", AdminEffect.Changes, SettingsJson.Default.SavedKeys, SettingsJson.Default.SavedKeys,
+        "Confirm that a copy of the master key exists outside the cluster, which ends the reminder in the status.");
+}
+
+/// <summary>The shared settings.</summary>
+/// <param name="Toml">The tables [s3], [metrics], [backup], [nats] and [vault] of a cluster file.</param>
+/// <param name="Revision">Identifies these settings. Each change gets a new one.</param>
+public sealed record SettingsDocument(string Toml, string Revision);
+
+/// <summary>The request of <c>settings/set</c>.</summary>
+/// <param name="Toml">All settings, at most 16 KiB.</param>
+/// <param name="IfRevision">Refuse the change unless the current settings have this revision.</param>
+/// <param name="Proof">
+/// Proves access to a data directory. Only a change of file paths, or of the servers that receive secrets, needs it.
+/// </param>
+/// <param name="Path">With a proof: the absolute path of the settings file, beside which relative paths are resolved.</param>
+public sealed record SettingsChange(
+    [property: JsonRequired] string Toml, string? IfRevision = null, string? Proof = null, string? Path = null);
+
+/// <summary>Master keys that are saved outside the cluster.</summary>
+/// <param name="Keys">Their IDs.</param>
+public sealed record SavedKeys([property: JsonRequired] IReadOnlyList<string> Keys);
+
+/// <summary>The JSON form of the requests and responses of the settings actions.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true, RespectNullableAnnotations = true)]
+[JsonSerializable(typeof(NoArguments))]
+[JsonSerializable(typeof(SettingsDocument))]
+[JsonSerializable(typeof(SettingsChange))]
+[JsonSerializable(typeof(SavedKeys))]
+public sealed partial class SettingsJson : JsonSerializerContext;
