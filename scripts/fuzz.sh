@@ -12,7 +12,7 @@ each=${1:-60}
 [[ $each =~ ^[0-9]+$ && $each -gt 0 ]] || die "usage: scripts/fuzz.sh [SECONDS-EACH] [TARGET]"
 [[ -z ${PREDASTORE_FUZZ_INPUTS:-} ]] || each=0
 require_dotnet
-for project in Http Actors; do
+for project in Http Actors Host; do
   PREDASTORE_EXPLORE=1 PREDASTORE_FUZZ_SECONDS=$each dotnet test "$ROOT/tests/Predastore.$project.Tests" -c Release \
     --filter "FullyQualifiedName~Fuzz.FuzzSpecs.${2:-}" --logger "console;verbosity=detailed"
 done

@@ -40,7 +40,7 @@ internal sealed class RemoteBackupSource(StatusTarget cluster, string? clusterFi
     public async Task<CapturedMetadata> CaptureAsync(CancellationToken cancel)
     {
         Status = await new StatusClient(context.Time).GetAsync(cluster, cancel);
-        byte[] text = clusterFile is null ? [] : await File.ReadAllBytesAsync(clusterFile, cancel);
+        byte[] text = clusterFile is null ? await GeneratedFileAsync(cancel) : await File.ReadAllBytesAsync(clusterFile, cancel);
         DateTimeOffset began = context.Time.GetUtcNow();
         FileStream file = PrivateFile.CreateTemporary();
         try
@@ -62,7 +62,7 @@ internal sealed class RemoteBackupSource(StatusTarget cluster, string? clusterFi
         {
             return await DeriveKeyAsync(_session, new BackupKeyRequest(salt), cancel);
         }
-        catch (StartupException error) when (error.Message.Contains("There is no such action", StringComparison.Ordinal))
+        catch (StartupException error) when (IsOlderNode(error))
         {
             throw new StartupException(
                 "the nodes' version does not support repositories; upgrade them, or back up with --out", ExitCode.Refused);
@@ -77,4 +77,19 @@ internal sealed class RemoteBackupSource(StatusTarget cluster, string? clusterFi
     }
 
     public void Dispose() => _session.Dispose();
+
+    private static bool IsOlderNode(StartupException error)
+        => error.Message.Contains("There is no such action", StringComparison.Ordinal);
+
+    private async Task<byte[]> GeneratedFileAsync(CancellationToken cancel)
+    {
+        try
+        {
+            return await _session.AskAsync(BackupActions.ClusterFile, new NoArguments(), cancel);
+        }
+        catch (StartupException error) when (IsOlderNode(error))
+        {
+            return [];
+        }
+    }
 }

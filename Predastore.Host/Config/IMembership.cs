@@ -13,6 +13,9 @@ public interface IMembership
     /// <summary>False until all hosts of a new cluster have arrived.</summary>
     bool IsFormed { get; }
 
+    /// <summary>The cluster file that a backup stores, and a restore needs.</summary>
+    byte[] ExportClusterFile();
+
     /// <summary>Issues a node certificate.</summary>
     ClusterTrust IssueCertificate();
 

@@ -17,6 +17,8 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
 
     private DefinitionStore Store => new(_node!.Node.Store, member);
 
+    public byte[] ExportClusterFile() => GeneratedClusterFile.TextOf(member.State, member.Secrets);
+
     public ClusterTrust IssueCertificate() => member.Secrets.Issue(member.Node, time).Trust;
 
     public IReadOnlyList<Job> Attach(MemberNode node)

@@ -1,5 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Backups;
 using Predastore.Http.Admin.SharedSettings;
 
 namespace Predastore.Host.Operate;
@@ -16,5 +17,7 @@ internal sealed class SettingsAdmin(IMembership? membership)
         SettingsActions.Show.By(cancel => Membership.ShowSettingsAsync(cancel)),
         SettingsActions.Set.By((change, cancel) => Membership.SetSettingsAsync(change, cancel)),
         SettingsActions.ConfirmSaved.By((keys, cancel) => Membership.ConfirmSavedAsync(keys, cancel)),
+        BackupActions.ClusterFile.By(
+            (_, output, cancel) => output.WriteAsync(membership?.ExportClusterFile() ?? [], cancel).AsTask()),
     ];
 }

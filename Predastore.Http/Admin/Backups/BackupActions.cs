@@ -9,6 +9,10 @@ public static class BackupActions
         "backup/metadata", AdminEffect.Exports, NoArguments.Form,
         "Return a snapshot of the metadata.");
 
+    public static readonly AdminContract<NoArguments> ClusterFile = new(
+        "backup/cluster-file", AdminEffect.Reads, NoArguments.Form,
+        "Return the cluster file that `s3d server` generates, whose secrets are encrypted. Other stores return nothing.");
+
     public static readonly AdminContract<BackupHold> Hold = new(
         "backup/hold", AdminEffect.Reads, BackupActionJson.Default.BackupHold,
         "Keep deleted data on the disks while a backup runs. The response is empty.");

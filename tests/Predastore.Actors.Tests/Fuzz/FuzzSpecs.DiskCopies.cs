@@ -7,6 +7,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Tests.DiskCopies;
 using Predastore.Shards.Disk;
 using Xunit;
+using static Predastore.Testing.ByteFuzz;
 
 namespace Predastore.Actors.Tests.Fuzz;
 

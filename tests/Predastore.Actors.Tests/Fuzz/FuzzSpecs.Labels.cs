@@ -1,6 +1,7 @@
 using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication.S3;
+using static Predastore.Testing.ByteFuzz;
 
 namespace Predastore.Actors.Tests.Fuzz;
 

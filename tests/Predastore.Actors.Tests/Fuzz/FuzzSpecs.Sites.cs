@@ -7,6 +7,7 @@ using Predastore.Actors.Sites;
 using Predastore.Actors.Tests.Sites;
 using Predastore.Testing;
 using Kind = Predastore.Actors.Metadata.SiteCall.CallOneofCase;
+using static Predastore.Testing.ByteFuzz;
 
 namespace Predastore.Actors.Tests.Fuzz;
 

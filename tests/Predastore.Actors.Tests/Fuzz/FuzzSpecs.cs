@@ -1,13 +1,12 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using CsCheck;
 using Google.Protobuf;
 using Predastore.Actors.Backups.Repositories;
 using Predastore.Actors.Tests.Backups;
 using Predastore.Shards.Disk;
-using Predastore.Testing;
 using Xunit;
+using static Predastore.Testing.ByteFuzz;
 
 namespace Predastore.Actors.Tests.Fuzz;
 
@@ -17,14 +16,6 @@ namespace Predastore.Actors.Tests.Fuzz;
 /// </summary>
 public sealed partial class FuzzSpecs
 {
-    private static readonly int Seconds = int.TryParse(
-        Environment.GetEnvironmentVariable("PREDASTORE_FUZZ_SECONDS"), out int time) ? time : 0;
-    private static readonly int Inputs = int.TryParse(Environment.GetEnvironmentVariable("PREDASTORE_FUZZ_INPUTS"), out int count)
-        ? count
-        : 1_000;
-    private static readonly byte[][] Numbers =
-        [[0, 0, 0, 0], [255, 255, 255, 255], [127, 255, 255, 255], [128, 0, 0, 0], [0, 1, 0, 0], "../"u8.ToArray()];
-
     [Fact]
     public Task Repository_manifest_should_name_only_its_own_files_or_be_refused()
     {
@@ -122,31 +113,5 @@ public sealed partial class FuzzSpecs
         foreach (TableRow row in rows)
             row.WriteTo(block);
         return block.WrittenSpan.ToArray();
-    }
-
-    // The input is what is in order, with up to three places cut out, repeated, or written over.
-    private static async Task FuzzAsync(byte[] valid, Func<byte[], Task<bool>> accepts)
-    {
-        Gen<byte[]> pieces = Gen.OneOf(Gen.Int[0, Numbers.Length - 1].Select(at => Numbers[at]), Gen.Byte.Array[1, 4]);
-        Gen<byte[]> inputs = Gen.Select(Gen.Int[0, 4], Gen.Int[0, 100_000], pieces)
-            .Array[1, 3].Select(edits => edits.Aggregate(valid, (bytes, one) =>
-        {
-            int at = one.Item2 % (bytes.Length + 1), end = Math.Min(bytes.Length, at + one.Item3.Length);
-            return [.. bytes[..at], .. one.Item1 switch { 0 => [], 1 => [.. bytes[at..end], .. bytes[at..end]], _ => one.Item3 },
-                .. bytes[end..]];
-        }));
-        HashSet<bool> outcomes = [];
-        await inputs.Seeded().SampleAsync(async bytes =>
-        {
-            try
-            {
-                outcomes.Add(await accepts(bytes));
-            }
-            catch (InvalidDataException)
-            {
-                outcomes.Add(false);
-            }
-        }, iter: Seconds > 0 ? -1 : Inputs, time: Seconds > 0 ? Seconds : -1, threads: 1);
-        Assert.Equal(2, outcomes.Count);
     }
 }

@@ -12,15 +12,11 @@ public sealed class ClusterTutorialSpecs(ITestOutputHelper output)
         using var network = LoopbackNetwork.Claim();
         using var page = new PageRunner("cluster-tutorial.md", output);
         await page.RequireAwsCliAsync();
-        for (int node = 1; node <= 3; node++)
-            page.Replacements[$"127.0.0.1{node}"] = network.Host(node);
+        page.Replacements["127.0.0.1"] = network.Host(1);
         page.Varying.Add(@"leader is node \d");
 
-        await page.RunAsync("s3d setup");
-        // QUIC binds its port on all addresses, so other tests would collide with the default data ports.
-        string ports = string.Concat(Enumerable.Range(1, 3).Select(node => $"s/= {9990 + node}$/= {network.DataPort(node)}/;"));
-        await page.TypeAsync($"sed -i '{ports}' cluster/cluster.toml");
         await page.RunAsync("start_node 1");
+        await page.RunAsync("confirm-saved");
         await page.RunAsync("aws s3 mb");
         await page.RepeatAsync("s3d status");
 

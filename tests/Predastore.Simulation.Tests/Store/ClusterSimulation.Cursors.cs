@@ -10,6 +10,7 @@ internal sealed partial class ClusterSimulation
 
     // In the order of the log.
     private readonly List<string> _cursors = [""];
+    private readonly DefinitionClients _definitions = new();
     private string _cursorAcknowledged = "";
 
     private async Task WalkerAsync()
@@ -21,6 +22,8 @@ internal sealed partial class ClusterSimulation
             if (gates.Length == 0 || !_working)
                 continue;
             SimProcess gate = _workRandom.Pick(gates);
+            if (gate.Store.FeatureLevel >= Feature.ClusterDefinition)
+                _ = GuardAsync(Task.WhenAll(_definitions.JoinAsync(gate), _definitions.JoinAsync(gates[0])));
             await Task.WhenAny(GuardAsync(MoveCursorAsync(gate, $"step {step}")), gate.Died.Task, Clock.DelayAsync(ClientMsMax));
         }
     }

@@ -46,6 +46,8 @@ internal sealed partial class ClusterSimulation
         CommandResult answer = CommandResult.Parser.ParseFrom(result);
         if (command.UpdateBucket is { HasIfGeneration: true })
             CheckBucketGeneration(command, answer);
+        if (command.SetDefinition is { } definition && answer.Code == ResultCode.ResultOk)
+            _definitions.CheckApplied(definition.Row, _level);
         if (command.SetJobCursor is { } cursor)
             CheckCursor(cursor, answer);
         if (command.RegisterStorage is { } disk)

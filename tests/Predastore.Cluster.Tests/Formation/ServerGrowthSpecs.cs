@@ -1,0 +1,103 @@
+using Predastore.Cluster.Tests.Growing;
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Formation;
+
+/// <summary>The life of a cluster without a cluster file: growth from one server, settings, removal and restore.</summary>
+public sealed class ServerGrowthSpecs : IDisposable
+{
+    private readonly ServerHosts _hosts = new();
+    private readonly LedgerLoad _load;
+
+    public ServerGrowthSpecs(ITestOutputHelper output) => _load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+
+    [Fact]
+    public async Task Single_server_should_grow_keep_its_settings_and_change_them_through_the_api()
+    {
+        string settings = _hosts.PathOf("settings.toml");
+        File.WriteAllText(settings, "[backup]\nrepository = \"backups\"\nevery = \"6h\"\n");
+        _hosts.Start(1, [_hosts.Data(1), "--config", settings]);
+        await _hosts.ReadyAsync(1);
+        _load.Use(_hosts.Client(1));
+        await _load.DuringAsync(() => _load.AckedAsync(20));
+        await _hosts[1].TerminateAsync();
+        _hosts.Start(
+            1, [_hosts.Data(1), "--config", settings, "--advertise", _hosts.Address(1)],
+            new(_hosts.Variables) { ["S3D_CORS_ORIGINS"] = "off" });
+        foreach (int host in new[] { 2, 3 })
+        {
+            await _hosts.ReadyAsync(host - 1);
+            string token = await _hosts.RunAsync("token", _hosts.Data(1));
+            _hosts.Start(host, [_hosts.Data(host), "--join", _hosts.Url(1), "--token", token], variables: []);
+        }
+
+        await _hosts.SettledAsync(3, nodes: 3);
+        Assert.Contains("21600", await _hosts.AdminAsync(3, "backup", "status", "--json"));
+        string shared = await _hosts.AdminAsync(3, "settings", "show");
+        //CORS
+
+        File.WriteAllText(settings, shared.Replace("6h", "2h"));
+        await _hosts.AdminAsync(2, "settings", "set", "--file", settings);
+        await _hosts.SettledAsync(3, nodes: 3);
+        Assert.Contains("7200", await _hosts.AdminAsync(3, "backup", "status", "--json"));
+
+        await _hosts.StatusAsync(3, status => status.Warnings.Any(warning => warning.Contains("confirm-saved")));
+        File.Copy(_hosts.Own(2, "master.key"), _hosts.PathOf("saved.key"));
+        await _hosts.AdminAsync(3, "master-key", "confirm-saved", "--file", _hosts.PathOf("saved.key"));
+        await _hosts.StatusAsync(3, status => status.Warnings.Count == 0);
+        string audit = await _hosts.AdminAsync(3, "audit", "--json");
+        Assert.All(["join cluster", "settings/set", "master-key/confirm-saved"], action => Assert.Contains(action, audit));
+
+        // Settings that no node can start with must not stop the cluster.
+        File.WriteAllText(settings, "[s3]\ncert = \"missing.crt\"\nkey = \"missing.key\"\n");
+        string[] set = ["admin", "settings", "set", "--file", settings, "--endpoint", _hosts.Url(1)];
+        Assert.Contains("--data-dir", (await S3dProcess.RunAsync(set, _hosts.Variables)).Error);
+        await _hosts.RunAsync([.. set, "--data-dir", _hosts.Data(2)]);
+        await _hosts.StatusAsync(
+            3, status => status.Health == "ok" && status.Warnings.Count(warning => warning.Contains("previous settings")) == 3);
+
+        await _hosts[1].KillAsync();
+        _load.Use(_hosts.Client(2), _hosts.Client(3));
+        await _load.DuringAsync(() => _load.AckedAsync(5));
+        await _load.CheckAsync("without the first server");
+    }
+
+    [Fact]
+    public async Task Backup_should_restore_a_cluster_on_other_hosts_and_leave_the_original_alone()
+    {
+        string file = _hosts.PathOf("cluster.toml"), key = _hosts.Own(1, "master.key");
+        Array.ForEach([1, 2], host => _hosts.Start(host, _hosts.Line(1, 2)));
+        await _hosts.ReadyAsync(1, 2);
+        _load.Use(_hosts.Client(1));
+        await _load.DuringAsync(() => _load.AckedAsync(20));
+        await _hosts.AdminAsync(1, "backup", "--repository", _hosts.PathOf("backups"));
+
+        string[] from = ["--from", _hosts.PathOf("backups"), "--encryption-key-file", key];
+        await _hosts.RunAsync(["restore", "cluster-file", .. from, "--out", file]);
+        foreach (int node in new[] { 1, 2 })
+        {
+            File.WriteAllText(file, File.ReadAllText(file)
+                .Replace(_hosts.Address(node), _hosts.Address(node + 4)).Replace(_hosts.Data(node), _hosts.Data(node + 4)));
+        }
+
+        foreach (int node in new[] { 1, 2 })
+        {
+            await _hosts.RunAsync(["restore", "node", .. from, "--config", file, "--node", $"{node}", "--yes"]);
+            _hosts.Start(node + 4, [.. _hosts.Line(5, 6), "--encryption-key-file", key]);
+        }
+
+        await _hosts.ReadyAsync(5, 6);
+        await _hosts.StatusAsync(6, status => !status.Warnings.Any(warning => warning.Contains("joining")));
+        _load.Use(_hosts.Client(5), _hosts.Client(6));
+        await _load.CheckAsync("restored");
+        Assert.DoesNotContain(_hosts.Address(5), File.ReadAllText(_hosts.Own(2, "cluster.toml")));
+        await _hosts.SettledAsync(1, nodes: 2);
+    }
+
+    public void Dispose()
+    {
+        _load.Dispose();
+        _hosts.Dispose();
+    }
+}

@@ -1,0 +1,87 @@
+using Predastore.Host.Config;
+using Predastore.Host.Formation;
+using static Predastore.Host.Tests.Formation.TestMembers;
+
+namespace Predastore.Host.Tests.Formation;
+
+public sealed class DefinitionSpecs
+{
+    private static readonly DateTimeOffset Now = DateTimeOffset.FromUnixTimeSeconds(1_800_000_000);
+
+    private readonly ClusterDefinition _three = Cluster("a", "b", "c");
+    private readonly JoinToken _token = JoinToken.Issue(ClusterSecrets.Create(), "id", Now.AddHours(1));
+
+    [Fact]
+    public void Token_should_admit_one_host_until_it_expires_and_let_only_that_host_repeat()
+    {
+        Applicant fourth = TestMembers.Host("d");
+        ClusterDefinition four = AdmissionRules.Admit(_three, fourth, _token, Now);
+
+        Assert.Equal(4u, four.At("d")!.Node);
+        Assert.True(four.IsSameAs(AdmissionRules.Admit(four, fourth, _token, Now)));
+        Assert.Contains("already used", Refusal(four, TestMembers.Host("e"), Now));
+        Assert.Contains("already used", Refusal(four, TestMembers.Host("d"), Now));
+        Assert.Contains("already used", Refusal(four.Remove(4), fourth, Now));
+        Assert.Contains("expired", Refusal(_three, fourth, _token.Expires));
+    }
+
+    [Fact]
+    public void Host_that_does_not_fit_should_be_refused()
+    {
+        Assert.Contains("as many directories", Refusal(_three, TestMembers.Host("b") with { Directories = ["/x", "/y"] }, Now));
+        Assert.Contains("data of another node", Refusal(_three, TestMembers.Host("d") with { DataOf = Guid.NewGuid() }, Now));
+        Assert.Contains("its own machine", Refusal(_three, TestMembers.Host("127.0.0.1"), Now));
+    }
+
+    [Fact]
+    public void Removed_host_should_pass_on_its_replica_but_not_its_numbers()
+    {
+        ClusterDefinition later = Cluster("a", "b", "c", "d").Remove(3).Add("e", ["/x", "/y"], "").Remove(5).Add("f", ["/x"], "");
+
+        Assert.Equal([(1u, true), (2u, true), (4u, true), (6u, false)], later.Members.Select(one => (one.Node, one.HasReplica)));
+        Assert.Equal([7u], later.At("f")!.Disks);
+    }
+
+    [Fact]
+    public void Merge_should_keep_the_newest_members_and_every_new_address()
+    {
+        ClusterDefinition older = _three.Moved(1, "x"), newer = _three.Remove(3).Moved(2, "y") with { Version = 5 };
+
+        Assert.Equal(["x", "y"], older.Merge(newer).Members.Select(one => one.Location.Host));
+        Assert.True(older.Merge(newer).IsSameAs(newer.Merge(older)));
+        Assert.Same(older, older.Merge(newer with { Id = "a restored copy" }));
+    }
+
+    [Fact]
+    public void Hosts_that_swap_addresses_should_never_share_one()
+    {
+        ClusterDefinition half = _three.Moved(1, "b"), done = half.Moved(2, "a");
+
+        Assert.Equal(["b", "node-2.invalid", "c"], half.Members.Select(half.HostOf));
+        Assert.Equal(["b", "a", "c"], done.Members.Select(done.HostOf));
+    }
+
+    [Fact]
+    public void Node_should_restart_only_after_lower_nodes_and_while_all_others_serve()
+    {
+        MemberReport first = new(1, _three, true, false, null), third = new(3, _three, true, true, null);
+
+        Assert.True(MemberReport.IsTurnOf(2, _three, [first, third]));
+        Assert.False(MemberReport.IsTurnOf(2, _three, [first]));
+        Assert.False(MemberReport.IsTurnOf(2, _three, [first with { WantsRestart = true }, third]));
+        Assert.False(MemberReport.IsTurnOf(2, _three, [first, third with { IsReady = false }]));
+    }
+
+    [Theory]
+    [InlineData("http://h{1...3}/data /other", "is not a URL")]
+    [InlineData("http://h{1...3}", "is not a URL")]
+    [InlineData("http://localhost:900{1...3}/data", "differ in scheme or port")]
+    [InlineData("http://h/data{1...4}", "only host")]
+    [InlineData("http://h{1...2}/data http://H1/data", "twice")]
+    [InlineData("http://h{1...9999}/d{1...9999}", "at most")]
+    public void Host_list_that_is_no_cluster_should_be_refused(string line, string reason)
+        => Assert.Contains(reason, Assert.Throws<StartupException>(() => HostList.Parse(line.Split(' '))).Message);
+
+    private string Refusal(ClusterDefinition definition, Applicant applicant, DateTimeOffset now)
+        => Assert.Throws<StartupException>(() => AdmissionRules.Admit(definition, applicant, _token, now)).Message;
+}

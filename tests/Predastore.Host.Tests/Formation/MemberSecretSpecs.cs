@@ -1,0 +1,87 @@
+using System.Text;
+using Microsoft.Extensions.Time.Testing;
+using Predastore.Host.Config;
+using Predastore.Host.Formation;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.SharedSettings;
+using Predastore.Shards.Transport;
+using Predastore.Testing;
+
+namespace Predastore.Host.Tests.Formation;
+
+public sealed class MemberSecretSpecs
+{
+    private static readonly byte[] First = [.. Enumerable.Repeat((byte)1, 32)], Second = [.. Enumerable.Repeat((byte)2, 32)];
+
+    private readonly ClusterSecrets _secrets = ClusterSecrets.Create() with { Root = new RootKey("root", "root-password", "") };
+
+    [Fact]
+    public void Scram_should_match_the_example_of_rfc_7677()
+    {
+        const string Nonce = "rOprNGfwEbeRWgbNEkqO", Nonces = Nonce + "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
+        var scram = new Scram("user", "pencil", Convert.FromBase64String("W22ZaJ0SNY7soEsUEjb6gQ=="), 4096);
+
+        Assert.Equal(
+            ($"c=biws,r={Nonces},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=", "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="),
+            scram.Finals(Nonce, Nonces, "n,,"u8.ToArray()));
+    }
+
+    [Fact]
+    public void Node_certificate_should_be_renewed_beyond_the_life_of_the_first_ca_certificate()
+    {
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        using ClusterTrust own = _secrets.Issue(1, time).Trust;
+        time.Advance(TimeSpan.FromDays(4000));
+        using ClusterTrust peer = _secrets.Issue(2, time).Trust;
+        Assert.False(peer.TryValidatePeer(own.Certificate, 1, out _, out _));
+
+        time.Advance(TimeSpan.FromDays(10));
+        MemberUpkeep.Renew(own, _secrets, time);
+        Assert.True(peer.TryValidatePeer(own.Certificate, 1, out _, out string reason), reason);
+        Assert.True(own.TryValidatePeer(peer.Certificate, 2, out _, out reason), reason);
+    }
+
+    /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden member file.</summary>
+    [Fact]
+    public void Member_file_of_level_4_should_open_with_either_master_key_and_no_other()
+    {
+        ClusterDefinition three = TestMembers.Cluster("a", "b", "c") with { SpentTokens = [new("t", "e")], SavedKeys = ["k"] };
+        byte[] fresh = new MemberState(2, three) { Secrets = _secrets.Encrypt([.. First, .. Second]) }.Encode();
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+            File.WriteAllBytes(Path.Combine(folder, "member-level-4"), fresh);
+        byte[] golden = File.ReadAllBytes(Path.Combine(Repository.Root, "tests", "Predastore.Host.Tests", "golden", "member-level-4"));
+
+        Assert.All([fresh, golden], file =>
+        {
+            MemberState state = MemberState.TryDecode(file)!;
+            Assert.Equal(("b", "t"), (state.Definition.Find(state.Node)!.Location.Host, state.Definition.SpentTokens[0].Id));
+            Assert.All([First, Second], key => Assert.Equal(_secrets.Root, ClusterSecrets.Decrypt(state.Secrets, key)?.Root));
+            Assert.Null(ClusterSecrets.Decrypt(state.Secrets, new byte[32]));
+            Assert.DoesNotContain("root-password", Encoding.Latin1.GetString([.. file, .. state.Secrets[0]]));
+        });
+    }
+
+    [Theory]
+    [InlineData("[s3]\naccess_log = \"../master.key\"")]
+    [InlineData("[s3]\naudit_log = \"../master.key\"")]
+    [InlineData("[s3]\ncert = \"a\"\nkey = \"b\"")]
+    [InlineData("[vault]\naddress = \"https://vault.example.com\"\ntoken_file = \"/data/_predastore/master.key\"")]
+    [InlineData("[nats]\nurl = \"tls://nats.example.com\"\naccess_key_id = \"root\"\nsecret_file = \"/proc/self/environ\"")]
+    [InlineData("[backup]\nrepository = \"/data\"")]
+    public void Setting_that_names_a_file_should_need_a_fresh_proof_of_a_member_host(string toml)
+    {
+        var settings = new SharedSettings("", "/etc/settings.toml", "first");
+        var change = new SettingsChange(toml, "first");
+        SettingsChange proved = change with { Proof = SharedSettings.ProofOf(change, _secrets) };
+
+        SharedSettings changed = settings.Apply(proved, _secrets, "us-east-1");
+        Assert.Contains("--data-dir DIR", Refusal(settings, change));
+        Assert.Contains("another cluster", Refusal(settings, proved with { Path = "/data/x" }));
+        Assert.Contains("just been changed", Refusal(changed, proved));
+        var harmless = new SettingsChange($"{toml}\n[metrics]\nbuckets = 5", Path: "/data/x");
+        Assert.Equal(settings.Source, changed.Apply(harmless, _secrets, "us-east-1").Source);
+    }
+
+    private string Refusal(SharedSettings settings, SettingsChange change)
+        => Assert.Throws<AdminException>(() => settings.Apply(change, _secrets, "us-east-1")).Message;
+}

@@ -1,0 +1,61 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using Predastore.Host.Formation;
+using Predastore.Shards.Transport;
+
+namespace Predastore.Host.Tests.Formation;
+
+/// <summary>Only a host with the right credential, and with a direct TLS connection, gets a request through.</summary>
+public sealed class PeerChannelSpecs : IPeerService
+{
+    private readonly ClusterSecrets _secrets = ClusterSecrets.Create();
+    private readonly string _prefix = $"127.9.{Random.Shared.Next(256)}.";
+    private readonly JoinToken _token;
+    private int _requests;
+
+    public PeerChannelSpecs() => _token = JoinToken.Issue(_secrets, "id", DateTimeOffset.UtcNow);
+
+    [Fact]
+    public async Task Token_should_work_only_with_its_own_expiry_secret_and_ca()
+    {
+        await using PeerListener listener = await PeerListener.StartAsync(_prefix + 1, this, _secrets, default);
+
+        Assert.Contains("did not issue", await AskAsync(_token with { Id = _token.Id.Replace("s3d1-", "s3d1-1") }));
+        Assert.Contains("does not belong", await AskAsync(_token with { Pin = ClusterSecrets.Create().Pin() }));
+        Assert.Equal(0, _requests);
+        Assert.Equal("served", await AskAsync(_token));
+
+        async Task<string?> AskAsync(JoinToken token)
+            => (await new PeerClient(token.Credential(), token.Pin).AskAsync(_prefix + 1, new(), default)).Problem;
+    }
+
+    [Fact]
+    public async Task Proxy_that_terminates_tls_should_get_no_request_through()
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        await using PeerListener listener = await PeerListener.StartAsync(_prefix + 1, this, _secrets, limit.Token);
+        using Socket proxy = TcpPorts.Listen(new IPEndPoint(IPAddress.Parse(_prefix + 2), PeerFrames.Port));
+        using ClusterTrust other = ClusterSecrets.Create().Issue(0, TimeProvider.System).Trust;
+        Task<PeerResponse> asked = new PeerClient(_token.Credential()).AskAsync(_prefix + 2, new(), limit.Token);
+
+        await using var front = new SslStream(new NetworkStream(await proxy.AcceptAsync(limit.Token), ownsSocket: true));
+        await front.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificate = other.Certificate }, limit.Token);
+        using var tcp = new TcpClient(_prefix + 1, PeerFrames.Port);
+        await using var back = new SslStream(tcp.GetStream(), false, (_, certificate, _, _) => certificate is not null);
+        await back.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = "any" }, limit.Token);
+        _ = Task.WhenAll(front.CopyToAsync(back, limit.Token), back.CopyToAsync(front, limit.Token));
+
+        Assert.Contains("did not issue", (await asked).Problem);
+        Assert.Equal(0, _requests);
+    }
+
+    (Scram? Credential, string Refusal) IPeerService.CredentialOf(string user)
+        => (JoinToken.OfId(user, _secrets, "id")?.Credential(), "no token");
+
+    Task<PeerResponse> IPeerService.RespondAsync(string user, PeerRequest request, CancellationToken cancel)
+    {
+        _requests++;
+        return Task.FromResult(new PeerResponse("served"));
+    }
+}

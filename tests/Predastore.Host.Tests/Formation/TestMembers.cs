@@ -1,0 +1,16 @@
+using System.Security.Cryptography;
+using Predastore.Host.Formation;
+
+namespace Predastore.Host.Tests.Formation;
+
+internal static class TestMembers
+{
+    public static Applicant Host(string name, params string[] list)
+        => new(name, ["/data"], RandomNumberGenerator.GetBytes(32), list, null, null);
+
+    public static ClusterDefinition Cluster(params string[] hosts) => AdmissionRules.Found(
+        "id", hosts.Select(host => Host(host)), "us-east-1", new SharedSettings("", "/etc/settings.toml", "first"));
+
+    public static ClusterDefinition Moved(this ClusterDefinition definition, uint node, string host)
+        => definition.Relocate(node, definition.Find(node)!.Location with { Host = host });
+}
