@@ -6,31 +6,37 @@ namespace Predastore.Shards;
 public static class DurationText
 {
     /// <summary>The syntax, for error messages.</summary>
-    public const string Syntax = "one number with ms, s, m, h or d, like 100ms, 1.5s, 90m or 4h";
+    public const string Syntax = "a number with ms, s, m, h or d, like 100ms, 1.5s, 4h or 1h30m";
 
     // Any date of today minus this is still a valid date.
     private const long TicksMax = 100_000 * TimeSpan.TicksPerDay;
 
     private const NumberStyles Number = NumberStyles.Integer | NumberStyles.AllowDecimalPoint;
 
-    /// <summary>Parses a number that is not negative, followed by its unit. Each caller checks its own range.</summary>
+    private const string UnitLetters = "mshd";
+
+    /// <summary>Parses numbers with their units, the largest unit first. Each caller checks its own range.</summary>
     public static bool TryParse(string text, out TimeSpan duration)
     {
         duration = default;
-        string digits = text.TrimEnd('m', 's', 'h', 'd');
-        long unitTicks = text[digits.Length..] switch
+        long ticks = 0, previousUnitTicks = long.MaxValue;
+        ReadOnlySpan<char> rest = text;
+        do
         {
-            "ms" => TimeSpan.TicksPerMillisecond,
-            "s" => TimeSpan.TicksPerSecond,
-            "m" => TimeSpan.TicksPerMinute,
-            "h" => TimeSpan.TicksPerHour,
-            "d" => TimeSpan.TicksPerDay,
-            _ => 0,
-        };
-        if (unitTicks == 0 || !decimal.TryParse(digits, Number, CultureInfo.InvariantCulture, out decimal count)
-            || count < 0 || count > TicksMax / unitTicks)
-            return false;
-        duration = TimeSpan.FromTicks((long)(count * unitTicks));
+            int unitAt = rest.IndexOfAny(UnitLetters);
+            if (unitAt < 0 || !decimal.TryParse(rest[..unitAt], Number, CultureInfo.InvariantCulture, out decimal count))
+                return false;
+            ReadOnlySpan<char> next = rest[unitAt..].TrimStart(UnitLetters);
+            long unitTicks = TicksOf(rest[unitAt..^next.Length]);
+            if (unitTicks == 0 || unitTicks >= previousUnitTicks || decimal.IsNegative(count)
+                || count > (TicksMax - ticks) / unitTicks)
+                return false;
+            ticks += (long)(count * unitTicks);
+            previousUnitTicks = unitTicks;
+            rest = next;
+        }
+        while (!rest.IsEmpty);
+        duration = TimeSpan.FromTicks(ticks);
         return true;
     }
 
@@ -41,5 +47,15 @@ public static class DurationText
         < 2 * TimeSpan.SecondsPerHour => Plural.Count(seconds / TimeSpan.SecondsPerMinute, "minute"),
         < 2 * TimeSpan.SecondsPerDay => Plural.Count(seconds / TimeSpan.SecondsPerHour, "hour"),
         _ => Plural.Count(seconds / TimeSpan.SecondsPerDay, "day"),
+    };
+
+    private static long TicksOf(ReadOnlySpan<char> unit) => unit switch
+    {
+        "ms" => TimeSpan.TicksPerMillisecond,
+        "s" => TimeSpan.TicksPerSecond,
+        "m" => TimeSpan.TicksPerMinute,
+        "h" => TimeSpan.TicksPerHour,
+        "d" => TimeSpan.TicksPerDay,
+        _ => 0,
     };
 }

@@ -1,9 +1,10 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace Predastore.Shards;
 
 /// <summary>Points in time as operators write and read them. Whatever is printed can be given back to a flag.</summary>
-public static class TimeText
+public static partial class TimeText
 {
     /// <summary>The syntax, for error messages.</summary>
     public const string Syntax = "a time like 2027-01-31T12:00Z";
@@ -44,7 +45,18 @@ public static class TimeText
             return true;
         }
 
-        return TryParse(text, out time)
-            || DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time);
+        return TryParse(text, out time) || (!IsAmbiguous(text)
+            && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time));
     }
+
+    // 01.12.2026 is in January or in December, depending on the country.
+    private static bool IsAmbiguous(string text)
+        => ShortFirstNumber().IsMatch(TimeOfDay().Replace(text, "")) && !DateTimeFormatInfo.InvariantInfo.AbbreviatedMonthNames
+            .Any(month => month.Length > 0 && text.Contains(month, StringComparison.OrdinalIgnoreCase));
+
+    [GeneratedRegex("[0-9]{1,2}:[0-9:.]+")]
+    private static partial Regex TimeOfDay();
+
+    [GeneratedRegex("^[^0-9]*[0-9]{1,2}[^0-9]+[0-9]")]
+    private static partial Regex ShortFirstNumber();
 }

@@ -17,8 +17,9 @@ internal static class BucketStore
         // Whatever a later SDK may want to know, it must not ask the metadata service of the machine. It would also read
         // the files of the AWS tools, and end the program if one of them is malformed.
         Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
-        Environment.SetEnvironmentVariable("AWS_CONFIG_FILE", "/dev/null");
-        Environment.SetEnvironmentVariable("AWS_SHARED_CREDENTIALS_FILE", "/dev/null");
+        string empty = OperatingSystem.IsWindows() ? "NUL" : "/dev/null";
+        Environment.SetEnvironmentVariable("AWS_CONFIG_FILE", empty);
+        Environment.SetEnvironmentVariable("AWS_SHARED_CREDENTIALS_FILE", empty);
         var config = new AmazonS3Config
         {
             DefaultConfigurationMode = DefaultConfigurationMode.Standard,

@@ -80,6 +80,7 @@ internal static class CommandLine
     // The parser ends a list of values at the name of a subcommand. If that word is a directory, parse without the subcommand.
     private static ParseResult Parse(RootCommand root, string[] args)
     {
+        args = MinioServerOptions.WithServerFirst(root, args);
         ParseResult result = root.Parse(args);
         while (RestoreCommand.RemoveMistakenSubcommand(result.CommandResult))
             result = root.Parse(args);

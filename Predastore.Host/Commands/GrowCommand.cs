@@ -11,8 +11,6 @@ namespace Predastore.Host.Commands;
 /// </summary>
 internal sealed class GrowCommand(CommandContext context)
 {
-    private const int ServerPort = 9000;
-
     private readonly Option<string[]> _hosts = ListOption("--host", "HOST", "The new hosts. Each runs one node.");
 
     private readonly Option<string[]> _disks = ListOption(
@@ -45,7 +43,8 @@ internal sealed class GrowCommand(CommandContext context)
 
     private readonly Option<int?> _plain = new("--plain-port")
     {
-        Description = $"With --server: the port that keeps serving plain HTTP, or 0 for none. Default: {ServerPort}.",
+        Description = "With --server: the port that keeps serving plain HTTP, or 0 for none. "
+            + "Default: the server's port, or none if it serves HTTPS.",
         HelpName = "PORT",
     };
 
@@ -110,7 +109,8 @@ internal sealed class GrowCommand(CommandContext context)
             ?? throw UsageError("--server needs --as HOST: the name or address at which other hosts reach this machine");
         var flags =
             new ServerFlags { Folders = store, Node = new NodeFlags { EncryptionKeyFiles = result.GetValue(_masters) ?? [] } };
-        int plain = result.GetValue(_plain) ?? ServerPort;
-        return StoreHandover.PlanOf(host, ServerSettings.Read(flags, context), plain == 0 ? null : plain);
+        var settings = ServerSettings.Read(flags, ServerVariables.WithFile(context));
+        int? plain = result.GetValue(_plain) ?? StoreHandover.PlainPortOf(settings);
+        return StoreHandover.PlanOf(host, settings, plain == 0 ? null : plain);
     }
 }

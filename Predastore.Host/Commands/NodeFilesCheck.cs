@@ -75,7 +75,7 @@ internal static class NodeFilesCheck
             return file.Nodes;
         try
         {
-            var found = PemText.Certificates(PemText.Read(cert), cert);
+            var found = PemText.Chain(PemText.Read(cert), cert);
             if (!NodeName.TryRead(found[0], out uint named))
                 return [file.Nodes[0]];
             return file.Nodes.Contains(named) ? [named]

@@ -17,7 +17,7 @@ internal static class ServerCommand
         };
         Option<string?> address = Text("--address", "[HOST]:PORT", "Where S3 listens. Default: :9000 (all addresses).");
         Option<string?> console = Text(
-            "--console-address", "[HOST]:PORT", "Where the console listens, or off. Default: :9001.");
+            "--console-address", "[HOST]:PORT", "Where the console listens, or off. Default: :9001, or a free port.");
         Option<string?> cert = Text("--tls-cert", "FILE", "A certificate (PEM). With it, S3 and the console use HTTPS.");
         Option<string?> key = Text("--tls-key", "FILE", "The private key of that certificate (PEM).");
         Option<string?> certs = Text("--certs-dir", "DIR", "A directory with public.crt/private.key or tls.crt/tls.key.");
@@ -32,16 +32,22 @@ internal static class ServerCommand
         Option<bool> quiet = new("--quiet") { Description = "Do not print addresses, credentials and hints at startup." };
         Option<bool> anonymous = new("--anonymous") { Description = "Do not print the generated root credentials." };
         var command = new Command("server", "Run a single server without a cluster file. It uses plain HTTP by default, "
-            + "and takes its root credentials from S3D_ROOT_USER and S3D_ROOT_PASSWORD.")
+            + "and takes its root credentials from S3D_ROOT_USER and S3D_ROOT_PASSWORD. It also reads S3D_ADDRESS, "
+            + "S3D_CONSOLE_ADDRESS, S3D_CERTS_DIR, S3D_BUCKETS, S3D_REGION, S3D_DOMAINS, S3D_CORS_ORIGINS, S3D_PUBLIC_URL and "
+            + "S3D_PUBLIC_ACLS, and MinIO's variables, such as MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, MINIO_VOLUMES, MINIO_OPTS "
+            + "and MINIO_CONFIG_ENV_FILE.")
         {
             directories, address, console, cert, key, certs, settings, masters, quiet, anonymous,
         };
         var common = new NodeFlagOptions();
         common.AddCommonTo(command);
+        var minio = new MinioServerOptions();
+        minio.AddTo(command);
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
+            context = ServerVariables.WithFile(context);
             NodeFlags node = common.ReadCommon(result);
-            var flags = new ServerFlags
+            ServerFlags flags = minio.Read(result) with
             {
                 Folders = result.GetValue(directories) ?? [],
                 Address = result.GetValue(address),
@@ -62,7 +68,12 @@ internal static class ServerCommand
             return await RunCommand.RunAsync(context, start.Nodes, Guide, cancel);
 
             void Guide(TextWriter output)
-                => ServerGuide.Write(result.GetValue(quiet) ? TextWriter.Null : output, start, result.GetValue(anonymous));
+            {
+                if (result.GetValue(quiet))
+                    return;
+                context.Error.WriteLine(ServerGuide.ApiLine(start.Nodes[0]));
+                ServerGuide.Write(output, start, result.GetValue(anonymous));
+            }
         }));
         return command;
     }

@@ -15,16 +15,19 @@ internal static class SizeOption
     {
         Description = description,
         HelpName = "SIZE",
-        CustomParser = given => (long)Read(name, given, long.MaxValue),
+        CustomParser = given => (long)Read(name, given, given.Tokens[0].Value, long.MaxValue),
     };
 
-    /// <summary>A size that goes to the node as text.</summary>
+    /// <summary>A size per second that goes to the node as text.</summary>
     public static Option<string?> OfLimit(string name, string description) => new(name)
     {
         Description = description,
         HelpName = "N",
-        CustomParser = given => ForLimit(Read(name, given, ulong.MaxValue)),
+        CustomParser = given => ForLimit(Read(name, given, SizeOfRate(given.Tokens[0].Value), ulong.MaxValue)),
     };
+
+    /// <summary>The size in a rate: <c>10MB</c> for <c>10MB/s</c>. <c>10Mb/s</c> means bits, and stays invalid.</summary>
+    public static string SizeOfRate(string text) => text is [.., not 'b', '/', 's'] ? text[..^2] : text;
 
     /// <summary>Version 0.2.0 reads a number up to 10^12 with K, M or G, so larger sizes are rounded down to these.</summary>
     internal static string ForLimit(ulong bytes)
@@ -35,9 +38,8 @@ internal static class SizeOption
         return string.Create(CultureInfo.InvariantCulture, $"{bytes}{" KMG"[steps]}").TrimEnd();
     }
 
-    private static ulong Read(string name, ArgumentResult given, ulong max)
+    private static ulong Read(string name, ArgumentResult given, string text, ulong max)
     {
-        string text = given.Tokens[0].Value;
         if (ByteSizes.Parse(text) is { } bytes && bytes <= max)
             return bytes;
         given.AddError($"{name} must be a size of at least one byte, such as 1000000, 500GB or 1.5TiB, not '{text}'");

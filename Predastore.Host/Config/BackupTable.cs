@@ -41,6 +41,8 @@ public sealed record BackupTable(string Repository, TimeSpan Every, TimeSpan At)
         bool isBucket = place.StartsWith("s3://", StringComparison.Ordinal);
         if (isBucket ? !IsBucketAndPrefix(place) : place.Contains("://", StringComparison.Ordinal))
             throw backup.Error("repository", "repository must be a directory, or a URL like s3://backups/predastore");
+        if (LocalPaths.WhyUnexpanded(place, Beside(".")!) is { } why)
+            throw backup.Error("repository", $"repository {why}");
         var table = new BackupTable(isBucket ? place : Beside(place)!, EveryOf(backup), AtOf(backup))
         {
             Endpoint = backup.OptionalString("endpoint"),
@@ -90,6 +92,6 @@ public sealed record BackupTable(string Repository, TimeSpan Every, TimeSpan At)
 
     private static TimeSpan AtOf(TomlSection backup)
         => TimeSpan.TryParseExact(
-            backup.OptionalString("at") ?? "00:00", @"hh\:mm", CultureInfo.InvariantCulture, out TimeSpan at)
+            backup.OptionalString("at") ?? "00:00", @"h\:mm", CultureInfo.InvariantCulture, out TimeSpan at)
             ? at : throw backup.Error("at", "at must be a time of day in UTC; write it like \"02:30\"");
 }

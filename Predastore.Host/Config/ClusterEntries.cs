@@ -89,6 +89,9 @@ public sealed record S3Table(string? Bind, int Port, int? PlainPort, IReadOnlyLi
     /// <summary>Origins whose pages may use buckets that have no CORS rules.</summary>
     public IReadOnlyList<string> CorsOrigins { get; init; } = [];
 
+    /// <summary>True if the file sets <see cref="CorsOrigins"/>, even to an empty list.</summary>
+    public bool HasCorsOrigins { get; init; }
+
     /// <summary>True to give a new bucket the region that its client names, whichever it is.</summary>
     public bool AnyBucketRegion { get; init; }
 

@@ -205,6 +205,7 @@ internal static class ClusterFileParser
             Certificate = cert is null ? null : new CertificateFiles(cert, key!),
             PublicUrl = url,
             CorsOrigins = origins,
+            HasCorsOrigins = s3.Has("cors_origins"),
             AnyBucketRegion = anyRegion,
             StopGraceSeconds = grace,
             StrictRegion = strictRegion,
@@ -315,7 +316,7 @@ internal static class ClusterFileParser
     private static string ReadPath(TomlSection section, string key = "path")
     {
         string path = section.RequiredString(key, "add its data directory, absolute or relative to the node's directory");
-        if (!Path.IsPathRooted(path) && path.Split('/').Contains(".."))
+        if (!Path.IsPathRooted(path) && LocalPaths.Segments(path).Contains(".."))
             throw section.Error(key,
                 $"{key} \"{path}\" is outside the node's directory; write it without '..' or as an absolute path");
         return path;

@@ -153,7 +153,7 @@ internal static class ClusterFileRules
         string host = file.HostOf(node);
         string machine = HostAddress.IsLoopback(host) ? "loopback" : host;
         string absolute = Path.IsPathRooted(path) ? Path.GetFullPath(path) : $"/(node-{node})" + Path.GetFullPath("/" + path);
-        return $"{machine}:{absolute.TrimEnd('/')}/";
+        return $"{machine}:{absolute.Replace(Path.DirectorySeparatorChar, '/').TrimEnd('/')}/";
     }
 
     private static void CheckAuths(ClusterFile file)

@@ -131,7 +131,7 @@ public sealed record NodeOptions
     /// <summary>The folder of the disk that has the metadata too, in a store that <c>s3d server</c> has made; else null.</summary>
     public string? DiskOfDb => Storages.Select(storage => storage.Folder).FirstOrDefault(
         disk => Path.GetDirectoryName(disk) is { } own && Path.GetFileName(own) == StoreFolder
-            && Db?.Folder.StartsWith(own + "/", StringComparison.Ordinal) == true);
+            && Db is not null && LocalPaths.IsWithin(Db.Folder, own));
 
     /// <summary>True for a cluster on loopback: it uses the quick cluster timings; production uses calmer ones.</summary>
     public bool IsDevelopment => !Cluster.IsAlone && HostAddress.IsLoopback(Control.Host);

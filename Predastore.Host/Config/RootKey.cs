@@ -36,6 +36,8 @@ internal sealed record RootKey(string Id, string Secret, string Source)
     /// <exception cref="StartupException">Half of it is missing, or it cannot be a key.</exception>
     public static RootKey? Find(Func<string, string?> environment)
     {
+        if (environment(User) is null && environment(User + OfFile) is null)
+            environment = EnvironmentFile.Load(environment).Find;
         foreach ((string idName, string secretName) in Variables)
         {
             (string? id, string? secret) = (Read(idName, environment), Read(secretName, environment));
@@ -53,19 +55,36 @@ internal sealed record RootKey(string Id, string Secret, string Source)
         return null;
     }
 
+    /// <summary>Warnings about values that clients may read differently. Quotes stay, because a key may contain them.</summary>
+    public IEnumerable<string> Warnings(Func<string, string?> environment)
+    {
+        foreach (string name in Variables.Where(pair => pair.Id == Source).SelectMany(pair => new[] { pair.Id, pair.Secret }))
+        {
+            string given = environment(name) ?? "", value = given.TrimEnd('\r', '\n');
+            if (value != given)
+                yield return $"{name} ends with a line break, which is ignored; clients must use the value without it";
+            if (EnvironmentFile.Unquote(value) != value)
+                yield return $"{name} has quotes or spaces around it, which are part of the key; remove them if unintended";
+        }
+    }
+
     /// <summary>Names no secret, because records print all their members.</summary>
     public override string ToString() => $"RootKey {{ {Id} }}";
 
     private static string? Read(string name, Func<string, string?> environment)
     {
-        string? value = environment(name) is { Length: > 0 } given ? given : null;
-        if (environment(name + OfFile) is not { Length: > 0 } path)
+        // 'echo' and files with CRLF leave a line ending that is not part of the key.
+        string? value = environment(name)?.TrimEnd('\r', '\n') is { Length: > 0 } given ? given : null;
+        if (EnvironmentFile.Unquote(environment(name + OfFile) ?? "") is not { Length: > 0 } path)
             return value;
-        if (value is not null)
-            throw Wrong($"{name} and {name}{OfFile} are both set; remove one of them");
         // MinIO takes a bare name for that of a secret of Docker.
         if (!File.Exists(path) && File.Exists(Path.Combine(DockerSecrets, path)))
             path = Path.Combine(DockerSecrets, path);
+        // MinIO's image sets these names, whether or not the files exist.
+        if (path is "access_key" or "secret_key" && !name.StartsWith(OwnPrefix, StringComparison.Ordinal) && !File.Exists(path))
+            return value;
+        if (value is not null)
+            throw Wrong($"{name} and {name}{OfFile} are both set; remove one of them");
         try
         {
             return TextFile.Read(path).Trim() is { Length: > 0 } text ? text : throw new IOException("it is empty");

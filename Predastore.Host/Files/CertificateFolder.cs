@@ -92,7 +92,7 @@ internal sealed class CertificateFolder(string folder)
     private string? WhyAnew(uint node, IReadOnlyList<string> hosts, TimeProvider time)
     {
         string path = CertFile($"{node}");
-        X509Certificate2Collection found = Read(() => PemText.Certificates(PemText.Read(path), path));
+        X509Certificate2Collection found = Read(() => PemText.Chain(PemText.Read(path), path));
         try
         {
             // That of another node is a mistake of whoever copied it: it is said, and nothing is overwritten.

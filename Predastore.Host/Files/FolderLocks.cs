@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 using Predastore.Host.Config;
 using Predastore.Shards.Disk;
 
@@ -7,13 +9,16 @@ namespace Predastore.Host.Files;
 /// Locks on the data folders of the nodes of this process, taken before anything else is done with them: a second process on the same disks
 /// would close the write sessions of the first one, and count itself as its successor. The locks end with the process, however it ends.
 /// </summary>
-internal sealed class FolderLocks : IDisposable
+internal sealed partial class FolderLocks : IDisposable
 {
     /// <summary>The file in each folder that is locked. What it holds does not matter.</summary>
     public const string FileName = "lock";
 
     // Databases of a node lock themselves when they are opened. A process of an earlier version has no other locks.
     private const string DatabaseLock = "LOCK";
+
+    // F_TLOCK of unistd.h.
+    private const int LockWithoutWaiting = 2;
 
     private static readonly string[] Databases = ["journal", "index"];
 
@@ -81,11 +86,15 @@ internal sealed class FolderLocks : IDisposable
     private static FileStream? TryLock(string path, FileMode mode)
     {
         var file = new FileStream(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
-        if (OperatingSystem.IsMacOS())
-            return file;
         try
         {
-            file.Lock(0, 0);
+            // .NET has no such lock on macOS. On Windows an empty range locks nothing, and a locked range cannot be read.
+            if (OperatingSystem.IsWindows())
+                file.Lock(int.MaxValue, 1);
+            else if (!OperatingSystem.IsMacOS())
+                file.Lock(0, 0);
+            else if (LockFile(file.SafeFileHandle, LockWithoutWaiting, 0) != 0)
+                throw new IOException($"{path} is locked");
             return file;
         }
         catch (IOException)
@@ -94,6 +103,9 @@ internal sealed class FolderLocks : IDisposable
             return null;
         }
     }
+
+    [LibraryImport("libc", EntryPoint = "lockf")]
+    private static partial int LockFile(SafeFileHandle file, int command, long length);
 
     private static StartupException Taken(uint node, string folder, string file) => new(
         $"{folder} of node {node} is in use by {WhoHas(file)}; stop that process first, or give this node its own directories");

@@ -26,6 +26,9 @@ internal static class Preflight
     /// <exception cref="StartupException">Something is not as the node needs it.</exception>
     public static async Task CheckAsync(NodeOptions options, FolderLocks locks, CancellationToken cancel)
     {
+        if (OperatingSystem.IsMacOS() && !options.Cluster.IsAlone)
+            throw new StartupException("cluster nodes need TLS 1.3, which .NET cannot serve on macOS; "
+                + "run a single server with 's3d server DIR', or run the cluster in Linux containers");
         if (options.Tls is { } tls)
             NodeFiles.LoadCertificate(tls, options.Node).Dispose();
         NodeFiles.CheckMasterKeys(options.MasterKeyFiles);

@@ -19,13 +19,9 @@ internal static class PrivateFile
     {
         string full = Path.GetFullPath(path);
         string temporary = $"{full}.{Environment.ProcessId}.tmp";
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.None };
-        // The mode is set as the file is made: set afterwards, the content could be read in between.
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         try
         {
-            using (var file = new FileStream(temporary, options))
+            using (FileStream file = OwnerOnlyFile.Create(temporary))
             {
                 file.Write(content);
                 file.Flush(flushToDisk: true);

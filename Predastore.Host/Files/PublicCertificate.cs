@@ -69,7 +69,7 @@ internal sealed partial class PublicCertificate
         try
         {
             string text = PemText.Read(files.Cert);
-            X509Certificate2Collection chain = PemText.Certificates(text, files.Cert);
+            X509Certificate2Collection chain = PemText.Chain(text, files.Cert);
             X509Certificate2 leaf = PemText.WithKey(text, PemText.Read(files.Key), files.Cert, files.Key);
             return SslStreamCertificateContext.Create(leaf, [.. chain.Skip(1)], offline: true);
         }

@@ -135,8 +135,7 @@ internal sealed class Survivors : IDisposable
         }
 
         // Else the copy would contain itself, or a data directory would be copied with all its objects.
-        if (!ReplicaRemains.IsAt(new FileDisk(), folder)
-            || $"{copy}/".StartsWith(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)) + "/", StringComparison.Ordinal))
+        if (!ReplicaRemains.IsAt(new FileDisk(), folder) || LocalPaths.IsWithin(copy, folder))
         {
             throw new StartupException(
                 $"{folder} cannot be used: it is neither a backup nor a metadata directory, or it contains the target");

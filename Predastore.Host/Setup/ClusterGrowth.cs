@@ -88,7 +88,7 @@ internal sealed record ClusterGrowth
         IReadOnlyList<StorageEntry> disks = file.StoragesOf(node);
         string ofNode = HostAddress.IsLoopback(file.HostOf(node)) ? ClusterText.PathOf("", node, isLocal: true) : "";
         return disks.All(disk => Path.IsPathRooted(disk.Path) && disk.Path.EndsWith(ofNode, StringComparison.Ordinal)
-            && !disk.Path.Split('/').Contains(NodeOptions.StoreFolder))
+            && !LocalPaths.Segments(disk.Path).Contains(NodeOptions.StoreFolder))
             ? [.. disks.Select(disk => (disk.Path[..^ofNode.Length], disk.Weight))]
             : [];
     }

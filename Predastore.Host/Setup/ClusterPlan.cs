@@ -41,7 +41,7 @@ internal sealed record ClusterPlan
     /// <exception cref="StartupException">They cannot form a cluster.</exception>
     public static IReadOnlyList<string> ReadHosts(IEnumerable<string> given)
     {
-        string[] hosts = [.. Words(given, ' ', ',').Select(host => host.ToLowerInvariant())];
+        string[] hosts = [.. RangeText.ExpandAll(Words(given, ' ', ',')).Select(host => host.ToLowerInvariant())];
         if (hosts.Length == 0)
             throw Wrong("no host is given; specify each host with --host");
         foreach (string host in hosts)
@@ -64,20 +64,20 @@ internal sealed record ClusterPlan
     /// <summary>Reads a flag that names one host; null if it is not given.</summary>
     /// <exception cref="StartupException">It does not name one.</exception>
     public static string? ReadHost(string? given, string flag) => given is null ? null
-        : Words([given], ' ', ',').Count() == 1 ? ReadHosts([given])[0]
+        : RangeText.ExpandAll(Words([given], ' ', ',')).Length == 1 ? ReadHosts([given])[0]
         : throw Wrong($"{flag} takes one host");
 
     /// <summary>Reads the folders of disks.</summary>
     /// <exception cref="StartupException">They cannot be the disks of one host.</exception>
     public static IReadOnlyList<string> ReadDisks(IEnumerable<string> given)
     {
-        string[] disks = [.. given.Select(disk => disk.Trim()).Where(disk => disk.Length > 0)];
-        if (disks.FirstOrDefault(disk => disk[0] != '/') is { } relative)
+        string[] disks = RangeText.ExpandAll(given.Select(disk => disk.Trim()).Where(disk => disk.Length > 0));
+        if (disks.FirstOrDefault(disk => !Path.IsPathFullyQualified(disk)) is { } relative)
             throw Wrong($"disk {relative} is not an absolute path; write it like /mnt/disk1");
-        disks = [.. disks.Select(disk => Path.GetFullPath(disk)).Select(disk => disk.Length > 1 ? disk.TrimEnd('/') : disk)];
+        disks = [.. disks.Select(disk => Path.TrimEndingDirectorySeparator(Path.GetFullPath(disk)))];
         for (int i = 0; i < disks.Length; i++)
             for (int j = 0; j < disks.Length; j++)
-                if (i != j && (disks[i] + "/").StartsWith(disks[j].TrimEnd('/') + "/", StringComparison.Ordinal))
+                if (i != j && LocalPaths.IsWithin(disks[i], disks[j]))
                     throw Wrong(disks[i] == disks[j] ? $"disk {disks[i]} is given twice" : $"disk {disks[i]} is inside "
                         + $"{disks[j]}; give each disk a directory of its own");
         return disks;

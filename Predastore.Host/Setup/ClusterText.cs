@@ -11,9 +11,8 @@ internal static class ClusterText
     /// <summary>The folder of a metadata replica, in the node's own.</summary>
     public const string DbPath = "db";
 
-    private const int ControlPort = 6660;
-    private const int ConsolePort = 8444;
-    private const int DataPort = 9991;
+    public const int ControlPort = 6660, ConsolePort = 8444, DataPort = 9991;
+
     private const string Letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
     /// <summary>The file as TOML.</summary>
@@ -32,26 +31,10 @@ internal static class ClusterText
             data = {Number(plan.Layout.Data)}
             parity = {Number(plan.Layout.Parity)}
 
-            [s3]
-            port = {Number(plan.S3Port)}
-            console_port = {Number(ConsolePort)}
-
             """);
-        if (plan.Server?.PlainPort is int plain)
-            Line(text, $"plain_port = {Number(plain)}");
-        // The clients of s3d server may rely on these.
-        if (plan.Server is not null)
-            Line(text, "cors_origins = [\"*\"]\nany_bucket_region = true");
-        if (plan.Domains.Count > 0)
-            Line(text, $"domains = [{string.Join(", ", plan.Domains.Select(Quote))}]");
         // Debian gives the machine's own name the address 127.0.1.1, where no other host reaches it. So listen on all addresses.
         string? bind = plan.IsLocal ? null : plan.Hosts.Any(host => host.Contains(':', StringComparison.Ordinal)) ? "::" : "0.0.0.0";
-        if (bind is not null)
-            Line(text, $"bind = {Quote(bind)}");
-        Line(text, $"\n[metrics]\nport = {Number(MetricsAddress.DefaultPort)}");
-        // Prometheus may run on another machine, and the numbers are not for everybody there.
-        if (bind is not null)
-            Line(text, $"bind = {Quote(bind)}\ntoken = \"{Random(Letters, 40)}\"");
+        text.Append(SettingsOf(plan, bind).ToToml());
         Line(text, $"\n[cluster]\nname = {Quote(plan.Name)}");
         if (bind is not null)
             Line(text, $"bind = {Quote(bind)}");
@@ -102,6 +85,25 @@ internal static class ClusterText
     /// <summary>The folder of a node on a disk. Nodes of one machine share the disk.</summary>
     public static string PathOf(string disk, uint node, bool isLocal) => isLocal ? $"{disk}/node-{Number(node)}" : disk;
 
+    private static SettingTables SettingsOf(ClusterPlan plan, string? bind)
+    {
+        var tables = new SettingTables
+        {
+            ["s3", "port"] = plan.S3Port,
+            ["s3", "console_port"] = plan.Server is null ? ConsolePort : plan.Server.ConsolePort,
+            ["s3", "plain_port"] = plan.Server?.PlainPort,
+            ["s3", "domains"] = plan.Domains.Count > 0 ? plan.Domains : null,
+            ["s3", "bind"] = bind,
+            ["metrics", "port"] = MetricsAddress.DefaultPort,
+            // Prometheus may run on another machine, and the numbers are not for everybody there.
+            ["metrics", "bind"] = bind,
+            ["metrics", "token"] = bind is null ? null : Random(Letters, 40),
+        };
+        if (plan.Server is { } server)
+            tables.Overlay(server.Settings);
+        return tables;
+    }
+
     private static NewHost HostOf(ClusterPlan plan, uint node)
     {
         uint first = ((node - 1) * (uint)plan.DisksPerHost) + 1;
@@ -119,8 +121,7 @@ internal static class ClusterText
 
     private static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string Quote(string text) => $"\"{string.Concat(text.Select(
-        one => one is '"' or '\\' ? $"\\{one}" : char.IsControl(one) ? $"\\u{(int)one:X4}" : $"{one}"))}\"";
+    private static string Quote(string text) => SettingTables.Quote(text);
 
     private static string Random(string alphabet, int length) => RandomNumberGenerator.GetString(alphabet, length);
 }

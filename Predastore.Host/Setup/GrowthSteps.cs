@@ -76,6 +76,8 @@ internal sealed record GrowthSteps(ClusterFile Before, ClusterFile After, IReadO
                 + (Server.PlainPort is int port ? $", and on port {port} with plain HTTP. " : ". ")
                 + "The new directory holds the master key and the CA's private key: "
                 + "keep a copy of it somewhere other than the hosts.\n");
+            output.WriteLine("Check these settings before you start the nodes:\n");
+            output.WriteLine(string.Concat(Server.Notes.Select(note => $"  - {note}\n")));
         }
     }
 }

@@ -48,7 +48,7 @@ internal sealed class LocalCluster
     {
         if (environment("XDG_DATA_HOME") is { Length: > 0 } data && Path.IsPathRooted(data))
             return Path.Combine(data, "predastore");
-        return environment("HOME") is { Length: > 0 } home
+        return (environment("HOME") ?? environment("USERPROFILE")) is { Length: > 0 } home
             ? Path.Combine(home, ".local", "share", "predastore")
             : throw new StartupException("neither XDG_DATA_HOME nor HOME is set; specify a data directory with --base-path DIR");
     }

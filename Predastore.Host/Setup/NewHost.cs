@@ -21,4 +21,14 @@ internal sealed record NewHost(uint Node, string Host, int ControlPort, int Data
 /// <param name="MasterKeys">The bytes of its master keys.</param>
 /// <param name="PlainPort">Where its clients go on with plain HTTP; null for nowhere.</param>
 internal sealed record FormerServer(
-    string Db, IReadOnlyList<string> Disks, Config.RootKey Root, byte[] MasterKeys, int? PlainPort);
+    string Db, IReadOnlyList<string> Disks, Config.RootKey Root, byte[] MasterKeys, int? PlainPort)
+{
+    /// <summary>Null for no console.</summary>
+    public int? ConsolePort { get; init; } = ClusterText.ConsolePort;
+
+    /// <summary>The server's other settings, as keys of the cluster file.</summary>
+    public Config.SettingTables Settings { get; init; } = new();
+
+    /// <summary>What changes for clients, and what the operator must provide on the new hosts.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+}

@@ -17,6 +17,18 @@ internal sealed record ServerFlags
 
     public string? CertsFolder { get; init; }
 
+    /// <summary>MinIO's <c>--config-dir</c>, which may have a certificate in <c>certs</c>.</summary>
+    public string? MinioConfigFolder { get; init; }
+
+    /// <summary>True to create a store in directories that have other files.</summary>
+    public bool AllowsOtherFiles { get; init; }
+
+    /// <summary>All words of the command line.</summary>
+    public IReadOnlyList<string> Words { get; init; } = [];
+
+    /// <summary>About flags that have no effect.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     public string? SettingsFile { get; init; }
 
     /// <summary>The flags that every node has.</summary>

@@ -33,8 +33,14 @@ internal static class ServerGuide
               {ThisProgram.Name} status
             """);
 
-        string Url(HostPort at) => $"{scheme}://{(HostAddress.IsWildcard(at.Host) ? at with { Host = "localhost" } : at)}";
+        string Url(HostPort at) => UrlOf(scheme, at);
     }
+
+    /// <summary>The line that MinIO prints to stderr when it is ready. Testcontainers for Rust waits for it.</summary>
+    public static string ApiLine(NodeOptions node) => $"API: {UrlOf(node.Door.Scheme, node.Door.Address)}";
+
+    private static string UrlOf(string scheme, HostPort at)
+        => $"{scheme}://{(HostAddress.IsWildcard(at.Host) ? at with { Host = "localhost" } : at)}";
 
     private static string Safety(NodeOptions node) => node.Cluster switch
     {
@@ -44,8 +50,7 @@ internal static class ServerGuide
     };
 
     private static string Secrecy(NodeOptions node, IReadOnlyList<string> folders)
-        => node.MasterKeyFiles.Any(
-            file => folders.Any(folder => file.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal)))
+        => node.MasterKeyFiles.Any(file => folders.Any(folder => LocalPaths.IsWithin(file, folder)))
             ? "stored with the data, so a stolen disk can be decrypted; use --encryption-key-file to keep it elsewhere"
             : "a stolen disk reveals names but no content; keep a copy, because the data cannot be decrypted without it";
 }

@@ -21,8 +21,14 @@ internal sealed record ServerSettings
     /// <summary>Null for no console.</summary>
     public required HostPort? Console { get; init; }
 
+    /// <summary>True if nobody has chosen the console's address.</summary>
+    public bool IsConsoleDefault { get; private init; }
+
+    /// <summary>What the search for <see cref="Certificate"/> has found.</summary>
+    public required ServerCertificate CertificateSearch { get; init; }
+
     /// <summary>Null for plain HTTP, unless the settings file names one.</summary>
-    public required CertificateFiles? Certificate { get; init; }
+    public CertificateFiles? Certificate => CertificateSearch.Files;
 
     /// <summary>Null if the store makes its own.</summary>
     public required RootKey? Root { get; init; }
@@ -46,7 +52,7 @@ internal sealed record ServerSettings
     public bool IgnoresPublicAcls { get; private init; }
 
     /// <summary>What has no effect, and what is unsafe.</summary>
-    public IReadOnlyList<string> Warnings { get; private init; } = [];
+    public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <exception cref="StartupException">Something is wrong; one line.</exception>
     public static ServerSettings Read(ServerFlags flags, CommandContext context)
@@ -54,15 +60,30 @@ internal sealed record ServerSettings
         var variables = new ServerVariables(context.Environment, context.Variables());
         Given? volumes = variables.Find("MINIO_VOLUMES"), buckets = variables.Find("S3D_BUCKETS", "MINIO_DEFAULT_BUCKETS");
         Given? origins = variables.Find("S3D_CORS_ORIGINS", "MINIO_API_CORS_ALLOW_ORIGIN");
-        Given? address = Pick("--address", flags.Address, variables.Find("S3D_ADDRESS", "MINIO_ADDRESS"));
+        List<string> warnings = [.. flags.Warnings];
+        if (flags.Folders.Count == 0 && QuotedVolumes(context) is { } quoted)
+        {
+            volumes = quoted;
+            warnings.Add($"MINIO_VOLUMES has quotes, and this store was created in {Path.GetFullPath(quoted.Words[0])}; "
+                + "stop the server, move the data to the intended directory, and remove the quotes");
+        }
+
+        var opts = new MinioOpts(variables.Find(MinioOpts.Variable)?.Text ?? "");
+        Given? address = Pick("--address", flags.Address, variables.Find("S3D_ADDRESS", "MINIO_ADDRESS"), opts);
+        Given? console = Pick(
+            "--console-address", flags.ConsoleAddress, variables.Find("S3D_CONSOLE_ADDRESS", "MINIO_CONSOLE_ADDRESS"), opts);
+        Given? browser = variables.Find("MINIO_BROWSER");
+        if (browser is { Switch: null })
+            warnings.Add($"MINIO_BROWSER: \"{browser.Text}\" has no effect; write on or off");
         HostPort s3 = address is null ? new HostPort(ServerWords.Everywhere, DefaultPort) : ServerWords.Address(address);
         var settings = new ServerSettings
         {
             Flags = flags,
             Folders = ServerWords.Folders(flags.Folders.Count > 0 ? flags.Folders : volumes?.Words ?? []),
             Address = s3,
-            Console = ConsoleOf(flags, variables, s3),
-            Certificate = CertificateOf(flags, variables),
+            Console = browser is { Switch: false } ? null : ConsoleOf(console, s3),
+            IsConsoleDefault = console is null,
+            CertificateSearch = ServerCertificate.Find(flags, variables, opts),
             Root = RootKey.Find(context.Environment),
             MasterKeyFiles = KeyFilesOf(flags, variables),
             Region = RegionOf(variables.Find("S3D_REGION", "MINIO_SITE_REGION", "MINIO_REGION_NAME", "MINIO_REGION")),
@@ -79,16 +100,28 @@ internal sealed record ServerSettings
         string[] guessable = settings.Root is { IsWellKnown: true } root
             ? [$"the password of {root.Id} is well known, so anyone who can reach port {s3.Port} can manage this store"]
             : [];
-        return settings with { Warnings = [.. guessable, .. variables.Unused()] };
+        if (settings.CertificateSearch.Warning is { } plain)
+            warnings.Add(plain);
+        warnings.AddRange([.. settings.Root?.Warnings(context.Environment) ?? [], .. opts.Unused(flags.Words)]);
+        return settings with { Warnings = [.. guessable, .. warnings, .. variables.Unused()] };
     }
 
-    private static Given? Pick(string flag, string? value, Given? variable) => value is null ? variable : new Given(flag, value);
-
-    private static HostPort? ConsoleOf(ServerFlags flags, ServerVariables variables, HostPort s3)
+    private static Given? Pick(string flag, string? value, Given? variable, MinioOpts opts)
     {
-        Given? given = Pick(
-            "--console-address", flags.ConsoleAddress, variables.Find("S3D_CONSOLE_ADDRESS", "MINIO_CONSOLE_ADDRESS"));
-        if (variables.Find("MINIO_BROWSER")?.Text.ToLowerInvariant() is "off" or "false" || given?.Text == "off")
+        Given? inOpts = opts.Take(flag);
+        return value is null ? variable ?? inOpts : new Given(flag, value);
+    }
+
+    // Version 0.3.0 took the quotes as part of the path. Without them, the server would start empty in another directory.
+    private static Given? QuotedVolumes(CommandContext context)
+        => new Given("MINIO_VOLUMES", context.Environment("MINIO_VOLUMES") ?? "") is { Words: [['"' or '\'', ..], ..] } given
+            && Directory.Exists(Path.Combine(RangeText.Expand(given.Words[0]).First(), NodeOptions.StoreFolder))
+            ? given
+            : null;
+
+    private static HostPort? ConsoleOf(Given? given, HostPort s3)
+    {
+        if (given?.Text == "off")
             return null;
         if (given is null)
             return s3 with { Port = s3.Port == DefaultConsolePort ? DefaultConsolePort + 1 : DefaultConsolePort };
@@ -96,23 +129,6 @@ internal sealed record ServerSettings
         return console.Port != s3.Port
             ? console
             : throw given.Wrong($"S3 uses port {s3.Port}; give the console a port of its own");
-    }
-
-    private static CertificateFiles? CertificateOf(ServerFlags flags, ServerVariables variables)
-    {
-        if (flags.TlsCert is null != flags.TlsKey is null || flags.TlsCert is "" || flags.TlsKey is "")
-            throw new StartupException("specify both --tls-cert FILE and --tls-key FILE", ExitCode.Usage);
-        if (flags is { TlsCert: { } cert, TlsKey: { } key })
-            return new CertificateFiles(Path.GetFullPath(cert), Path.GetFullPath(key));
-        if (Pick("--certs-dir", flags.CertsFolder, variables.Find("S3D_CERTS_DIR")) is not { } given)
-            return null;
-        string folder = Path.GetFullPath(given.Text is "" ? "." : given.Text);
-        return new[] { (Cert: "public.crt", Key: "private.key"), (Cert: "tls.crt", Key: "tls.key") }
-            .Select(names => new CertificateFiles(Path.Combine(folder, names.Cert), Path.Combine(folder, names.Key)))
-            .FirstOrDefault(files => File.Exists(files.Cert))
-            ?? throw given.Wrong(
-                $"{folder} has neither public.crt nor tls.crt; "
-                    + "put the certificate there, or omit the option to serve plain HTTP");
     }
 
     private static string[] KeyFilesOf(ServerFlags flags, ServerVariables variables)

@@ -21,10 +21,14 @@ internal sealed record ServerStart(
     /// <exception cref="StartupException">The store cannot start; one line.</exception>
     public static async Task<ServerStart> PrepareAsync(ServerSettings settings, CommandContext context, CancellationToken cancel)
     {
+        settings = await ConsolePort.ChooseAsync(settings, cancel);
         List<string> warnings = [.. settings.Warnings];
         ServerStart start = settings.Folders is [var only] && LocalCluster.IsIn(only)
             ? await OfBuiltInAsync(settings, only, context, cancel)
             : await OfStoreAsync(settings, warnings, context, cancel);
+        // The settings file may name the certificate.
+        if (start.Nodes[0].Certificate is not null && settings.CertificateSearch.Warning is { } plain)
+            warnings.Remove(plain);
         foreach (string warning in warnings)
             context.Error.WriteLine($"s3d: warning: {warning}");
         return start;
@@ -33,7 +37,7 @@ internal sealed record ServerStart(
     private static async Task<ServerStart> OfStoreAsync(
         ServerSettings settings, List<string> warnings, CommandContext context, CancellationToken cancel)
     {
-        StoreFolders found = StoreFolders.Look(settings.Folders);
+        StoreFolders found = StoreFolders.Look(settings.Folders, allowsOtherFiles: settings.Flags.AllowsOtherFiles);
         if (found.LacksMetadata)
         {
             IEnumerable<string> keyFlags = settings.MasterKeyFiles.SelectMany(key => new[] { "--encryption-key-file", key });
@@ -48,13 +52,23 @@ internal sealed record ServerStart(
             warnings.Add($"the store keeps its region {note.Region}, and serves clients that sign for {region} as well");
         var keys = new StoreKeys(found.Home);
         ClusterFile file = note.ToCluster(found.NoteFile, found.Disks);
+        var tables = new SettingTables();
         if (settings.Flags.SettingsFile is { } path)
-            file = ClusterFileParser.AddSettings(file, ClusterFile.ReadText(path), path);
+        {
+            string text = ClusterFile.ReadText(path);
+            file = ClusterFileParser.AddSettings(file, text, path);
+            tables = SettingTables.Parse(text, path);
+        }
+
         file = With(file, settings, StoreNote.Account);
         NodeFlags flags = settings.Flags.Node with { BasePath = found.Home, EncryptionKeyFiles = [keys.MasterFile] };
         NodeOptions node = WithDoors(NodeOptionsResolver.Resolve(file, flags, context.Environment)[0], settings);
         foreach (string folder in found.Disks.Prepend(node.Db!.Folder))
             FolderLocks.RequireFree(folder);
+        var lastStart = new LastStart(found.Home);
+        if (node.Certificate is null && settings.CertificateSearch.EmptyFolder is { } empty && lastStart.UsedHttps())
+            throw new StartupException($"{empty} has neither public.crt nor tls.crt, but this server last used HTTPS; "
+                + "put the certificate back, or omit the option to serve plain HTTP", ExitCode.Usage);
         await CheckAsync(node, cancel);
         if (settings.MasterKeyFiles.Where(named => named != keys.MasterFile && Path.Exists(named)).ToArray() is [_, ..] there)
             NodeFiles.CheckMasterKeys(there);
@@ -75,6 +89,7 @@ internal sealed record ServerStart(
             if (!File.Exists(found.NoteFile))
                 note.Write(found.NoteFile);
             spread.Spread(isNew: found.Note is null);
+            lastStart.Write(tables, node, flags);
             node = node with
             {
                 MasterKeyFiles = masters,
@@ -122,7 +137,7 @@ internal sealed record ServerStart(
         {
             Domains = [.. file.S3.Domains.Union(settings.Domains)],
             // Pages that were written for MinIO upload from any origin. A signature is needed all the same.
-            CorsOrigins = settings.CorsOrigins ?? (file.S3.CorsOrigins.Count > 0 ? file.S3.CorsOrigins : ["*"]),
+            CorsOrigins = settings.CorsOrigins ?? (file.S3.HasCorsOrigins ? file.S3.CorsOrigins : ["*"]),
             PublicUrl = settings.PublicUrl ?? file.S3.PublicUrl,
             AnyBucketRegion = file.S3.AnyBucketRegion || (settings.Region is null && !file.S3.StrictRegion),
         },
@@ -164,7 +179,7 @@ internal sealed record ServerStart(
         foreach (string? folder in new[] { node.AccessLog, node.AuditLog }.Select(Path.GetDirectoryName))
         {
             if (folder is { Length: > 0 } && !Directory.Exists(folder)
-                && !node.Db!.Folder.StartsWith(folder, StringComparison.Ordinal))
+                && !LocalPaths.IsWithin(node.Db!.Folder, folder))
                 throw new StartupException($"the log directory {folder} does not exist; create it, or specify another file");
         }
     }

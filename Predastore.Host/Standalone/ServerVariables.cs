@@ -1,4 +1,5 @@
 using Predastore.Host.Config;
+using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Standalone;
 
@@ -9,6 +10,14 @@ internal sealed record Given(string Source, string Text)
 {
     /// <summary>The members of a list that has commas or spaces between them.</summary>
     public string[] Words => Text.Split([',', ' ', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+    /// <summary>The value of a switch; null if it is neither on nor off.</summary>
+    public bool? Switch => Text.ToLowerInvariant() switch
+    {
+        "on" or "true" or "yes" or "enabled" or "1" => true,
+        "off" or "false" or "no" or "disabled" or "0" => false,
+        _ => null,
+    };
 
     public StartupException Wrong(string why) => new($"{Source}: {why}", ExitCode.Usage);
 }
@@ -34,14 +43,23 @@ internal sealed class ServerVariables(Func<string, string?> environment, IEnumer
     // The store never looks for updates. Kubernetes sets the others for a service that is called minio.
     private static readonly string[] Harmless = ["MINIO_UPDATE", "MINIO_SERVICE_", "MINIO_PORT"];
 
-    private readonly HashSet<string> _asked = [.. RootKey.Names];
+    private readonly HashSet<string> _asked = [.. RootKey.Names, EnvironmentFile.Variable];
+
+    /// <summary>Adds the variables of the <see cref="EnvironmentFile"/> to a context, and prints its warning.</summary>
+    public static CommandContext WithFile(CommandContext context)
+    {
+        var file = EnvironmentFile.Load(context.Environment);
+        if (file.Warning is { } warning)
+            context.Error.WriteLine($"s3d: warning: {warning}");
+        return context with { Environment = file.Find, Variables = () => context.Variables().Union(file.Names) };
+    }
 
     /// <summary>The first of these variables that is set and not empty.</summary>
     public Given? Find(params string[] wanted)
     {
         _asked.UnionWith(wanted);
-        return wanted.Select(name => environment(name) is { Length: > 0 } text ? new Given(name, text) : null)
-            .FirstOrDefault(given => given is not null);
+        return wanted.Select(name => new Given(name, EnvironmentFile.Unquote(environment(name) ?? "")))
+            .FirstOrDefault(given => given.Text.Length > 0);
     }
 
     /// <summary>Lines about the variables of MinIO that nobody has asked for.</summary>

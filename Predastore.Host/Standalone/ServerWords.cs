@@ -1,6 +1,4 @@
-using System.Globalization;
 using System.Net.Sockets;
-using System.Text.RegularExpressions;
 using Predastore.Host.Config;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
@@ -8,7 +6,7 @@ using Predastore.Http.Protocol;
 namespace Predastore.Host.Standalone;
 
 /// <summary>Reads addresses, folders and buckets as the users of MinIO write them.</summary>
-internal static partial class ServerWords
+internal static class ServerWords
 {
     /// <summary>The most disks of one store.</summary>
     public const int FoldersMax = 256;
@@ -50,22 +48,14 @@ internal static partial class ServerWords
         });
     }
 
-    private static IEnumerable<string> Expand(string word)
-    {
-        if (!word.Contains('{', StringComparison.Ordinal) || Range().Match(word) is not { Success: true } range)
-            return [word];
-        (string first, string last) = (range.Groups[1].Value, range.Groups[2].Value);
-        int from = int.Parse(first, CultureInfo.InvariantCulture), to = int.Parse(last, CultureInfo.InvariantCulture);
-        return from > to ? throw Wrong($"{word} is a descending range; "
-            + "put the lower number first") : Enumerable.Range(from, to - from + 1)
-            .Select(number => number.ToString(CultureInfo.InvariantCulture).PadLeft(first[0] == '0' ? first.Length : 0, '0'))
-            .SelectMany(number => Expand(word[..range.Index] + number + word[(range.Index + range.Length)..]));
-    }
+    /// <inheritdoc cref="RangeText.Expand"/>
+    public static IEnumerable<string> Expand(string word) => RangeText.Expand(word);
 
     private static string Folder(string word) => word switch
     {
         _ when string.IsNullOrWhiteSpace(word) || word.Any(char.IsControl)
             => throw Wrong("a directory name is empty or contains a control character"),
+        _ when LocalPaths.WhyUnexpanded(word, ".") is { } why => throw Wrong($"directory {why}"),
         ['-', ..] => throw Wrong($"'s3d server' has no flag {word} (s3d server --help lists the flags)"),
         _ when word.Contains("://", StringComparison.Ordinal)
             => throw Wrong(
@@ -74,7 +64,4 @@ internal static partial class ServerWords
     };
 
     private static StartupException Wrong(string message) => new(message, ExitCode.Usage);
-
-    [GeneratedRegex(@"\{([0-9]{1,6})\.\.\.?([0-9]{1,6})\}")]
-    private static partial Regex Range();
 }

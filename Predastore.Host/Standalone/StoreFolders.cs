@@ -17,6 +17,7 @@ namespace Predastore.Host.Standalone;
 /// DIR/_predastore/master.key     unless it is kept elsewhere
 /// DIR/_predastore/root.key       unless variables give the key
 /// DIR/_predastore/*.spare        checksummed copies of these three
+/// DIR/_predastore/last-start.toml  see LastStart; in the home only
 /// </code>
 /// </summary>
 /// <param name="Home">The <c>_predastore</c> with the node's own folder.</param>
@@ -29,7 +30,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     public string NoteFile => Path.Combine(Home, StoreNote.FileName);
 
     /// <summary>The replica's own folder.</summary>
-    public string Db => Path.Combine(Home, DbName);
+    public string Db => Path.GetFullPath(Path.Combine(Home, DbName));
 
     /// <summary>The <c>_predastore</c> of each other folder.</summary>
     public IEnumerable<string> Others => Disks.Select(Parent).Where(own => own != Home);
@@ -47,10 +48,10 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     public static Guid? ClusterOf(string own) => IdentityOf(Path.Combine(own, DiskName))?.ClusterId;
 
     /// <exception cref="StartupException">They are not those of one store, and cannot become one.</exception>
-    public static StoreFolders Look(IReadOnlyList<string> folders)
+    public static StoreFolders Look(IReadOnlyList<string> folders, bool allowsOtherFiles = false)
     {
         foreach (string folder in folders)
-            RequireUsable(folder);
+            RequireUsable(folder, allowsOtherFiles);
         string[] owns = [.. folders.Select(folder => Path.Combine(folder, Own))];
         string[] disks = [.. owns.Select(own => Path.Combine(own, DiskName))];
         DiskIdentity?[] identities = [.. disks.Select(IdentityOf)];
@@ -134,7 +135,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
             .Where(name => ResourceName.IsValidBucket(name) && IsEmptyFolder(Path.Combine(folder, name))),
     ];
 
-    private static void RequireUsable(string folder)
+    private static void RequireUsable(string folder, bool allowsOtherFiles)
     {
         if (File.Exists(folder))
             throw new StartupException($"{folder} is a file; specify a data directory");
@@ -145,7 +146,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
             string[] entries = [.. Directory.EnumerateFileSystemEntries(folder).Select(entry => Path.GetFileName(entry))];
             if (entries.Contains(Own))
                 _ = Directory.GetFileSystemEntries(Path.Combine(folder, Own));
-            else
+            else if (!allowsOtherFiles || entries.Contains(".minio.sys"))
                 RequireUnused(folder, [.. entries.Except(BucketsIn(folder)).Order(StringComparer.Ordinal)]);
         }
         catch (UnauthorizedAccessException)
@@ -155,9 +156,10 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     }
 
     /// <summary>The error for a folder of another user.</summary>
-    public static StartupException NoRights(string folder) => new(
-        $"user {UserId()} has no permission to use {folder}; run 'chown -R {UserId()} {folder}' as root, "
-        + "or run s3d as the owner of the directory (in a container: the image with the tag 'root')");
+    public static StartupException NoRights(string folder) => new(OperatingSystem.IsWindows()
+        ? $"user {Environment.UserName} has no permission to use {folder}; give that user full control of the directory"
+        : $"user {UserId()} has no permission to use {folder}; run 'chown -R {UserId()} {folder}' as root, "
+            + "or run s3d as the owner of the directory (in a container: the image with the tag 'root')");
 
     private static void RequireUnused(string folder, string[] entries)
     {
@@ -171,7 +173,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
         if (Array.Find(entries, name => !StrayFiles.IsStray(name)) is { } foreign)
             throw new StartupException(
                 $"{folder} contains {foreign}, which does not belong to this store, so nothing was changed; "
-                    + "specify an empty directory");
+                    + "specify an empty directory, or start once with --compat to leave the other files beside the store");
     }
 
     private static bool IsEmptyFolder(string path)

@@ -28,7 +28,7 @@ internal static class StoreHandover
             : throw Wrong($"the root key is not known; set {RootKey.User} and {RootKey.Password} as for 's3d server'"));
         byte[] bytes = [.. masters.SelectMany(file => File.ReadAllBytes(file).Chunk(Shards.Crypto.MasterKey.SizeBytes))
             .DistinctBy(Convert.ToHexString).SelectMany(key => key)];
-        return new ClusterPlan
+        var plan = new ClusterPlan
         {
             Hosts = [host],
             Layout = new ClusterLayout(note.Data, note.Parity, Replicas: 1),
@@ -37,7 +37,14 @@ internal static class StoreHandover
             Domains = settings.Domains,
             Server = new FormerServer(found.Db, found.Disks, root, bytes, plainPort),
         };
+        return SettingsHandover.Apply(plan, new LastStart(found.Home).Read(), settings);
     }
+
+    /// <summary>The port on which the server has served plain HTTP; null if it has served HTTPS.</summary>
+    public static int? PlainPortOf(ServerSettings settings)
+        => !settings.Folders.Any(LocalCluster.IsIn) && new LastStart(StoreFolders.Look(settings.Folders).Home).Read() is { } last
+            ? last["s3", "plain_port"] as int?
+            : settings.Address.Port;
 
     private static StartupException Wrong(string message) => new(message, ExitCode.Usage);
 }

@@ -68,12 +68,10 @@ public static class MasterKeyFile
     {
         if (Path.Exists(path))
             throw new MasterKeyException($"Master key file {path} exists: s3d does not overwrite it, because data may depend on it.");
-        FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         try
         {
             using SecretBytes bytes = SecretBytes.Random(MasterKey.SizeBytes);
-            using (FileStream file = new(path, options))
+            using (FileStream file = OwnerOnlyFile.Create(path))
             {
                 file.Write(bytes.Span);
                 file.Flush(flushToDisk: true);

@@ -94,7 +94,7 @@ public sealed class ClusterTrust : IDisposable
     private static ClusterTrust LoadUnchecked(PemTexts texts, TimeProvider? time)
     {
         X509Certificate2Collection roots = PemText.Certificates(texts.Ca, texts.CaName);
-        X509Certificate2Collection chain = PemText.Certificates(texts.Cert, texts.CertName);
+        X509Certificate2Collection chain = PemText.Chain(texts.Cert, texts.CertName);
         X509Certificate2 own = PemText.WithKey(texts.Cert, texts.Key, texts.CertName, texts.KeyName);
         chain[0].Dispose();
         chain.RemoveAt(0);

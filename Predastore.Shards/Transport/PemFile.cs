@@ -33,9 +33,8 @@ public static class PemFile
         string temporary = path + ".tmp";
         File.Delete(temporary);
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        // The mode is set when the file is made: set afterwards, the key could be read in between.
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = mode;
-        using (var file = new FileStream(temporary, options))
+        using (FileStream file = mode == PrivateMode ? OwnerOnlyFile.Create(temporary) : new FileStream(temporary, options))
         {
             // With a line end behind the last line, so that 'cat' makes a bundle of several files.
             file.Write(Encoding.ASCII.GetBytes(pem.TrimEnd('\r', '\n') + "\n"));

@@ -11,6 +11,7 @@ namespace Predastore.Shards.Transport;
 public static class PemText
 {
     private const int BytesMax = 1 << 20;
+    private const string Ed25519 = "1.3.101.112", Ed448 = "1.3.101.113";
 
     /// <summary>Reads a file; its blocks begin at the start of a line afterwards.</summary>
     /// <exception cref="InvalidDataException">It has no PEM block; the message names the file and the cause.</exception>
@@ -60,7 +61,18 @@ public static class PemText
             : $"{what} has no certificate");
     }
 
-    /// <summary>The first certificate of a text with its private key.</summary>
+    /// <summary>As <see cref="Certificates"/>, with the leaf first even if the text begins with its CA.</summary>
+    public static X509Certificate2Collection Chain(string pem, string what)
+    {
+        X509Certificate2Collection chain = Certificates(pem, what);
+        X509Certificate2 leaf = chain.FirstOrDefault(
+            one => !chain.Any(other => other.Issuer == one.Subject && other.Subject != one.Subject)) ?? chain[0];
+        chain.Remove(leaf);
+        chain.Insert(0, leaf);
+        return chain;
+    }
+
+    /// <summary>The leaf certificate of a text with its private key.</summary>
     /// <exception cref="InvalidDataException">The key is missing, is protected, or belongs to another certificate.</exception>
     public static X509Certificate2 WithKey(string certPem, string keyPem, string certName, string keyName)
     {
@@ -69,15 +81,33 @@ public static class PemText
         if (keyPem.Contains("ENCRYPTED", StringComparison.Ordinal))
             throw new InvalidDataException($"{keyName} is protected with a password, which s3d cannot prompt for at startup; "
                 + "write it without one: openssl pkey -in FILE -out NEWFILE");
+        X509Certificate2Collection chain = Chain(certPem, certName);
         try
         {
-            return X509Certificate2.CreateFromPem(certPem, keyPem);
+            if (chain[0].GetKeyAlgorithm() is Ed25519 or Ed448)
+                throw new InvalidDataException($"{certName} has an Ed25519 or Ed448 key, which s3d cannot use for TLS; "
+                    + "issue a certificate with an ECDSA or RSA key");
+            return ForTls(X509Certificate2.CreateFromPem(chain[0].ExportCertificatePem(), keyPem));
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
             throw new InvalidDataException($"{keyName} cannot be read or does not belong to {certName}; "
                 + "specify the key that matches this certificate", e);
         }
+        finally
+        {
+            foreach (X509Certificate2 certificate in chain)
+                certificate.Dispose();
+        }
+    }
+
+    // The TLS library of Windows refuses a key that exists only in the memory of this process.
+    private static X509Certificate2 ForTls(X509Certificate2 certificate)
+    {
+        if (!OperatingSystem.IsWindows())
+            return certificate;
+        using (certificate)
+            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
     }
 
     private static string WhyNone(string text, byte[] bytes) => bytes switch

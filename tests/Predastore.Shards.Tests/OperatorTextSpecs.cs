@@ -21,6 +21,21 @@ public sealed class OperatorTextSpecs
             Assert.Equal(((whole * 1000L) + thousandths) * unit.Item2 * 10, duration.Ticks);
         });
 
+    [Fact]
+    public void Duration_should_be_the_sum_of_its_parts() => Gen.Int[0, 999].Array[5].Seeded().Sample(parts =>
+    {
+        Assert.True(DurationText.TryParse($"{parts[0]}d{parts[1]}h{parts[2]}m{parts[3]}s{parts[4]}ms", out TimeSpan duration));
+        Assert.Equal(new TimeSpan(parts[0], parts[1], parts[2], parts[3], parts[4]), duration);
+    });
+
+    [Theory]
+    [InlineData("01.12.2026")]
+    [InlineData("12/13/2026 08:00")]
+    [InlineData("08:00 1-2-26")]
+    [InlineData("1.5")]
+    public void Date_that_depends_on_the_country_should_be_refused(string text)
+        => Assert.False(TimeText.TryParseSince(text, Now, out _));
+
     [Theory]
     [InlineData("")]
     [InlineData("s")]
@@ -28,7 +43,10 @@ public sealed class OperatorTextSpecs
     [InlineData("-5s")]
     [InlineData("5M")]
     [InlineData("5sm")]
-    [InlineData("1h30m")]
+    [InlineData("30m1h")]
+    [InlineData("1h1h")]
+    [InlineData("1h30")]
+    [InlineData("100000d1s")]
     [InlineData("1,5h")]
     [InlineData("NaNs")]
     [InlineData("100001d")]

@@ -44,13 +44,17 @@ internal static class EventTargetCommand
     public static Option<string> Flag(string name, string value, string description, bool required = false)
         => new(name) { Description = description, HelpName = value, Required = required };
 
-    public static string? Content(ParseResult flags, Option<string> flag)
+    /// <summary>The text of the file that a flag names. Spaces around a pasted secret are not part of it.</summary>
+    public static string? Content(ParseResult flags, Option<string> flag, bool keepsSpaces = false)
     {
         if (flags.GetValue(flag) is not { } path)
             return null;
         try
         {
-            return TextFile.Read(path).TrimEnd('\n') is { Length: > 0 } text ? text : throw new StartupException($"{flag.Name} {path} is empty", ExitCode.Usage);
+            string all = TextFile.Read(path);
+            return (keepsSpaces ? all.TrimEnd('\n') : all.Trim()) is { Length: > 0 } text
+                ? text
+                : throw new StartupException($"{flag.Name} {path} is empty", ExitCode.Usage);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or TextFileException or ArgumentException)
         {

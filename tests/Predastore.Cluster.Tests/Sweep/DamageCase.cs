@@ -56,6 +56,6 @@ internal sealed partial record DamageCase(string Name, Damage Damage, double Sha
     [GeneratedRegex("[0-9a-f]{8,}|[0-9]+")]
     private static partial Regex Numbers();
 
-    [GeneratedRegex(@"/(lock|LOCK|LOG|LOG\.old\.#|OPTIONS-#|IDENTITY|\.reserve)$")]
+    [GeneratedRegex(@"/(lock|LOCK|LOG|LOG\.old\.#|OPTIONS-#|IDENTITY|\.reserve)$|^last-start\.toml$")]
     private static partial Regex NoData();
 }

@@ -19,7 +19,12 @@ public sealed class ServerCommandSpecs : IDisposable
     [InlineData("other", "", "contains PG_VERSION")]
     [InlineData("new new", "", "twice")]
     [InlineData("http://a/d", "", "s3d setup")]
-    [InlineData("new --json", "", "--json")]
+    [InlineData("new --jason", "", "--jason")]
+    [InlineData("minio --compat", "", "MinIO")]
+    [InlineData("d{a...d}", "", "invalid range")]
+    [InlineData("", "MINIO_VOLUMES=~/data", "only a shell")]
+    [InlineData("new", "MINIO_OPTS=--certs-dir", "the value is missing")]
+    [InlineData("new", "S3D_CERTS_DIR=/none", "neither public.crt")]
     [InlineData("new --console-address=:0", "", "not an address")]
     [InlineData("new --metrics=9000", "", "is already in use")]
     [InlineData("new --access-log=/none/log", "", "/none does not exist")]
@@ -37,6 +42,7 @@ public sealed class ServerCommandSpecs : IDisposable
         Directory.CreateDirectory(_temp["minio/.minio.sys"]);
         Directory.CreateDirectory(_temp["other"]);
         _temp.Write("other/PG_VERSION", "15");
+        _temp.Write("other/private.key", "");
         foreach (string[] pair in variables.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('=')))
             _variables[pair[0]] = pair[1];
 
@@ -49,7 +55,7 @@ public sealed class ServerCommandSpecs : IDisposable
         using var other = new TcpListener(IPAddress.Parse(_host), 9001);
         other.Start();
 
-        Assert.Contains("--console-address", await RefusalAsync("new"));
+        Assert.Contains("--console-address", await RefusalAsync($"new --console-address={_host}:9001"));
     }
 
     [Fact]

@@ -2,7 +2,9 @@ using System.Text;
 using CsCheck;
 using Predastore.Host.Config;
 using Predastore.Host.Nats;
+using Predastore.Host.Setup;
 using Predastore.Host.Standalone;
+using Predastore.Shards;
 using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Commands;
@@ -42,6 +44,37 @@ public sealed class ServerInputSpecs
             },
             read => Assert.True(Record.Exception(read) is null or StartupException)),
         iter: 2000);
+
+    [Fact]
+    public void Hosts_and_disks_of_a_cluster_should_take_ranges()
+    {
+        Assert.Equal(["h1", "h2"], ClusterPlan.ReadHosts(["h{1...2}"]));
+        Assert.Equal(["/d1", "/d2"], ClusterPlan.ReadDisks(["/d{1...2}/"]));
+        Assert.Throws<StartupException>(() => ClusterPlan.ReadHost("h{1...2}", "--as"));
+        Assert.Throws<StartupException>(() => ClusterPlan.ReadDisks(["/d{1...999999}/{1...999999}"]));
+    }
+
+    [Fact]
+    public void Quoted_value_should_be_read_back() => Mixed("a", " ", "#", "=", "$B", "\\", "'", "ü").Sample(value =>
+    {
+        Assert.Equal(value, EnvironmentFile.Parse($"# note\n\nexport A=\"{value}\" # note\n")["A"]);
+        Assert.Equal("/" + value, new MinioOpts($"--json -S=\"/{value}\" --quiet").Take("-S")!.Text);
+    });
+
+    [Fact]
+    public void Setting_should_be_read_back() => Words.Sample(value => Assert.Equal(
+        value, SettingTables.Parse(new SettingTables { ["s3", "key"] = value }.ToToml(), "file")["s3", "key"]));
+
+    [Fact]
+    public void Any_text_should_give_settings_or_an_error()
+        => Mixed("export ", "A", "=", "A=", "\"", "'", "#", " ", "\n", "\0", "-S", "-", "[s3]\n", "[", "]", "1").Sample(
+            text =>
+            {
+                Assert.True(Record.Exception(() => EnvironmentFile.Parse(text)) is null or TextFileException);
+                Assert.True(Record.Exception(() => new MinioOpts(text).Take("-S")) is null or StartupException);
+                Assert.True(Record.Exception(() => SettingTables.Parse(text, "file").ToToml()) is null or ClusterFileException);
+            },
+            iter: 3000);
 
     [Fact]
     public void Payload_should_give_a_request_with_its_names_or_an_error() => Json.Sample(

@@ -23,7 +23,12 @@ public sealed class BackupTableSpecs
         Assert.Equal("/etc/predastore/secret", Read(Bucket + "endpoint = 'https://store.invalid'").SecretFile);
     }
 
+    [Fact]
+    public void Hour_should_not_need_two_digits() => Assert.Equal(2, Read("repository = 'here'\nat = '2:00'").At.TotalHours);
+
     [Theory]
+    [InlineData("repository = '~/backups'", "only a shell")]
+    [InlineData("repository = '$HOME/backups'", "only a shell")]
     [InlineData("every = '1d'", "'repository' in [backup] is missing")]
     [InlineData("repository = 's3://bucket'", "repository must be")]
     [InlineData("repository = 'ftp://host/folder'", "repository must be")]

@@ -63,6 +63,33 @@ public sealed class PemTextSpecs : IDisposable
         Assert.Contains("protected with a password", KeyRefused("-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----"));
     }
 
+    [Fact]
+    public void Chain_should_work_with_its_CA_first()
+    {
+        using var trust = ClusterTrust.Load(_ca, $"{_ca}\n{_node.CertificatePem}", _node.KeyPem);
+
+        Assert.Equal((3u, true), (trust.Node, trust.Certificate.HasPrivateKey));
+    }
+
+    [Fact]
+    public void Ed25519_certificate_should_be_named()
+    {
+        const string Certificate = """
+            -----BEGIN CERTIFICATE-----
+            MIIBLDCB36ADAgECAhR75QyXXtJBjycuHHj2OpabIHQkyzAFBgMrZXAwDDEKMAgG
+            A1UEAwwBZTAeFw0yNjEyMjkxNjU4MjhaFw0yNzAxMjgxNjU4MjhaMAwxCjAIBgNV
+            BAMMAWUwKjAFBgMrZXADIQC9XcJ1+EL4YM7oE+2CiN93geSgZb1qy9EvAc00KmyE
+            VaNTMFEwHQYDVR0OBBYEFMKq1mo4tjMne0i2BdN1wvv55sNNMB8GA1UdIwQYMBaA
+            FMKq1mo4tjMne0i2BdN1wvv55sNNMA8GA1UdEwEB/wQFMAMBAf8wBQYDK2VwA0EA
+            plJ31jkTbDZFiNrMsT3CbQnWOash9nfyi8ZaEmG0N2mkT9a+SjEtiEk5D4Ot0M+b
+            eRyJ2/9Zsy4s90xBVhTTDQ==
+            -----END CERTIFICATE-----
+            """;
+
+        Assert.Contains(
+            "Ed25519", Assert.Throws<InvalidDataException>(() => PemText.WithKey(Certificate, _node.KeyPem, "a", "b")).Message);
+    }
+
     private string KeyRefused(string key)
         => Assert.Throws<InvalidDataException>(() => PemText.WithKey(_node.CertificatePem, key, "node.pem", "node-key.pem")).Message;
 

@@ -138,7 +138,7 @@ internal static class IdentityVerb
                     values[$"{parameter}.member.{at + 1}"] = value;
                 break;
             case Option<FileInfo> file when result.GetValue(file) is { } path:
-                values[parameter] = ReadFile(path).TrimEnd('\n');
+                values[parameter] = ReadFile(path).Trim();
                 break;
             case Option<bool> given when result.GetValue(given):
                 values[parameter] = "true";

@@ -113,7 +113,8 @@ internal static class MigrationCommands
         {
             Description = $"{MigrationActions.Keys.Description} The exit code is 1 if a key is missing.",
             Options = [bucket, file],
-            Read = flags => new MigrationKeys(flags.GetValue(bucket), KeysOf(Content(flags, file)!, flags.GetValue(file)!)),
+            Read = flags => new MigrationKeys(
+                flags.GetValue(bucket), KeysOf(Content(flags, file, keepsSpaces: true)!, flags.GetValue(file)!)),
             InSteps = async (ask, all, _) =>
             {
                 List<string> missing = [];

@@ -30,7 +30,7 @@ internal sealed class MigrationFlags(bool needsRemote = true)
         CustomParser = given =>
         {
             string text = given.Tokens[0].Value;
-            if ((text == "none" ? 0 : ByteSizes.Parse(text)) is { } bytes and <= long.MaxValue)
+            if ((text == "none" ? 0 : ByteSizes.Parse(SizeOption.SizeOfRate(text))) is { } bytes and <= long.MaxValue)
                 return (long)bytes;
             given.AddError($"--bytes-per-second must be a size such as 100MB, or none, not '{text}'");
             return null;

@@ -1,0 +1,85 @@
+using System.Text.RegularExpressions;
+using Predastore.Shards;
+
+namespace Predastore.Host.Config;
+
+/// <summary>
+/// The file that <c>MINIO_CONFIG_ENV_FILE</c> names: lines like <c>export NAME="value"</c>. As in MinIO, its variables override
+/// those of the process, values are not expanded, and the file may be missing.
+/// </summary>
+internal sealed partial class EnvironmentFile(Func<string, string?> environment, Dictionary<string, string> values)
+{
+    public const string Variable = "MINIO_CONFIG_ENV_FILE";
+
+    // MinIO's image sets this name, whether or not the file exists.
+    private const string ImageDefault = "config.env";
+    private const int BytesMax = 1 << 20;
+
+    public IEnumerable<string> Names => values.Keys;
+
+    /// <summary>Names what has no effect; null if everything has.</summary>
+    public string? Warning { get; private init; }
+
+    /// <summary>Looks up a variable in the file, and then in the process.</summary>
+    public string? Find(string name) => values.GetValueOrDefault(name) ?? environment(name);
+
+    /// <exception cref="StartupException">The file exists, and cannot be read or parsed.</exception>
+    public static EnvironmentFile Load(Func<string, string?> environment)
+    {
+        string path = Unquote(environment(Variable) ?? "");
+        if (path is "" || (path is ImageDefault && !File.Exists(path)))
+            return new(environment, []);
+        try
+        {
+            if (new FileInfo(path) is { Exists: true, Length: > BytesMax })
+                throw new IOException($"it has more than {BytesMax} bytes");
+            Dictionary<string, string> all = Parse(TextFile.Read(path));
+            string others = string.Join(", ", all.Keys.Where(name => !IsSetting(name)));
+            return new(environment, all.Where(pair => IsSetting(pair.Key)).ToDictionary())
+            {
+                Warning = others is "" ? null : $"{path} cannot set {others}; use the environment of the process",
+            };
+        }
+        catch (IOException error) when (error is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return new(environment, []) { Warning = $"{Variable}: {path} does not exist; mount the file, or unset the variable" };
+        }
+        catch (TextFileException error)
+        {
+            throw new StartupException($"{Variable}: {path}:{error.Line}: {error.Message}", ExitCode.Usage);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new StartupException($"{Variable}: cannot read {path}: {error.Message}", ExitCode.Usage);
+        }
+    }
+
+    /// <exception cref="TextFileException">A line is invalid. The message does not quote it: it may hold a secret.</exception>
+    public static Dictionary<string, string> Parse(string text)
+    {
+        Dictionary<string, string> found = [];
+        foreach ((int index, string line) in text.Split('\n', StringSplitOptions.TrimEntries).Index())
+        {
+            if (line is "" or ['#', ..])
+                continue;
+            if (Assignment().Match(line) is not { Success: true, Groups: var parts } || line.Contains('\0'))
+                throw new TextFileException(index + 1, "write the line as NAME=value or NAME=\"value\", or begin it with #");
+            found[parts["name"].Value] = parts["value"].Value;
+        }
+
+        return found;
+    }
+
+    /// <summary>Removes the white space and the pair of quotes that <c>docker --env-file</c> leaves around a value.</summary>
+    public static string Unquote(string value) => value.Trim() switch
+    {
+        [('"' or '\'') and var open, .. var inner, var close] when open == close && !inner.Contains(open) => inner,
+        var plain => plain,
+    };
+
+    // Libraries read their variables, such as HTTPS_PROXY, from the process.
+    private static bool IsSetting(string name) => name != Variable && name.Split('_') is ["MINIO" or "S3D", _, ..];
+
+    [GeneratedRegex("""^(export\s+)?(?<name>[\w.-]+)\s*=(?>\s*)((?<q>["'])(?<value>.*?)\k<q>(\s+#.*)?|(?!["'])(?<value>.*))$""")]
+    private static partial Regex Assignment();
+}

@@ -1,0 +1,107 @@
+using System.Net;
+using System.Net.Sockets;
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Tests.Standalone;
+
+/// <summary>Command lines and variables that were written for MinIO.</summary>
+public sealed class MinioStartSpecs : IDisposable
+{
+    private readonly ServerRunner _server = new();
+
+    public void Dispose() => _server.Dispose();
+
+    [Theory]
+    [InlineData("server @/d", "API: http://127.")]
+    [InlineData("--json server @/d", "--json has no effect")]
+    [InlineData("server --ftp=address=:21 --ftp a=b @/d", "FTP and SFTP are not supported")]
+    [InlineData("-S @/none --anonymous server @/d", "so the server uses plain HTTP")]
+    [InlineData("--config-dir=@ server --json @/d", "so the server uses plain HTTP")]
+    public async Task Flags_should_work_before_and_after_the_command(string words, string message)
+    {
+        Assert.Single((await _server.StartAsync(words)).Storages);
+        Assert.Contains(message, _server.Error);
+    }
+
+    [Fact]
+    public async Task Line_of_pyarrow_should_start_beside_other_files_and_another_console()
+    {
+        using var other = new TcpListener(IPAddress.Parse(_server.Host), 9001);
+        other.Start();
+        _server.Temp.Write("left", "over");
+
+        NodeOptions node = await _server.StartAsync("--compat server --quiet @");
+
+        Assert.Contains($"port 9001 is in use, so the console uses {node.Console!.Port}", _server.Error);
+        Assert.DoesNotContain("API:", _server.Error);
+    }
+
+    [Fact]
+    public async Task Environment_file_should_override_the_process()
+    {
+        _server.Variables["MINIO_ROOT_USER"] = "overridden";
+        _server.Variables["MINIO_CONFIG_ENV_FILE"] = _server.Temp.Write("env", $"""
+            export MINIO_ROOT_USER=admin
+            MINIO_ROOT_PASSWORD='a #long$secret'
+            MINIO_VOLUMES="{_server.Temp["d{1...2}"]}"
+            MINIO_IDENTITY_LDAP_SERVER_ADDR=ldap
+            HTTPS_PROXY=proxy
+            """.ReplaceLineEndings("\r\n"));
+
+        NodeOptions node = await _server.StartAsync("server");
+
+        AuthEntry root = node.Cluster.Auths[0];
+        Assert.Equal(("admin", "a #long$secret", 2), (root.AccessKeyId, root.SecretAccessKey, node.Storages.Count));
+        Assert.Equal("admin", RootKey.Find(_server.Variables.GetValueOrDefault)!.Id);
+        Assert.Contains("LDAP is not supported", _server.Error);
+        Assert.Contains("cannot set HTTPS_PROXY", _server.Error);
+
+        _server.Temp.Write("env", "\nMINIO_ROOT_PASSWORD=\"unclosed");
+        Assert.Null(await _server.RunAsync("server @/d"));
+        Assert.Contains("env:2: write the line as", _server.Error);
+        Assert.DoesNotContain("unclosed", _server.Error);
+    }
+
+    [Fact]
+    public async Task Variables_of_a_cloned_container_should_be_read_as_meant()
+    {
+        _server.Variables["MINIO_CONFIG_ENV_FILE"] = "config.env";
+        _server.Variables["MINIO_ROOT_USER_FILE"] = "access_key";
+        _server.Variables["MINIO_ROOT_USER"] = "admin";
+        _server.Variables["MINIO_ROOT_PASSWORD"] = "\"long-secret\"\r\n";
+        _server.Variables["MINIO_VOLUMES"] = "\"@/d\"";
+        _server.Variables["MINIO_BROWSER"] = "\"off\"\r";
+
+        NodeOptions node = await _server.StartAsync("server");
+
+        Assert.Equal(_server.Temp["d/_predastore/disk"], node.Storages[0].Folder);
+        Assert.Equal(("\"long-secret\"", null), (node.Cluster.Auths[0].SecretAccessKey, node.Console));
+        Assert.Contains("MINIO_ROOT_PASSWORD has quotes", _server.Error);
+        Assert.DoesNotContain("MINIO_CONFIG_ENV_FILE", _server.Error);
+    }
+
+    [Fact]
+    public async Task Certificate_should_be_used_or_named_and_never_dropped()
+    {
+        _server.WriteCertificate(".minio/certs");
+        _server.Variables["HOME"] = "@";
+        Assert.Null((await _server.StartAsync("server @/d")).Certificate);
+        Assert.Contains("add --certs-dir", _server.Error);
+
+        _server.Variables["MINIO_OPTS"] = "\"--certs-dir @/.minio/certs --anonymous --quiet\"";
+        Assert.NotNull((await _server.StartAsync("server --anonymous @/d")).Certificate);
+        Assert.Contains("'--quiet' has no effect in MINIO_OPTS", _server.Error);
+
+        Directory.Delete(_server.Temp[".minio"], recursive: true);
+        Assert.Null(await _server.RunAsync("server @/d"));
+        Assert.Contains("last used HTTPS", _server.Error);
+    }
+
+    [Fact]
+    public async Task Empty_list_of_origins_should_allow_none()
+    {
+        _server.Temp.Write("s.toml", "[s3]\ncors_origins = []");
+
+        Assert.Empty((await _server.StartAsync("server @/d --config @/s.toml")).Cluster.S3.CorsOrigins);
+    }
+}

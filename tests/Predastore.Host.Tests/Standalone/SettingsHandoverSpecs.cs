@@ -1,0 +1,84 @@
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Tests.Standalone;
+
+/// <summary>The settings that <c>s3d grow --server</c> gives to the cluster.</summary>
+public sealed class SettingsHandoverSpecs : IDisposable
+{
+    private const string Record = "d/_predastore/last-start.toml";
+
+    private readonly ServerRunner _server = new();
+
+    public void Dispose() => _server.Dispose();
+
+    [Fact]
+    public async Task Cluster_should_keep_the_file_the_flags_and_the_variables()
+    {
+        _server.Temp.Write("s.toml", """
+            s3 = { strict_region = true, trusted_proxies = ["10.0.0.0/8"], audit_log = "audit.log" }
+            metrics = { token = "scraper", buckets = 7 }
+            backup = { repository = "backups", every = "6h", keep_daily = 3 }
+            nats = { url = "nats://127.0.0.1:1", access_key_id = "key", secret_file = "nats.secret" }
+            vault = { address = "http://127.0.0.1:1", token_file = "vault.token" }
+            """);
+        (_server.Variables["S3D_CORS_ORIGINS"], _server.Variables["MINIO_DOMAIN"]) = ("off", "s3.example.com");
+        NodeOptions node = await _server.StartAsync(
+            $"server @/d --config @/s.toml --access-log @/a.log --slow-request 2s --metrics {_server.Host}:9500");
+        _server.Variables.Clear();
+
+        ClusterFile file = await GrowAsync();
+
+        Assert.Equal((node.Cluster.Backup, node.Vault, node.Nats!.SecretFile), (file.Backup, file.Vault, file.Nats!.SecretFile));
+        Assert.Equal((9500, "scraper", 7), (file.Metrics!.Port, file.Metrics.Token, file.Metrics.Buckets));
+        Assert.Equal((8443, 9100, 8444, true), (file.S3.Port, file.S3.PlainPort, file.S3.ConsolePort, file.S3.StrictRegion));
+        Assert.Equal(("audit.log", node.AccessLog, node.SlowRequest), (file.S3.AuditLog, file.S3.AccessLog, file.S3.SlowRequest));
+        Assert.Equal(node.Cluster.S3.TrustedProxies, file.S3.TrustedProxies);
+        Assert.Equal(["s3.example.com"], file.S3.Domains);
+        Assert.Empty(file.S3.CorsOrigins);
+        Assert.Contains($"copy {node.Vault!.TokenFile} to every host", _server.Out);
+        Assert.Contains($"listened only on {_server.Host}", _server.Out);
+    }
+
+    [Fact]
+    public async Task Server_with_HTTPS_should_get_no_plain_port()
+    {
+        _server.WriteCertificate("certs");
+        NodeOptions node = await _server.StartAsync("server @/d -S @/certs --console-address off");
+
+        S3Table s3 = (await GrowAsync()).S3;
+
+        Assert.Equal((9100, null, null, node.Certificate), (s3.Port, s3.PlainPort, s3.ConsolePort, s3.Certificate));
+    }
+
+    [Fact]
+    public async Task Ports_and_logs_should_not_collide()
+    {
+        await _server.StartAsync($"server @/d --address {_server.Host}:8443 --audit-log @/audit.log");
+
+        S3Table s3 = (await GrowAsync("--as 127.0.0.1 --host 127.0.0.{2...3}")).S3;
+
+        Assert.Equal((8445, 8443, _server.Temp["audit.{node}.log"]), (s3.Port, s3.PlainPort, s3.AuditLog));
+    }
+
+    [Fact]
+    public async Task Damaged_or_missing_record_should_be_named_and_not_stop_the_server()
+    {
+        await _server.StartAsync("server @/d");
+        _server.Temp.Write(Record, "[s3]\n");
+        await _server.RunAsync("grow --server @/d --as a --out @/c");
+        Assert.Contains("last-start.toml is damaged", _server.Error);
+        await _server.StartAsync("server @/d -S @/none");
+
+        File.Delete(_server.Temp[Record]);
+        _server.Variables["S3D_CORS_ORIGINS"] = "off";
+        Assert.Empty((await GrowAsync()).S3.CorsOrigins);
+        Assert.Contains("NOT carried over", _server.Out);
+    }
+
+    private async Task<ClusterFile> GrowAsync(string hosts = "--as a --host b c")
+    {
+        await _server.RunAsync($"grow --server @/d --out @/c {hosts}");
+        Assert.Equal("", _server.Error);
+        return ClusterFile.Load(_server.Temp["c/cluster.toml"]);
+    }
+}
