@@ -68,7 +68,7 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
 
     private static AuthEntry Key(string id, string secret) => new(id, secret, "", "", null, "", IsAdmin: true, 0);
 
-    private static Uri ParseEndpoint(string endpoint, bool allowsHttp)
+    public static Uri ParseEndpoint(string endpoint, bool allowsHttp)
     {
         if (!Urls.TryParse(endpoint, out Uri? uri) || uri.Scheme is not ("https" or "http"))
             throw Usage($"--endpoint {endpoint} is not an address; write it like https://127.11.12.1:8443");

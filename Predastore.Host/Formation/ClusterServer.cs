@@ -23,12 +23,13 @@ internal sealed class ClusterServer(ClusterFlags flags, CommandContext context, 
         using var signals = new StopSignals(stop, reload: () => { });
         try
         {
+            settings = await ConsolePort.ChooseAsync(settings, stop.Token);
             var address = new OwnAddress(flags, settings.Address.Host);
             if (flags.List is { } list)
                 settings = settings with { Folders = await DirectoriesAsync(list, address, stop.Token) };
             foreach (string directory in settings.Folders)
             {
-                StoreFolders.RequireUsable(directory);
+                StoreFolders.RequireUsable(directory, settings.Flags.AllowsOtherFiles);
                 FolderLocks.RequireFree(MemberDirectories.DiskOf(directory));
             }
 
@@ -73,10 +74,10 @@ internal sealed class ClusterServer(ClusterFlags flags, CommandContext context, 
         var directories = new MemberDirectories(settings.Folders);
         if (flags.Contacts is [] && directories.HasMemberFile)
             throw Wrong($"the file member in {MemberDirectories.OwnOf(settings.Folders[0])} is damaged; rejoin with --join HOST");
-        await CheckAsync(settings, cancel);
+        SharedSettings shared = await CheckAsync(settings, cancel);
         if (flags.Contacts is [])
         {
-            Enrollment.Convert(settings, flags.Advertise!);
+            Enrollment.Convert(settings, shared, flags.Advertise!);
             return;
         }
 
@@ -91,18 +92,20 @@ internal sealed class ClusterServer(ClusterFlags flags, CommandContext context, 
         if (host == flags.Join)
             throw Wrong($"--join {host} is this host; name a member, or give this host its own --advertise");
         var self = new Applicant(host, settings.Folders, directories.Enroll(), flags.List?.Hosts ?? [], settings.Root, directories.DataOf);
-        await new Enrollment(settings, flags, self, context).RunAsync(address.BindFor(host), cancel);
+        await new Enrollment(settings, shared, flags, self, context).RunAsync(address.BindFor(host), cancel);
     }
 
     // Settings that cannot work must not become those of a cluster, and must not cost a token.
-    private async Task CheckAsync(ServerSettings settings, CancellationToken cancel)
+    private async Task<SharedSettings> CheckAsync(ServerSettings settings, CancellationToken cancel)
     {
-        ClusterFile file = SharedSettings.Of(settings).Parse(StoreNote.For(1, settings.Region).Region);
+        var given = SharedSettings.OfFile(settings.Flags.SettingsFile);
+        ClusterFile file = ServerStart.With(given.Parse(StoreNote.For(1, settings.Region).Region), settings, StoreNote.Account);
         string home = MemberDirectories.OwnOf(settings.Folders[0]);
         NodeFlags own = settings.Flags.Node with { BasePath = home, EncryptionKeyFiles = [home], NewDisks = [] };
         NodeOptions node = ServerStart.WithDoors(NodeOptionsResolver.Resolve(file, own, context.Environment)[0], settings);
         await ServerStart.CheckAsync(node, cancel);
         flags.RequireScheme(node);
+        return SharedSettings.Of(given, node, own);
     }
 
     private async Task<ExitCode> ServeAsync(ServerSettings settings, CancellationToken stop)
@@ -132,8 +135,8 @@ internal sealed class ClusterServer(ClusterFlags flags, CommandContext context, 
     {
         ClusterDefinition definition = start.Member.Definition;
         Warn(start.Warnings);
-        if (settings.Flags.SettingsFile is { } file && (!File.Exists(file) || SharedSettings.Of(settings).Toml != definition.Settings.Toml))
-            Warn([$"the cluster has shared settings, so {file} is not used; apply it with 's3d admin settings set', or remove --config"]);
+        if (settings.Flags.SettingsFile is not null)
+            Warn(["--config counts only when this host founds a cluster; use 's3d admin settings' from now on"]);
         if (settings.Region is { } region && region != definition.Region)
             Warn([$"the cluster keeps its region {definition.Region}"]);
         if (definition.SavedKeys is [])

@@ -8,14 +8,15 @@ namespace Predastore.Host.Formation;
 /// Makes a host a member. It asks the other hosts until a member admits it. Only the first host of the list founds a cluster, and
 /// only if every other host has just responded that it is empty and has the same list. So a wiped host never founds a second one.
 /// </summary>
-internal sealed class Enrollment(ServerSettings settings, ClusterFlags flags, Applicant self, CommandContext context) : IPeerService
+internal sealed class Enrollment(
+    ServerSettings settings, SharedSettings shared, ClusterFlags flags, Applicant self, CommandContext context) : IPeerService
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500), Patience = TimeSpan.FromHours(1);
 
     private readonly HashSet<string> _printed = [];
 
     /// <summary>Turns a single server into a cluster of one host.</summary>
-    public static void Convert(ServerSettings settings, string host)
+    public static void Convert(ServerSettings settings, SharedSettings shared, string host)
     {
         StoreFolders found = StoreFolders.Look(settings.Folders);
         if (found is not { Note: { } note, LacksMetadata: false } || !found.All.Any(StoreFolders.HasDisk))
@@ -28,7 +29,7 @@ internal sealed class Enrollment(ServerSettings settings, ClusterFlags flags, Ap
         _ = new StoreSpares(found, note, settings.MasterKeyFiles).RepairKeys();
         new KeySpread(found, settings.MasterKeyFiles).Gather();
         var only = new Applicant(host, [.. found.Disks.Select(MemberDirectories.DirectoryOfDisk)], Guid.NewGuid().ToByteArray(), [], null, null);
-        ClusterDefinition definition = AdmissionRules.Found(NewId(), [only], note.Region, SharedSettings.Of(settings));
+        ClusterDefinition definition = AdmissionRules.Found(NewId(), [only], note.Region, shared);
         Store(
             [.. found.All.Where(StoreFolders.HasDisk).Select(own => Path.GetDirectoryName(own)!)],
             new MemberState(1, definition with { Data = note.Data, Parity = note.Parity }), ClusterSecrets.Create(),
@@ -96,7 +97,7 @@ internal sealed class Enrollment(ServerSettings settings, ClusterFlags flags, Ap
         string[] files = keys.Masters(settings.MasterKeyFiles, isNew: true);
         Files.NodeFiles.CheckMasterKeys(files);
         string region = StoreNote.For(1, settings.Region).Region;
-        ClusterDefinition definition = AdmissionRules.Found(NewId(), empty, region, SharedSettings.Of(settings));
+        ClusterDefinition definition = AdmissionRules.Found(NewId(), empty, region, shared);
         Store(settings.Folders, new MemberState(1, definition), ClusterSecrets.Create(), MemberKeys.Read(files));
         return true;
     }

@@ -17,12 +17,21 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
 {
     private const int BytesMax = 16 << 10;
 
-    /// <summary>The settings of the host that founds a cluster.</summary>
-    public static SharedSettings Of(ServerSettings settings)
+    /// <summary>The settings of the host that founds a cluster: its file, flags and variables, apart from its addresses.</summary>
+    public static SharedSettings Of(SharedSettings file, NodeOptions node, NodeFlags flags)
     {
-        string source = Path.GetFullPath(settings.Flags.SettingsFile ?? "settings.toml");
-        return new(settings.Flags.SettingsFile is null ? "" : ClusterFile.ReadText(source), source, NewRevision());
+        var tables = SettingTables.Parse(file.Toml, file.Source);
+        LastStart.AddFlags(tables, node, flags);
+        foreach (string key in (string[])["bind", "port", "plain_port", "console_port"])
+            tables["s3", key] = null;
+        if (node.Metrics.Listen?.Host is { } metrics && HostAddress.IsWildcard(metrics))
+            tables["metrics", "bind"] = metrics;
+        return new SharedSettings(tables.ToToml().TrimStart(), file.Source, NewRevision());
     }
+
+    /// <summary>The file of <c>--config</c>, or no settings.</summary>
+    public static SharedSettings OfFile(string? path)
+        => new(path is null ? "" : ClusterFile.ReadText(path), Path.GetFullPath(path ?? "settings.toml"), "");
 
     public static string ProofOf(SettingsChange change, ClusterSecrets secrets)
         => secrets.Derive($"settings {change.IfRevision} {change.Path?.Length} {change.Path} {change.Toml}");

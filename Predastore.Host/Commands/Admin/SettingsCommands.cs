@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Predastore.Host.Config;
 using Predastore.Host.Formation;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
@@ -35,9 +34,9 @@ internal static class SettingsCommands
             Options = [file, data, keys],
             Read = result =>
             {
-                string path = Path.GetFullPath(result.GetRequiredValue(file));
-                var change = new SettingsChange(ClusterFile.ReadText(path), Path: path);
-                _ = new SharedSettings(change.Toml, path, "").Parse("us-east-1");
+                var read = SharedSettings.OfFile(result.GetRequiredValue(file));
+                _ = read.Parse("us-east-1");
+                var change = new SettingsChange(read.Toml, Path: read.Source);
                 if (result.GetValue(data) is not { } directory)
                     return change;
                 (MemberState state, ClusterSecrets secrets) = TokenCommand.Open([directory], result.GetValue(keys), context);

@@ -35,7 +35,7 @@ public sealed class ServerGrowthSpecs : IDisposable
         await _hosts.SettledAsync(3, nodes: 3);
         Assert.Contains("21600", await _hosts.AdminAsync(3, "backup", "status", "--json"));
         string shared = await _hosts.AdminAsync(3, "settings", "show");
-        //CORS
+        Assert.Contains("cors_origins = []", shared);
 
         File.WriteAllText(settings, shared.Replace("6h", "2h"));
         await _hosts.AdminAsync(2, "settings", "set", "--file", settings);
