@@ -61,6 +61,7 @@ spec:
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
+        # On OpenShift, delete the next three lines. It assigns these IDs itself.
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001

@@ -1,9 +1,10 @@
-using System.Diagnostics;
+using System.Text;
 using System.Text.RegularExpressions;
 using Predastore.Host.Commands;
 using Predastore.Host.Config;
 using Predastore.Host.Setup;
 using Predastore.Host.Tests.Commands;
+using static Predastore.Host.Tests.Deploy.Helm;
 
 namespace Predastore.Host.Tests;
 
@@ -51,7 +52,54 @@ public sealed class HelmChartSpecs
         Assert.Equal(4, lines[0].Count(word => word.StartsWith("/disks/", StringComparison.Ordinal)));
     }
 
+    [SkippableFact]
+    public async Task Extra_secrets_volumes_and_variables_should_reach_the_nodes()
+    {
+        string text = await RenderAsync("extraSecrets={backup},extraEnv[0].name=TZ,extraEnv[0].value=UTC,"
+            + "extraVolumes[0].name=nas,extraVolumeMounts[0].name=nas,extraVolumeMounts[0].mountPath=/nas");
+
+        Assert.Contains("""{"name":"TZ","value":"UTC"}""", Items("env"));
+        Assert.Contains("""{"mountPath":"/nas","name":"nas"}""", Items("volumeMounts"));
+        Assert.Contains("extra-secret-0, mountPath: /etc/predastore-secrets/backup,", Items("volumeMounts"));
+        Assert.Contains("""{"name":"nas"}""", Items("volumes"));
+        Assert.Contains("extra-secret-0, secret: {secretName: \"backup\"", Items("volumes"));
+
+        string Items(string key) => Regex.Match(text, $@"\n( +){key}:(\n\1 .*)+").Value;
+    }
+
     [SkippableTheory]
+    [InlineData("userId=auto", 0)]
+    [InlineData("userId=null", 0)]
+    [InlineData("userId=1000680000", 9)]
+    public async Task Pods_should_have_ids_only_with_a_user_id(string values, int ids)
+    {
+        string text = await RenderAsync($"nodes=3,existingSecret=own,{Users},{values}");
+
+        MatchCollection found = Regex.Matches(text, "(?:runAsUser|runAsGroup|fsGroup): (.*)");
+        Assert.Equal(Enumerable.Repeat("1000680000", ids), found.Select(id => id.Groups[1].Value));
+        Assert.Equal(3, Regex.Count(text, "runAsNonRoot: true"));
+    }
+
+    [SkippableFact]
+    public async Task Bind_address_should_apply_to_all_listeners_and_restart_the_pods()
+    {
+        string text = await RenderAsync("nodes=3,bindAddress=::");
+
+        string file = Encoding.UTF8.GetString(Convert.FromBase64String(Regex.Match(text, @"(?<=cluster\.toml: )\S+").Value));
+        Assert.Equal(["::", "::", "::"], Regex.Matches(file, "bind = \"(.*)\"").Select(bind => bind.Groups[1].Value));
+        Assert.DoesNotContain(Regex.Match(text, "checksum/settings.*").Value, await RenderAsync("nodes=3,existingSecret=own"));
+    }
+
+    [SkippableFact]
+    public async Task Condition_of_a_parent_chart_should_be_accepted()
+        => Assert.Contains("kind: StatefulSet", await RenderAsync("enabled=true"));
+
+    [SkippableTheory]
+    [InlineData("enabled=false", "parent chart")]
+    [InlineData("extraEnv[0].name=S3D_ROOT_USER", "S3D_ROOT_USER conflicts")]
+    [InlineData("extraVolumes[0].name=disk-1", "uses the name disk-1")]
+    [InlineData("extraVolumes[0].name=nas", "nas is not mounted")]
+    [InlineData("nodes=3,existingSecret=own,bindAddress=::", "leave bindAddress out")]
     [InlineData("nodes=2", "two nodes stop")]
     [InlineData("disk=2", "disk")]
     [InlineData("root.password=short", "password")]
@@ -59,20 +107,4 @@ public sealed class HelmChartSpecs
     [InlineData("nodes=3,existingSecret=own,buckets[0].name=photos", "has the cluster file")]
     public async Task Wrong_values_should_be_refused(string values, string why)
         => Assert.Contains(why, await RenderAsync(values, exitCode: 1));
-
-    private static async Task<string> RenderAsync(string values, int exitCode = 0)
-    {
-        string? helm = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-            .Select(folder => Path.Combine(folder, "helm")).FirstOrDefault(File.Exists);
-        Skip.If(helm is null, "helm is not on the PATH; scripts/clients.sh fetches it");
-        string[] words = ["template", "s3", "deploy/helm/predastore", "--kube-version", "1.30.0", "--set", values];
-        var start = new ProcessStartInfo(helm, words) { WorkingDirectory = Repository.Root };
-        (start.RedirectStandardOutput, start.RedirectStandardError) = (true, true);
-        using Process process = Process.Start(start)!;
-        string[] said = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync())
-            .WaitAsync(TimeSpan.FromMinutes(2));
-        await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == exitCode, said[1]);
-        return said[exitCode];
-    }
 }

@@ -7,12 +7,15 @@ image:
 
 # 1 runs "s3d server". 3 or more make a cluster. A cluster can grow, but one node cannot become a cluster.
 nodes: 1
+# The nodes that "s3d admin node remove" has drained. Lowering "nodes" is refused unless each node that would stop is listed.
+removedNodes: []
 # Data volumes per pod. The number cannot be changed later.
 disks: 1
 # Erasure coding scheme of a new cluster (data+parity), such as 4+2. Default: the scheme that "s3d setup" chooses.
 shards: ""
 region: us-east-1
 
+# To change a size later, follow "Expand the volumes" in docs/helm.md.
 storage:
   size: 100Gi
   className: ""
@@ -27,6 +30,8 @@ root:
 # An existing secret to use instead of the generated ones. Tools that only render the chart, such as Argo CD, need it.
 # It has root-user, root-password and master.key. For a cluster it also has cluster.toml, ca.pem and the files node-*.pem.
 existingSecret: ""
+# Lets "helm template" generate the secrets. Each run generates different keys, so apply its output only for the first install.
+generateSecretsOffline: false
 
 # A kubernetes.io/tls secret for S3 and the console, for example from cert-manager. A renewal needs no restart.
 tlsSecret: ""
@@ -50,6 +55,13 @@ users: []
 s3Settings: ""
 settings: ""
 
+# Names of existing secrets that the settings refer to. Each key becomes the file /etc/predastore-secrets/NAME/KEY.
+extraSecrets: []
+# More environment variables, volumes and mounts for the nodes, in the syntax of a pod.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
 # Volumes that were lost and are now empty. Clear these lists when the store has healed.
 lost:
   # Node numbers.
@@ -63,6 +75,8 @@ service:
   plainHttp: true
 # The DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
+# The nodes of a cluster listen on IPv4 (0.0.0.0), or on both IPv6 and IPv4 ("::"). A single node always listens on both.
+bindAddress: 0.0.0.0
 
 # Two nodes on one machine would be lost together. Disable this only to try the chart.
 oneNodePerMachine: true
@@ -72,4 +86,5 @@ resources:
   requests: {cpu: 500m, memory: 1Gi}
 nodeSelector: {}
 tolerations: []
+# The user, group and fsGroup of the pods. Set it to "auto" on OpenShift, which assigns these IDs itself.
 userId: 10001

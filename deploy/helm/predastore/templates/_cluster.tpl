@@ -8,6 +8,7 @@
 {{- define "predastore.clusterFile" -}}
 {{- $values := .chart.Values }}
 {{- $name := include "predastore.name" .chart }}
+{{- $bind := $values.bindAddress | default "0.0.0.0" }}
 {{- $shards := splitList "+" .layout.shards -}}
 version = 1
 region = {{ toJson .layout.region }}
@@ -17,7 +18,7 @@ data = {{ first $shards }}
 parity = {{ last $shards }}
 
 [s3]
-bind = "0.0.0.0"
+bind = {{ toJson $bind }}
 port = 8443
 console_port = 8444
 {{- if $values.service.plainHttp }}
@@ -33,13 +34,13 @@ key = "/etc/predastore-tls/tls.key"
 {{ $values.s3Settings }}
 
 [metrics]
-bind = "0.0.0.0"
+bind = {{ toJson $bind }}
 port = 9464
 token = {{ toJson .token }}
 
 [cluster]
 name = {{ toJson $name }}
-bind = "0.0.0.0"
+bind = {{ toJson $bind }}
 port = 6660
 
 [tls]

@@ -29,9 +29,12 @@ securityContext:
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
-  runAsUser: {{ int .Values.userId }}
-  runAsGroup: {{ int .Values.userId }}
-  fsGroup: {{ int .Values.userId }}
+  {{- /* "auto" and null both convert to 0. A null in the values of a parent chart does not always reach this chart. */}}
+  {{- with int .Values.userId }}
+  runAsUser: {{ . }}
+  runAsGroup: {{ . }}
+  fsGroup: {{ . }}
+  {{- end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 nodeSelector: {{ toJson .Values.nodeSelector }}
@@ -61,6 +64,11 @@ projected:
 {{- define "predastore.rootKey" -}}
 - {name: S3D_ROOT_USER_FILE, value: /etc/predastore/root-user}
 - {name: S3D_ROOT_PASSWORD_FILE, value: /etc/predastore/root-password}
+{{- end }}
+
+{{/* The sizes as the user wrote them. Kubernetes normalizes those of the claims, such as 1024Gi to 1Ti. */}}
+{{- define "predastore.volumeSizes" -}}
+size={{ .Values.storage.size }}{{ if include "predastore.isCluster" . }},metadataSize={{ .Values.storage.metadataSize }}{{ end }}
 {{- end }}
 
 {{/* The ports that clients use, as NAME: NUMBER. */}}

@@ -15,9 +15,19 @@
 {{- if and (include "predastore.isCluster" .) (or .Values.shards .Values.buckets .Values.settings .Values.s3Settings) }}
 {{- fail "existingSecret has the cluster file; write shards, buckets and settings into that file" }}
 {{- end }}
+{{- if and (include "predastore.isCluster" .) (eq (toString .Values.bindAddress) "::") }}
+{{- fail "existingSecret has the cluster file; leave bindAddress out, and set each bind in that file" }}
+{{- end }}
 {{- else }}
 {{- $kept := dig "data" dict (lookup "v1" "Secret" .Release.Namespace $name) }}
 {{- $fixed := dig "data" dict (lookup "v1" "Secret" .Release.Namespace (printf "%s-master-key" $name)) }}
+{{- /* An API server returns a list even if the namespace does not exist yet. Without a connection, the result is empty. */}}
+{{- if not (or $fixed .Values.generateSecretsOffline) }}
+{{- if not (lookup "v1" "Secret" .Release.Namespace "") }}
+{{- $why := "without a connection to Kubernetes (helm template, Argo CD), each render would generate different keys" }}
+{{- fail (printf "%s; set existingSecret, use --dry-run=server, or set generateSecretsOffline for a one-time render" $why) }}
+{{- end }}
+{{- end }}
 {{- $user := .Values.root.user | default (get $kept "root-user" | b64dec) | default (randAlphaNum 20 | upper) }}
 {{- $password := .Values.root.password | default (get $kept "root-password" | b64dec) | default (randAlphaNum 40) }}
 {{- $files := dict "root-user" $user "root-password" $password }}

@@ -14,6 +14,8 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "predastore.labels" . | nindent 4 }}
+  annotations:
+    predastore/volume-sizes: {{ include "predastore.volumeSizes" . | quote }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ int .Values.nodes }}
@@ -30,7 +32,7 @@ spec:
       labels: {{- include "predastore.labels" . | nindent 8 }}
       annotations:
         # A node reads these only at startup.
-        checksum/settings: {{ pick .Values "root" "buckets" "settings" "s3Settings" | toJson | sha256sum }}
+        checksum/settings: {{ pick .Values "root" "buckets" "settings" "s3Settings" "bindAddress" "tlsUrl" | toJson | sha256sum }}
     spec:
       {{- include "predastore.pod" . | nindent 6 }}
       automountServiceAccountToken: false
@@ -87,6 +89,9 @@ spec:
             - {name: S3D_REGION, value: {{ quote .Values.region }}}
             - {name: S3D_BUCKETS, value: "{{ range .Values.buckets }}{{ .name }}{{ if .public }}:download{{ end }} {{ end }}"}
             {{- end }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
           ports:
             {{- range $port, $number := include "predastore.clientPorts" . | fromYaml }}
             - {name: {{ $port }}, containerPort: {{ $number }}}
@@ -126,6 +131,12 @@ spec:
             {{- if .Values.tlsSecret }}
             - {name: tls, mountPath: /etc/predastore-tls, readOnly: true}
             {{- end }}
+            {{- range $at, $secret := .Values.extraSecrets }}
+            - {name: extra-secret-{{ $at }}, mountPath: /etc/predastore-secrets/{{ $secret }}, readOnly: true}
+            {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
         - {{ include "predastore.secrets" . | indent 10 | trim }}
         - {name: tmp, emptyDir: {}}
@@ -134,6 +145,12 @@ spec:
         {{- end }}
         {{- with .Values.tlsSecret }}
         - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 0400}}
+        {{- end }}
+        {{- range $at, $secret := .Values.extraSecrets }}
+        - {name: extra-secret-{{ $at }}, secret: {secretName: {{ quote $secret }}, defaultMode: 0400}}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
     {{- range $volume, $of := $volumes }}

@@ -1,0 +1,26 @@
+using System.Diagnostics;
+
+namespace Predastore.Host.Tests.Deploy;
+
+/// <summary>Renders the chart with the real <c>helm</c>, as the release <c>s3</c>.</summary>
+internal static class Helm
+{
+    /// <summary>Renders without an API server. Returns the manifests, or the error.</summary>
+    public static Task<string> RenderAsync(string values, int exitCode = 0)
+        => TemplateAsync(exitCode, "--set", $"generateSecretsOffline=true,{values}");
+
+    public static async Task<string> TemplateAsync(int exitCode, params string[] flags)
+    {
+        string? helm = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+            .Select(folder => Path.Combine(folder, "helm")).FirstOrDefault(File.Exists);
+        Skip.If(helm is null, "helm is not on the PATH; scripts/clients.sh fetches it");
+        using var home = new TempFolder();
+        var start = new ProcessStartInfo(helm, ["template", "s3", "deploy/helm/predastore", "--kube-version=1.30.0", .. flags]);
+
+        // Helm must not find the developer's own Kubernetes cluster.
+        start.Environment.Clear();
+        start.Environment["HOME"] = home.Path;
+        start.Environment["PATH"] = Environment.GetEnvironmentVariable("PATH");
+        return await ExternalProgram.RunAsync(start, exitCode);
+    }
+}
