@@ -1,5 +1,6 @@
 # An image with Debian's tools. "scripts/package.sh image" makes a smaller one without Docker.
 #   scripts/package.sh tarball out && docker build -f deploy/Dockerfile -t predastore out
+# With Podman, use "podman build --format docker", because its default format drops the health check.
 # If "out" has several archives, name one with --build-arg ARCHIVE=FILE. With --target root, the image runs as root.
 FROM debian:13-slim AS program
 ARG ARCHIVE=predastore-*-linux-*.tar.gz

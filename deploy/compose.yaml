@@ -1,11 +1,13 @@
 # Three nodes on one machine, to try Predastore in containers. They survive the loss of one node, but not that of the machine.
 #   docker compose -f deploy/compose.yaml up --wait
+#   podman-compose -f deploy/compose.yaml up -d
 # S3 is on https://localhost:8443, and on 8444 and 8445 for the other nodes. The console is on https://localhost:8446.
 # The service "setup" generates keys and certificates at the first start, in the volume "cluster".
 name: predastore
 
 x-node: &node
   image: ${PREDASTORE_IMAGE:-predastore}
+  # Older versions of podman-compose do not wait for "setup". A node then exits and restarts until the cluster file exists.
   restart: unless-stopped
   depends_on:
     setup:
@@ -14,8 +16,6 @@ x-node: &node
   tmpfs: /tmp
   cap_drop: [ALL]
   security_opt: [no-new-privileges]
-  ulimits:
-    nofile: 65536
   # Longer than a graceful shutdown takes.
   stop_grace_period: 60s
 
@@ -29,7 +29,6 @@ services:
   setup:
     image: ${PREDASTORE_IMAGE:-predastore}
     command: [setup, --keep, --out, /etc/predastore, --host, node-1, node-2, node-3]
-    network_mode: none
     volumes: [cluster:/etc/predastore]
 
   node-1:

@@ -1,12 +1,16 @@
 #!/usr/bin/env bash
 # Builds the packages, installs each one outside this checkout, makes a cluster of three nodes with it, and writes and reads objects before and after
 # the loss of a node. The same for a kill of "s3d server".
-#   scripts/test-packages.sh [tarball|deb|image|tool]...    without arguments it tests all
+#   scripts/test-packages.sh [tarball|deb|image|podman|tool]...    without arguments it tests all
 # It needs root, and these packages of Debian: curl iproute2 jq mmdebstrap runc skopeo systemd-container umoci. The .deb is installed on three systems
 # with a network of their own, which systemd-nspawn boots. PACKAGES names a folder with packages that are built already.
+# "podman" runs the image and the Compose files, and also needs: aardvark-dns iptables netavark podman podman-compose. If
+# DOCKER_COMPOSE names the executable of Docker Compose, that runs the Compose files too, through Podman's API.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=scripts/packages/podman.sh
+source "$ROOT/scripts/packages/podman.sh"
 
 READY_SECONDS=${READY_SECONDS:-120}
 # Loopback addresses that nobody else is likely to have.
@@ -30,7 +34,7 @@ require_tools() {
 package() {
   if [[ -n ${PACKAGES:-} ]]; then
     find "$PACKAGES" -maxdepth 1 -name "$2" | grep . || die "$PACKAGES has no $2"
-  else
+  elif ! compgen -G "$WORK/packages/$2"; then
     "$ROOT/scripts/package.sh" "$1" "$WORK/packages"
   fi
 }
@@ -285,6 +289,7 @@ eventually() {
 
 clean() {
   local pid name number parent
+  clean_podman
   for name in node-{1,2,3} server; do runc delete --force "predastore-$$-$name" 2> /dev/null || true; done
   # SIGTERM lets systemd-nspawn end its system. After SIGKILL that would go on running.
   for pid in ${STARTED[@]+"${STARTED[@]}"}; do kill "$pid" 2> /dev/null || true; done
@@ -295,9 +300,9 @@ clean() {
 }
 
 STARTED=()
-[[ $# -gt 0 ]] || set -- tarball deb image tool
+[[ $# -gt 0 ]] || set -- tarball deb image podman tool
 for kind in "$@"; do
-  [[ $kind =~ ^(tarball|deb|image|tool)$ ]] || die "'$kind' is not a kind of package; use tarball, deb, image or tool"
+  [[ $kind =~ ^(tarball|deb|image|podman|tool)$ ]] || die "'$kind' is not a kind of package; use tarball, deb, image, podman or tool"
 done
 [[ $(id -u) == 0 ]] || die "run it as root, because it boots a system and runs containers"
 require_tools curl
