@@ -15,6 +15,7 @@ test_podman() {
   try_podman_server predastore:root minio server /data --console-address :9001
   for COMPOSE_TOOL in podman-compose ${DOCKER_COMPOSE:+docker_compose}; do
     try_compose_with_setup
+    try_compose_cluster
   done
   [[ -z ${DOCKER_COMPOSE:-} ]] || stop_podman_service
 }
@@ -107,6 +108,24 @@ try_compose_with_setup() {
   compose down
   compose_up node-{1,2,3}
   try_s3 "$cluster" again in_container_network "$(container_of node-3)"
+  remove_project
+}
+
+try_compose_cluster() {
+  local COMPOSE_FILE=$ROOT/deploy/compose.cluster.yaml key
+  local -x S3D_ROOT_USER=packages S3D_ROOT_PASSWORD=a-long-secret S3D_CLUSTER_SECRET=a-longer-cluster-secret
+  compose_up node{1,2,3}
+  request_in "$(container_of node1)" packages -X PUT
+  request_in "$(container_of node1)" packages/before -T "$WORK/object"
+  podman exec "$(container_of node2)" s3d status > /dev/null
+  stop_container "$(container_of node1)"
+  request_in "$(container_of node2)" packages/after --retry 5 -T "$WORK/object"
+  request_in "$(container_of node3)" packages/before --retry 5 | cmp - "$WORK/object"
+  compose down
+  compose_up node{1,2,3}
+  for key in before after; do
+    request_in "$(container_of node1)" "packages/$key" --retry 5 | cmp - "$WORK/object"
+  done
   remove_project
 }
 
