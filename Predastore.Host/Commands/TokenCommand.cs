@@ -21,18 +21,21 @@ internal static class TokenCommand
         };
         Option<TimeSpan?> lifetime = DurationOption.Create("--ttl", "How long the token is valid, at most 24h. Default: 1h.");
         Option<string[]> keys = KeyFilesOption();
-        var command = new Command("token", "Print a single-use token with which a host joins the cluster. Run it on a member host.")
+        var command = new Command(
+            "token", "Print a single-use token with which a host joins the cluster. Run it on a member host.")
         {
             directories, lifetime, keys,
         };
         command.SetAction((result, _) => CommandLine.GuardAsync(context, () =>
         {
-            (MemberState state, ClusterSecrets secrets) = Open(result.GetRequiredValue(directories), result.GetValue(keys), context);
+            (MemberState state, ClusterSecrets secrets) = Open(
+                result.GetRequiredValue(directories), result.GetValue(keys), context);
             var token = JoinToken.Issue(
                 secrets, state.Definition.Id, context.Time.GetUtcNow() + (result.GetValue(lifetime) ?? DefaultLifetime));
             context.Out.WriteLine(token.Text);
             context.Error.WriteLine($"The token gives access to all data. Use it before {TimeText.FormatMinute(token.Expires)}:");
-            context.Error.WriteLine($"  s3d server DIR... --join {state.Definition.Find(state.Node)!.Location.Host} --token TOKEN");
+            context.Error.WriteLine(
+                $"  s3d server DIR... --join {state.Definition.Find(state.Node)!.Location.Host} --token TOKEN");
             return Task.FromResult(ExitCode.Ok);
         }));
         return command;
@@ -45,7 +48,8 @@ internal static class TokenCommand
     };
 
     /// <exception cref="StartupException">The directories are not those of a member.</exception>
-    public static (MemberState State, ClusterSecrets Secrets) Open(string[] directories, string[]? keyFiles, CommandContext context)
+    public static (MemberState State, ClusterSecrets Secrets) Open(
+        string[] directories, string[]? keyFiles, CommandContext context)
     {
         IEnumerable<string?> files = (keyFiles ?? []).Append(context.Environment(NodeOptionsResolver.KeyFileVariable));
         (MemberState state, ClusterSecrets secrets) = MemberKeys.Open(ServerWords.Folders(directories), files.OfType<string>());

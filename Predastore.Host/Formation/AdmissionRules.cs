@@ -23,7 +23,8 @@ internal static class AdmissionRules
     public static ClusterDefinition Found(string id, IEnumerable<Applicant> applicants, string region, SharedSettings settings)
     {
         ClusterDefinition definition = applicants.Aggregate(
-            new ClusterDefinition(id, region, 1, 0, settings), (all, one) => all.Add(one.Host, one.Directories, one.EnrollmentHash()));
+            new ClusterDefinition(id, region, 1, 0, settings),
+            (all, one) => all.Add(one.Host, one.Directories, one.EnrollmentHash()));
         return definition with { Data = definition.Recommended().Data, Parity = definition.Recommended().Parity };
     }
 

@@ -1,3 +1,4 @@
+using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
@@ -42,8 +43,8 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
         }
     }
 
-    // There is no quorum yet. A node that has opened a disk cannot rule out that the others have finished the formation without it,
-    // so it no longer trusts the root password alone.
+    // There is no quorum yet. A node that has opened a disk cannot rule out that the others have finished the formation without
+    // it, so it no longer trusts the root password alone.
     private PeerResponse AdmitFounder(string user, Applicant applicant)
     {
         if (user is not (Scram.SecretUser or Scram.RootUser) || applicant.DataOf is not null
@@ -51,39 +52,47 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
             return new PeerResponse($"it is still forming a cluster with {string.Join(' ', member.Peers)}");
         bool isKnown = founder.Enrollment == applicant.EnrollmentHash();
         if (user == Scram.RootUser && !isKnown && member.Directories.DataOf is not null)
-            throw new StartupException($"this host was wiped during the formation; set {ClusterFlags.SecretVariable} on all hosts");
+            throw new StartupException(
+                $"this host was wiped during the formation; set {ClusterFlags.SecretVariable} on all hosts");
         return Welcome(new MemberState(founder.Node, member.Definition) { ReplacesDisks = !isKnown }, applicant);
     }
 
-    private async Task<PeerResponse> AdmitLaterAsync(JoinToken? token, Applicant applicant, ClusterNode node, CancellationToken cancel)
+    private async Task<PeerResponse> AdmitLaterAsync(
+        JoinToken? token, Applicant applicant, ClusterNode node, CancellationToken cancel)
     {
         var store = new DefinitionStore(node.Store, member);
         await store.RefreshAsync(cancel);
         QueryResult rows = await node.Reports.ClusterRowsAsync(cancel);
         if (applicant.DataOf is { } other && other != node.Reports.LastSeen?.ClusterId)
             throw new StartupException("the directories hold another store, which was not touched; specify empty directories");
-        if (AdmissionRules.MemberOf(member.Definition, applicant) is { } old && await node.Reports.OfAsync(old.Node, cancel) is not null)
+        if (AdmissionRules.MemberOf(member.Definition, applicant) is { } old
+            && await node.Reports.OfAsync(old.Node, cancel) is not null)
             throw new StartupException($"node {old.Node} is running at {old.Location.Host}; give this host its own --advertise");
 
         ClusterDefinition definition;
         using (ChangeScope.Begin(_ => new AuditRow
         {
-            Who = token?.Id ?? ClusterFlags.SecretVariable, From = applicant.Host, Action = "join cluster", Target = applicant.Host,
+            Who = token?.Id ?? ClusterFlags.SecretVariable,
+            From = applicant.Host,
+            Action = "join cluster",
+            Target = applicant.Host,
         }))
         {
-            definition = await store.ChangeAsync(known => AdmissionRules.Admit(known, applicant, token, time.GetUtcNow()), cancel);
+            definition = await store.ChangeAsync(
+                known => AdmissionRules.Admit(known, applicant, token, time.GetUtcNow()), cancel);
         }
 
-        // If too many other hosts are still being rebuilt, these disks may be the last copy. Then the operator must give them up.
+        // While another host is down or healing, these disks may be the last copy. Then the operator must give them up.
         uint number = AdmissionRules.MemberOf(definition, applicant)!.Node;
-        int rebuilding = rows.Storages.Where(disk => disk.Node != number && disk.State == StorageState.StorageHealing)
-            .DistinctBy(disk => disk.Node).Count();
+        IReadOnlyDictionary<uint, NodeReport> reports = await node.Reports.AllAsync(cancel);
+        bool areOthersWhole = rows.Storages.Where(disk => disk.Node != number && disk.State != StorageState.StorageRemoved)
+            .All(disk => disk.State != StorageState.StorageHealing && reports.ContainsKey(disk.Node));
         bool isAdditional = rows.Storages.All(disk => disk.Node != number);
         return Welcome(
             new MemberState(number, definition)
             {
                 IsAdditional = isAdditional,
-                ReplacesDisks = !isAdditional && applicant.DataOf is null && rebuilding < definition.Parity,
+                ReplacesDisks = !isAdditional && applicant.DataOf is null && areOthersWhole,
             },
             applicant);
     }
@@ -93,6 +102,7 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
         byte[] keys = MemberKeys.Read(member.KeyFiles);
         return ClusterSecrets.Decrypt(member.State.Secrets, keys) is null
             ? new PeerResponse("its master key file is missing or damaged; restore that file")
-            : new PeerResponse(Welcome: new Welcome(state, member.Secrets with { Root = applicant.Root is null ? root : null }, keys));
+            : new PeerResponse(
+                Welcome: new Welcome(state, member.Secrets with { Root = applicant.Root is null ? root : null }, keys));
     }
 }

@@ -28,7 +28,8 @@ internal sealed record ClusterFlags(
         ServerSettings settings, string? join, string? token, string? advertise, Func<string, string?> environment)
     {
         token ??= RootKey.Read(TokenVariable, environment);
-        if (settings.Urls.Count == 0 && (join ?? token ?? advertise) is null && !new MemberDirectories(settings.Folders).HasMemberFile)
+        if (settings.Urls.Count == 0 && (join ?? token ?? advertise) is null
+            && !new MemberDirectories(settings.Folders).HasMemberFile)
             return null;
         Scram? secret = SecretOf(RootKey.Read(SecretVariable, environment)?.Trim(), settings.Root);
         var flags = new ClusterFlags(
@@ -40,7 +41,8 @@ internal sealed record ClusterFlags(
             secret is null && settings.Root is { } root ? Scram.OfChosen(Scram.RootUser, root.Secret) : null);
         return flags switch
         {
-            { List: not null, Join: not null } => throw Wrong("--join takes local directories, not URLs; remove one or the other"),
+            { List: not null, Join: not null }
+                => throw Wrong("--join takes local directories, not URLs; remove one or the other"),
             { Token: not null, Contacts: [] } => throw Wrong("a join token needs --join HOST"),
             { List.Port: int port } when port != settings.Address.Port
                 => throw Wrong($"the URLs have port {port}, but S3 listens on {settings.Address.Port}; add --address :{port}"),

@@ -63,7 +63,8 @@ internal sealed class ClusterServer(ClusterFlags flags, CommandContext context, 
             ];
             if (used is [var own])
                 return own;
-            if (flags.Advertise is not null || list.Hosts.All(HostAddress.IsAddress) || context.Time.GetElapsedTime(started) > NamePatience)
+            if (flags.Advertise is not null || list.Hosts.All(HostAddress.IsAddress)
+                || context.Time.GetElapsedTime(started) > NamePatience)
                 throw Wrong(problem);
             Warn([problem]);
         }
@@ -81,17 +82,20 @@ internal sealed class ClusterServer(ClusterFlags flags, CommandContext context, 
             return;
         }
 
-        if (!directories.HasMemberFile && settings.Folders.Any(one => File.Exists(Path.Combine(MemberDirectories.OwnOf(one), StoreNote.FileName))))
-            throw Wrong("these directories hold a single server; start it with its directories and --advertise, and join the other hosts");
+        if (!directories.HasMemberFile
+            && settings.Folders.Any(one => File.Exists(Path.Combine(MemberDirectories.OwnOf(one), StoreNote.FileName))))
+            throw Wrong("these directories hold a single server; run it with --advertise, and let the other hosts --join it");
         if (flags is { Join: not null, Token: null, Secret: null })
-            throw Wrong($"--join needs --token or {ClusterFlags.SecretVariable}; 's3d token DIR' on a member host creates a token");
+            throw Wrong(
+                $"--join needs --token or {ClusterFlags.SecretVariable}; 's3d token DIR' on a member host creates a token");
         if (flags is { List: not null, Token: null } && settings.Root is null)
             throw Wrong($"a cluster needs the same root credentials on all hosts; set {RootKey.User} and {RootKey.Password}");
         string host = await address.FindNamedAsync(cancel) ?? await address.FindTowardsAsync(flags.Contacts, cancel)
             ?? throw Wrong($"{flags.Contacts[0]} does not resolve, or there is no route to it; correct --join");
         if (host == flags.Join)
             throw Wrong($"--join {host} is this host; name a member, or give this host its own --advertise");
-        var self = new Applicant(host, settings.Folders, directories.Enroll(), flags.List?.Hosts ?? [], settings.Root, directories.DataOf);
+        var self = new Applicant(
+            host, settings.Folders, directories.Enroll(), flags.List?.Hosts ?? [], settings.Root, directories.DataOf);
         await new Enrollment(settings, shared, flags, self, context).RunAsync(address.BindFor(host), cancel);
     }
 
@@ -145,7 +149,8 @@ internal sealed class ClusterServer(ClusterFlags flags, CommandContext context, 
         CancellationToken stop = run.Restart.Token;
         var membership = new Membership(start.Member, run, flags, context.Time);
         await Preflight.CheckDoorsAsync(run.Options, ofServer: true, stop);
-        await using PeerListener listener = await PeerListener.StartAsync(run.Options.ControlBind, membership, start.Member.Secrets, stop);
+        await using PeerListener listener = await PeerListener.StartAsync(
+            run.Options.ControlBind, membership, start.Member.Secrets, stop);
         using ITimer? keys = start.Keys.Watch(context.Time);
         var node = new ServerStart([run.Options with { Membership = membership }], run.Root, IsRootGiven: true, settings.Folders);
 

@@ -6,8 +6,8 @@ using Predastore.Http.Admin;
 namespace Predastore.Host.Formation;
 
 /// <summary>
-/// The definition in the metadata. After a restore the hosts' copies are newer and replace it, so a restore brings back no removed
-/// host, no spent token and no old address.
+/// The definition in the metadata. After a restore the hosts' copies are newer and replace it, so a restore brings back no
+/// removed host, no spent token and no old address.
 /// </summary>
 internal sealed class DefinitionStore(IObjectStore store, LocalMember member)
 {
@@ -39,7 +39,8 @@ internal sealed class DefinitionStore(IObjectStore store, LocalMember member)
             next = next with { Version = Math.Max(next.Version, stored?.Version ?? 0) + 1 };
             var row = new DefinitionRow { Version = next.Version, Document = ByteString.CopyFrom(next.Encode()) };
             if (row.Document.Length > ClusterDefinition.BytesMax)
-                throw new AdminException(AdminFault.Refused, "The list of hosts would be too large. Use shorter directory paths.");
+                throw new AdminException(
+                    AdminFault.Refused, "The list of hosts would be too large. Use shorter directory paths.");
             var command = new Command { SetDefinition = new SetDefinition { Row = row, IfVersion = stored?.Version ?? 0 } };
             if (await store.ExecuteAsync(command, cancel) is { Code: ResultCode.ResultOk })
             {

@@ -28,7 +28,8 @@ internal sealed class Enrollment(
 
         _ = new StoreSpares(found, note, settings.MasterKeyFiles).RepairKeys();
         new KeySpread(found, settings.MasterKeyFiles).Gather();
-        var only = new Applicant(host, [.. found.Disks.Select(MemberDirectories.DirectoryOfDisk)], Guid.NewGuid().ToByteArray(), [], null, null);
+        var only = new Applicant(
+            host, [.. found.Disks.Select(MemberDirectories.DirectoryOfDisk)], Guid.NewGuid().ToByteArray(), [], null, null);
         ClusterDefinition definition = AdmissionRules.Found(NewId(), [only], note.Region, shared);
         Store(
             [.. found.All.Where(StoreFolders.HasDisk).Select(own => Path.GetDirectoryName(own)!)],
@@ -44,10 +45,12 @@ internal sealed class Enrollment(
         await using PeerListener listener = await PeerListener.StartAsync(bind, this, null, cancel);
         for (long started = context.Time.GetTimestamp(); ; await Task.Delay(Pause, context.Time, cancel))
         {
-            PeerResponse[] responses = await Task.WhenAll(others.Select(host => client.AskAsync(host, new PeerRequest(self), cancel)));
+            PeerResponse[] responses = await Task.WhenAll(
+                others.Select(host => client.AskAsync(host, new PeerRequest(self), cancel)));
             if (TryFinish(responses))
                 return;
-            (string Host, PeerResponse Response)[] problems = [.. others.Zip(responses).Where(one => one.Second.Problem is not null)];
+            (string Host, PeerResponse Response)[] problems =
+                [.. others.Zip(responses).Where(one => one.Second.Problem is not null)];
             if (Array.Find(problems, one => one.Response.IsFinal) is ({ } member, var refusal))
                 throw new StartupException($"cannot join the cluster at {member}: {refusal.Problem}", ExitCode.Refused);
             string[] lines = [.. problems.Select(one => $"waiting for {one.Host}: {one.Response.Problem}")];
@@ -85,6 +88,8 @@ internal sealed class Enrollment(
     {
         if (responses.Select(response => response.Welcome).FirstOrDefault(one => one is not null) is { } welcome)
         {
+            if (welcome.State is { IsAdditional: false, Definition.Version: > 0 })
+                context.Error.WriteLine($"s3d: this host takes the place of node {welcome.State.Node}, which had its address");
             MemberKeys.Install(welcome.MasterKeys, settings);
             Store(settings.Folders, welcome.State, welcome.Secrets, welcome.MasterKeys);
             return true;

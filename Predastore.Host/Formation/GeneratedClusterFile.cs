@@ -35,7 +35,9 @@ internal static class GeneratedClusterFile
         };
     }
 
-    /// <summary>The text has no secret in plain: a cluster file needs an access key, so it gets one that no node accepts.</summary>
+    /// <summary>
+    /// The text has no secret in plain: a cluster file needs an access key, so it gets one that no node accepts.
+    /// </summary>
     public static byte[] TextOf(MemberState state, ClusterSecrets secrets) => Encoding.UTF8.GetBytes(FormattableString.Invariant(
         $"""
         # Generated for 's3d restore'. 's3d server' overwrites this file, and does not accept its access key.
@@ -71,10 +73,11 @@ internal static class GeneratedClusterFile
         if (!Base64Url.IsValid(text) || MemberState.TryDecode(Base64Url.DecodeFromChars(text)) is not { } saved
             || !saved.Definition.Members.Select(member => member.Node).SequenceEqual(file.Nodes))
             throw Edited(file);
-        ClusterDefinition definition = file.Nodes.Aggregate(saved.Definition, (all, one) => all.Relocate(one, LocationIn(file, one)));
+        ClusterDefinition definition = file.Nodes.Aggregate(
+            saved.Definition, (all, one) => all.Relocate(one, LocationIn(file, one)));
 
         // A copy on other hosts must never tell the original cluster that its nodes have moved.
-        if (saved.Definition.Members.Any(member => member.Location.Host != file.HostOf(member.Node)))
+        if (file.Nodes.All(one => saved.Definition.At(file.HostOf(one)) is null))
         {
             byte[] hosts = Encoding.UTF8.GetBytes(string.Join(' ', file.Nodes.Select(file.HostOf).Prepend(definition.Id)));
             definition = definition with { Id = Convert.ToHexStringLower(SHA256.HashData(hosts), 0, 16) };
@@ -82,7 +85,15 @@ internal static class GeneratedClusterFile
 
         var directories = new MemberDirectories([.. LocationIn(file, node).Directories.Values]);
         var state = new MemberState(node, definition) { Secrets = saved.Secrets, IsJoining = true };
-        return directories.Read()?.Definition.Id == definition.Id ? null : () => directories.Create(state);
+        if (directories.Read()?.Definition is not { } present)
+            return () => directories.Create(state);
+
+        // The present member files stay, so they must fit what is restored.
+        return present.Id == definition.Id && file.Storages.All(disk => present.Find(disk.Node)?.Disks.Contains(disk.Id) == true)
+            ? null
+            : throw new StartupException(
+                $"the present member files list other hosts or disks than {file.Source}; leave its hosts unedited, or "
+                + $"move the files {NodeOptions.StoreFolder}/member aside on all hosts, and restore each", ExitCode.Usage);
     }
 
     private static MemberLocation LocationIn(ClusterFile file, uint node)

@@ -36,7 +36,8 @@ internal sealed partial record HostList(ILookup<string, string> Directories, boo
         }
 
         var list = new HostList(
-            urls.ToLookup(url => url["host"].Value.ToLowerInvariant(), url => url["path"].Value), urls[0]["scheme"].Value == "https",
+            urls.ToLookup(url => url["host"].Value.ToLowerInvariant(), url => url["path"].Value),
+            urls[0]["scheme"].Value == "https",
             urls[0]["port"].Success ? int.Parse(urls[0]["port"].Value, CultureInfo.InvariantCulture) : null);
         if (ClusterPlan.ReadHosts(list.Hosts) is [var only])
             throw Wrong($"{only} is the only host; for a single server, specify its directories without the URL prefix");
@@ -47,6 +48,7 @@ internal sealed partial record HostList(ILookup<string, string> Directories, boo
 
     private static StartupException Wrong(string message) => new(message, ExitCode.Usage);
 
-    [GeneratedRegex(@"\A(?<scheme>https?)://(\[(?<host>[0-9a-fA-F:.]+)\]|(?<host>[^/:,\s]+))(:(?<port>[0-9]{1,5}))?(?<path>/.+)\z")]
+    [GeneratedRegex(
+        @"\A(?<scheme>https?)://(\[(?<host>[0-9a-fA-F:.]+)\]|(?<host>[^/:,\s]+))(:(?<port>[0-9]{1,5}))?(?<path>/.+)\z")]
     private static partial Regex Url();
 }

@@ -12,7 +12,8 @@ internal sealed partial record JoinToken(string Id, string Pin, string Secret)
 {
     private const string IdPattern = "s3d1-[0-9]{1,11}-[0-9a-f]{16}";
 
-    public DateTimeOffset Expires => DateTimeOffset.FromUnixTimeSeconds(long.Parse(Id.Split('-')[1], CultureInfo.InvariantCulture));
+    public DateTimeOffset Expires
+        => DateTimeOffset.FromUnixTimeSeconds(long.Parse(Id.Split('-')[1], CultureInfo.InvariantCulture));
 
     public string Text => $"{Id}.{Pin}.{Secret}";
 

@@ -2,8 +2,11 @@ using Predastore.Host.Config;
 
 namespace Predastore.Host.Formation;
 
-/// <summary>This host's copy of the definition: it saves each change, and exchanges it with the other members. Thread-safe.</summary>
-internal sealed class LocalMember(MemberDirectories directories, MemberState state, ClusterSecrets secrets, IReadOnlyList<string> keyFiles)
+/// <summary>
+/// This host's copy of the definition: it saves each change, and exchanges it with the other members. Thread-safe.
+/// </summary>
+internal sealed class LocalMember(
+    MemberDirectories directories, MemberState state, ClusterSecrets secrets, IReadOnlyList<string> keyFiles)
 {
     private readonly Lock _lock = new(), _saving = new();
     private volatile MemberState _state = state;
@@ -27,7 +30,8 @@ internal sealed class LocalMember(MemberDirectories directories, MemberState sta
     /// <summary>What members prove to each other.</summary>
     public Scram Credential { get; } = Scram.OfRandom(Scram.MemberUser, secrets.Derive($"member {state.Definition.Id}"));
 
-    public IEnumerable<string> Peers => Definition.Members.Where(member => member.Node != Node).Select(member => member.Location.Host);
+    public IEnumerable<string> Peers
+        => Definition.Members.Where(member => member.Node != Node).Select(member => member.Location.Host);
 
     /// <exception cref="StartupException">The cluster has removed this node.</exception>
     public ClusterMember Self => Definition.Find(Node) ?? throw new StartupException(
@@ -84,7 +88,8 @@ internal sealed class LocalMember(MemberDirectories directories, MemberState sta
         var client = new PeerClient(Credential);
         PeerResponse[] responses = await Task.WhenAll(
             Peers.Union(more).Select(host => client.AskAsync(host, new PeerRequest(Definition: Definition), cancel)));
-        MemberReport[] reports = [.. responses.Select(response => response.Report).OfType<MemberReport>().DistinctBy(one => one.Node)];
+        MemberReport[] reports =
+            [.. responses.Select(response => response.Report).OfType<MemberReport>().DistinctBy(one => one.Node)];
         Redefine(known => reports.Aggregate(known, (all, report) => all.Merge(report.Definition)));
         return reports;
     }

@@ -20,7 +20,7 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
 {
     private const int EnrollmentBytes = 32;
 
-    public IReadOnlyList<string> All => directories;
+    private Guid? _cluster;
 
     /// <summary>True if a directory has a member file, intact or not.</summary>
     public bool HasMemberFile => directories.Select(MemberFileOf).Any(File.Exists);
@@ -44,14 +44,9 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
     /// <exception cref="StartupException">The directories belong to different nodes.</exception>
     public MemberState? Read()
     {
-        (string Directory, MemberState State)[] found =
-        [
-            .. directories.Select(directory => (directory, State: MemberState.TryDecode(StoreFiles.Read(MemberFileOf(directory)))!))
-                .Where(copy => copy.State is not null),
-        ];
-        if (found.DistinctBy(copy => (copy.State.Node, copy.State.Definition.Id)).ToArray() is [var first, var second, ..])
-            throw new StartupException($"{first.Directory} and {second.Directory} belong to different nodes; mount this host's disks");
-        return found.Select(copy => copy.State).MaxBy(state => state.Serial);
+        RequireOneOwner(directory => StateIn(directory) is { } state ? (state.Node, state.Definition.Id) : null);
+        RequireOneOwner(directory => StoreFolders.ClusterOf(OwnOf(directory)));
+        return directories.Select(StateIn).MaxBy(state => state?.Serial);
     }
 
     /// <summary>Writes the first member file. A crash leaves either no member or a complete one.</summary>
@@ -67,10 +62,18 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
         File.Delete(EnrollmentFile);
     }
 
-    /// <summary>Updates the directories that are surely mounted. The node reports a disk that fails.</summary>
+    /// <summary>
+    /// Updates the directories that have this node's member file or one of its disks. The node reports a disk that fails.
+    /// </summary>
     public void Update(MemberState state, byte[] clusterFile)
     {
-        foreach (string directory in directories.Where(one => File.Exists(MemberFileOf(one)) || StoreFolders.HasDisk(OwnOf(one))))
+        ILookup<bool?, string> byOwner = directories.ToLookup(one => StateIn(one) is { } found
+            ? (found.Node, found.Definition.Id) == (state.Node, state.Definition.Id)
+            : (bool?)null);
+        Guid? cluster = _cluster ??= new MemberDirectories([.. byOwner[true]]).DataOf;
+        IEnumerable<string> lacking = byOwner[null].Where(one => StoreFolders.IdentityOf(DiskOf(one)) is { } disk
+            && disk.ClusterId == cluster && state.Definition.Find(state.Node)?.Disks.Contains(disk.Number) == true);
+        foreach (string directory in byOwner[true].Concat(lacking))
         {
             StoreFiles.Try(() =>
             {
@@ -84,8 +87,7 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
     /// <exception cref="StartupException">A disk is not mounted.</exception>
     public byte[] Enroll()
     {
-        if (directories.Select(MountTable.Read().MissingMountOf).FirstOrDefault(point => point is not null) is { } missing)
-            throw new StartupException($"/etc/fstab names a file system for {missing} that is not mounted; mount it");
+        RequireMounted(directories);
         if (StoreFiles.Read(EnrollmentFile) is { Length: EnrollmentBytes } known)
             return known;
         byte[] id = RandomNumberGenerator.GetBytes(EnrollmentBytes);
@@ -101,7 +103,8 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
     {
         string[] homes = [.. directories.Where(directory => Directory.Exists(NodeOf(directory, state.Node)))];
         if (homes.Length > 0)
-            return Array.Find(homes, home => home == state.Definition.Find(state.Node)?.Location.Home) ?? homes[0];
+            return homes.MaxBy(home => (home == state.ConfirmedHome, home == state.Definition.Find(state.Node)?.Location.Home))!;
+        RequireMounted(directories.Where(directory => directory == state.ConfirmedHome));
 
         // A sole replica is refilled from its mirrors. Any other one goes to a disk that is surely mounted.
         return MirrorSettings.IsOn(directories.Select(DiskOf))
@@ -127,6 +130,21 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
         if (member.Disks.Select(id => byId[id].ToArray()).FirstOrDefault(same => same.Length > 1) is { } copies)
             throw new StartupException($"{copies[0]} and {copies[1]} are copies of one disk; specify only the current one");
         return member.Disks.ToDictionary(id => id, id => byId[id].FirstOrDefault() ?? empty.Dequeue());
+    }
+
+    private static void RequireMounted(IEnumerable<string> needed)
+    {
+        if (needed.Select(MountTable.Read().MissingMountOf).FirstOrDefault(point => point is not null) is { } missing)
+            throw new StartupException(
+                $"/etc/fstab names a file system for {missing} that is not mounted; mount it, or a new disk");
+    }
+
+    private static MemberState? StateIn(string directory) => MemberState.TryDecode(StoreFiles.Read(MemberFileOf(directory)));
+
+    private void RequireOneOwner(Func<string, object?> ownerOf)
+    {
+        if (directories.Where(one => ownerOf(one) is not null).DistinctBy(ownerOf).ToArray() is [var first, var second, ..])
+            throw new StartupException($"{first} and {second} belong to different nodes; mount this host's own disks");
     }
 
     private static string MemberFileOf(string directory) => Path.Combine(OwnOf(directory), StoreFolders.MemberFileName);

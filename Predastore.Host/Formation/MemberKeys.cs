@@ -19,14 +19,16 @@ internal static class MemberKeys
 
     /// <summary>Reads the state and the secrets of a member, which may be running.</summary>
     /// <exception cref="StartupException">The directories are not those of a member, or the master key is missing.</exception>
-    public static (MemberState State, ClusterSecrets Secrets) Open(IReadOnlyList<string> directories, IEnumerable<string> keyFiles)
+    public static (MemberState State, ClusterSecrets Secrets) Open(
+        IReadOnlyList<string> directories, IEnumerable<string> keyFiles)
     {
         foreach (string directory in directories)
             StoreFolders.RequireUsable(directory);
         MemberState state = new MemberDirectories(directories).Read() ?? throw new StartupException(
             $"{directories[0]} is not a data directory of a cluster member; to let hosts join a single server, "
             + "restart it with --advertise and the address at which they reach it", ExitCode.Usage);
-        byte[] keys = Read(directories.Select(MemberDirectories.OwnOf).Select(own => new StoreKeys(own).MasterFile).Concat(keyFiles));
+        byte[] keys = Read(
+            directories.Select(MemberDirectories.OwnOf).Select(own => new StoreKeys(own).MasterFile).Concat(keyFiles));
         return (state, ClusterSecrets.Decrypt(state.Secrets, keys) ?? throw new StartupException(
             $"the master key of {directories[0]} is missing or wrong; specify it with --encryption-key-file"));
     }
@@ -35,7 +37,8 @@ internal static class MemberKeys
     /// <exception cref="StartupException">The key file has other keys.</exception>
     public static void Install(byte[] keys, ServerSettings settings)
     {
-        string[] files = [.. settings.MasterKeyFiles.DefaultIfEmpty(new StoreKeys(MemberDirectories.OwnOf(settings.Folders[0])).MasterFile)];
+        string[] files =
+            [.. settings.MasterKeyFiles.DefaultIfEmpty(new StoreKeys(MemberDirectories.OwnOf(settings.Folders[0])).MasterFile)];
         if (!Path.Exists(files[0]))
             PrivateFile.WriteNew(files[0], keys);
         else if (!IdsIn(Read(files)).Intersect(IdsIn(keys)).Any())

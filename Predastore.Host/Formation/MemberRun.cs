@@ -11,14 +11,15 @@ namespace Predastore.Host.Formation;
 /// <param name="Rejected">Newer settings with which it could not start.</param>
 /// <param name="Restart">Stops the node, so that it starts again.</param>
 internal sealed record MemberRun(
-    NodeOptions Options, MemberLocation Location, RootKey Root, bool OwnsRoot, SharedSettings Settings, RejectedSettings? Rejected,
-    CancellationTokenSource Restart)
+    NodeOptions Options, MemberLocation Location, RootKey Root, bool OwnsRoot, SharedSettings Settings,
+    RejectedSettings? Rejected, CancellationTokenSource Restart)
 {
     /// <summary>What a restart would apply; null for nothing.</summary>
     public string? RestartReason(LocalMember member) => member.Definition switch
     {
         { Settings.Revision: var newest } when newest != Settings.Revision && newest != Rejected?.Revision => "the new settings",
-        var definition when Options.Db is null && definition.Find(member.Node) is { HasReplica: true } => "its new metadata replica",
+        var definition when Options.Db is null && definition.Find(member.Node) is { HasReplica: true }
+            => "its new metadata replica",
         _ when !OwnsRoot && !AdmissionRules.AreSame(Root, member.Secrets.Root) => "the new root credentials",
         _ => null,
     };

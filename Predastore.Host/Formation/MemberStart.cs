@@ -24,9 +24,11 @@ internal sealed class MemberStart
     {
         (_settings, _flags, _context, _address) = (settings, flags, context, new OwnAddress(flags, settings.Address.Host));
         var directories = new MemberDirectories(settings.Folders);
-        MemberState state = directories.Read() ?? throw new StartupException("the member files have disappeared; mount the disks");
+        MemberState state = directories.Read()
+            ?? throw new StartupException("the member files have disappeared; mount the disks");
         _home = directories.HomeOf(state);
-        var store = new StoreFolders(MemberDirectories.OwnOf(_home), [.. settings.Folders.Select(MemberDirectories.DiskOf)], null);
+        var store = new StoreFolders(
+            MemberDirectories.OwnOf(_home), [.. settings.Folders.Select(MemberDirectories.DiskOf)], null);
         (_spares, Keys) = (new StoreSpares(store, null, settings.MasterKeyFiles), new KeySpread(store, settings.MasterKeyFiles));
         PrivateFile.CreateFolder(store.Home);
         Warnings.AddRange(_spares.RepairKeys());

@@ -23,6 +23,9 @@ internal sealed record MemberState(uint Node, ClusterDefinition Definition)
     /// <summary>True while a joining host has lost the disks that it had before.</summary>
     public bool ReplacesDisks { get; init; }
 
+    /// <summary>The home with which the node last was a full member. A start while it is unmounted does not change it.</summary>
+    public string? ConfirmedHome { get; init; }
+
     /// <summary>The settings with which the node last became ready.</summary>
     public SharedSettings? WorkingSettings { get; init; }
 

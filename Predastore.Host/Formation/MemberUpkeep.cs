@@ -10,7 +10,8 @@ using Predastore.Shards.Transport;
 namespace Predastore.Host.Formation;
 
 /// <summary>The jobs that keep a member's definition, certificate and settings current.</summary>
-internal sealed partial class MemberUpkeep(LocalMember member, MemberRun run, MemberNode node, ClusterFlags flags, TimeProvider time)
+internal sealed partial class MemberUpkeep(
+    LocalMember member, MemberRun run, MemberNode node, ClusterFlags flags, TimeProvider time)
 {
     private static readonly TimeSpan StartPause = TimeSpan.FromMilliseconds(200), RootPause = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RenewAfter = TimeSpan.FromDays(30);
@@ -58,7 +59,7 @@ internal sealed partial class MemberUpkeep(LocalMember member, MemberRun run, Me
         else if (run.Rejected is { } rejected)
             yield return $"it runs with the previous settings, because it cannot start with the new ones: {rejected.Reason}";
         if (member.State.IsJoining)
-            yield return "it is still joining the cluster, which needs no command; 's3d status --verbose' shows what it waits for";
+            yield return "it is still joining the cluster, which needs no command; 's3d status --verbose' shows the job";
     }
 
     // The scheme and the disks are changed by commands of their own, and the definition follows them.
@@ -78,7 +79,11 @@ internal sealed partial class MemberUpkeep(LocalMember member, MemberRun run, Me
         round.Pause = member.Definition is { Version: 0, Members.Count: > 1 } ? StartPause : null;
         if (!node.Node.IsReady || node.Node.Reports.LastSeen is not { } cluster)
             return;
-        member.Change(state => state with { WorkingSettings = run.Settings });
+        member.Change(state => state with
+        {
+            WorkingSettings = run.Settings,
+            ConfirmedHome = state.IsJoining ? state.ConfirmedHome ?? run.Location.Home : run.Location.Home,
+        });
         Reencrypt(run.OwnsRoot ? null : member.Secrets.Root);
         member.Save();
         if (!_store.IsAvailable)
@@ -103,7 +108,8 @@ internal sealed partial class MemberUpkeep(LocalMember member, MemberRun run, Me
     {
         if (member.Definition.Find(member.Node) is null)
             await RestartAsync("its removal from the cluster");
-        else if (await _address.FollowAsync(run.Location.Host, member.Peers, round.Cancel) is var host && host != run.Location.Host)
+        else if (await _address.FollowAsync(run.Location.Host, member.Peers, round.Cancel) is var host
+            && host != run.Location.Host)
             await RestartAsync($"its new address {host}");
         else if (!node.Node.IsReady || run.RestartReason(member) is not null || time.GetElapsedTime(_gossiped) > RootPause)
             await GossipAsync(round.Cancel);
@@ -113,11 +119,13 @@ internal sealed partial class MemberUpkeep(LocalMember member, MemberRun run, Me
     {
         // Decided first, so that the others have heard of the same change when they respond.
         string? reason = run.RestartReason(member);
-        MemberReport[] others = [.. (await member.GossipAsync(flags.Contacts, cancel)).Where(report => report.Node != member.Node)];
+        MemberReport[] others =
+            [.. (await member.GossipAsync(flags.Contacts, cancel)).Where(report => report.Node != member.Node)];
         _gossiped = time.GetTimestamp();
         if (!run.OwnsRoot && MemberReport.CommonRoot(others) is { } root)
             Reencrypt(root);
-        bool isHealing = node.Node.Reports.LastSeen?.Storages.Values.Any(disk => disk.State == StorageState.StorageHealing) == true;
+        bool isHealing = node.Node.Reports.LastSeen?.Storages.Values.Any(
+            disk => disk.State == StorageState.StorageHealing) == true;
         if (reason is not null && !isHealing && MemberReport.IsTurnOf(member.Node, member.Definition, others))
             await RestartAsync(reason);
     }

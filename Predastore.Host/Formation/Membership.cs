@@ -8,7 +8,8 @@ using Predastore.Shards.Transport;
 namespace Predastore.Host.Formation;
 
 /// <summary>Connects one run of a node with its membership port and its admin actions.</summary>
-internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags flags, TimeProvider time) : IMembership, IPeerService
+internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags flags, TimeProvider time)
+    : IMembership, IPeerService
 {
     private readonly Admissions _admissions = new(member, run.Root, time);
     private volatile MemberNode? _node;
@@ -30,7 +31,9 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
         node.Node.Reports.AddWarnings(upkeep.Warnings);
 
         // The nodes that created the cluster raise its level, but all of them may have crashed before that.
-        Job[] raise = _admissions.IsForming ? [node.Node.Levels.RaiseNewCluster() with { Name = "completion of the formation" }] : [];
+        Job[] raise = _admissions.IsForming
+            ? [node.Node.Levels.RaiseNewCluster() with { Name = "completion of the formation" }]
+            : [];
         return [.. upkeep.Jobs, new SelfAddition(member, node).Job, .. raise];
 
         void Apply(ClusterDefinition definition)
@@ -65,7 +68,8 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
     {
         MasterKeys masters = _node!.Node.Masters.Keys;
         if (masters.Needed.Append(masters.Current.Id).Select(MasterKey.NameOf).Except(keys.Keys).FirstOrDefault() is { } missing)
-            throw new AdminException(AdminFault.Refused, $"The copy lacks master key {missing}. Copy the key file of a host again.");
+            throw new AdminException(
+                AdminFault.Refused, $"The copy lacks master key {missing}. Copy the key file of a host again.");
         string[] saved = [.. masters.All.Select(key => MasterKey.NameOf(key.Id)).Intersect(keys.Keys)];
         return new SavedKeys((await Store.ChangeAsync(known => known with { SavedKeys = saved }, cancel)).SavedKeys);
     }
@@ -81,7 +85,9 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
     public async Task<PeerResponse> RespondAsync(string user, PeerRequest request, CancellationToken cancel)
     {
         if (user != Scram.MemberUser)
-            return request.Applicant is { } applicant ? await _admissions.AdmitAsync(user, applicant, _node?.Node, cancel) : new("");
+            return request.Applicant is { } applicant
+                ? await _admissions.AdmitAsync(user, applicant, _node?.Node, cancel)
+                : new PeerResponse("the request names no host");
         if (request.Definition is { } theirs)
             member.Redefine(known => known.Merge(theirs));
         bool isReady = _node?.Node is { IsReady: true, IsLeaving: false } && !run.Restart.IsCancellationRequested;

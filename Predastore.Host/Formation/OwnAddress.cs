@@ -52,7 +52,8 @@ internal sealed class OwnAddress(ClusterFlags flags, string s3Host)
             ? await FindTowardsAsync(peers, cancel) ?? known
             : known;
 
-    private static bool IsLocal(IPAddress address) => Probe(address, socket => socket.Bind(new IPEndPoint(address, 0))) is not null;
+    private static bool IsLocal(IPAddress address)
+        => Probe(address, socket => socket.Bind(new IPEndPoint(address, 0))) is not null;
 
     private static IPAddress? Probe(IPAddress address, Action<Socket> use)
     {

@@ -57,7 +57,8 @@ internal sealed class PeerListener : IAsyncDisposable
         }
         catch (SocketException error)
         {
-            throw new StartupException($"cannot listen for other hosts on {new HostPort(bind, PeerFrames.Port)}: {error.Message}; "
+            throw new StartupException(
+                $"cannot listen for other hosts on {new HostPort(bind, PeerFrames.Port)}: {error.Message}; "
                 + "each node needs an IP address of its own");
         }
     }

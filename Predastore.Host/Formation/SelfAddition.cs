@@ -5,6 +5,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Nodes;
+using Predastore.Shards.Placement;
 using Predastore.Shards.Striping;
 
 namespace Predastore.Host.Formation;
@@ -16,6 +17,19 @@ internal sealed class SelfAddition(LocalMember member, MemberNode node)
     {
         Tolerates = error => error is StoreException or AdminException or StorageChangeException,
     };
+
+    /// <summary>
+    /// Objects are about to spread over more hosts, which lowers their safety unless they survive the loss of one. This finds the
+    /// widest scheme that does, without giving up parity.
+    /// </summary>
+    public static Geometry SchemeFor(Ring ring, Geometry current)
+    {
+        int[] disks = [.. ring.Nodes.CountBy(disk => disk.Value).Select(host => host.Value)];
+        ClusterLayout layout = ClusterLayout.For(disks.Length, disks.Min());
+        return Enumerable.Range(1, Math.Max(layout.Data, current.K)).Reverse()
+            .Select(data => new Geometry(data, Math.Max(layout.Parity, current.M))).Prepend(current)
+            .FirstOrDefault(scheme => scheme.K + scheme.M <= disks.Sum() && Redundancy.HostsSpared(ring, scheme) > 0, current);
+    }
 
     private async Task RoundAsync(JobRound round)
     {
@@ -30,13 +44,10 @@ internal sealed class SelfAddition(LocalMember member, MemberNode node)
         member.Change(state => state with { IsJoining = false, IsAdditional = false, ReplacesDisks = false });
     }
 
-    // Objects are about to spread over more hosts. That would lower their safety if they survive the loss of none.
     private async Task RaiseRedundancyAsync(CancellationToken cancel)
     {
         ClusterView cluster = ClusterView.From(await node.Node.Maintenance.Storages.RowsAsync(cancel))!;
-        int[] disks = [.. cluster.Ring.Nodes.CountBy(disk => disk.Value).Select(host => host.Value)];
-        ClusterLayout layout = ClusterLayout.For(disks.Length, disks.Min());
-        if (Redundancy.HostsSpared(cluster.Ring, cluster.Geometry) == 0 && layout.Parity >= cluster.Geometry.M)
-            await node.Node.Maintenance.Storages.SetCodeAsync(new Geometry(layout.Data, layout.Parity), true, cancel);
+        if (SchemeFor(cluster.Ring, cluster.Geometry) is var scheme && scheme != cluster.Geometry)
+            await node.Node.Maintenance.Storages.SetCodeAsync(scheme, true, cancel);
     }
 }

@@ -7,8 +7,8 @@ using Predastore.Http.Admin.SharedSettings;
 namespace Predastore.Host.Formation;
 
 /// <summary>
-/// The settings that all members share. A setting that names a file could make a node send its master key to a server, or overwrite
-/// it. So such a change needs a proof that only a member host can compute, and the S3 root key is not enough.
+/// The settings that all members share. A setting that names a file could make a node send its master key to a server, or
+/// overwrite it. So such a change needs a proof that only a member host can compute, and the S3 root key is not enough.
 /// </summary>
 /// <param name="Toml">As in the file of <c>s3d server --config</c>.</param>
 /// <param name="Source">Relative paths are resolved beside this path.</param>
@@ -17,7 +17,9 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
 {
     private const int BytesMax = 16 << 10;
 
-    /// <summary>The settings of the host that founds a cluster: its file, flags and variables, apart from its addresses.</summary>
+    /// <summary>
+    /// The settings of the host that founds a cluster: its file, flags and variables, apart from its addresses.
+    /// </summary>
     public static SharedSettings Of(SharedSettings file, NodeOptions node, NodeFlags flags)
     {
         var tables = SettingTables.Parse(file.Toml, file.Source);
@@ -38,7 +40,8 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
 
     /// <summary>A cluster file with these settings, and without members.</summary>
     /// <exception cref="ClusterFileException">The text is wrong.</exception>
-    public ClusterFile Parse(string region) => ClusterFileParser.AddSettings(StoreNote.For(1, region).ToCluster(Source, ["disk"]), Toml, Source);
+    public ClusterFile Parse(string region)
+        => ClusterFileParser.AddSettings(StoreNote.For(1, region).ToCluster(Source, ["disk"]), Toml, Source);
 
     /// <exception cref="AdminException">The change is wrong, or lacks its proof.</exception>
     public SharedSettings Apply(SettingsChange change, ClusterSecrets secrets, string region)
@@ -76,6 +79,8 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
         ("[s3] audit_log", file.S3.AuditLog),
         ("[vault]", file.Vault is { } vault ? (vault, vault.Address.OriginalString) : null),
         ("[nats]", file.Nats is { } nats ? (nats with { Servers = Array.Empty<Uri>() }, string.Join(' ', nats.Servers)) : null),
-        ("the target of [backup]", file.Backup is { } backup ? backup with { Every = default, At = default, Keep = default } : null),
+        // With a retention, frequent backups would push out the old ones.
+        ("the target or retention of [backup]",
+            file.Backup is { Keep: (0, 0, 0, 0) } keepsAll ? keepsAll with { Every = default, At = default } : file.Backup),
     ];
 }

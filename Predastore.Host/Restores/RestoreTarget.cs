@@ -66,8 +66,8 @@ internal sealed class RestoreTarget : IDisposable
     {
         if (!file.Nodes.Contains(node))
             throw Usage($"{file.Source} does not have node {node}; --node must be one of {string.Join(", ", file.Nodes)}");
-        return new RestoreTarget(node) { _replaces = replace, _restoreMembership = GeneratedClusterFile.PrepareRestore(file, node) }
-            .Load(file, flags, environment);
+        Action? membership = GeneratedClusterFile.PrepareRestore(file, node);
+        return new RestoreTarget(node) { _replaces = replace, _restoreMembership = membership }.Load(file, flags, environment);
     }
 
     public static RestoreTarget OfServer(string[] words, NodeFlags flags, Func<string, string?> environment, bool replace)

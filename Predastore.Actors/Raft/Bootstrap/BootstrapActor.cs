@@ -134,7 +134,8 @@ public sealed class BootstrapActor : ReceiveActor, IWithTimers
         }
 
         if (initial.Voters.IsEmpty)
-            _log.Warning("Replica {0} is not yet part of cluster {1}; run 's3d admin replica add' or 'replace'", _replica.Self, clusterId);
+            _log.Warning("Replica {0} is not yet part of cluster {1}; with a cluster file, run 's3d admin replica add' or 'replace'",
+                _replica.Self, clusterId);
         else
             _log.Info("Replica {0} is part of cluster {1}: {2}", _replica.Self, clusterId, initial);
         _replica.Start(Context.System);

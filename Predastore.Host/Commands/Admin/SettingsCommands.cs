@@ -22,10 +22,12 @@ internal static class SettingsCommands
 
     private static AdminVerb<SettingsChange, SettingsDocument> Set(CommandContext context)
     {
-        Option<string> file = new("--file") { Description = "A TOML file with all settings.", HelpName = "FILE", Required = true };
+        Option<string> file =
+            new("--file") { Description = "A TOML file with all settings.", HelpName = "FILE", Required = true };
         Option<string?> data = new("--data-dir")
         {
-            Description = "A data directory of this host. A change of file paths, Vault, NATS or the backup target needs it.",
+            Description =
+                "A local data directory. A change of file paths, Vault, NATS or the backup target or retention needs it.",
             HelpName = "DIR",
         };
         Option<string[]> keys = TokenCommand.KeyFilesOption();

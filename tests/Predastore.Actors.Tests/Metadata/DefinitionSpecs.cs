@@ -16,7 +16,8 @@ public sealed class DefinitionSpecs : IDisposable
             Run(new() { RaiseLevel = new() { Level = level, Origin = level == Feature.Stamps ? 7u : 0 } });
 
         Assert.Equal(
-            [ResultCode.ResultOk, ResultCode.ResultConflict, ResultCode.ResultRefused, ResultCode.ResultRefused, ResultCode.ResultOk],
+            [ResultCode.ResultOk, ResultCode.ResultConflict, ResultCode.ResultRefused, ResultCode.ResultRefused,
+                ResultCode.ResultOk],
             [Set(0, 1, "first"), Set(0, 2, "rival"), Set(1, 1, "not newer"), Set(1, 2, ""), Set(1, 9, "after a restore")]);
         DefinitionRow stored = _bench.Ask(new Query { GetDefinition = new() }).Definition;
         Assert.Equal((9ul, "after a restore"), (stored.Version, stored.Document.ToStringUtf8()));

@@ -33,9 +33,11 @@ public sealed class FormationFaultSpecs(ITestOutputHelper output) : IDisposable
         await _hosts.ReadyAsync(1, 2);
         string[] join = [_hosts.Data(3), "--join", _hosts.Address(1)];
         await _hosts.RefusedAsync(
-            3, join, "it has a different S3D_CLUSTER_SECRET", new() { [ServerHosts.SecretVariable] = "another-secret-than-that" });
+            3, join, "it has a different S3D_CLUSTER_SECRET",
+            new() { [ServerHosts.SecretVariable] = "another-secret-than-that" });
         await _hosts.RefusedAsync(3, _hosts.Line(1, 3), "use the same list on all hosts");
-        await _hosts.RefusedAsync(3, [.. join, "--token", await _hosts.RunAsync("token", _hosts.Data(1), "--ttl", "1ms")], "expired");
+        await _hosts.RefusedAsync(
+            3, [.. join, "--token", await _hosts.RunAsync("token", _hosts.Data(1), "--ttl", "1ms")], "expired");
 
         string token = await _hosts.RunAsync("token", _hosts.Data(2));
         _hosts.Start(3, [.. join, "--token", token]);

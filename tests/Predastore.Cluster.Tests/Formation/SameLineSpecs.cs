@@ -19,7 +19,8 @@ public sealed class SameLineSpecs(ITestOutputHelper output) : IDisposable
         Skip.IfNot(
             await S3dProcess.CanRunAsync(["unshare", "--net", "ip", "link", "add", "probe", "type", "bridge"]),
             "It needs root, iproute2 and network bridges.");
-        await NetworkNamespace.RunAsync([], $"ip link add {_bridge} up type bridge; ip address add {_prefix}254/24 dev {_bridge}");
+        await NetworkNamespace.RunAsync(
+            [], $"ip link add {_bridge} up type bridge; ip address add {_prefix}254/24 dev {_bridge}");
         try
         {
             await RunAsync();

@@ -54,8 +54,8 @@ public sealed class ServerGrowthSpecs : IDisposable
         string[] set = ["admin", "settings", "set", "--file", settings, "--endpoint", _hosts.Url(1)];
         Assert.Contains("--data-dir", (await S3dProcess.RunAsync(set, _hosts.Variables)).Error);
         await _hosts.RunAsync([.. set, "--data-dir", _hosts.Data(2)]);
-        await _hosts.StatusAsync(
-            3, status => status.Health == "ok" && status.Warnings.Count(warning => warning.Contains("previous settings")) == 3);
+        await _hosts.StatusAsync(3, status
+            => status.Health == "warning" && status.Warnings.Count(warning => warning.Contains("previous settings")) == 3);
 
         await _hosts[1].KillAsync();
         _load.Use(_hosts.Client(2), _hosts.Client(3));

@@ -10,7 +10,9 @@ using Predastore.Testing.Disk;
 
 namespace Predastore.Cluster.Tests.Formation;
 
-/// <summary>Processes of <c>s3d server</c> that form a cluster, each with a loopback address and a directory of its own.</summary>
+/// <summary>
+/// Processes of <c>s3d server</c> that form a cluster, each with a loopback address and a directory of its own.
+/// </summary>
 internal sealed class ServerHosts : IDisposable
 {
     public const string SecretVariable = "S3D_CLUSTER_SECRET", Secret = "a-secret-of-the-tests";
@@ -53,11 +55,13 @@ internal sealed class ServerHosts : IDisposable
     /// <param name="words">The command line after <c>server</c>.</param>
     /// <param name="variables">Instead of <see cref="Variables"/>.</param>
     /// <param name="prefix">Enters its namespace, in which it needs no address.</param>
-    public void Start(int host, string[] words, Dictionary<string, string>? variables = null, IReadOnlyList<string>? prefix = null)
+    public void Start(
+        int host, string[] words, Dictionary<string, string>? variables = null, IReadOnlyList<string>? prefix = null)
     {
         _processes.GetValueOrDefault(host)?.Dispose();
         string[] address = prefix is null ? ["--address", $"{Address(host)}:9000"] : [];
-        _processes[host] = S3dProcess.Start(["server", .. words, .. address], PathOf($"{host}.log"), variables ?? Variables, null, prefix);
+        _processes[host] = S3dProcess.Start(
+            ["server", .. words, .. address], PathOf($"{host}.log"), variables ?? Variables, null, prefix);
     }
 
     public async Task WipeAsync(int host)
@@ -98,7 +102,7 @@ internal sealed class ServerHosts : IDisposable
 
     /// <summary>Waits until the cluster is healthy, has so many nodes, and has nothing left to do.</summary>
     public Task<ClusterStatus> SettledAsync(int host, int nodes) => StatusAsync(host, status
-        => status is { Health: "ok", Maintenance.Work.Count: 0 } && status.Nodes.Count == nodes
+        => status is { Health: "ok" or "warning", Maintenance.Work.Count: 0 } && status.Nodes.Count == nodes
         && status.Warnings.All(warning => warning.Contains("confirm-saved") || warning.Contains("voter")));
 
     public async Task<ClusterStatus> StatusAsync(int host, Func<ClusterStatus, bool> condition)
@@ -110,7 +114,8 @@ internal sealed class ServerHosts : IDisposable
             {
                 try
                 {
-                    return condition(status = await new StatusClient(TimeProvider.System).GetAsync(target, CancellationToken.None));
+                    return condition(
+                        status = await new StatusClient(TimeProvider.System).GetAsync(target, CancellationToken.None));
                 }
                 catch (StartupException)
                 {

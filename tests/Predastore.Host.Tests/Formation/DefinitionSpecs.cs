@@ -1,5 +1,7 @@
 using Predastore.Host.Config;
 using Predastore.Host.Formation;
+using Predastore.Shards.Placement;
+using Predastore.Shards.Striping;
 using static Predastore.Host.Tests.Formation.TestMembers;
 
 namespace Predastore.Host.Tests.Formation;
@@ -81,6 +83,21 @@ public sealed class DefinitionSpecs
     [InlineData("http://h{1...9999}/d{1...9999}", "at most")]
     public void Host_list_that_is_no_cluster_should_be_refused(string line, string reason)
         => Assert.Contains(reason, Assert.Throws<StartupException>(() => HostList.Parse(line.Split(' '))).Message);
+
+    [Theory]
+    [InlineData(1, 0, new[] { 1, 1 }, 1, 1)]
+    [InlineData(2, 1, new[] { 1, 1, 1, 1 }, 2, 1)]
+    [InlineData(6, 2, new[] { 8, 8, 8 }, 4, 2)]
+    [InlineData(8, 3, new[] { 12, 12 }, 3, 3)]
+    public void Scheme_after_a_join_should_survive_a_host_and_keep_its_parity(int data, int parity, int[] disks, int k, int m)
+    {
+        RingMember[] members =
+        [
+            .. disks.SelectMany((count, host) => Enumerable.Repeat((uint)host + 1, count))
+                .Select((node, at) => new RingMember((uint)at + 1, node, $"host{node}", "", 1)),
+        ];
+        Assert.Equal(new Geometry(k, m), SelfAddition.SchemeFor(new Ring(members), new Geometry(data, parity)));
+    }
 
     private string Refusal(ClusterDefinition definition, Applicant applicant, DateTimeOffset now)
         => Assert.Throws<StartupException>(() => AdmissionRules.Admit(definition, applicant, _token, now)).Message;

@@ -22,7 +22,8 @@ public sealed class MemberSecretSpecs
         var scram = new Scram("user", "pencil", Convert.FromBase64String("W22ZaJ0SNY7soEsUEjb6gQ=="), 4096);
 
         Assert.Equal(
-            ($"c=biws,r={Nonces},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=", "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="),
+            ($"c=biws,r={Nonces},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=",
+                "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="),
             scram.Finals(Nonce, Nonces, "n,,"u8.ToArray()));
     }
 
@@ -49,7 +50,8 @@ public sealed class MemberSecretSpecs
         byte[] fresh = new MemberState(2, three) { Secrets = _secrets.Encrypt([.. First, .. Second]) }.Encode();
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             File.WriteAllBytes(Path.Combine(folder, "member-level-4"), fresh);
-        byte[] golden = File.ReadAllBytes(Path.Combine(Repository.Root, "tests", "Predastore.Host.Tests", "golden", "member-level-4"));
+        byte[] golden = File.ReadAllBytes(
+            Path.Combine(Repository.Root, "tests", "Predastore.Host.Tests", "golden", "member-level-4"));
 
         Assert.All([fresh, golden], file =>
         {
@@ -80,6 +82,15 @@ public sealed class MemberSecretSpecs
         Assert.Contains("just been changed", Refusal(changed, proved));
         var harmless = new SettingsChange($"{toml}\n[metrics]\nbuckets = 5", Path: "/data/x");
         Assert.Equal(settings.Source, changed.Apply(harmless, _secrets, "us-east-1").Source);
+    }
+
+    [Theory]
+    [InlineData("", "keep_last = 1")]
+    [InlineData("keep_last = 30", "keep_last = 30\nevery = \"1m\"")]
+    public void Root_key_alone_should_not_prune_backups(string before, string after)
+    {
+        const string Table = "[backup]\nrepository = \"/backups\"\n";
+        Assert.Contains("--data-dir", Refusal(new(Table + before, "/settings.toml", ""), new(Table + after)));
     }
 
     private string Refusal(SharedSettings settings, SettingsChange change)

@@ -40,7 +40,8 @@ public sealed class PeerChannelSpecs : IPeerService
         Task<PeerResponse> asked = new PeerClient(_token.Credential()).AskAsync(_prefix + 2, new(), limit.Token);
 
         await using var front = new SslStream(new NetworkStream(await proxy.AcceptAsync(limit.Token), ownsSocket: true));
-        await front.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificate = other.Certificate }, limit.Token);
+        await front.AuthenticateAsServerAsync(
+            new SslServerAuthenticationOptions { ServerCertificate = other.Certificate }, limit.Token);
         using var tcp = new TcpClient(_prefix + 1, PeerFrames.Port);
         await using var back = new SslStream(tcp.GetStream(), false, (_, certificate, _, _) => certificate is not null);
         await back.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = "any" }, limit.Token);

@@ -9,7 +9,7 @@ namespace Predastore.Host.Tests.Fuzz;
 public sealed partial class FuzzSpecs
 {
     [Fact]
-    public Task Host_list_should_name_valid_hosts_or_be_refused() => FuzzAsync("http://host{1...3}:9000/data{1...2}"u8.ToArray(), bytes =>
+    public Task Host_list_should_name_valid_hosts_or_be_refused() => FuzzAsync([.. "http://host{1...3}:9000/d{1...2}"u8], bytes =>
     {
         HostList? list = null;
         Assert.True(Record.Exception(() => list = HostList.Parse([Encoding.UTF8.GetString(bytes)])) is null or StartupException);
@@ -33,7 +33,8 @@ public sealed partial class FuzzSpecs
         {
             using var stream = new MemoryStream(bytes);
             Exception? error = await Record.ExceptionAsync(
-                async () => Scram.Attribute((await PeerFrames.ReadAsync(stream, FormationJson.Default.Handshake, default)).Scram, 'n'));
+                async () => Scram.Attribute(
+                    (await PeerFrames.ReadAsync(stream, FormationJson.Default.Handshake, default)).Scram, 'n'));
             Assert.True(error is null || PeerFrames.IsPeerFault(error), error?.ToString());
             return error is null;
         });

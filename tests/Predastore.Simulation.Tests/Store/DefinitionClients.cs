@@ -31,7 +31,8 @@ internal sealed class DefinitionClients
         if (_applied.Contains(hosts))
             return;
         InvariantException.Check(level >= Feature.ClusterDefinition, $"a cluster definition was stored at level {level}");
-        InvariantException.Check(hosts.StartsWith(_applied[^1], StringComparison.Ordinal), $"'{hosts}' replaced '{_applied[^1]}'");
+        InvariantException.Check(
+            hosts.StartsWith(_applied[^1], StringComparison.Ordinal), $"'{hosts}' replaced '{_applied[^1]}'");
         _applied.Add(hosts);
     }
 }
