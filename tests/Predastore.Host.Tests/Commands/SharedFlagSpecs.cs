@@ -46,9 +46,9 @@ public sealed class SharedFlagSpecs : IDisposable
             error => error.Message.Contains(expected, StringComparison.Ordinal));
 
     [Theory]
-    [InlineData("admin limit set --bytes 10MB/s", true)]
+    [InlineData("admin limit user --bytes 10MB/s", true)]
     [InlineData("admin migrate start --bytes-per-second 10MiB/s", true)]
-    [InlineData("admin limit set --bytes 10Mb/s", false)]
+    [InlineData("admin limit user --bytes 10Mb/s", false)]
     [InlineData("admin quota set --bytes 10MB/s", false)]
     public void Only_a_rate_should_take_bytes_per_second(string words, bool isValid) => Assert.Equal(
         isValid,
