@@ -39,7 +39,9 @@ public sealed class BucketListeners(TimeProvider time)
     /// <summary>Gives an event to those who want it. It needs its name, time, bucket and origin.</summary>
     public void Tell(BucketRow bucket, VersionRow row, EventRow told)
     {
-        bool isChange = told.Name is not (EventNames.Get or EventNames.Head);
+        // Every replica reports a change, but only the gateway that served the request reports these events.
+        bool isChange = told.Name
+            is not (EventNames.Get or EventNames.Head or EventNames.RetentionPut or EventNames.LegalHoldPut);
         lock (_listeners)
         {
             Expire();

@@ -16,6 +16,10 @@ public static class CommandLevel
     public static uint Of(Command command, IReadOnlyDictionary<string, uint>? settings = null)
         => Highest(From(Feature.Audit, command.Audit is not null), OfOperation(command, settings));
 
+    /// <summary>The level from which gateways enforce the status of an identity.</summary>
+    internal static uint OfStatus(IdentityRow? row)
+        => From(Feature.DisabledUsers, row is { Inactive: true, Kind: IdentityType.IdentityUser or IdentityType.IdentityGroup });
+
     private static uint OfOperation(Command command, IReadOnlyDictionary<string, uint>? settings) => command.OpCase switch
     {
         Op.InitCluster or Op.SetRing or Op.RegisterReplica or Op.RemoveStorage => 1,
@@ -93,6 +97,7 @@ public static class CommandLevel
     private static uint Of(ChangeSite change) => Highest(
     [
         change.HasResign ? Feature.RollbackDetection : Feature.Sites,
+        .. (change.Piece?.Page?.Items ?? []).Select(setting => OfStatus(setting.Identity)),
         .. (change.Piece?.Page?.Items ?? []).SelectMany(setting => setting.Bucket?.Documents.Keys ?? [])
             .Select(name => DocumentLevels.Buckets.GetValueOrDefault(name)),
     ]);
@@ -144,6 +149,7 @@ public static class CommandLevel
     [
         From(Feature.ProviderCa, !row.Ca.IsEmpty),
         Of(row.Kind),
+        OfStatus(row),
         From(Feature.StoreAcls, row is { Kind: IdentityType.IdentitySettings, Id: StoreSettings.Id }),
         From(Feature.SessionFacts,
             row is { SessionsFromMs: not 0, Kind: IdentityType.IdentityKey or IdentityType.IdentitySettings }),

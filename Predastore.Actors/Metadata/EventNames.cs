@@ -20,6 +20,9 @@ public static class EventNames
     /// <summary>Reads. Only listeners get them.</summary>
     public const string Get = "ObjectAccessed:Get", Head = "ObjectAccessed:Head";
 
+    /// <summary>MinIO's events for Object Lock. Only listeners get them.</summary>
+    public const string RetentionPut = "ObjectCreated:PutRetention", LegalHoldPut = "ObjectCreated:PutLegalHold";
+
     /// <summary>Tries a target. No rule can ask for it.</summary>
     public const string Test = "TestEvent";
 

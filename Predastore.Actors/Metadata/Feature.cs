@@ -162,6 +162,9 @@ public static class Feature
     /// <summary>The store-wide setting for public ACLs, and the document that marks a bucket from MinIO.</summary>
     public const uint StoreAcls = 4;
 
+    /// <summary>Users and groups that are disabled.</summary>
+    public const uint DisabledUsers = 4;
+
     /// <summary>Directories have a space reserve, and the key files of <c>s3d server</c> have spare copies.</summary>
     public const uint SpareFiles = 4;
 

@@ -22,7 +22,7 @@ public sealed partial class Setting
             => Bucket.Documents.Keys.Select(name => DocumentLevels.Buckets.GetValueOrDefault(name)).Append(Feature.Sites).Max(),
         WhatOneofCase.Identity when Identity is { Kind: IdentityType.IdentitySettings, Id: StoreSettings.Id }
             => Feature.StoreAcls,
-        _ => Feature.Sites,
+        _ => Math.Max(Feature.Sites, CommandLevel.OfStatus(Identity)),
     };
 
     internal static Setting OfBucket(string name) => new() { Bucket = new BucketRow { Name = name }, Gone = true };

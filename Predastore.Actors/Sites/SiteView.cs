@@ -24,6 +24,12 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     /// <summary>The role, as one of <see cref="SiteRoles"/>.</summary>
     public string RoleName => NameOf(Row.Role);
 
+    /// <summary>
+    /// True for a primary that has never exchanged a history token with its standby, as sites do from feature level 4. Query
+    /// without <see cref="GetSite.Progress"/>, which adds the tokens of other remotes.
+    /// </summary>
+    public bool MayHaveLevel3Standby => Row.Leads && !Page.History.Any(row => row.Inbound || row.Token.TargetOrigin != 0);
+
     /// <summary>The error message for a client that writes; null if the site accepts writes.</summary>
     public string? WhyReadOnly => Row.TakesWrites ? null : SiteGuard.WhyReadOnly(Row, Page.Remote);
 

@@ -26,7 +26,7 @@ internal static class NatsRequests
         NatsRequest request;
         try
         {
-            using var document = JsonDocument.Parse(payload.IsEmpty ? "{}"u8.ToArray() : payload);
+            using var document = JsonDocument.Parse(JsonBody.Normalize(payload));
             if (document.RootElement.EnumerateObject().Select(member => member.Name).Except(members)
                 .FirstOrDefault() is { } other)
                 throw new FormatException(

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Admin;
 
@@ -19,7 +20,7 @@ public abstract record AdminContract(string Name, AdminEffect Effect, string Des
     {
         try
         {
-            return JsonSerializer.Deserialize(body.IsEmpty ? "{}"u8 : body.Span, form)
+            return JsonSerializer.Deserialize(JsonBody.Normalize(body).Span, form)
                 ?? throw new AdminException(AdminFault.Invalid, "The body is null.");
         }
         catch (JsonException error)

@@ -91,6 +91,10 @@ internal sealed class AdminDoor(AdminActions actions, Authenticator authenticato
             return [];
         }
 
+        // mc sends a PUT without a body in chunked encoding.
+        if (request.ContentLength is null && Convert.ToHexStringLower(caller.PayloadSha256 ?? []) == SigV4.EmptySha256
+            && await request.Body.ReadAsync(new byte[1], request.HttpContext.RequestAborted) == 0)
+            return [];
         if (request.ContentLength is null or > BodyBytesMax)
             throw new AdminException(AdminFault.Invalid, $"The body must have a Content-Length of at most {BodyBytesMax} bytes.");
         BodyExpectations expected = BodyHeaders.Read(

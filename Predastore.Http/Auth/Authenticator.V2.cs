@@ -75,11 +75,13 @@ public sealed partial class Authenticator
         bool[] all = uncovered is null ? [false] : reads ? [false, true] : [true];
         bool[] spaces = target.Parameters.Any(parameter => parameter.RawValue.Contains('+')) ? [false, true] : [false];
         bool[] slashes = SigV2.IsBareBucket(target, hostBucket) ? [true, false] : [false];
+        bool[] drops = target.Parameters.Any(one => one is { HasEquals: true, RawValue.Length: 0 }) ? [false, true] : [false];
         bool matches = false;
-        foreach ((bool allSubresources, bool plusIsSpace, bool slash) in
-            from one in all from space in spaces from end in slashes select (one, space, end))
+        foreach ((bool allSubresources, bool plusIsSpace, bool slash, bool dropsEquals) in
+            from one in all from space in spaces from end in slashes from drop in drops select (one, space, end, drop))
         {
-            string text = SigV2.StringToSign(method, target, headers, hostBucket, allSubresources, plusIsSpace, slash);
+            string text = SigV2.StringToSign(
+                method, target, headers, hostBucket, allSubresources, plusIsSpace, slash, dropsEquals);
             matches |= SigV4.FixedTimeEquals(SigV2.Sign((known ?? UnknownKey).Secret, text), signature);
         }
 

@@ -151,9 +151,14 @@ public sealed partial class Authenticator(FixedAccounts accounts, string region,
         if (canonicalRequest is not null)
             details.Add(new("CanonicalRequest", Printable(canonicalRequest)));
         return known is null
-            ? S3Error.InvalidAccessKeyId.With("AWSAccessKeyId", Clip(accessKeyId))
+            ? S3Error.InvalidAccessKeyId.With("AWSAccessKeyId", Clip(accessKeyId), AdviceFor(accessKeyId))
             : new S3Exception(S3Error.SignatureDoesNotMatch, details);
     }
+
+    private static string? AdviceFor(string unknownKeyId) => unknownKeyId == "minioadmin"
+        ? $"{S3Error.InvalidAccessKeyId.Message} Predastore has no default key. "
+            + "To choose the root key, start 's3d server' with MINIO_ROOT_USER and MINIO_ROOT_PASSWORD."
+        : null;
 
     // XML cannot carry control characters, and an error document that cannot be parsed says nothing. Clients log it, so it
     // has no session token and no encryption key.

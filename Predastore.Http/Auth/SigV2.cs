@@ -64,9 +64,10 @@ internal static class SigV2
     /// <param name="allSubresources">True to take in what <see cref="Uncovered"/> finds.</param>
     /// <param name="plusIsSpace">How the signer reads a raw '+' in a value.</param>
     /// <param name="slash">True to end the path of a bucket in a slash, as boto3 signs it and does not send it.</param>
+    /// <param name="dropsEquals">True to sign <c>?location=</c> as <c>?location</c>, as minio-go does.</param>
     public static string StringToSign(
         string method, RawTarget target, IHeaderDictionary headers, string hostBucket, bool allSubresources, bool plusIsSpace,
-        bool slash)
+        bool slash, bool dropsEquals = false)
     {
         SortedDictionary<string, string> signed = Headers(target, headers, plusIsSpace);
         var text = new StringBuilder(256);
@@ -89,7 +90,7 @@ internal static class SigV2
             .OrderBy(parameter => parameter.Name, StringComparer.Ordinal))
         {
             text.Append(before).Append(parameter.Name);
-            if (parameter.HasEquals)
+            if (parameter.HasEquals && !(dropsEquals && parameter.RawValue.Length == 0))
                 text.Append('=').Append(Value(parameter, plusIsSpace));
             before = '&';
         }

@@ -78,8 +78,12 @@ internal static class KeyActions
     /// </summary>
     /// <exception cref="IamError">ValidationError.</exception>
     public static void SetStatus(IamCall call, IdentityRow key)
+        => SetStatus(call, key, (call.OneOf("Status", "Active", "Inactive") ?? call.Needed("Status")) == "Inactive");
+
+    /// <summary>Disables a key and revokes its sessions, or enables it.</summary>
+    public static void SetStatus(IamCall call, IdentityRow key, bool isInactive)
     {
-        key.Inactive = (call.OneOf("Status", "Active", "Inactive") ?? call.Needed("Status")) == "Inactive";
+        key.Inactive = isInactive;
         if (key.Inactive && call.Gate.Store.FeatureLevel >= Feature.SessionFacts)
             SessionGrounds.End(key, call.NowMs);
         call.Put(key);

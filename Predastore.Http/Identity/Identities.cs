@@ -255,7 +255,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
         PolicyPrincipal principal;
         if (key.Owner == key.Account)
             principal = PolicyPrincipal.Root(account.Id);
-        else if (rows.Find(IdentityType.IdentityUser, key.Owner) is { } user)
+        else if (rows.Find(IdentityType.IdentityUser, key.Owner) is { } user && !rows.IsDisabled(user))
             principal = rows.User(user);
         else
             return null;

@@ -15,16 +15,25 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
         """{"Statement": {"Effect": "Deny", "Action": "iam:*", "Resource": "*"}}"""u8,
         "the rule for sessions of GetSessionToken");
 
+    // A disabled user fails authentication. This policy makes an explanation by user name agree with that.
+    private static readonly Policy DisabledUser = Compile(
+        """{"Statement": {"Effect": "Deny", "Action": "*", "Resource": "*"}}"""u8,
+        "the rule for disabled users and members of disabled groups");
+
     private readonly Dictionary<(IdentityType, string), IdentityRow> _rows = rows.Where(row => row.Id.Length > 0)
         .GroupBy(row => (row.Kind, row.Id)).ToDictionary(group => group.Key, group => group.First());
 
     public IdentityRow? Find(IdentityType kind, string id) => _rows.GetValueOrDefault((kind, id));
 
+    /// <summary>True if a user, or one of the user's groups, is disabled.</summary>
+    public bool IsDisabled(IdentityRow user)
+        => user.Inactive || user.Groups.Any(id => Find(IdentityType.IdentityGroup, id) is { Inactive: true });
+
     /// <summary>A user, with everything that is attached to him and to his groups.</summary>
     public PolicyPrincipal User(IdentityRow user) => PolicyPrincipal.User(user.Account, user.Path, user.Name, user.Id) with
     {
         Tags = user.Tags.ToDictionary(tag => tag.Name, tag => tag.Value, StringComparer.OrdinalIgnoreCase),
-        Policies = PoliciesOf(user),
+        Policies = IsDisabled(user) ? [DisabledUser] : PoliciesOf(user),
         Boundary = user.Boundary.Length > 0 ? Attached(user.Boundary) : null,
     };
 

@@ -61,7 +61,7 @@ internal sealed class MinioIdentities
         {
             if (_groups[name].Status is Disabled)
                 _import.Lose("group", name,
-                    "It is disabled, and Predastore cannot disable groups. The keys of its members are deactivated instead");
+                    "It is disabled, and is imported as enabled. The keys of its members are deactivated instead");
             _import.Add(new ImportedGroup { Name = _groupNames[name], Policies = PoliciesOf("group", name, ofGroups.GetValueOrDefault(name)?.Policy) });
         }
 

@@ -21,7 +21,12 @@ internal sealed class MinioPaths(Gate gate, Func<bool> isReady)
     /// <summary>True if a request has one of these paths.</summary>
     public static bool Fit(in ResourceName name) => name is { VirtualHost: false, Bucket: Bucket }
         && (name.Key.TrimEnd('/') is "health/live" or "health/ready" or "health/cluster" or "health/cluster/read"
-            || name.Key.StartsWith("admin/v", StringComparison.Ordinal));
+            || name.Key.StartsWith("admin/v", StringComparison.Ordinal) || name.Key.StartsWith("kms/v", StringComparison.Ordinal)
+            || IsMetrics($"/{Bucket}/{name.Key}"));
+
+    /// <summary>True for a path of MinIO's Prometheus metrics.</summary>
+    public static bool IsMetrics(string path) => path.StartsWith("/minio/v2/metrics/", StringComparison.Ordinal)
+        || path.StartsWith("/minio/metrics/v3", StringComparison.Ordinal);
 
     /// <summary>False if such a request is about the bucket <c>minio</c>.</summary>
     public async Task<bool> IsMeantAsync(HttpRequest request, RawTarget target, ResourceName name)
@@ -29,6 +34,8 @@ internal sealed class MinioPaths(Gate gate, Func<bool> isReady)
         // Probes and mc never presign. Requests over NATS are all presigned, so they end here too.
         if (target.Has("X-Amz-Signature") || target.Has(SigV2.AccessKeyId))
             return false;
+        if (IsMetrics($"/{Bucket}/{name.Key}"))
+            return request.Headers.Authorization.ToString().StartsWith("Bearer ", StringComparison.Ordinal);
         bool isHealth = name.Key.StartsWith("health/", StringComparison.Ordinal);
         if (isHealth && !HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method))
             return false;

@@ -49,7 +49,8 @@ internal static class CopyObject
         if ((long)from.Size > PutObject.BytesMax)
             throw S3Error.InvalidRequest.Because("The specified copy source is larger than the maximum allowable size for a copy source: 5368709120");
         if (from.BucketId == bucket.Id && from.Key == request.Key && !replace && algorithm is null && request.Header("x-amz-storage-class") is null
-            && request.Header("x-amz-website-redirect-location") is null && !ServerSideEncryption.IsAsked(request) && source.Version.IsLatest)
+            && request.Header("x-amz-website-redirect-location") is null && !ChangesEncryption(request, bucket, from)
+            && source.Version.IsLatest)
         {
             throw S3Error.InvalidRequest.Because(
                 "This copy request is illegal because it is trying to copy an object to itself without changing the object's metadata, storage class, website redirect location or encryption attributes.");
@@ -98,6 +99,11 @@ internal static class CopyObject
         put.Version.Checksum = await CopyChecksum.MakeAsync(request, source.Version, source.Key, algorithm);
         return await request.Store.CopyAsync(source, bucket, put, request.Cancel);
     }
+
+    // Without encryption headers, a copy loses SSE-C and gets the default encryption of its bucket.
+    private static bool ChangesEncryption(S3Request request, BucketRow bucket, VersionRow source)
+        => ServerSideEncryption.IsAsked(request) || source.InnerSeal is { Kind: InnerSealKind.InnerSealCustomer }
+            || (request.Gate.Rules.Of(bucket).Encryption is { } byDefault && byDefault.KeyId != source.InnerSeal?.KeyId);
 
     private static bool Replaces(S3Request request, string directive) => request.Header(directive) switch
     {

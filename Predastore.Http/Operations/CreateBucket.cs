@@ -26,8 +26,7 @@ internal static class CreateBucket
             Access.Require(request, planned, written: new Written { BucketTags = [] });
         if (!ResourceName.IsValidBucket(request.Bucket) || ReservedBuckets.Has(request.Bucket))
             throw new S3Exception(S3Error.InvalidBucketName);
-        bool mayExist = RequestHeaders.IsOn(request.Headers, RequestHeaders.ForceCreate)
-            || request.Gate.Region == ForgivingRegion;
+        bool isForced = RequestHeaders.IsOn(request.Headers, RequestHeaders.ForceCreate);
         WantedAccess access = AccessHeaders.Read(request);
         ObjectOwnership ownership = ReadKind(request);
         if (ownership == ObjectOwnership.BucketOwnerEnforced && !OwnershipControls.IsPrivate(AccessLists.Of(new BucketRow { Owner = request.CallerId, Acl = access.Canned, Grants = access.Grants }), request.CallerId))
@@ -49,7 +48,7 @@ internal static class CreateBucket
         if (atOnce && ownership != ObjectOwnership.None)
             create.Documents.Add(BucketSettings.Ownership.Document, ByteString.CopyFrom(RightsDocuments.BytesOf(ownership)));
         CommandResult result = await request.Store.ExecuteAsync(new Command { CreateBucket = create }, request.Cancel);
-        if (result.Code != ResultCode.ResultBucketOwnedByYou || !mayExist)
+        if (result.Code != ResultCode.ResultBucketOwnedByYou || !(isForced || MayRepeat(request, create.Region)))
         {
             StoreResults.Require(result.Code);
         }
@@ -64,6 +63,10 @@ internal static class CreateBucket
         request.Response.Headers.Location = "/" + request.Bucket;
         await request.Empty(StatusCodes.Status200OK);
     }
+
+    // For a bucket in another region, MinIO's clients expect the 409 that both MinIO and AWS send.
+    private static bool MayRepeat(S3Request request, string region)
+        => request.Gate.Region == ForgivingRegion && (region == ForgivingRegion || !MinioClients.Sent(request.Http.Request));
 
     // What only other kinds of buckets have is refused: the client would work with a bucket that it did not ask for.
     private static ObjectOwnership ReadKind(S3Request request)

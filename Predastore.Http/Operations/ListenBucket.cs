@@ -18,10 +18,17 @@ internal static class ListenBucket
 
     private static readonly TimeSpan DecideEvery = TimeSpan.FromSeconds(10);
 
-    // 'mc mirror --watch' asks for the last two. The bucket is there already, and its removal ends the answer.
     private static readonly string[] Known =
-        [.. EventNames.All, .. EventNames.All.Select(EventNames.OfMinio), EventNames.Get, EventNames.Head, "BucketCreated:",
-            "BucketRemoved:"];
+    [
+        .. EventNames.All, .. EventNames.All.Select(EventNames.OfMinio),
+        EventNames.Get, EventNames.Head, EventNames.RetentionPut, EventNames.LegalHoldPut,
+
+        // 'mc mirror --watch' asks for these. The bucket already exists, and its removal ends the response.
+        "BucketCreated:", "BucketRemoved:",
+
+        // These never occur, as in a MinIO without remote tiers.
+        "ObjectTransition:Complete", "ObjectTransition:Failed", "ObjectRestore:Post", "ObjectRestore:Completed",
+    ];
 
     public static async Task RunAsync(S3Request request)
     {
@@ -45,12 +52,16 @@ internal static class ListenBucket
 
     /// <summary>Tells those who listen that an object was read.</summary>
     public static void TellRead(S3Request request, BucketRow bucket, VersionRow version)
+        => Tell(request, bucket, version, request.Route.Operation == S3Operation.HeadObject ? EventNames.Head : EventNames.Get);
+
+    /// <summary>Sends listeners an event that the state machine does not report.</summary>
+    public static void Tell(S3Request request, BucketRow bucket, VersionRow version, string name)
     {
         if (request.Gate.Listeners is not NodeListeners { Local: { Any: true } local })
             return;
         local.Tell(bucket, version, new EventRow
         {
-            Name = request.Route.Operation == S3Operation.HeadObject ? EventNames.Head : EventNames.Get,
+            Name = name,
             TimeMs = request.Gate.Time.GetUtcNow().ToUnixTimeMilliseconds(),
             Bucket = bucket.Name,
             Owner = bucket.Owner,
@@ -107,8 +118,9 @@ internal static class ListenBucket
                 asked.StartsWith("s3:", StringComparison.Ordinal) && Known.Any(name => EventNames.Covers(asked[3..], name))
                 ? asked[3..]
                 : throw S3Error.InvalidArgument.With(
-                    "ArgumentName", "events", $"The event \"{SafeText.Line(asked)}\" is not supported. "
-                    + "Use s3:ObjectCreated:*, s3:ObjectRemoved:* or s3:ObjectAccessed:*."));
+                    "ArgumentName", "events", "A specified event is not supported for notifications. "
+                    + $"Instead of \"{SafeText.Line(asked)}\", "
+                    + "use s3:ObjectCreated:*, s3:ObjectRemoved:* or s3:ObjectAccessed:*."));
         }
 
         return rule;

@@ -51,12 +51,13 @@ internal static class NamedVersion
         return update;
     }
 
-    /// <summary>Carries the change out.</summary>
-    public static async Task ExecuteAsync(S3Request request, QueryResult found, UpdateVersion update)
+    /// <summary>Carries the change out, and returns the changed version.</summary>
+    public static async Task<VersionRow> ExecuteAsync(S3Request request, QueryResult found, UpdateVersion update)
     {
         CommandResult result = await request.Store.ExecuteAsync(new Command { UpdateVersion = update }, request.Cancel);
         StoreResults.Require(result.Code, result.Message);
         ObjectHeaders.WriteVersionId(request, found.Bucket, result.Version);
+        return result.Version;
     }
 
     private static async Task<QueryResult> QueryAsync(S3Request request)

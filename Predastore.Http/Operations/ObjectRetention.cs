@@ -25,7 +25,8 @@ internal static class ObjectRetention
         UpdateVersion update = NamedVersion.Update(request, found);
         update.SetRetention = retention;
         update.BypassGovernance = DeleteObject.Bypass(request, new Subject(found.Bucket, request.Key, found.Version, request.VersionId, new Written(Retention: retention)));
-        await NamedVersion.ExecuteAsync(request, found, update);
+        VersionRow changed = await NamedVersion.ExecuteAsync(request, found, update);
+        ListenBucket.Tell(request, found.Bucket, changed, EventNames.RetentionPut);
         await request.Empty(StatusCodes.Status200OK);
     }
 
@@ -60,7 +61,8 @@ internal static class ObjectLegalHold
         (QueryResult found, bool hold) = await NamedVersion.FindAsync(request, () => ReadAsync(request), hold => new Written(LegalHold: hold));
         UpdateVersion update = NamedVersion.Update(request, found);
         update.LegalHold = hold;
-        await NamedVersion.ExecuteAsync(request, found, update);
+        VersionRow changed = await NamedVersion.ExecuteAsync(request, found, update);
+        ListenBucket.Tell(request, found.Bucket, changed, EventNames.LegalHoldPut);
         await request.Empty(StatusCodes.Status200OK);
     }
 

@@ -41,7 +41,9 @@ internal static class SettingOperations
                 break;
             case "PUT":
                 await ExecuteAsync(request, bucket, await ReadAsync(request, setting), setting.Conflict);
-                await request.Empty(setting.PutStatus);
+
+                // minio-js takes the 204 of PutBucketTagging for an error.
+                await request.Empty(MinioClients.Sent(request.Http.Request) ? StatusCodes.Status200OK : setting.PutStatus);
                 break;
             default:
                 await DeleteAsync(request, bucket, setting);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Requests;
 
@@ -14,7 +15,7 @@ internal sealed record AuditedCall(string Action, bool Changes, string? Target)
     private static readonly HashSet<string> Naming = new(StringComparer.OrdinalIgnoreCase)
     {
         "action", "account", "node", "ids", "old", "by", "bucket", "name", "UserName", "GroupName", "RoleName", "RoleArn", "PolicyName", "PolicyArn", "AccessKeyId",
-        "RoleSessionName",
+        "RoleSessionName", "newStatus", "isRemove",
     };
 
     private static readonly string[] Reading = ["Get", "List", "Simulate"];
@@ -33,7 +34,7 @@ internal sealed record AuditedCall(string Action, bool Changes, string? Target)
             return call;
         try
         {
-            using var document = JsonDocument.Parse(body);
+            using var document = JsonDocument.Parse(JsonBody.Normalize(body));
             return call with { Target = TargetOf(Members(document.RootElement)) };
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
@@ -51,7 +52,8 @@ internal sealed record AuditedCall(string Action, bool Changes, string? Target)
         {
             "accessKey" => "AccessKeyId",
             "userOrGroup" => isGroup ? "GroupName" : "UserName",
-            "user" or "targetUser" => "UserName",
+            "user" or "targetUser" or "members" => "UserName",
+            "status" => "newStatus",
             "group" => "GroupName",
             "policies" or "policyName" => "PolicyName",
             _ => one.Name,

@@ -72,6 +72,9 @@ public static class Routes
 
         if (scope == RouteScope.Service && target.Has(Events))
             throw S3Error.NotImplemented.Because("A client can listen to only one bucket at a time. Specify the bucket.");
+        if (scope == RouteScope.Bucket && method == "GET" && target.Has("replication-metrics"))
+            throw S3Error.NotImplemented.Because(
+                "MinIO's replication metrics are not supported. Use 's3d admin replication status'.");
         // Browsers ask before a request about its whole address, whatever the query makes of it.
         string subresource = method == "OPTIONS" ? "" : Subresource(scope, method, target);
         if (Table.TryGetValue((scope, method, subresource), out Route[]? routes))

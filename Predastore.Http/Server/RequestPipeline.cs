@@ -71,6 +71,10 @@ internal sealed class RequestPipeline
         http.Response.Headers[IdHeader] = id;
         http.Response.Headers["x-amz-id-2"] = id;
         http.Response.Headers.Server = "Predastore";
+
+        // Kestrel sends no 100 Continue for an empty body. botocore then misreads the next response on the connection, and hangs.
+        if (http.Request is { Headers.Expect.Count: > 0, ContentLength: 0 } && HttpProtocol.IsHttp11(http.Request.Protocol))
+            http.Response.Headers.Connection = "close";
         string raw = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         using TimedBody? body = TimedBody.Attach(http, _options.Limits.BodyIdle);
         RequestRecord record = _watch.Begin(http, body);
@@ -314,6 +318,7 @@ internal sealed class RequestPipeline
             http.Response.Headers.Connection = "close";
         if (answer.Error.Status is StatusCodes.Status500InternalServerError or StatusCodes.Status503ServiceUnavailable)
             WriteRetryAfter(http.Response.Headers);
+        MinioClients.WriteHeadError(http, answer.Error);
         if (HttpMethods.IsHead(http.Request.Method) || answer.Error.Status == StatusCodes.Status304NotModified)
             return;
         http.Response.ContentType = ErrorDocument.ContentType;

@@ -76,6 +76,8 @@ public sealed partial class MetadataQueries
 
         bool isRevoked = ours is { Gone: false, Identity: { Kind: IdentityType.IdentityKey, Inactive: false } }
             && (theirs.Gone || theirs.Identity.Inactive || theirs.Identity.Secret != ours.Identity.Secret);
+        isRevoked |= ours is { Gone: false, Identity.Inactive: false }
+            && theirs.Identity is { Inactive: true, Kind: IdentityType.IdentityUser or IdentityType.IdentityGroup };
         page.Notes.Add(new SiteNote
         {
             Kind = isRevoked ? SiteNoteKind.SiteNoteRevokedKey : SiteNoteKind.SiteNoteSetting,

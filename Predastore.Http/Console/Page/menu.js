@@ -20,7 +20,7 @@ export async function showMenu(main) {
   const name = user ?? arn.split(/[:/]/).pop();
   fill(bar,
     el('button.skip', { onclick: () => main.focus() }, 'Skip to the content'),
-    el('a.brand', { href: '#/' }, el('img', { src: '/_/console/icon.svg', alt: '', width: 28, height: 28 }), 'Predastore'),
+    el('a.brand', { href: '#/' }, el('img', { src: './_/console/icon.svg', alt: '', width: 28, height: 28 }), 'Predastore'),
     toggle,
     el('nav', { ariaLabel: 'Main' },
       part('Storage', item('buckets', 'Buckets', 'bucket'), isAdmin && item('usage', 'Usage', 'bars'), isAdmin && item('events', 'Events', 'bell')),

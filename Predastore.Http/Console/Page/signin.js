@@ -16,7 +16,8 @@ const PLAIN_WORDS = {
 export async function signIn(main) {
   document.title = 'Sign in · Predastore';
   const show = (about, ...content) => fill(main, el('section.card.signin', {},
-    el('img', { src: '/_/console/icon.svg', alt: '', width: 48, height: 48 }), el('h1', {}, 'Predastore'), el('p.soft', {}, about), content));
+    el('img', { src: './_/console/icon.svg', alt: '', width: 48, height: 48 }),
+    el('h1', {}, 'Predastore'), el('p.soft', {}, about), content));
   let refusal;
   try {
     const identity = await finish();
@@ -52,7 +53,7 @@ export async function signIn(main) {
 /** Loads the page anew, so that no upload goes on with the key. */
 export function signOut() {
   sessionStorage.clear();
-  location.replace('/');
+  location.replace('./');
 }
 
 const chooseRole = (roles, show) => (roles.length === 1 ? roles[0] : new Promise(resolve => {

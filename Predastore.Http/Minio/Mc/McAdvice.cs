@@ -8,14 +8,11 @@ internal static class McAdvice
     // The first row counts whose words the name of the call has one of.
     private static readonly (string[] Words, string Advice)[] Rows =
     [
+        (["prometheus"], "Metrics have other names and their own port. See docs/metrics.md."),
         (["ldap"], "Predastore does not support LDAP. Add users with 's3d admin user add'."),
-        (["policy-entities"], "Use 's3d admin policy list' and 's3d admin access explain'."),
         (["idp"], "Use 's3d admin provider'."),
-        (["user-status"], "Use 's3d admin key list --user NAME', and then 's3d admin key disable' or 'enable'."),
-        (["group"], "Use 's3d admin group'."),
         (["service-account", "access-key"], "Use 's3d admin key'."),
         (["revoke-tokens", "temporary-account"], "Use 's3d admin session revoke'."),
-        (["quota"], "Use 's3d admin quota set' and 's3d admin usage'."),
         (["config"], "Settings are flags, variables and keys of the cluster file. For notify_*, use 's3d admin events set'."),
         (["kms"], "Use 's3d admin encryption-key'."),
         (["trace", "top/", "profil"], "Use 's3d admin trace'."),

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
+using Predastore.Shards;
 
 namespace Predastore.Http.Minio.Mc;
 
@@ -31,7 +32,8 @@ internal sealed record McCall(RawTarget Target, JsonElement Body)
     {
         try
         {
-            JsonElement json = JsonElement.Parse(body.Length == 0 ? "{}"u8 : body);
+            // mc sends a policy file as the editor saved it.
+            JsonElement json = JsonElement.Parse(body.Length == 0 ? "{}" : TextFile.Decode(body));
             // Reading a string later would throw for half of a surrogate pair.
             using (var writer = new Utf8JsonWriter(Stream.Null))
                 json.WriteTo(writer);
@@ -39,7 +41,8 @@ internal sealed record McCall(RawTarget Target, JsonElement Body)
                 ? new McCall(target, json)
                 : throw new JsonException("It is not a JSON object.");
         }
-        catch (Exception error) when (error is JsonException or InvalidOperationException or ArgumentException)
+        catch (Exception error)
+            when (error is JsonException or InvalidOperationException or ArgumentException or TextFileException)
         {
             throw IamError.Invalid($"The body is not valid JSON: {SafeText.Line(error.Message)}");
         }
@@ -47,13 +50,28 @@ internal sealed record McCall(RawTarget Target, JsonElement Body)
 
     public static string Time(long unixMs) => HttpDate.FormatIso(unixMs);
 
+    public static JsonArray List(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
+
+    /// <summary>Reads the status of a user, group or key.</summary>
+    public static bool MeansDisabled(string status) => status switch
+    {
+        "enabled" or "on" => false,
+        "disabled" or "off" => true,
+        _ => throw IamError.Invalid("The status must be enabled or disabled."),
+    };
+
+    /// <summary>The distinct values of a parameter that may be repeated.</summary>
+    public string[] Parameters(string name)
+        => [.. Target.Parameters.Where(one => one.Name == name && one.Value.Length > 0).Select(one => one.Value).Distinct()];
+
     /// <exception cref="IamError">It is missing.</exception>
     public string Parameter(string name)
         => Target[name] is { Length: > 0 } value ? value : throw IamError.Invalid($"The call needs the parameter {name}.");
 
     /// <summary>The users, groups, policies and keys that the body names. It may have secrets besides.</summary>
     public IEnumerable<(string Name, string Value)> Names() => Body.EnumerateObject()
-        .Where(member => member.Name is "user" or "targetUser" or "group" or "policies" or "accessKey")
+        .Where(member => member.Name is "user" or "targetUser" or "group" or "policies" or "accessKey"
+            or "members" or "isRemove" or "newStatus")
         .Select(member => (member.Name, member.Value.ValueKind == JsonValueKind.Array
             ? string.Join(',', member.Value.EnumerateArray())
             : member.Value.ToString()));
@@ -68,5 +86,30 @@ internal sealed record McCall(RawTarget Target, JsonElement Body)
         null => null,
         { ValueKind: JsonValueKind.String } text => text.GetString() is { Length: > 0 } some ? some : null,
         _ => throw IamError.Invalid($"{name} must be a string."),
+    };
+
+    /// <summary>The distinct strings of an array in the body; empty if it is missing.</summary>
+    public string[] Texts(string name) => Member(name) switch
+    {
+        null => [],
+        { ValueKind: JsonValueKind.Array } list when list.EnumerateArray().All(item => item.ValueKind == JsonValueKind.String)
+            => [.. list.EnumerateArray().Select(item => item.ToString()).Distinct()],
+        _ => throw IamError.Invalid($"{name} must be an array of strings."),
+    };
+
+    /// <summary>A boolean of the body; false if it is missing.</summary>
+    public bool Flag(string name) => Member(name)?.ValueKind switch
+    {
+        null or JsonValueKind.False => false,
+        JsonValueKind.True => true,
+        _ => throw IamError.Invalid($"{name} must be true or false."),
+    };
+
+    /// <summary>A number of the body; 0 if it is missing.</summary>
+    public long Number(string name) => Member(name) switch
+    {
+        null => 0,
+        { ValueKind: JsonValueKind.Number } value when value.TryGetInt64(out long number) && number >= 0 => number,
+        _ => throw IamError.Invalid($"{name} must be a whole number from 0 to {long.MaxValue}."),
     };
 }

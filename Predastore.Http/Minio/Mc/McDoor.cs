@@ -24,6 +24,7 @@ internal sealed class McDoor(Gate gate, Func<CancellationToken, Task<ClusterStat
     private readonly IamApi _api = new(gate);
 
     private FrozenDictionary<string, McAction> Actions => field ??= McUsers.All.Concat(McPolicies.All).Concat(McKeys.All)
+        .Concat(McGroups.All).Concat(McPolicyEntities.All).Concat(McQuotas.All).Concat(McRefusals.All)
         .Concat(new McInfo(status).All).ToFrozenDictionary(one => one.Route, one => one.Action);
 
     /// <summary>Answers a call.</summary>
@@ -32,17 +33,23 @@ internal sealed class McDoor(Gate gate, Func<CancellationToken, Task<ClusterStat
     /// <param name="ready">Waits until the node serves.</param>
     public async Task HandleAsync(HttpContext http, RawTarget target, Func<CancellationToken, Task> ready)
     {
-        string name = target.Path.Split('/', 5).ElementAtOrDefault(4) ?? "";
+        string name = target.Path.Split('/', 5) switch
+        {
+            [_, _, "admin", _, string admin] => admin,
+            [_, _, "kms", _, string kms] => $"kms/{kms}",
+            _ => "",
+        };
         string id = http.Response.Headers["x-amz-request-id"].ToString();
         CancellationToken cancel = http.RequestAborted;
         List<(string Name, string Value)> named = [];
         Audit(target.Parameters.Select(one => (one.Name, one.Value)));
         try
         {
+            if (MinioPaths.IsMetrics(target.Path))
+                throw McRefusals.Refuse(http, "prometheus");
             await ready(cancel);
             AuthResult auth = await AuthoriseAsync(http, target);
-            McAction action = Actions.GetValueOrDefault($"{http.Request.Method} {name}") ?? throw new IamError(
-                "NotImplemented", 501, $"Predastore does not support this 'mc admin' command. {McAdvice.For(name)}");
+            McAction action = Actions.GetValueOrDefault($"{http.Request.Method} {name}") ?? throw McRefusals.Refuse(http, name);
             byte[] body = await AdminDoor.ReadBodyAsync(http.Request, auth);
             AccessKey key = auth.Key!;
             McCall asked = McCall.Of(target, action.IsBodySealed ? await McCipher.OpenAsync(key.Secret, body, cancel) : body);

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
@@ -6,7 +7,9 @@ using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Minio.Mc;
 
-/// <summary><c>mc admin user svcacct</c>. A service account is a further key of a user, or of the root.</summary>
+/// <summary>
+/// <c>mc admin accesskey</c> and <c>mc admin user svcacct</c>. A service account is a further key of a user, or of the root.
+/// </summary>
 internal static class McKeys
 {
     private const int DescriptionMax = 1000;
@@ -19,6 +22,9 @@ internal static class McKeys
         ("PUT add-service-account", new("CreateAccessKey", AddAsync) { IsBodySealed = true, IsAnswerSealed = true }),
         ("GET list-service-accounts", new("ListAccessKeys", ListAsync) { IsAnswerSealed = true }),
         ("GET info-service-account", new("GetAccessKey", InfoAsync) { IsAnswerSealed = true }),
+        ("GET list-access-keys-bulk", new("ListAccessKeys", ListByUserAsync) { IsAnswerSealed = true }),
+        ("GET info-access-key", new("GetAccessKey", InfoAsync) { IsAnswerSealed = true }),
+        ("POST update-service-account", new("UpdateAccessKey", EditAsync) { IsBodySealed = true, Status = 204 }),
         ("DELETE delete-service-account", new("DeleteAccessKey", RemoveAsync) { Status = 204 }),
     ];
 
@@ -31,10 +37,7 @@ internal static class McKeys
         KeyActions.CheckImported(call, key.Id, secret);
         if ((await call.FindAsync(IdentityType.IdentityKey, [key.Id])).Count > 0)
             throw new IamError("XMinioIAMServiceAccountNotAllowed", 400, $"The access key {key.Id} is already taken.");
-        key.Description = string.Join(
-            Between, new[] { asked.Text("name"), asked.Text("description") ?? asked.Text("comment") }.OfType<string>());
-        if (key.Description.Length > DescriptionMax || key.Description.Any(char.IsControl))
-            throw IamError.Invalid($"Name and description must be one line of at most {DescriptionMax} characters together.");
+        SetTexts(key, asked.Text("name"), asked.Text("description") ?? asked.Text("comment"));
         key.ExpiresMs = EndOf(asked.Text("expiration"), call.NowMs);
         if (asked.Member("policy") is { } policy && !MinioPolicy.IsEmpty(policy))
             key.Document = McPolicies.Translate(policy);
@@ -50,8 +53,70 @@ internal static class McKeys
     private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)
     {
         IdentityRow owner = await OwnerAsync(call, asked.Target["user"]);
-        IEnumerable<IdentityRow> keys = (await call.KeysOfAsync(owner.Id)).Where(key => key.Id != owner.Name);
-        return new JsonObject { ["accounts"] = new JsonArray([.. keys.Select(key => Describe(key, owner))]) };
+        return new JsonObject { ["accounts"] = Describe(await call.KeysOfAsync(owner.Id), owner) };
+    }
+
+    private static async Task<JsonNode?> ListByUserAsync(IamCall call, McCall asked)
+    {
+        call.RequireNothing();
+        string type = asked.Parameter("listType");
+        List<IdentityRow> keys = type switch
+        {
+            "users-only" => [],
+            "all" or "svcacc-only" => await call.ReferringAsync(IdentityType.IdentityKey, ""),
+            "sts-only" => throw new IamError(
+                "NotImplemented", 501, "Temporary keys are not stored, so they cannot be listed. "
+                + "Revoke them with 's3d admin session revoke'."),
+            _ => throw IamError.Invalid("listType must be all, users-only or svcacc-only."),
+        };
+        List<IdentityRow> owners = asked.Target["all"] == "true" ? await call.ReferringAsync(IdentityType.IdentityUser, "") : [];
+        foreach (string? name in asked.Parameters("users").DefaultIfEmpty())
+            owners.Add(await OwnerAsync(call, name));
+        ILookup<string, IdentityRow> keysOf = keys.ToLookup(key => key.Owner);
+        var answer = new JsonObject();
+        foreach (IdentityRow owner in owners)
+        {
+            JsonArray accounts = Describe(keysOf[owner.Id], owner);
+            if (accounts.Count > 0 || type != "svcacc-only")
+                answer[owner.Name] = new JsonObject { ["serviceAccounts"] = accounts };
+        }
+
+        return answer;
+    }
+
+    // What the request omits stays unchanged. An empty policy removes the restriction.
+    private static async Task<JsonNode?> EditAsync(IamCall call, McCall asked)
+    {
+        (IdentityRow key, IdentityRow owner) = await FindAsync(call, asked.Parameter("accessKey"));
+        if (asked.Text("newSecretKey") is { } secret)
+        {
+            KeyActions.CheckImported(call, key.Id, secret);
+            key.Secret = KeyActions.New(call, owner, key.Id, secret).Key.Secret;
+        }
+
+        if (asked.Member("newPolicy") is { } policy)
+            key.Document = MinioPolicy.IsEmpty(policy) ? ByteString.Empty : McPolicies.Translate(policy);
+        if (asked.Text("newExpiration") is { } expiration)
+            key.ExpiresMs = EndOf(expiration, call.NowMs);
+        string? status = asked.Text("newStatus");
+        if (status is not null)
+            KeyActions.SetStatus(call, key, McCall.MeansDisabled(status));
+        SetTexts(key, asked.Text("newName"), asked.Text("newDescription"));
+        call.RequireNothing($"access key {key.Id} of {owner.Name}{(status is null ? "" : $", {status}")}");
+        call.Put(key);
+        return null;
+    }
+
+    // Null keeps the current text.
+    private static void SetTexts(IdentityRow key, string? name, string? description)
+    {
+        if (name is null && description is null)
+            return;
+        string[] current = key.Description.Split(Between, 2);
+        key.Description = string.Join(
+            Between, new[] { name ?? current[0], description ?? current.ElementAtOrDefault(1) }.OfType<string>());
+        if (key.Description.Length > DescriptionMax || key.Description.Any(char.IsControl))
+            throw IamError.Invalid($"Name and description must be one line of at most {DescriptionMax} characters together.");
     }
 
     private static async Task<JsonNode?> InfoAsync(IamCall call, McCall asked)
@@ -60,6 +125,7 @@ internal static class McKeys
         JsonObject answer = Describe(key, owner);
         if (key.ExpiresMs == 0)
             answer.Remove("expiration");
+        (answer["userType"], answer["userProvider"]) = ("Service Account", "builtin");
         answer["policy"] = key.Document.ToStringUtf8();
         return answer;
     }
@@ -71,6 +137,9 @@ internal static class McKeys
         call.Delete(key);
         return null;
     }
+
+    private static JsonArray Describe(IEnumerable<IdentityRow> keys, IdentityRow owner)
+        => new([.. keys.Where(key => key.Id != owner.Name).Select(key => Describe(key, owner))]);
 
     private static JsonObject Describe(IdentityRow key, IdentityRow owner)
     {

@@ -107,7 +107,7 @@ internal static class McPolicies
         IdentityRow holder = (asked.Text("user"), asked.Text("group")) switch
         {
             ({ } user, null) => await McUsers.FindAsync(call, user),
-            (null, { } group) => await McUsers.FindGroupAsync(call, group),
+            (null, { } group) => await McGroups.FindAsync(call, group),
             _ => throw IamError.Invalid("Specify either a user or a group."),
         };
         if (asked.Member("policies") is not { ValueKind: JsonValueKind.Array } names)
@@ -136,7 +136,7 @@ internal static class McPolicies
     {
         string name = asked.Parameter("userOrGroup");
         IdentityRow holder = await (
-            asked.Target["isGroup"] == "true" ? McUsers.FindGroupAsync(call, name) : McUsers.FindAsync(call, name));
+            asked.Target["isGroup"] == "true" ? McGroups.FindAsync(call, name) : McUsers.FindAsync(call, name));
         holder.Policies.Clear();
         string[] policies = [.. (asked.Target["policyName"] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries).Distinct()];
         foreach (string policy in policies)

@@ -16,8 +16,7 @@ internal static class McUsers
         ("DELETE remove-user", new("DeleteUser", RemoveAsync)),
         ("GET list-users", new("ListUsers", ListAsync) { IsAnswerSealed = true }),
         ("GET user-info", new("GetUser", InfoAsync)),
-        // 'mc admin user list' and 'info' ask for the groups of a user.
-        ("GET group", new("GetGroup", GroupAsync)),
+        ("PUT set-user-status", new("SetUserStatus", SetStatusAsync)),
     ];
 
     /// <exception cref="IamError">There is no such user.</exception>
@@ -27,14 +26,6 @@ internal static class McUsers
         return await call.PeekAsync(IdentityType.IdentityUser, name) is { } user && user.Name == name
             ? user
             : throw new IamError("XMinioAdminNoSuchUser", 404, $"The user {name} does not exist.");
-    }
-
-    /// <exception cref="IamError">There is no such group.</exception>
-    public static async Task<IdentityRow> FindGroupAsync(IamCall call, string name)
-    {
-        call.RequireNothing($"group {name}");
-        return await call.PeekAsync(IdentityType.IdentityGroup, name) ?? throw new IamError(
-            "XMinioAdminNoSuchGroup", 404, $"The group {name} does not exist. Create it with 's3d admin group add'.");
     }
 
     // A user who is there gets the new secret.
@@ -69,40 +60,34 @@ internal static class McUsers
         return (await DescribeAsync(call, [user]))[user.Name]!.DeepClone();
     }
 
-    private static async Task<JsonNode?> GroupAsync(IamCall call, McCall asked)
+    private static async Task<JsonNode?> SetStatusAsync(IamCall call, McCall asked)
     {
-        IdentityRow group = await FindGroupAsync(call, asked.Parameter("group"));
-        List<IdentityRow> members = await call.ReferringAsync(IdentityType.IdentityUser, group.Id);
-        return new JsonObject
-        {
-            ["name"] = group.Name,
-            ["status"] = "enabled",
-            ["members"] = new JsonArray([.. members.Select(user => JsonValue.Create(user.Name))]),
-            ["policy"] = PoliciesOf(group, await NamesAsync(call, IdentityType.IdentityPolicy, group.Policies)),
-        };
+        IdentityRow user = await FindAsync(call, asked.Parameter("accessKey"));
+        string status = asked.Parameter("status");
+        await UserStatus.SetAsync(call, user, McCall.MeansDisabled(status));
+
+        // To mc, the key with the user's name is the user. The import deactivates it for a disabled user.
+        if (!user.Inactive && await call.FindAsync(IdentityType.IdentityKey, [user.Name]) is [{ Inactive: true } key]
+            && key.Owner == user.Id)
+            KeyActions.SetStatus(call, key, isInactive: false);
+        call.RequireNothing($"user {user.Name}, {status}");
+        return null;
     }
 
     private static async Task<JsonObject> DescribeAsync(IamCall call, List<IdentityRow> users)
     {
-        Dictionary<string, string> policies =
-            await NamesAsync(call, IdentityType.IdentityPolicy, users.SelectMany(user => user.Policies));
+        Dictionary<string, string[]> policies = await McPolicyEntities.NamesAsync(call, users);
         Dictionary<string, string> groups =
-            await NamesAsync(call, IdentityType.IdentityGroup, users.SelectMany(user => user.Groups));
+            (await call.FindAsync(IdentityType.IdentityGroup, users.SelectMany(user => user.Groups).Distinct()))
+            .ToDictionary(group => group.Id, group => group.Name);
         HashSet<(string, string)> off = [.. (await call.FindAsync(IdentityType.IdentityKey, users.Select(user => user.Name)))
             .Where(key => key.Inactive).Select(key => (key.Id, key.Owner))];
         return new JsonObject(users.Select(user => KeyValuePair.Create<string, JsonNode?>(user.Name, new JsonObject
         {
-            ["policyName"] = PoliciesOf(user, policies),
-            ["status"] = off.Contains((user.Name, user.Id)) ? "disabled" : "enabled",
-            ["memberOf"] = new JsonArray([.. user.Groups.Select(id => JsonValue.Create(groups.GetValueOrDefault(id, id)))]),
+            ["policyName"] = string.Join(',', policies[user.Id]),
+            ["status"] = user.Inactive || off.Contains((user.Name, user.Id)) ? "disabled" : "enabled",
+            ["memberOf"] = McCall.List(user.Groups.Select(id => groups.GetValueOrDefault(id, id))),
             ["updatedAt"] = McCall.Time(user.CreatedMs),
         })));
     }
-
-    private static string PoliciesOf(IdentityRow row, Dictionary<string, string> names) => string.Join(
-        ',', row.Policies.Select(id => BuiltInPolicies.Find(id)?.Name ?? names.GetValueOrDefault(id, id))
-            .Concat(row.Inline.Select(inline => inline.Name)));
-
-    private static async Task<Dictionary<string, string>> NamesAsync(IamCall call, IdentityType kind, IEnumerable<string> ids)
-        => (await call.FindAsync(kind, ids.Distinct())).ToDictionary(row => row.Id, row => row.Name);
 }

@@ -48,10 +48,53 @@ says 'two/*' mc admin policy info root of-two
 says service mc admin user svcacct list root ann
 says 'no-expiry' mc admin user svcacct info root service
 says '1 drive online' mc admin info root
-refuses "s3d admin group" mc admin group list root
+refuses 's3d admin trace' mc admin trace root
+refuses 's3d admin replication status' mc replicate status root/one
+refuses 's3d admin encryption-key' mc admin kms key list root
+refuses 'docs/metrics.md' mc admin prometheus metrics root
+refuses 's3d admin backup' mc --json admin cluster iam export root
 refuses "no tiering" mc ilm tier ls root
 refuses "s3d admin site" mc admin replicate info root
 refuses "s3d admin remote set" mc replicate add root/one --remote-bucket ann/two
+
+AWS_REGION=us-east-1 refuses 'signature' mc alias set wrong "$S3_ENDPOINT" ann wrong-secret
+mc alias set v2 "$S3_ENDPOINT" ann ann-secret --api S3v2
+mc pipe v2/two/piped < file
+
+mc admin user disable root ann
+says disabled mc admin user info root ann
+refuses 'does not exist' mc cat service/two/a
+mc admin user enable root ann
+mc admin group add root team ann
+mc admin policy attach root readonly --group team
+says team mc admin group list root
+says '"policy":"of-two","users":["ann"]' mc --json admin policy entities root
+says '"group":"team","policies":["readonly"]' mc --json admin policy entities root --user ann
+mc admin group disable root team
+says disabled mc admin group info root team
+refuses 'does not exist' mc cat ann/two/a
+mc admin group enable root team
+refuses 'has members' mc admin group remove root team
+mc admin group remove root team ann
+mc admin group remove root team
+
+says service mc admin accesskey list root
+mc admin user svcacct disable root service
+refuses 'does not exist' mc cat service/two/a
+mc admin accesskey enable root service
+mc admin accesskey edit root service --description nightly --secret-key second-secret --expiry-duration 24h
+refuses 'signature' mc cat service/two/a
+MC_HOST_service=${MC_HOST_service/service-secret/second-secret}
+says '"description":"nightly","expiration":"2' mc --json admin accesskey info root service
+refuses 'permission' mc cp file service/two/b
+mc admin user svcacct edit root service --policy all.json
+mc cp file service/two/b
+
+mc quota set root/one --size 13B
+says '13 B' mc quota info root/one
+refuses 'quota' mc cp file root/one/more
+mc quota clear root/one
+mc cp file root/one/more
 
 # It says nothing when it has begun to listen.
 timeout 90 minio-mc watch --json ann/two --suffix .log > events &
@@ -65,6 +108,17 @@ mc rm 'root/two/a b.log'
 eventually grep s3:ObjectAccessed:Get events
 eventually grep s3:ObjectRemoved:Delete events
 ! grep other events || fail 'the suffix has no effect'
+
+kill $!
+mc mb --with-lock root/locked
+mc cp file root/locked/a
+timeout 90 minio-mc watch --json --events put,ilm root/locked > locks &
+hears_hold() {
+  mc legalhold set root/locked/a && grep s3:ObjectCreated:PutLegalHold locks
+}
+eventually hears_hold
+mc retention set governance 1d root/locked/a
+eventually grep s3:ObjectCreated:PutRetention locks
 
 mc mb root/kept
 mc version enable root/kept

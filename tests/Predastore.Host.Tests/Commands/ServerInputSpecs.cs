@@ -50,6 +50,10 @@ public sealed class ServerInputSpecs
             is null or FormatException),
         iter: 5000);
 
+    [Fact]
+    public void Payload_should_be_read_with_a_byte_order_mark()
+        => Assert.Equal("k", NatsRequests.Read("getobject", "\uFEFF{\"bucket\": \"one\", \"key\": \"k\"}"u8.ToArray()).Key);
+
     private static Gen<string> Mixed(params string[] parts) => Gen.Int[0, parts.Length - 1].Select(at => parts[at])
         .Array[0, 6].Select(some => string.Concat(some)).Seeded();
 }

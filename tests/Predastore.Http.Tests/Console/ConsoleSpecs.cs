@@ -58,7 +58,7 @@ public sealed partial class ConsoleSpecs(DoorFixture fixture) : IClassFixture<Do
         Assert.Contains("Sign in with an access key", await browser.Output.WaitAsync(Limit), StringComparison.Ordinal);
     }
 
-    [GeneratedRegex("""from '(?<path>\.[^']+)'|(?:href|src)="(?<path>/_/[^"]+)"|(?<path>/_/console/settings\.json)""")]
+    [GeneratedRegex("""from '(?<path>\.[^']+)'|(?:href|src)="(?<path>\./_/[^"]+)"|(?<path>/_/console/settings\.json)""")]
     private static partial Regex Links();
 
     private HttpClient Client()

@@ -36,14 +36,25 @@ public sealed class ExpectContinueSpecs : IAsyncLifetime
         Assert.StartsWith("HTTP/1.1 100", await SendAsync($"/{bucket}/k"), StringComparison.Ordinal);
     }
 
-    private async Task<string> SendAsync(string path)
+    [Fact]
+    public async Task Empty_upload_should_close_its_connection()
+    {
+        string bucket = await _door.BucketAsync();
+        await _door.AsMain().PutBucketAclAsync(new() { BucketName = bucket, ACL = S3CannedACL.PublicReadWrite });
+        string answer = await SendAsync($"/{bucket}/k", length: 0);
+        Assert.StartsWith("HTTP/1.1 200", answer, StringComparison.Ordinal);
+        Assert.Contains("Connection: close", answer, StringComparison.OrdinalIgnoreCase);
+    }
+
+    private async Task<string> SendAsync(string path, int length = 123)
     {
         using var limit = new CancellationTokenSource(Limit);
         using var client = new TcpClient();
         await client.ConnectAsync(_door.Url.Host, _door.Url.Port, limit.Token);
         NetworkStream stream = client.GetStream();
         await stream.WriteAsync(
-            Encoding.ASCII.GetBytes($"PUT {path} HTTP/1.1\r\nHost: {_door.Url.Authority}\r\nContent-Length: 123\r\nExpect: 100-continue\r\n\r\n"),
+            Encoding.ASCII.GetBytes($"PUT {path} HTTP/1.1\r\nHost: {_door.Url.Authority}\r\n"
+                + $"Content-Length: {length}\r\nExpect: 100-continue\r\n\r\n"),
             limit.Token);
         byte[] buffer = new byte[4096];
         int count = await stream.ReadAsync(buffer, limit.Token);

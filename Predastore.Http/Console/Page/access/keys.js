@@ -24,7 +24,7 @@ export async function keysCard(UserName, arn, done) {
       notice('warn', 'bad', 'Copy the secret now. It cannot be shown again.'),
       el('div.pair', {}, copyField('Access key', id), copyField('Secret key', secret), copyField('Endpoint', endpoint), copyField('Region', region)),
       hasCa && el('p', {}, 'Clients must trust the CA of this cluster: ',
-        el('a.link', { href: '/_/console/ca.pem', download: 'predastore-ca.pem' }, 'download its CA file'), '.'),
+        el('a.link', { href: './_/console/ca.pem', download: 'predastore-ca.pem' }, 'download its CA file'), '.'),
       copyField('Shell environment', [
         `export AWS_ACCESS_KEY_ID=${id}`, `export AWS_SECRET_ACCESS_KEY=${secret}`, `export AWS_ENDPOINT_URL=${endpoint}`,
         `export AWS_DEFAULT_REGION=${region}`, ...(hasCa ? ['export AWS_CA_BUNDLE="$PWD/predastore-ca.pem"'] : []),

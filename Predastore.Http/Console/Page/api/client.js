@@ -5,6 +5,9 @@ import { of, parseXml } from './xml.js';
 const SILENCE_MS = 90_000;
 const TRIES = 5;
 
+/** The URL of the console. A proxy may serve it below a path, which it removes, so that path is not signed. */
+export const home = new URL('.', location.href).href;
+
 /** Who is signed in (keys, arn, account, user, isAdmin), and where (region, endpoint, hasCa). */
 export const session = {};
 
@@ -66,7 +69,7 @@ async function exchange(method, { url, headers }, { body, signal, progress, asBl
     clearTimeout(silence);
     silence = setTimeout(abort, SILENCE_MS);
   };
-  request.open(method, url);
+  request.open(method, home + url.slice(1));
   request.responseType = asBlob ? 'blob' : 'text';
   for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
   request.onprogress = heard;

@@ -1,5 +1,5 @@
 // Sign-in with an OpenID Connect provider: the code flow with PKCE, and then a session of a role from STS.
-import { postUnsigned } from './client.js';
+import { home, postUnsigned } from './client.js';
 import { base64, digest, randomText, utf8 } from './hashes.js';
 import { of, parseXml } from './xml.js';
 
@@ -8,7 +8,6 @@ import { of, parseXml } from './xml.js';
 
 const KEPT = 'openid';
 const NAME_CHARACTERS_MAX = 64;
-const redirect = `${location.origin}/`;
 
 /** @type {(name: string, question?: object) => Promise<any>} */
 const step = async (name, question = {}) => (
@@ -28,7 +27,7 @@ export async function begin(provider) {
   const challenge = base64(await digest(utf8(verifier))).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
   const address = new URL(url);
   for (const [name, value] of Object.entries({
-    response_type: 'code', client_id: client, redirect_uri: redirect, scope, state, nonce,
+    response_type: 'code', client_id: client, redirect_uri: home, scope, state, nonce,
     code_challenge: challenge, code_challenge_method: 'S256',
   })) address.searchParams.set(name, value);
   location.assign(address);
@@ -44,12 +43,12 @@ export async function finish() {
   const kept = JSON.parse(sessionStorage.getItem(KEPT) ?? '{}');
   sessionStorage.removeItem(KEPT);
   // The code works once, and must not stay in the history.
-  history.replaceState(null, '', `/${kept.hash ?? ''}`);
+  history.replaceState(null, '', `./${kept.hash ?? ''}`);
   if (answer.get('state') !== kept.state) throw new Error('This sign-in did not begin in this tab. Sign in again.');
   if (answer.has('error')) throw new Error(`Sign-in was refused: ${answer.get('error_description') ?? answer.get('error')}`);
   /** @type {Identity} */
   const identity = await step(
-    'finish', { provider: kept.provider, verifier: kept.verifier, code: answer.get('code') ?? '', redirect });
+    'finish', { provider: kept.provider, verifier: kept.verifier, code: answer.get('code') ?? '', redirect: home });
   const claims = claimsOf(identity.token);
   if (claims.nonce !== kept.nonce) throw new Error('The ID token belongs to another sign-in. Sign in again.');
   if (identity.roles.length > 0) return identity;

@@ -1,0 +1,38 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Sites;
+using Predastore.Http.Identity;
+
+namespace Predastore.Http.Iam;
+
+/// <summary>
+/// Disables and enables users and groups. The status is in their own row and not in their keys, so it also covers keys that are
+/// added later, and enabling a user does not reactivate a key that was disabled separately.
+/// </summary>
+internal static class UserStatus
+{
+    /// <exception cref="IamError">A node or the standby site would ignore the status.</exception>
+    public static async Task SetAsync(IamCall call, IdentityRow userOrGroup, bool isDisabled)
+    {
+        if (userOrGroup.Inactive == isDisabled)
+            return;
+        if (isDisabled)
+            await RequireSupportAsync(call);
+        if (isDisabled && userOrGroup.Kind == IdentityType.IdentityUser)
+            SessionGrounds.End(userOrGroup, call.NowMs);
+        userOrGroup.Inactive = isDisabled;
+        call.Put(userOrGroup);
+    }
+
+    private static async Task RequireSupportAsync(IamCall call)
+    {
+        call.RequireLevel(Feature.DisabledUsers, "Disabling a user or group");
+        QueryResult site = await call.Gate.Store.QueryAsync(new Query { GetSite = new GetSite() }, call.Cancel);
+        if (new SiteView(site, call.NowMs).MayHaveLevel3Standby)
+        {
+            throw new IamError(
+                "NotImplemented", 501,
+                $"The standby site has not reported feature level {Feature.DisabledUsers}, so it would still accept the keys. "
+                + "Run 's3d admin upgrade finish' at the standby, or use 's3d admin key disable' for each key.");
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using System.Text.Json.Nodes;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
+
+namespace Predastore.Http.Minio.Mc;
+
+/// <summary><c>mc admin group</c>.</summary>
+internal static class McGroups
+{
+    private const int NameMax = 128;
+
+    public static readonly (string Route, McAction Action)[] All =
+    [
+        ("GET groups", new("ListGroups", ListAsync)),
+        ("GET group", new("GetGroup", InfoAsync)),
+        ("PUT update-group-members", new("UpdateGroup", UpdateAsync)),
+        ("PUT set-group-status", new("SetGroupStatus", SetStatusAsync)),
+    ];
+
+    /// <exception cref="IamError">There is no such group.</exception>
+    public static async Task<IdentityRow> FindAsync(IamCall call, string name)
+    {
+        call.RequireNothing($"group {name}");
+        return await call.PeekAsync(IdentityType.IdentityGroup, name) ?? throw new IamError(
+            "XMinioAdminNoSuchGroup", 404, $"The group {name} does not exist. Create it with 'mc admin group add'.");
+    }
+
+    private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)
+    {
+        call.RequireNothing();
+        return McCall.List((await call.ReferringAsync(IdentityType.IdentityGroup, "")).Select(group => group.Name));
+    }
+
+    private static async Task<JsonNode?> InfoAsync(IamCall call, McCall asked)
+    {
+        IdentityRow group = await FindAsync(call, asked.Parameter("group"));
+        List<IdentityRow> members = await call.ReferringAsync(IdentityType.IdentityUser, group.Id);
+        return new JsonObject
+        {
+            ["name"] = group.Name,
+            ["status"] = group.Inactive ? "disabled" : "enabled",
+            ["members"] = McCall.List(members.Select(user => user.Name)),
+            ["policy"] = string.Join(',', (await McPolicyEntities.NamesAsync(call, [group]))[group.Id]),
+        };
+    }
+
+    // Adding members creates a missing group. Removing no members deletes the group.
+    private static async Task<JsonNode?> UpdateAsync(IamCall call, McCall asked)
+    {
+        string name = asked.Text("group") ?? throw IamError.Invalid("Specify a group.");
+        if (asked.Text("groupStatus") is not (null or "enabled"))
+            throw IamError.Invalid("This call changes only the members. Use 'mc admin group disable'.");
+        bool removes = asked.Flag("isRemove");
+        string[] members = asked.Texts("members");
+        IdentityRow group = await (removes ? FindAsync(call, name) : FindOrAddAsync(call, name));
+        if (removes && members.Length == 0)
+        {
+            await DeleteAsync(call, group);
+            return null;
+        }
+
+        foreach (string member in members)
+        {
+            IdentityRow user = await McUsers.FindAsync(call, member);
+            if (removes ? user.Groups.Remove(group.Id) : Join(user, group))
+                call.Put(user);
+        }
+
+        string verb = removes ? "remove" : "add";
+        call.RequireNothing(string.Join(", ", members.Select(member => $"{verb} user {member}").Prepend($"group {name}")));
+        return null;
+    }
+
+    private static async Task<JsonNode?> SetStatusAsync(IamCall call, McCall asked)
+    {
+        IdentityRow group = await FindAsync(call, asked.Parameter("group"));
+        string status = asked.Parameter("status");
+        await UserStatus.SetAsync(call, group, McCall.MeansDisabled(status));
+        call.RequireNothing($"group {group.Name}, {status}");
+        return null;
+    }
+
+    private static async Task<IdentityRow> FindOrAddAsync(IamCall call, string name)
+    {
+        if (!IamCall.IsName(name, NameMax))
+            throw IamError.Invalid($"A group name must have 1 to {NameMax} letters, digits or characters of _+=,.@-");
+        if (await call.PeekAsync(IdentityType.IdentityGroup, name) is { } known)
+            return known.Name == name ? known : throw IamError.Exists($"Names are case-insensitive, and the group {known.Name}");
+        IdentityRow group = call.New(IdentityType.IdentityGroup, "AGPA", name);
+        group.Path = "/";
+        call.Put(group);
+        return group;
+    }
+
+    private static async Task DeleteAsync(IamCall call, IdentityRow group)
+    {
+        if ((await call.ReferringAsync(IdentityType.IdentityUser, group.Id)).Count > 0)
+            throw new IamError("XMinioAdminGroupNotEmpty", 400, $"The group {group.Name} has members. Remove them first.");
+        call.RequireNothing($"group {group.Name}, deleted");
+        call.Delete(group);
+    }
+
+    // Returns false if the user is already a member.
+    private static bool Join(IdentityRow user, IdentityRow group)
+    {
+        if (user.Groups.Contains(group.Id))
+            return false;
+        if (user.Groups.Count >= GroupActions.GroupsMax)
+            throw IamError.Limit($"{user.Name} can be in at most {GroupActions.GroupsMax} groups. Merge some of them.");
+        user.Groups.Add(group.Id);
+        return true;
+    }
+}

@@ -1,0 +1,63 @@
+using System.Text.Json.Nodes;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Minio.Mc;
+
+/// <summary><c>mc quota</c>. It knows only a limit of bytes, so it leaves a bucket's limit of objects unchanged.</summary>
+internal static class McQuotas
+{
+    public static readonly (string Route, McAction Action)[] All =
+    [
+        ("GET get-bucket-quota", new("GetQuota", InfoAsync)),
+        ("PUT set-bucket-quota", new("SetQuota", SetAsync)),
+    ];
+
+    private static async Task<JsonNode?> InfoAsync(IamCall call, McCall asked)
+    {
+        long bytes = (await ReadAsync(call, asked.Parameter("bucket"))).Bytes;
+        return new JsonObject { ["quota"] = bytes, ["size"] = bytes, ["quotatype"] = bytes > 0 ? "hard" : "" };
+    }
+
+    private static async Task<JsonNode?> SetAsync(IamCall call, McCall asked)
+    {
+        if (asked.Text("quotatype") is not (null or "hard"))
+            throw IamError.Invalid("Predastore has only hard quotas. To delete old objects, use a lifecycle rule.");
+        if (asked.Number("rate") > 0 || asked.Number("requests") > 0)
+            throw IamError.Invalid("A quota limits only the size. Set rate limits with 's3d admin limit'.");
+        if ((asked.Member("size") ?? asked.Member("quota")) is null)
+            throw IamError.Invalid("Specify the size in bytes, or 0 to remove the quota.");
+
+        // Older clients send the size as "quota".
+        long bytes = asked.Number("size") is > 0 and long size ? size : asked.Number("quota");
+        string bucket = asked.Parameter("bucket");
+        var quota = new Quota(await ReadAsync(call, bucket)) { Bytes = bytes };
+        var command = new Command
+        {
+            UpdateBucket = new UpdateBucket { Name = bucket, Quota = quota },
+            Audit = new AuditRow
+            {
+                Who = call.Caller.Name,
+                From = call.Caller.From,
+                RequestId = call.Caller.RequestId,
+                Action = call.Action,
+                Target = $"bucket {bucket}",
+            },
+        };
+        CommandResult result = await call.Gate.Store.ExecuteAsync(command, call.Cancel);
+        StoreResults.Require(result.Code, result.Message);
+        return null;
+    }
+
+    private static async Task<Quota> ReadAsync(IamCall call, string bucket)
+    {
+        call.RequireNothing();
+        var query = new Query { ListUsage = new ListUsage { Bucket = bucket } };
+        return (await call.Gate.Store.QueryAsync(query, call.Cancel)).Usage is { Buckets: [var usage] }
+            ? usage.Quota ?? new Quota()
+            : throw new S3Exception(S3Error.NoSuchBucket);
+    }
+}

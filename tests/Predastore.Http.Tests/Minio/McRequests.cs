@@ -1,0 +1,30 @@
+using System.Text;
+using Predastore.Http.Minio.Mc;
+using Predastore.Http.Tests.Wire;
+
+namespace Predastore.Http.Tests.Minio;
+
+internal static class McRequests
+{
+    /// <summary>A request such as <c>GET group?group=a</c>. Single quotes in its body become double.</summary>
+    public static S3Call Mc(this WireDoor door, string line, string body = "")
+    {
+        string[] words = line.Split(' ', '?', '&');
+        byte[] bytes = Encoding.UTF8.GetBytes(body.Replace('\'', '"'));
+        if (words[1] is "add-user" or "update-service-account")
+            bytes = McCipher.Seal(WireDoor.Main.Secret, bytes);
+        return door.Call(words[0], $"/minio/admin/v3/{words[1]}", bytes) with
+        {
+            Query = words[2..],
+            Unsigned = [("User-Agent", "madmin-go")],
+        };
+    }
+
+    /// <summary>Sends a request that must succeed, and returns the body of the response.</summary>
+    public static async Task<string> McAsync(this WireDoor door, string line, string body = "")
+    {
+        RawAnswer answer = await door.Mc(line, body).SendAsync();
+        Assert.True(answer.Status is 200 or 204, $"{line}: {answer.Body}");
+        return answer.Body;
+    }
+}
