@@ -25,10 +25,11 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     public string RoleName => NameOf(Row.Role);
 
     /// <summary>
-    /// True for a primary that has never exchanged a history token with its standby, as sites do from feature level 4. Query
-    /// without <see cref="GetSite.Progress"/>, which adds the tokens of other remotes.
+    /// True for a primary that has never exchanged a history token with its standby, as sites do from feature level 4. Needs
+    /// <see cref="GetSite.Progress"/>.
     /// </summary>
-    public bool MayHaveLevel3Standby => Row.Leads && !Page.History.Any(row => row.Inbound || row.Token.TargetOrigin != 0);
+    public bool MayHaveLevel3Standby => Row.Leads
+        && !Page.History.Any(row => Page.SiteKeys.Contains(row.Token.KeyId) && (row.Inbound || row.Token.TargetOrigin != 0));
 
     /// <summary>The error message for a client that writes; null if the site accepts writes.</summary>
     public string? WhyReadOnly => Row.TakesWrites ? null : SiteGuard.WhyReadOnly(Row, Page.Remote);

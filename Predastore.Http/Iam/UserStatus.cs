@@ -26,7 +26,7 @@ internal static class UserStatus
     private static async Task RequireSupportAsync(IamCall call)
     {
         call.RequireLevel(Feature.DisabledUsers, "Disabling a user or group");
-        QueryResult site = await call.Gate.Store.QueryAsync(new Query { GetSite = new GetSite() }, call.Cancel);
+        QueryResult site = await call.Gate.Store.QueryAsync(new Query { GetSite = new GetSite { Progress = true } }, call.Cancel);
         if (new SiteView(site, call.NowMs).MayHaveLevel3Standby)
         {
             throw new IamError(

@@ -1,5 +1,4 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Sites;
 
 namespace Predastore.Actors.Tests.Sites;
 
@@ -22,13 +21,13 @@ public sealed class SiteUserStatusSpecs : IDisposable
         var find = new Query { FindIdentities = new() { Names = { new IdentityName { Kind = kind, Id = "ann" } } } };
         await _pair.RunAsync(withObjects: false);
         Assert.Empty(_pair.West.Bench.Ask(find).Identities[0].Id);
-        Assert.True(MayHaveLevel3Standby(_pair.East));
+        Assert.True(_pair.East.View.MayHaveLevel3Standby);
 
         _pair.Upgrade(east: false);
         await _pair.RunAsync(rounds: 30);
 
         Assert.True(_pair.West.Bench.Ask(find).Identities[0].Inactive);
-        Assert.False(MayHaveLevel3Standby(_pair.East));
+        Assert.False(_pair.East.View.MayHaveLevel3Standby);
         _pair.West.WriteGoldenLog(goldenLog);
     }
 
@@ -40,16 +39,13 @@ public sealed class SiteUserStatusSpecs : IDisposable
         await _pair.JoinAsync();
         _pair.Cut();
         await _pair.West.Control.PromoteAsync(default);
-        Assert.False(MayHaveLevel3Standby(_pair.West));
+        Assert.False(_pair.West.View.MayHaveLevel3Standby);
         _pair.East.Must(Put(IdentityType.IdentityUser, isDisabled: true));
         _pair.Cut(false);
         await _pair.RunAsync(2);
 
         Assert.Equal(SiteNoteKind.SiteNoteRevokedKey, Assert.Single(await _pair.RejoinAsync()).Kind);
     }
-
-    private static bool MayHaveLevel3Standby(TestSite site)
-        => new SiteView(site.Bench.Ask(new Query { GetSite = new() }), 0).MayHaveLevel3Standby;
 
     private Command Put(IdentityType kind, bool isDisabled) => new()
     {
