@@ -174,7 +174,7 @@ internal sealed class VersionRestore(
         return found.Bucket switch
         {
             null => throw new RestoreRefusedException(
-                $"Bucket {head.Target} does not exist. Create it first, or choose another bucket with --to."),
+                $"Bucket {head.Target} does not exist. Add --create-bucket, or choose another bucket with --to."),
             { Move: not null } => throw new RestoreRefusedException(
                 $"Bucket {head.Target} is being migrated. Finish the migration first, or choose another bucket with --to."),
             var bucket => bucket,

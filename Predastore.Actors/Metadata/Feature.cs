@@ -177,6 +177,9 @@ public static class Feature
     /// <summary>A copied part that shares the data of its source.</summary>
     public const uint SharedParts = 4;
 
+    /// <summary>Traces name the caller and the reason of a denial, and can be filtered by them.</summary>
+    public const uint TracedCallers = 4;
+
     /// <summary>A range read asks only for the parts up to its last byte.</summary>
     public const uint PartsOfRange = 4;
 

@@ -16,7 +16,7 @@ public sealed class NodeTraces
     {
         (_peers, _isLocal) = (peers, isLocal);
         Tracer = new Tracer(peers.Self, AskDiskAsync, TimeProvider.System);
-        peers.Serve(QuestionKinds.Watch, WatchQuestion.Parser, QuestionBytesMax, (_, question) => Watch(question));
+        peers.Serve(QuestionKinds.Watch, WatchQuestion.Parser, QuestionBytesMax, (_, question) => ForPeer(Watch(question)));
         peers.Serve(QuestionKinds.DiskTrace, DiskQuestion.Parser, QuestionBytesMax, Tracer.Disks.Answer);
     }
 
@@ -30,7 +30,7 @@ public sealed class NodeTraces
         WatchAnswer?[] answers = await Task.WhenAll(nodes.Select(async node => node == _peers.Self ? Watch(question)
             : _peers.FeatureLevel() < Feature.Traces ? null
             : await _peers.AskAsync(node, QuestionKinds.Watch, question.ToByteArray(), WatchAnswer.Parser, cancel).ConfigureAwait(false))).ConfigureAwait(false);
-        var all = new WatchAnswer();
+        var all = new WatchAnswer { Filtered = question.Filter is not null };
         foreach (WatchAnswer answer in answers.OfType<WatchAnswer>())
         {
             all.Requests.AddRange(answer.Requests);
@@ -47,6 +47,17 @@ public sealed class NodeTraces
         WatchAnswer? answer = Tracer.Watches.Answer(question);
         answer?.Nodes.Add(_peers.Self);
         return answer ?? new WatchAnswer();
+    }
+
+    private WatchAnswer ForPeer(WatchAnswer answer)
+    {
+        if (_peers.FeatureLevel() >= Feature.TracedCallers)
+            return answer;
+        // Other watches share the requests, so change a copy.
+        WatchAnswer older = answer.Clone();
+        foreach (TracedRequest request in older.Requests)
+            (request.Principal, request.AccessKey, request.Denial) = ("", "", "");
+        return older;
     }
 
     private async Task<DiskAnswer?> AskDiskAsync(uint storageId, DiskQuestion question)

@@ -27,6 +27,12 @@ public sealed class RequestTrace
     /// <summary>When the request came.</summary>
     public long Begun { get; } = Stopwatch.GetTimestamp();
 
+    /// <summary>The reason of the last denial, for administrators.</summary>
+    public string? Denial { get; set; }
+
+    /// <summary>The access key that a request named, if its authentication failed.</summary>
+    public string? RejectedKey { get; set; }
+
     /// <summary>Begins a phase of the current request, if it is traced.</summary>
     public static Phase? Begin(string name, uint storageId = 0) => Current?.Time(name, storageId);
 

@@ -40,12 +40,18 @@ internal sealed class TraceWatches(TimeProvider time)
         }
     }
 
+    public bool Want(TracedRequest request)
+    {
+        lock (_watches)
+            return _watches.Exists(watch => watch.Wants(request));
+    }
+
     /// <summary>Gives a request to the watches that want it.</summary>
     public void Add(TracedRequest request)
     {
         lock (_watches)
         {
-            foreach (Watch watch in _watches.Where(watch => watch.Wants(request.DurationMs, request.Status)))
+            foreach (Watch watch in _watches.Where(watch => watch.Wants(request)))
             {
                 if (watch.Bytes < WaitingBytesMax)
                 {
@@ -73,5 +79,8 @@ internal sealed class TraceWatches(TimeProvider time)
         public int Bytes { get; set; }
 
         public bool Wants(double durationMs, uint status) => durationMs >= Question.SlowerMs && (!Question.Errors || status >= 400);
+
+        public bool Wants(TracedRequest request)
+            => Wants(request.DurationMs, request.Status) && (Question.Filter?.Matches(request) ?? true);
     }
 }

@@ -43,7 +43,8 @@ public sealed class Tracer
             return;
         TracedRequest request = describe();
         (request.Node, request.Status, request.DurationMs) = (_node, status, durationMs);
-        _ = CompleteAsync(trace, request, slow);
+        if (slow is not null || Watches.Want(request))
+            _ = CompleteAsync(trace, request, slow);
     }
 
     private async Task CompleteAsync(RequestTrace trace, TracedRequest request, SlowListener? slow)

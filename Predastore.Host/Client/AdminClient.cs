@@ -22,11 +22,11 @@ internal sealed class AdminClient(TimeProvider time)
     public async Task<TAnswer> RunAsync<TRequest, TAnswer>(
         StatusTarget target, AdminContract<TRequest, TAnswer> action, TRequest request, TimeSpan timeout, CancellationToken cancel)
     {
-        bool changes = action.Effect == AdminEffect.Changes, isForbidden = false;
+        bool changes = action.Effect == AdminEffect.Changes;
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, action.Request);
         using SocketsHttpHandler handler = ClusterHttp.CreateHandler(target.CaFile, ConnectTimeout, target.TrustsSystem);
         using var http = new HttpClient(handler) { Timeout = timeout, MaxResponseContentBufferSize = AnswerBytesMax };
-        var reasons = new List<string>();
+        var reasons = new NodeFailures(target);
         foreach (Uri endpoint in target.Endpoints)
         {
             long began = time.GetTimestamp();
@@ -44,7 +44,7 @@ internal sealed class AdminClient(TimeProvider time)
                     throw InDoubt(endpoint, why.TrimEnd('.'));
                 if (!isOlder && response.StatusCode is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.Forbidden))
                     throw new StartupException(why, ExitCode.Refused);
-                isForbidden |= response.StatusCode == HttpStatusCode.Forbidden;
+                reasons.Inspect(response.StatusCode, answer);
                 reasons.Add($"{endpoint.Authority}: {why}");
             }
             catch (HttpRequestException error) when (!changes || error.HttpRequestError is HttpRequestError.ConnectionError
@@ -69,8 +69,7 @@ internal sealed class AdminClient(TimeProvider time)
             }
         }
 
-        string hint = isForbidden ? "; the access key is wrong, or is not an admin key" : "";
-        throw new StartupException($"no node responded ({string.Join("; ", reasons)}){hint}", ExitCode.Unreachable);
+        throw reasons.ToError();
     }
 
     /// <summary>Writes what an action answers with to a file that can be written anew, from the first node that gives all of it.</summary>
@@ -85,7 +84,7 @@ internal sealed class AdminClient(TimeProvider time)
     {
         using SocketsHttpHandler handler = ClusterHttp.CreateHandler(target.CaFile, ConnectTimeout, target.TrustsSystem);
         using var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        var reasons = new List<string>();
+        var reasons = new NodeFailures(target);
         foreach (Uri endpoint in target.Endpoints)
         {
             using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -101,6 +100,7 @@ internal sealed class AdminClient(TimeProvider time)
                 {
                     await file.WriteAsync(buffer.AsMemory(0, count), silence.Token);
                     silence.CancelAfter(ActionTimeout);
+                    reasons.Inspect(response.StatusCode, buffer.AsSpan(0, count));
                     if (!response.IsSuccessStatusCode)
                         throw new InvalidDataException(MessageOf(buffer[..count]) ?? $"{(int)response.StatusCode} {response.ReasonPhrase}");
                 }
@@ -122,7 +122,7 @@ internal sealed class AdminClient(TimeProvider time)
             }
         }
 
-        throw new StartupException($"no node responded ({string.Join("; ", reasons)})", ExitCode.Unreachable);
+        throw reasons.ToError();
     }
 
     public HttpRequestMessage Sign(StatusTarget target, Uri endpoint, AdminContract action, byte[] body)

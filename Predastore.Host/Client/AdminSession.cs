@@ -18,10 +18,10 @@ internal sealed class AdminSession(StatusTarget target, TimeProvider time, TimeS
     public async Task<byte[]> AskAsync<T>(AdminContract<T> action, T request, CancellationToken cancel)
     {
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, action.Request);
-        List<string> reasons = [];
+        var reasons = new NodeFailures(target);
         foreach (int at in Enumerable.Range(_preferred, target.Endpoints.Count).Select(at => at % target.Endpoints.Count))
         {
-            (byte[]? answer, string why) = await TryAsync(target.Endpoints[at], action, body, cancel);
+            (byte[]? answer, string why) = await TryAsync(target.Endpoints[at], action, body, reasons, cancel);
             if (answer is not null)
             {
                 _preferred = at;
@@ -31,7 +31,7 @@ internal sealed class AdminSession(StatusTarget target, TimeProvider time, TimeS
             reasons.Add($"{target.Endpoints[at].Authority}: {why}");
         }
 
-        throw new StartupException($"no node responded ({string.Join("; ", reasons)})", ExitCode.Unreachable);
+        throw reasons.ToError();
     }
 
     /// <summary>Asks all nodes at once.</summary>
@@ -39,13 +39,15 @@ internal sealed class AdminSession(StatusTarget target, TimeProvider time, TimeS
     public async Task<string?> TellAllAsync<T>(AdminContract<T> action, T request, CancellationToken cancel)
     {
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, action.Request);
-        (byte[]? Answer, string Why)[] all = await Task.WhenAll(target.Endpoints.Select(endpoint => TryAsync(endpoint, action, body, cancel)));
+        (byte[]? Answer, string Why)[] all = await Task.WhenAll(
+            target.Endpoints.Select(endpoint => TryAsync(endpoint, action, body, failures: null, cancel)));
         return all.Any(one => one.Answer is not null) ? null : string.Join("; ", all.Select(one => one.Why).Distinct());
     }
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<(byte[]? Answer, string Why)> TryAsync(Uri endpoint, AdminContract action, byte[] body, CancellationToken cancel)
+    private async Task<(byte[]? Answer, string Why)> TryAsync(
+        Uri endpoint, AdminContract action, byte[] body, NodeFailures? failures, CancellationToken cancel)
     {
         try
         {
@@ -55,8 +57,9 @@ internal sealed class AdminSession(StatusTarget target, TimeProvider time, TimeS
             if (response.IsSuccessStatusCode)
                 return (answer, "");
             string why = AdminClient.MessageOf(answer) ?? $"{(int)response.StatusCode} {response.ReasonPhrase}";
-            if (response.StatusCode == HttpStatusCode.Forbidden)
-                why += ": the access key is wrong, or is not an admin key";
+            failures?.Inspect(response.StatusCode, answer);
+            if (failures is null && response.StatusCode == HttpStatusCode.Forbidden)
+                why = "access denied: the access key is wrong, or is not an admin key";
             return response.StatusCode == HttpStatusCode.Conflict ? throw new StartupException(why, ExitCode.Refused) : (null, why);
         }
         catch (HttpRequestException error)

@@ -18,7 +18,7 @@ internal sealed class StatusClient(TimeProvider time)
         (IReadOnlyList<Uri> endpoints, string? caFile, string region, AuthEntry credentials) = target;
         using SocketsHttpHandler handler = ClusterHttp.CreateHandler(caFile, NodeTimeout, target.TrustsSystem);
         using var http = new HttpClient(handler) { Timeout = NodeTimeout, MaxResponseContentBufferSize = AnswerBytesMax };
-        var reasons = new List<string>();
+        var reasons = new NodeFailures(target);
         foreach (Uri endpoint in endpoints)
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, "/_/status"));
@@ -28,8 +28,8 @@ internal sealed class StatusClient(TimeProvider time)
                 using HttpResponseMessage response = await http.SendAsync(request, cancellation);
                 if (!response.IsSuccessStatusCode)
                 {
-                    reasons.Add($"{endpoint.Authority}: {(int)response.StatusCode} {response.ReasonPhrase}"
-                        + ((int)response.StatusCode == 403 ? ", so the access key is wrong or is not an admin key" : ""));
+                    reasons.Add($"{endpoint.Authority}: {(int)response.StatusCode} {response.ReasonPhrase}");
+                    reasons.Inspect(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellation));
                     continue;
                 }
                 await using Stream body = await response.Content.ReadAsStreamAsync(cancellation);
@@ -46,6 +46,6 @@ internal sealed class StatusClient(TimeProvider time)
                 });
             }
         }
-        throw new StartupException($"no node responded ({string.Join("; ", reasons)})", ExitCode.Unreachable);
+        throw reasons.ToError();
     }
 }

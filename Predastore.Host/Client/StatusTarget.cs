@@ -22,7 +22,7 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
         IReadOnlyList<Uri> endpoints =
             endpoint is not null ? [ParseEndpoint(endpoint, allowsHttp || root is not null)]
             : file is not null ? [.. file.Nodes.Select(node => EndpointOf(file, node))]
-            : throw Usage("give a cluster file with --config FILE or a node with --endpoint URL; "
+            : throw Usage("give a cluster file with --config FILE or a node with --endpoint URL, or use --profile NAME; "
                 + $"for 's3d server', set {RootKey.User} and {RootKey.Password}");
         string? caFile = ca ?? TlsCaOf(file) ?? environment("AWS_CA_BUNDLE");
         AuthEntry credentials = root is null ? CredentialsOf(file, environment) : Key(root.Id, root.Secret);
@@ -47,11 +47,12 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
     }
 
     // MinIO's variables come last, because they may be those of the old store during a move.
-    private static RootKey? RootOf(Func<string, string?> environment) => RootKey.Find(environment("AWS_ACCESS_KEY_ID") is { Length: > 0 }
+    public static RootKey? RootOf(Func<string, string?> environment) => RootKey.Find(
+        environment("AWS_ACCESS_KEY_ID") is { Length: > 0 }
         ? name => name.StartsWith(RootKey.OwnPrefix, StringComparison.Ordinal) ? environment(name) : null
         : environment);
 
-    private static string? LocalEndpoint(Func<string, string?> environment, RootKey? root)
+    public static string? LocalEndpoint(Func<string, string?> environment, RootKey? root)
         => environment(EndpointFileVariable) is { } path && File.Exists(path) ? File.ReadAllText(path).Trim()
             : root is null ? null
             : $"http://{Dialled(ServerAddress(environment))}";

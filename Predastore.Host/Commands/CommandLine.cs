@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
-using System.CommandLine.Parsing;
+using Predastore.Host.Client.Profiles;
 using Predastore.Host.Commands.Admin;
 using Predastore.Host.Commands.Help;
 using Predastore.Host.Config;
@@ -29,6 +29,11 @@ internal static class CommandLine
         root.Subcommands.Add(WaitCommand.Create(context));
         root.Subcommands.Add(CheckCommand.Create(context));
         root.Subcommands.Add(RestoreCommand.Create(context));
+        root.Subcommands.Add(new BucketCommands(context).Create());
+        root.Subcommands.Add(new ProfileCommands(context).Create());
+        root.Subcommands.Add(Completion.Create(context));
+        root.Subcommands.Add(HelpCommand.Create(context, root));
+        root.AddShortNames();
         root.Options.OfType<HelpOption>().Single().Action = new PrintHelp(context, root);
         return root;
     }
@@ -36,9 +41,19 @@ internal static class CommandLine
     public static async Task<int> RunAsync(string[] args, CommandContext context)
     {
         context = context with { Out = new TerminalWriter(context.Out), Error = new TerminalWriter(context.Error) };
+        if (args is [Completion.Request, .. var words])
+        {
+            return await GuardAsync(context, () =>
+            {
+                foreach (string candidate in Completion.Of(Create(context), words, new ProfileStore(context.Environment)))
+                    context.Out.WriteLine(candidate);
+                return Task.FromResult(ExitCode.Ok);
+            });
+        }
+
         ParseResult result = Parse(Create(context), args);
-        if (result.Errors is [ParseError first, ..])
-            return Fail(context, ExitCode.Usage, $"{first.Message} (see '{HelpText.PathOf(result.CommandResult)} --help')");
+        if (result.Errors.Count > 0)
+            return Fail(context, ExitCode.Usage, UsageError.Of(result));
         return await result.InvokeAsync(new InvocationConfiguration
         {
             Output = context.Out,
@@ -78,12 +93,12 @@ internal static class CommandLine
     }
 
     // The parser ends a list of values at the name of a subcommand. If that word is a directory, parse without the subcommand.
-    private static ParseResult Parse(RootCommand root, string[] args)
+    public static ParseResult Parse(RootCommand root, string[] args)
     {
         ParseResult result = root.Parse(args);
         while (RestoreCommand.RemoveMistakenSubcommand(result.CommandResult))
             result = root.Parse(args);
-        return result;
+        return PositionalName.Apply(root, args, result);
     }
 
     private static int Fail(CommandContext context, ExitCode code, string message)

@@ -49,7 +49,8 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             ClusterFile file = ClusterFile.Load(
-                flags.ConfigOf(result) ?? throw new StartupException("give the cluster file with --config", ExitCode.Usage));
+                flags.ConfigOf(result, context)
+                    ?? throw new StartupException("give the cluster file with --config", ExitCode.Usage));
             CodeChange? code = result.GetValue(shards) is { } text && ClusterPlan.ReadShards(text) is var (data, parity)
                 ? new CodeChange(data, parity, result.GetValue(fewer))
                 : null;

@@ -14,7 +14,7 @@ internal static class RepositoryOptions
     public static Option<string> Location(string name, bool isRequired = true) => new(name)
     {
         Description = "The backup repository: a directory, or s3://BUCKET/PREFIX. For a bucket, set $AWS_ENDPOINT_URL, "
-            + "$AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY.",
+            + "$AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY." + (isRequired ? "" : " Default: that of the schedule."),
         HelpName = "LOCATION",
         Required = isRequired,
     };

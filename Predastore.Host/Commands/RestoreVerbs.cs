@@ -25,10 +25,14 @@ internal static class RestoreVerbs
         Option<string?> key = new("--key") { Description = "Restore all versions of this key.", HelpName = "KEY" };
         Option<string?> prefix = new("--prefix")
         {
-            Description = "Restore all keys with this prefix. Use '' for the whole bucket.",
+            Description = "Restore all keys with this prefix.",
             HelpName = "TEXT",
         };
-        Option<string?> to = new("--to") { Description = "Restore into this bucket, which must exist.", HelpName = "NAME" };
+        Option<string?> to = new("--to") { Description = "Restore into this bucket.", HelpName = "NAME" };
+        Option<bool> all = CommonOptions.Switch("--all", "Restore the whole bucket.");
+        Option<bool> create = CommonOptions.Switch(
+            "--create-bucket", "If the bucket is missing, create it in your account, with versioning and Object Lock if it had "
+                + "them. Its policy and other settings are not restored.");
         Option<bool> current = new("--make-current")
         {
             Description = "If an object was overwritten or deleted after the snapshot, make a copy of the restored version "
@@ -36,18 +40,22 @@ internal static class RestoreVerbs
         };
         var command = new Command("object", "Restore objects into the running cluster, with their version IDs and times.")
         {
-            from, at, bucket, key, prefix, to, current,
+            from, at, bucket, key, prefix, all, to, create, current,
         };
         var target = new TargetOptions();
         target.AddTo(command);
         command.SetAction((flags, cancel) => RepositoryOptions.UseAsync(context, flags.GetRequiredValue(from), async repository =>
         {
-            if (flags.GetValue(key) is null == flags.GetValue(prefix) is null)
-                throw new StartupException("give either --key KEY or --prefix TEXT", ExitCode.Usage);
+            bool[] given = [flags.GetValue(key) is not null, flags.GetValue(prefix) is not null, flags.GetValue(all)];
+            if (given.Count(isGiven => isGiven) != 1)
+                throw new StartupException("give one of --key KEY, --prefix TEXT and --all", ExitCode.Usage);
             string source = flags.GetRequiredValue(bucket);
             var selection = new ObjectSelection(
                 source, flags.GetValue(key), flags.GetValue(prefix) ?? "", flags.GetValue(to) ?? source, flags.GetValue(current));
-            using var restorer = new ObjectRestorer(target.Read(flags, context), selection, context);
+            using var restorer = new ObjectRestorer(target.Read(flags, context), selection, context)
+            {
+                CreatesBucket = flags.GetValue(create),
+            };
             return await restorer.RunAsync(repository, await repository.FindAsync(flags.GetValue(at), cancel), cancel);
         }, cancel));
         return command;

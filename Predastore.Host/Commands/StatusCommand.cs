@@ -38,7 +38,7 @@ internal static class StatusCommand
             // A node of an older version does not send the reasons.
             if (status.Warnings.Count == 0)
                 status = HealthReasons.AddTo(status);
-            if (target.ConfigOf(result) is { } config)
+            if (target.ConfigOf(result, context) is { } config)
                 status = status with { Warnings = [.. status.Warnings, .. KeyCopies.Warnings(config, status.MasterKeys)] };
             if (result.GetValue(json))
                 context.Out.WriteLine(JsonSerializer.Serialize(status, ClusterStatusJson.Default.ClusterStatus));

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Predastore.Host.Client;
+using Predastore.Host.Client.Profiles;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 
@@ -8,6 +9,12 @@ namespace Predastore.Host.Commands;
 /// <summary>The flags that say which cluster is asked, shared by everything that asks one.</summary>
 internal sealed class TargetOptions
 {
+    private readonly Option<string?> _profile = new("--profile")
+    {
+        Description = "A connection saved by 's3d profile set', or a profile of the AWS CLI. Default: $S3D_PROFILE.",
+        HelpName = "NAME",
+    };
+
     private readonly Option<string?> _config = new("--config", "-c")
     {
         Description = "The cluster file. Its nodes are tried in order, and its first admin key signs the request.",
@@ -32,25 +39,39 @@ internal sealed class TargetOptions
     };
 
     /// <summary>The options that <see cref="AddTo"/> has added to a command; none if it contacts no cluster.</summary>
-    public static IEnumerable<Option> Of(Command command) => command.Options.Any(option => option.Name == "--allow-http")
-        ? command.Options.Where(option => option.Name is "--config" or "--endpoint" or "--tls-ca" or "--allow-http")
+    public static IEnumerable<Option> Of(Command command) => command.Options.Any(option => option.Name == "--profile")
+        ? command.Options.Where(
+            option => option.Name is "--profile" or "--config" or "--endpoint" or "--tls-ca" or "--allow-http")
         : [];
 
     public void AddTo(Command command)
     {
+        command.Options.Add(_profile);
         command.Options.Add(_config);
         command.Options.Add(_endpoint);
-        if (command.Options.Any(own => own.Name == "--ca"))
+        if (command.Options.Any(own => own.Name == "--ca" || own.Aliases.Contains("--ca")))
             _ca.Aliases.Remove("--ca");
         command.Options.Add(_ca);
         command.Options.Add(_http);
     }
 
-    /// <summary>The cluster file that was named; null if none was.</summary>
-    public string? ConfigOf(ParseResult result) => result.GetValue(_config);
+    /// <summary>The cluster file of <c>--config</c> or of the profile; null if there is none.</summary>
+    public string? ConfigOf(ParseResult result, CommandContext context)
+        => ProfileOf(result, context)?.Config ?? result.GetValue(_config);
 
     /// <exception cref="StartupException">Something is missing; one line.</exception>
-    public StatusTarget Read(ParseResult result, CommandContext context) => StatusTarget.Resolve(
-        result.GetValue(_config) is { } path ? ClusterFile.Load(path) : null,
-        result.GetValue(_endpoint), result.GetValue(_ca), context.Environment, result.GetValue(_http));
+    public StatusTarget Read(ParseResult result, CommandContext context)
+    {
+        (string? endpoint, string? ca, bool http) = (result.GetValue(_endpoint), result.GetValue(_ca), result.GetValue(_http));
+        return ProfileOf(result, context)?.Resolve(endpoint, ca, http) ?? StatusTarget.Resolve(
+            result.GetValue(_config) is { } path ? ClusterFile.Load(path) : null, endpoint, ca, context.Environment, http);
+    }
+
+    private ConnectionProfile? ProfileOf(ParseResult result, CommandContext context)
+        => (result.GetValue(_config), result.GetValue(_profile)) switch
+        {
+            (null, var name) => ProfileChoice.Find(name, result.GetValue(_endpoint) is not null, context.Environment),
+            (_, null) => null,
+            _ => throw new StartupException("give either --profile or --config", ExitCode.Usage),
+        };
 }

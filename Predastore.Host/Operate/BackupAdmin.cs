@@ -18,6 +18,7 @@ namespace Predastore.Host.Operate;
 internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
 {
     private readonly RestoreSessions _restores = new(node.Store, node.Masters.Keys, TimeProvider.System);
+    private readonly ManualSnapshotProbe _manual = new();
 
     public IEnumerable<AdminAction> Actions() =>
     [
@@ -35,7 +36,7 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
             (chunk, output, cancel) => RespondAsync(_restores.BeginAsync(chunk.Id, chunk.Bytes, cancel), output, cancel)),
         BackupActions.RestoreData.By((chunk, output, cancel)
             => RespondAsync(_restores.FeedAsync(chunk.Id, chunk.Offset, chunk.Bytes, cancel), output, cancel)),
-        BackupActions.Status.By(StatusAsync),
+        BackupActions.Status.By(async cancel => await _manual.AddToAsync(await StatusAsync(cancel), schedule, cancel)),
         BackupActions.Resume.By(cancel => ChangeAsync(ScheduleState.ResumeAsync, cancel)),
         BackupActions.Accept.By(AcceptAsync),
     ];

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Maintenance;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Tracing;
@@ -30,6 +31,21 @@ internal sealed class ReportAdmin(CurrentFile current, ClusterNode node, LiveTra
     private async Task WatchAsync(TraceFilter filter, Stream output, CancellationToken cancel)
     {
         var question = new WatchQuestion { Id = filter.Id.ToString(), SlowerMs = filter.SlowerMs, Errors = filter.Errors };
+        if (filter.Match is { } match)
+        {
+            if (node.Store.FeatureLevel < Feature.TracedCallers)
+                throw new AdminException(AdminFault.Refused, "These filters need 's3d admin upgrade finish'. Use --errors.");
+            question.Filter = new RequestFilter
+            {
+                Denied = match.Denied,
+                Bucket = match.Bucket ?? "",
+                Prefix = match.Prefix ?? "",
+                User = match.User ?? "",
+                AccessKey = match.AccessKey ?? "",
+                Operation = match.Operation ?? "",
+            };
+        }
+
         await output.WriteAsync((await node.Traces.WatchAsync(question, cancel)).ToByteArray(), cancel);
     }
 

@@ -8,15 +8,13 @@ using Predastore.Shards;
 
 namespace Predastore.Host.Restores;
 
-/// <summary>Counts the outcomes of <c>s3d restore object</c>, and prints its warnings, progress and summary.</summary>
+/// <summary>Counts the outcomes of <c>s3d restore object</c>, and prints its warnings and summary.</summary>
 internal sealed class ObjectRestoreReport(ObjectSelection selection, CommandContext context)
 {
     private const int ListedKeysMax = 20;
-    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<RestoreOutcome, long> _outcomes = [];
     private long _madeCurrent, _notCurrent, _lockDropped, _aclDropped, _repaired, _unverified;
-    private long _progressAt = context.Time.GetTimestamp();
 
     public void Add(VersionRow version, RestoreResponse response)
     {
@@ -36,10 +34,6 @@ internal sealed class ObjectRestoreReport(ObjectSelection selection, CommandCont
 
         if (response.NotCurrent && _notCurrent <= ListedKeysMax)
             context.Out.WriteLine(SafeText.Line($"{version.Key} was overwritten or deleted after the snapshot."));
-        if (context.Time.GetElapsedTime(_progressAt) < ProgressInterval)
-            return;
-        _progressAt = context.Time.GetTimestamp();
-        context.Out.WriteLine($"{Plural.Count(_outcomes.Values.Sum(), "version")} processed.");
     }
 
     /// <summary>Prints the summary.</summary>

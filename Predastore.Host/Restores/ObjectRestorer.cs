@@ -3,6 +3,7 @@ using Predastore.Actors.Backups.Repositories;
 using Predastore.Actors.Metadata;
 using Predastore.Host.Backups;
 using Predastore.Host.Client;
+using Predastore.Host.Client.Buckets;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Backups;
@@ -22,11 +23,17 @@ internal sealed class ObjectRestorer(StatusTarget cluster, ObjectSelection selec
     private readonly AdminSession _session = new(cluster, context.Time, AdminClient.ActionTimeout);
     private readonly ObjectRestoreReport _report = new(selection, context);
 
+    /// <summary>True to create the target bucket if it is missing.</summary>
+    public bool CreatesBucket { get; init; }
+
     public async Task<ExitCode> RunAsync(Repository repository, SnapshotManifest manifest, CancellationToken cancel)
     {
         RowsKey key = await RemoteBackupSource.DeriveKeyAsync(
             _session, new BackupKeyRequest(manifest.Tables.Salt.Memory, manifest.Tables.MasterKey), cancel);
         using var objects = new SnapshotObjects(new OpenSnapshot(repository, manifest, key));
+        if (CreatesBucket)
+            await CreateBucketAsync(await objects.BucketAsync(selection.Bucket, cancel), cancel);
+        var progress = new ObjectRestoreProgress(context.Out, context.Time, () => objects.CountAsync(selection, cancel));
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var sending = new Queue<(VersionRow Version, Task<RestoreResponse> Response)>();
         try
@@ -40,11 +47,11 @@ internal sealed class ObjectRestorer(StatusTarget cluster, ObjectSelection selec
                 sending.Enqueue((head.Version, response));
                 previous = (head.Version.Key, response);
                 if (sending.Count == VersionsAtOnce)
-                    await CountAsync(sending.Dequeue());
+                    await CountAsync(sending.Dequeue(), progress);
             }
 
             while (sending.Count > 0)
-                await CountAsync(sending.Dequeue());
+                await CountAsync(sending.Dequeue(), progress);
         }
         finally
         {
@@ -119,6 +126,20 @@ internal sealed class ObjectRestorer(StatusTarget cluster, ObjectSelection selec
         return response;
     }
 
-    private async Task CountAsync((VersionRow Version, Task<RestoreResponse> Response) sent)
-        => _report.Add(sent.Version, await sent.Response);
+    private async Task CountAsync((VersionRow Version, Task<RestoreResponse> Response) sent, ObjectRestoreProgress progress)
+    {
+        _report.Add(sent.Version, await sent.Response);
+        await progress.AddAsync(sent.Version.Size);
+    }
+
+    private async Task CreateBucketAsync(BucketRow original, CancellationToken cancel)
+    {
+        using var session = new S3Session(cluster, context.Time, cancel) { Wait = AdminClient.ActionTimeout };
+        var buckets = new BucketClient(session);
+        if (!await buckets.IsMissingAsync(selection.Target))
+            return;
+        // A bucket with suspended versioning has versions too, and only enabled versioning takes them back.
+        await buckets.EnsureAsync(selection.Target, original.Versioning != Versioning.Off, original.ObjectLock);
+        context.Out.WriteLine($"Created bucket {selection.Target} in your account. Set its policy and other settings again.");
+    }
 }

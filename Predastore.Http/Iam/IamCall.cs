@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Tracing;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
@@ -167,8 +168,10 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
         if (decision.Policy == PrincipalBuilder.IamBar)
             throw IamError.Denied(
                 "Credentials from GetSessionToken cannot call IAM. Sign with a long-term access key, or assume a role.");
-        if (!decision.IsAllowed)
-            throw IamError.NotAuthorized(request.Principal, request.Action, request.Resource);
+        if (decision.IsAllowed)
+            return;
+        RequestTrace.Current?.Denial = decision.Explain(request);
+        throw IamError.NotAuthorized(request.Principal, request.Action, request.Resource);
     }
 
     /// <summary>For an action that needs no right: denies if a policy denies it.</summary>

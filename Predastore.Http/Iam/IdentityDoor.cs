@@ -66,6 +66,7 @@ internal sealed partial class IdentityDoor(Gate gate, ILogger log)
         }
         catch (Exception error) when (Translate(error) is { } refusal)
         {
+            RequestRecord.Of(http)?.Trace?.Denial ??= refusal.Message;
             if (refusal.Status >= StatusCodes.Status500InternalServerError)
                 LogFailed(log, id, refusal.Code, error.Message);
             var answer = new XElement("ErrorResponse",

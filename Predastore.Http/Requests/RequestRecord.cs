@@ -139,11 +139,20 @@ internal sealed class RequestRecord
             TimeMs = _cameAt.ToUnixTimeMilliseconds(), RequestId = id, Operation = Operation, Bucket = Name.Bucket ?? "", Key = Name.Key ?? "",
             Error = Error?.Code ?? "", Received = Received, Sent = Sent, Address = GeneralFacts.AddressOf(Http) ?? "",
             TraceParent = Http.Request.Headers.TraceParent.ToString(),
+            Principal = Caller?.Principal.Arn ?? "", AccessKey = Caller?.Id ?? trace.RejectedKey ?? "", Denial = DenialOf(trace),
         });
     }
 
     /// <summary>The record of a request; null for one that came another way than through the door.</summary>
     public static RequestRecord? Of(HttpContext http) => http.Features.Get<RequestRecord>();
+
+    private string DenialOf(RequestTrace trace)
+    {
+        if (Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden)
+            return trace.Denial ?? Error?.Message ?? S3Error.AccessDenied.Message;
+        // DeleteObjects responds with 200 although keys were denied.
+        return Request is { Deletions.Count: > 0 } ? trace.Denial ?? "" : "";
+    }
 
     private async ValueTask PaceAsync(long bytes, CancellationToken cancel)
     {

@@ -15,7 +15,7 @@ public sealed class S3Request
     /// <summary>Largest document of a setting.</summary>
     public const int DocumentBytesMax = 256 << 10;
 
-    private static readonly DenialLog NoLog = new(NullLogger.Instance, TimeProvider.System);
+    private static readonly DenialLog NoLog = new(NullLogger.Instance, TimeProvider.System) { IsTraced = false };
 
     private bool _isCounted;
     private bool _isTrial;

@@ -284,6 +284,7 @@ internal sealed class RequestPipeline
 
         S3Exception answer = Translate(id, error);
         record?.Error = answer.Error;
+        record?.Trace?.RejectedKey = answer.Details.FirstOrDefault(detail => detail.Key == "AWSAccessKeyId").Value;
         record?.Status = answer.Error.Status;
         if (LongAnswer.End(http))
         {

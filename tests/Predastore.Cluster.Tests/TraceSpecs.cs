@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Actors.Tracing;
@@ -42,5 +44,46 @@ public sealed class TraceSpecs(SharedCluster shared)
         string status = await admin.RunAsync(["status", .. admin.Target]);
         Assert.Contains("3 of 3 voters reachable", status);
         Assert.InRange(status.TrimEnd().Split('\n').Where(line => !line.StartsWith('!')).Sum(line => 1 + ((line.Length - 1) / 80)), 10, 24);
+    });
+
+    [Fact]
+    public Task Trace_should_name_the_denied_caller_and_statement_and_apply_filters() => shared.Cluster.RunAsync(async () =>
+    {
+        var admin = new Administrator(shared.Cluster);
+        await admin.RunAsync(["bucket", "create", "denials", .. admin.Target]);
+        AmazonS3Client root = shared.Cluster.Client(2);
+        AmazonS3Client unknown = shared.Cluster.Client(2, credentials: new BasicAWSCredentials("typo", "secret"));
+        await root.PutBucketPolicyAsync("denials", """
+            {"Version":"2012-10-17","Statement":[
+             {"Sid":"Keep","Effect":"Deny","Principal":"*","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::denials/*"}]}
+            """);
+
+        await ExpectAsync("--denied --bucket denials", "DeleteObjects .* 200 .*\n.*\n  denied: .*Keep", "ListObjects|elsewhere");
+        await ExpectAsync("--user root --prefix a", "caller: arn.*:root, access key .*\n  denied: .*Keep", "typo|Objects");
+        await ExpectAsync("--key-id typo", "not authenticated, access key typo\n  denied: ", ":root");
+        await ExpectAsync("--operation deleteobjects", "DeleteObjects", " 403 ");
+
+        async Task ExpectAsync(string filters, string shown, string hidden)
+        {
+            string output = "";
+            for (int timeMs = 500; !Regex.IsMatch(output, shown) && timeMs <= 32_000; timeMs *= 2)
+            {
+                Task<string> tracing = admin.AdminAsync(["trace", .. filters.Split(' '), "--for", $"{timeMs}ms"]);
+                while (!tracing.IsCompleted)
+                    await SendAsync();
+                Assert.DoesNotMatch(hidden, output = await tracing);
+            }
+
+            Assert.Matches(shown, output);
+        }
+
+        async Task SendAsync()
+        {
+            await root.ListObjectsAsync("denials");
+            await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => root.DeleteObjectAsync("denials", "a"));
+            await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => unknown.DeleteObjectAsync("elsewhere", "a"));
+            await Assert.ThrowsAnyAsync<AmazonS3Exception>(
+                () => root.DeleteObjectsAsync(new() { BucketName = "denials", Objects = [new() { Key = "a" }] }));
+        }
     });
 }

@@ -24,19 +24,32 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
 
     private readonly SemaphoreSlim _lock = new(1);
 
+    /// <summary>A bucket with the settings that it had in the snapshot.</summary>
+    /// <exception cref="RepositoryException">The snapshot lacks the bucket.</exception>
+    public async Task<BucketRow> BucketAsync(string name, CancellationToken cancel)
+        => await RowAsync(KeySchema.Bucket(name), BucketRow.Parser, cancel).ConfigureAwait(false)
+            ?? throw new RepositoryException(
+                $"snapshot {snapshot.Manifest.Number} has no bucket {name}; check the name, or try another --at");
+
+    /// <summary>The number and total size of the versions that <see cref="FindAsync"/> returns. It reads no data.</summary>
+    public async Task<(long Versions, long Bytes)> CountAsync(ObjectSelection selection, CancellationToken cancel)
+    {
+        byte[] prefix = PrefixOf(await BucketAsync(selection.Bucket, cancel).ConfigureAwait(false), selection);
+        (long versions, long bytes) = (0, 0);
+        await foreach (VersionRow version in RowsAsync(prefix, VersionRow.Parser, cancel).ConfigureAwait(false))
+            (versions, bytes) = (versions + 1, bytes + (long)version.Size);
+        return (versions, bytes);
+    }
+
     /// <summary>The selected versions and delete markers, by key and then newest first.</summary>
     /// <exception cref="RepositoryException">The snapshot lacks the bucket.</exception>
     public async IAsyncEnumerable<RestoreHead> FindAsync(
         ObjectSelection selection, [EnumeratorCancellation] CancellationToken cancel)
     {
-        BucketRow found = await RowAsync(KeySchema.Bucket(selection.Bucket), BucketRow.Parser, cancel).ConfigureAwait(false)
-            ?? throw new RepositoryException(
-                $"snapshot {snapshot.Manifest.Number} has no bucket {selection.Bucket}; check the name, or try another --at");
+        BucketRow found = await BucketAsync(selection.Bucket, cancel).ConfigureAwait(false);
         var bucket = new BucketRow { Id = found.Id, Name = found.Name, Keys = { found.Keys } };
         BucketAccess access = await AccessOfAsync(found, cancel).ConfigureAwait(false);
-        byte[] prefix = selection.Key is null
-            ? KeySchema.VersionsFrom(bucket.Id, KeySchema.Escape(selection.Prefix))
-            : KeySchema.VersionsOf(bucket.Id, selection.Key);
+        byte[] prefix = PrefixOf(bucket, selection);
         string? previousKey = null;
         await foreach (VersionRow version in RowsAsync(prefix, VersionRow.Parser, cancel).ConfigureAwait(false))
         {
@@ -98,6 +111,10 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _lock.Dispose();
+
+    private static byte[] PrefixOf(BucketRow bucket, ObjectSelection selection) => selection.Key is null
+        ? KeySchema.VersionsFrom(bucket.Id, KeySchema.Escape(selection.Prefix))
+        : KeySchema.VersionsOf(bucket.Id, selection.Key);
 
     private async Task<BucketAccess> AccessOfAsync(BucketRow bucket, CancellationToken cancel)
     {

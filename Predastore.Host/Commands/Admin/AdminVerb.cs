@@ -47,6 +47,9 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
     /// <summary>Makes the answer out of several requests, which it sends with its first argument; null where one request does it.</summary>
     public Func<Func<TRequest, Task<TAnswer>>, TRequest, CancellationToken, Task<TAnswer>>? InSteps { get; init; }
 
+    /// <summary>Runs after the response is shown, and may print warnings.</summary>
+    public Func<CommandContext, StatusTarget, TRequest, CancellationToken, Task>? FollowUp { get; init; }
+
     public Command Create(CommandContext context)
     {
         var command = new Command(Verb, Description);
@@ -83,6 +86,8 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
                 context.Out.WriteLine(JsonSerializer.Serialize(answer, Action.Answer));
             else
                 Show(Tables.ConsoleFor(context), answer);
+            if (FollowUp is not null)
+                await FollowUp(context, whom, request, cancel);
             return IsUnderWay is not null && IsUnderWay(answer) ? ExitCode.Refused : Exit(answer);
         }));
         return command;

@@ -30,16 +30,20 @@ internal static class BackupCommand
             command.Subcommands.Add(verb);
         command.SetAction((result, cancel) => RepositoryOptions.GuardAsync(context, () => (result.GetValue(repository), result.GetValue(output)) switch
         {
-            ({ } place, null) when !result.GetValue(metadataOnly) => AddAsync(place, result, cancel),
+            (var place, null) when !result.GetValue(metadataOnly) => AddAsync(place, result, cancel),
             (null, { Length: > 0 } place) when !result.GetValue(copyAll) => CopyAsync(place, result, cancel),
             _ => throw new StartupException("give either --repository LOCATION [--copy-all], or --out LOCATION [--metadata-only]", ExitCode.Usage),
         }));
         return command;
 
-        async Task<ExitCode> AddAsync(string place, ParseResult result, CancellationToken cancel)
+        async Task<ExitCode> AddAsync(string? place, ParseResult result, CancellationToken cancel)
         {
-            using IRepositoryFiles files = RepositoryLocation.Open(place, context);
-            using var cluster = new RemoteBackupSource(target.Read(result, context), target.ConfigOf(result), context);
+            using IRepositoryFiles files = place is not null ? RepositoryLocation.Open(place, context)
+                : await ScheduledRepository.OpenAsync(
+                    target.ConfigOf(result, context), () => target.Read(result, context), context, cancel);
+            if (place is null)
+                await ScheduledRepository.RequireHealthyAsync(target.Read(result, context), context.Time, cancel);
+            using var cluster = new RemoteBackupSource(target.Read(result, context), target.ConfigOf(result, context), context);
             SnapshotManifest note = await cluster.WithHoldAsync(async token => await new RepositoryBackup(await Repository.CreateAsync(files, token), cluster, context.Time)
             {
                 CopiesAll = result.GetValue(copyAll), OnProgress = new Progress(context.Out, context.Time).Tell,
@@ -52,7 +56,8 @@ internal static class BackupCommand
         async Task<ExitCode> CopyAsync(string name, ParseResult result, CancellationToken cancel)
         {
             using IRepositoryFiles place = RepositoryLocation.OpenFullBackup(name, context);
-            BackupNote note = await new BackupWriter(target.Read(result, context), place, context).WriteAsync(target.ConfigOf(result), !result.GetValue(metadataOnly), cancel);
+            BackupNote note = await new BackupWriter(target.Read(result, context), place, context)
+                .WriteAsync(target.ConfigOf(result, context), !result.GetValue(metadataOnly), cancel);
             string data = note.Data is null ? "no" : $"{note.Data.Bytes / (double)(1 << 20):0.#} MiB of";
             context.Out.WriteLine($"{place.Name} holds cluster {note.Cluster} as of {TimeText.Format(note.Began)}: {note.Rows} metadata records and {data} data.");
             return End(context, note.MasterKeys, note.Remote, note.Unreadable);

@@ -65,6 +65,8 @@ internal static class QuotaCommands
         foreach (AccountUsage account in usage.Accounts)
             Tables.Row(table, ["(all buckets)", account.Id, .. Cells(account.Used, account.Quota)]);
         console.Write(table);
+        if (usage.Buckets.Any(bucket => bucket.Used.Objects > 0))
+            console.WriteLine("Objects and sizes include noncurrent versions. 's3d bucket usage NAME' shows them separately.");
         if (usage.Buckets.Any(bucket => bucket.Counting))
             console.WriteLine("The cluster is still counting older data. Until it is done, these figures are too low, and quotas can be exceeded.");
         if (usage.Next is not null)

@@ -35,11 +35,32 @@ internal static class RepositoryCommands
         return command;
     }
 
+    // A command that only reads may default to the repository of the schedule. A prune must name its repository.
+    private static Command ReadingVerb(
+        CommandContext context, Command command, Func<Repository, ParseResult, CancellationToken, Task<ExitCode>> work)
+    {
+        Option<string> location = RepositoryOptions.Location("--repository", isRequired: false);
+        command.Options.Insert(0, location);
+        var target = new TargetOptions();
+        target.AddTo(command);
+        command.SetAction((flags, cancel) => RepositoryOptions.GuardAsync(context, async () =>
+        {
+            string? named = flags.GetValue(location);
+            if (named is not null && TargetOptions.Of(command).Any(option => flags.GetResult(option) is { Implicit: false }))
+                throw new StartupException("give either --repository or connection options", ExitCode.Usage);
+            using IRepositoryFiles files = named is not null ? RepositoryLocation.Open(named, context)
+                : await ScheduledRepository.OpenAsync(
+                    target.ConfigOf(flags, context), () => target.Read(flags, context), context, cancel);
+            return await work(await Repository.OpenAsync(files, cancel), flags, cancel);
+        }));
+        return command;
+    }
+
     private static Command List(CommandContext context)
     {
         Option<bool> json = new("--json") { Description = "Print the snapshots as JSON." };
         var command = new Command("list", "List the snapshots of a repository.") { json };
-        return Verb(context, command, async (repository, flags, cancel) =>
+        return ReadingVerb(context, command, async (repository, flags, cancel) =>
         {
             List<string> names = await repository.NamesAsync(cancel);
             List<SnapshotSummary> snapshots = [];
@@ -152,7 +173,7 @@ internal static class RepositoryCommands
             HelpName = "FILE",
         };
         var command = new Command("verify", "Verify all files of the snapshots against their checksums.") { at, keys };
-        return Verb(context, command, async (repository, flags, cancel) =>
+        return ReadingVerb(context, command, async (repository, flags, cancel) =>
         {
             List<string> names = flags.GetValue(at) is { } one
                 ? [(await repository.FindAsync(one, cancel)).Name]

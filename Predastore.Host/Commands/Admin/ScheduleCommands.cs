@@ -46,6 +46,8 @@ internal static class ScheduleCommands
             schedule.LastGood is { } good
                 ? $"The last good backup is from {TimeText.Format(good)}."
                 : "There is no good backup yet.");
+        if (schedule.NewerManual is { } manual)
+            console.WriteLine($"The repository has a newer snapshot from {TimeText.Format(manual)}.");
         if (schedule is { State: BackupSchedule.On or BackupSchedule.Overdue, Due: { } due })
             console.WriteLine($"The next backup is due at {TimeText.FormatMinute(due)}.");
         if (BackupMonitor.WarningOf(schedule) is { } warning)

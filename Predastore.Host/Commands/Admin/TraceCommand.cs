@@ -6,6 +6,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Monitoring;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Traces;
+using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Commands.Admin;
 
@@ -22,13 +23,19 @@ internal static class TraceCommand
         Option<TimeSpan?> length = DurationOption.Create("--for", "Stop after this time. Default: run until Ctrl+C.");
         Option<bool> errors = new("--errors") { Description = "Show only requests with a status of 400 or more." };
         Option<bool> json = new("--json") { Description = "Print one JSON line per request." };
-        var command = new Command("trace", "Show the requests of all nodes live, with the time spent in each phase.") { slower, errors, length, json };
+        var command = new Command("trace", "Show the requests of all nodes live, with callers, reasons of denials, and phases.")
+        {
+            slower, errors, length, json,
+        };
+        var match = new TraceOptions();
+        match.AddTo(command);
         var target = new TargetOptions();
         target.AddTo(command);
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             using var session = new AdminSession(target.Read(result, context), context.Time, AnswerMax);
-            var filter = new TraceFilter(Guid.NewGuid(), result.GetValue(slower)?.TotalMilliseconds ?? 0, result.GetValue(errors));
+            var filter = new TraceFilter(
+                Guid.NewGuid(), result.GetValue(slower)?.TotalMilliseconds ?? 0, result.GetValue(errors), match.Read(result));
             long started = context.Time.GetTimestamp();
             for (string told = ""; ; await Task.Delay(Pause, context.Time, cancel))
             {
@@ -45,6 +52,8 @@ internal static class TraceCommand
                     coverage = $"The trace is interrupted: {away.Message}.";
                 }
 
+                if (filter.Match is not null && answer is { Filtered: false, Nodes.Count: > 0 })
+                    throw new StartupException("the node is too old for these filters; use --errors", ExitCode.Refused);
                 if (coverage != told)
                     context.Error.WriteLine(told = coverage);
                 Show(context, answer, result.GetValue(json));
@@ -71,11 +80,19 @@ internal static class TraceCommand
             }
 
             context.Out.WriteLine($"{DateTimeOffset.FromUnixTimeMilliseconds(request.TimeMs):HH:mm:ss.fff} node {request.Node} {TraceText.Of(request)} from {request.Address}");
+            if (request.AccessKey.Length > 0)
+            {
+                string caller = request.Principal.Length > 0 ? request.Principal : "not authenticated";
+                context.Out.WriteLine(SafeText.Line($"  caller: {caller}, access key {request.AccessKey}"));
+            }
+
+            if (request.Denial.Length > 0)
+                context.Out.WriteLine(SafeText.Line($"  denied: {request.Denial}"));
             foreach (TraceSpan span in request.Spans)
                 context.Out.WriteLine(FormattableString.Invariant($"  at {span.StartMs,7:0.0} ms  {TraceText.Of(span, request.Node)}"));
         }
 
         if (answer.Dropped > 0)
-            context.Error.WriteLine($"{answer.Dropped} more requests are not shown; narrow the trace with --slower or --errors.");
+            context.Error.WriteLine($"{answer.Dropped} more requests are not shown; narrow the trace with a filter.");
     }
 }

@@ -10,6 +10,8 @@ internal sealed record HelpRow(string Syntax, string Description);
 /// <summary>The content of <c>--help</c> and of <c>docs/commands.md</c>. Standard names come before their aliases.</summary>
 internal static class HelpText
 {
+    private const int UnsortedCommandsMax = 12;
+
     /// <summary>The standard names that lead to a parsed command, like <c>s3d admin disk</c>.</summary>
     public static string PathOf(CommandResult result)
         => result.Parent is CommandResult parent ? $"{PathOf(parent)} {result.Command.Name}" : "s3d";
@@ -18,8 +20,9 @@ internal static class HelpText
     {
         if (command.Action is not null)
         {
+            Option? positional = PositionalName.Of(command);
             IEnumerable<string> required = command.Options.Where(option => option.Required)
-                .Select(option => option.Name + ValueOf(option));
+                .Select(option => (option == positional ? $"[{option.Name}]" : option.Name) + ValueOf(option));
             yield return string.Join(' ', [path, .. Arguments(command).Select(row => row.Syntax), .. required, "[options]"]);
         }
 
@@ -30,7 +33,14 @@ internal static class HelpText
     public static IEnumerable<HelpRow> Arguments(Command command) => command.Arguments.Select(argument => new HelpRow(
         argument.Name + (argument.Arity.MaximumNumberOfValues > 1 ? "..." : ""), argument.Description ?? ""));
 
-    public static IEnumerable<HelpRow> Subcommands(Command command) => command.Subcommands.Where(child => !child.Hidden)
+    /// <summary>The visible subcommands. A short list is in the order of use, and a long one is sorted.</summary>
+    public static IEnumerable<Command> Children(Command command) => command.Subcommands.Where(child => !child.Hidden)
+        .OrderBy(child => command.Subcommands.Count > UnsortedCommandsMax ? child.Name : "", StringComparer.Ordinal);
+
+    public static IEnumerable<string> OptionNames(Command command)
+        => command.Options.Where(option => !option.Hidden).Select(option => option.Name).Union(["--help"]);
+
+    public static IEnumerable<HelpRow> Subcommands(Command command) => Children(command)
         .Select(child => new HelpRow(string.Join(", ", [child.Name, .. child.Aliases]), Summary(child)));
 
     /// <summary>The first sentence of a command's description.</summary>
@@ -52,7 +62,7 @@ internal static class HelpText
         return new HelpRow(string.Join(", ", [option.Name, .. option.Aliases]) + ValueOf(option), description);
     }
 
-    private static bool TakesValue(Option option)
+    public static bool TakesValue(Option option)
         => option is not (Option<bool> or Option<bool?>) && option.Arity.MaximumNumberOfValues > 0;
 
     private static string ValueOf(Option option)

@@ -16,18 +16,22 @@ internal sealed class PrintHelp(CommandContext context, RootCommand root) : Sync
 
     public override int Invoke(ParseResult parseResult)
     {
-        Command command = parseResult.CommandResult.Command;
+        Print(parseResult.CommandResult.Command, HelpText.PathOf(parseResult.CommandResult));
+        return 0;
+    }
+
+    public void Print(Command command, string path)
+    {
         int width = Tables.ConsoleFor(context).Profile.Width;
         foreach (string line in Wrap(command.Description ?? "", width))
             context.Out.WriteLine(line);
-        Section("Usage", HelpText.Usage(command, HelpText.PathOf(parseResult.CommandResult)));
+        Section("Usage", HelpText.Usage(command, path));
         Section("Aliases", command.Aliases);
         Section("Commands", Columns(HelpText.Subcommands(command), width));
         Section("Arguments", Columns(HelpText.Arguments(command), width));
         Section("Options", Columns(HelpText.Options(command), width));
         Section("Connection options", Columns(HelpText.ConnectionOptions(command), width));
         Section("Examples", new CommandExamples(root).ForHelp(command));
-        return 0;
     }
 
     private void Section(string title, IEnumerable<string> lines)

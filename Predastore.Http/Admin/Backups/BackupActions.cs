@@ -74,6 +74,9 @@ public sealed record BackupSchedule(string? Repository, string State)
     /// <summary>The number of the last completed snapshot.</summary>
     public long? LastSnapshot { get; init; }
 
+    /// <summary>The start time of the newest snapshot, if it is complete and the schedule did not make it.</summary>
+    public DateTimeOffset? NewerManual { get; init; }
+
     public DateTimeOffset? Due { get; init; }
 
     /// <summary>True from the end of a migration until the next backup.</summary>

@@ -14,7 +14,17 @@ public static class TraceActions
 /// <param name="Id">Identifies the trace, so that the next call returns the requests since this one.</param>
 /// <param name="SlowerMs">The minimum duration of a request.</param>
 /// <param name="Errors">True for failed requests only.</param>
-public sealed record TraceFilter(Guid Id, double SlowerMs, bool Errors);
+/// <param name="Match">Further conditions. They need feature level 4.</param>
+public sealed record TraceFilter(Guid Id, double SlowerMs, bool Errors, TraceMatch? Match = null);
+
+/// <summary>Conditions that a traced request must all meet.</summary>
+/// <param name="Denied">True for denied requests only.</param>
+/// <param name="Prefix">The start of the object key.</param>
+/// <param name="User">The caller's ARN, the name of a user or role session, or <c>root</c>.</param>
+/// <param name="Operation">An operation such as <c>PutObject</c>.</param>
+public sealed record TraceMatch(
+    bool Denied = false, string? Bucket = null, string? Prefix = null, string? User = null, string? AccessKey = null,
+    string? Operation = null);
 
 /// <summary>The JSON form of <see cref="TraceFilter"/>, made without reflection.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

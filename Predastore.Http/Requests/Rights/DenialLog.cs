@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Tracing;
 
 namespace Predastore.Http.Requests.Rights;
 
@@ -13,8 +14,13 @@ public sealed partial class DenialLog(ILogger log, TimeProvider time)
 
     private readonly LineBudget _budget = new(time, InMinuteMax);
 
+    /// <summary>False to keep the reasons out of the trace of the request.</summary>
+    public bool IsTraced { get; init; } = true;
+
     public void Write(string id, string why)
     {
+        if (IsTraced)
+            RequestTrace.Current?.Denial = why;
         bool taken = _budget.TryTake(out int left);
         if (taken && left > 0)
             LeftOut(log, left);

@@ -34,7 +34,7 @@ internal sealed partial class CommandReference(RootCommand root)
     private void Section(string path, Command command)
     {
         Paragraph($"{new string('#', Math.Max(2, path.Split(' ').Length))} {path}");
-        Paragraph(Prose(command.Description) + string.Concat(command.Aliases.Select(alias => $" Former name: `{alias}`.")));
+        Paragraph(Prose(command.Description) + string.Concat(command.Aliases.Select(AliasNote)));
         if (_examples.Of(command).ToArray() is [_, ..] examples)
             Paragraph($"```sh\n{string.Join('\n', examples)}\n```");
         HelpRow[] options = [.. HelpText.Arguments(command), .. HelpText.Options(command)];
@@ -56,6 +56,9 @@ internal sealed partial class CommandReference(RootCommand root)
     }
 
     private void Paragraph(string text) => _page.Append('\n').Append(text).Append('\n');
+
+    private static string AliasNote(string alias)
+        => $" {(CommandAliases.ShortNames.Values.Contains(alias) ? "Short" : "Former")} name: `{alias}`.";
 
     private static string Cell(string text) => text.Replace("|", "\\|", StringComparison.Ordinal);
 

@@ -34,7 +34,7 @@ public sealed class HelpSpecs : IDisposable
         Assert.All(CommandExamples.Lines(), line =>
         {
             Assert.StartsWith("s3d ", line, StringComparison.Ordinal);
-            ParseResult result = root.Parse([.. line.Split(' ').Skip(1).Select(word => word.Trim('\''))]);
+            ParseResult result = CommandLine.Parse(root, [.. line.Split(' ').Skip(1).Select(word => word.Trim('\''))]);
             Assert.Empty(result.Errors);
             Assert.Contains(line, examples.Of(result.CommandResult.Command));
         });

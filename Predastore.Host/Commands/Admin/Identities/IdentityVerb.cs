@@ -41,6 +41,7 @@ internal static class IdentityVerb
                 return new IdentityCall { Account = result.GetValue(account), Action = action, Parameters = values };
             },
             InSteps = (ask, call, _) => IdentityPages.ReadAllAsync(ask, call),
+            FollowUp = MissingBuckets.WarnAsync,
             Show = (console, answer) =>
             {
                 show(console, answer.Result);

@@ -51,7 +51,8 @@ internal static class RemoteCommands
         };
         var proxy = new ProxyFlags("An HTTP proxy for the remote, like http://proxy.example.com:3128, or none to remove it.");
         Option<string> ca = Flag(
-            "--ca", "FILE", "The CA of the remote's certificate (PEM). Default: the system trust store.");
+            "--remote-ca", "FILE", "The CA of the remote's certificate (PEM). Default: the system trust store.");
+        ca.Aliases.Add("--ca");
         Option<string> region = Flag("--region", "NAME", "The region of the remote. Default: us-east-1.");
         Option<bool> plain = new("--plain-http") { Description = "Allow an address with http://." };
         Option<string> bucket = Flag("--bucket", "BUCKET", "Test the key on this bucket, if it may not list all buckets.");

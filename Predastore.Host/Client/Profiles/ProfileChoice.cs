@@ -1,0 +1,43 @@
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Client.Profiles;
+
+/// <summary>
+/// Chooses the profile of a command without <c>--config</c>. <c>AWS_PROFILE</c> is often set for other tools, so neither it nor
+/// the default profile may redirect a command that has an endpoint and credentials without them.
+/// </summary>
+internal static class ProfileChoice
+{
+    /// <summary>Null if the flags and variables alone decide.</summary>
+    /// <param name="named">The value of <c>--profile</c>.</param>
+    /// <param name="hasEndpointFlag">True if <c>--endpoint</c> is given.</param>
+    /// <param name="environment">Looks up a variable.</param>
+    public static ConnectionProfile? Find(string? named, bool hasEndpointFlag, Func<string, string?> environment)
+    {
+        var saved = new ProfileStore(environment);
+        if ((named ?? Value("S3D_PROFILE")) is { } name)
+            return saved.Find(name) ?? AwsProfiles.Find(name, environment) ?? throw saved.Missing(name);
+        bool hasKey = Value("AWS_ACCESS_KEY_ID") is not null;
+        string? local = StatusTarget.LocalEndpoint(environment, root: null);
+        bool hasEndpoint = hasEndpointFlag || (Value("AWS_ENDPOINT_URL") ?? local) is not null;
+        if (StatusTarget.RootOf(environment) is not null || (hasKey && hasEndpoint))
+            return null;
+        if (Value("AWS_PROFILE") is not { } awsName)
+            return hasKey || hasEndpoint ? null : saved.Find("default");
+        ConnectionProfile aws = AwsProfiles.Find(awsName, environment) ?? throw new StartupException(
+            $"AWS_PROFILE is '{awsName}', but the AWS config and credentials files have no such profile; correct or unset it",
+            ExitCode.Usage);
+
+        // As in the AWS CLI, the other variables override the profile.
+        return aws with
+        {
+            Endpoint = Value("AWS_ENDPOINT_URL") ?? aws.Endpoint ?? local,
+            CaFile = Value("AWS_CA_BUNDLE") ?? aws.CaFile,
+            Region = Value("AWS_DEFAULT_REGION") ?? Value("AWS_REGION") ?? aws.Region,
+            KeyId = Value("AWS_ACCESS_KEY_ID") ?? aws.KeyId,
+            Secret = hasKey ? Value("AWS_SECRET_ACCESS_KEY") : aws.Secret,
+        };
+
+        string? Value(string variable) => environment(variable) is { Length: > 0 } value ? value : null;
+    }
+}

@@ -1,0 +1,152 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Predastore.Host.Client;
+using Predastore.Host.Client.Buckets;
+using Predastore.Host.Commands.Help;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Spectre.Console;
+
+namespace Predastore.Host.Commands;
+
+/// <summary><c>s3d bucket</c>: what an init job needs, without another S3 client.</summary>
+internal sealed class BucketCommands(CommandContext context)
+{
+    public Command Create() => new("bucket", "Create and list buckets, set their anonymous access, and show their usage.")
+    {
+        Ensure(), List(), Anonymous(), Usage(),
+    };
+
+    private static Argument<string> Name() => new("NAME") { Description = "The bucket." };
+
+    private Command Ensure()
+    {
+        Argument<string[]> names = new("NAME") { Description = "The buckets.", Arity = ArgumentArity.OneOrMore };
+        Option<bool> versioning = CommonOptions.Switch("--versioning", "Enable versioning, also if the bucket exists.");
+        Option<bool> locking = CommonOptions.Switch(
+            "--object-lock", "Enable Object Lock and versioning. It is an error if the bucket exists without Object Lock.");
+        var command = new Command("create", "Create buckets unless they exist. Safe to repeat in scripts.")
+        {
+            names, versioning, locking,
+        };
+        return Connect(command, async (session, flags) =>
+        {
+            // The parser takes an unknown option for one more name.
+            if (Array.Find(flags.GetRequiredValue(names), name => name.StartsWith('-')) is { } option)
+                throw new StartupException(UsageError.UnknownOption(command, option), ExitCode.Usage);
+            string[] valid = [.. flags.GetRequiredValue(names).Select(BucketClient.Checked)];
+            foreach (string name in valid)
+            {
+                await new BucketClient(session).EnsureAsync(name, flags.GetValue(versioning), flags.GetValue(locking));
+                context.Out.WriteLine($"Bucket {name} is ready.");
+            }
+        });
+    }
+
+    private Command List()
+    {
+        Option<bool> json = CommonOptions.Json();
+        var command = new Command("list", "List the buckets of your account. 's3d admin usage' lists all accounts.") { json };
+        return Connect(command, async (session, flags) =>
+        {
+            List<ListedBucket> buckets = await new BucketClient(session).ListAsync();
+            if (flags.GetValue(json))
+            {
+                context.Out.WriteLine(JsonSerializer.Serialize(buckets, BucketJson.Default.ListListedBucket));
+                return;
+            }
+
+            Table table = Tables.New("Bucket", "Created");
+            buckets.ForEach(bucket => Tables.Row(table, bucket.Name, bucket.Created));
+            Tables.ConsoleFor(context).Write(table);
+        });
+    }
+
+    private Command Anonymous()
+    {
+        Argument<string> name = Name(), access = new("ACCESS")
+        {
+            Description = "none, download (list and read), upload (write and delete), or public (both).",
+        };
+        access.AcceptOnlyFromAmong("none", "download", "upload", "public");
+        Option<bool> replace = CommonOptions.Switch("--replace", "Discard the bucket policy even if it has other statements.");
+        var command = new Command(
+            "anonymous", "Set the bucket policy for requests without credentials. Safe to repeat in scripts. ACLs are kept.")
+        {
+            name, access, replace,
+        };
+        return Connect(command, async (session, flags) =>
+        {
+            (string bucket, string level) = (flags.GetRequiredValue(name), flags.GetRequiredValue(access));
+            await new BucketClient(session).SetAnonymousAsync(
+                bucket, level is "download" or "public", level is "upload" or "public", flags.GetValue(replace));
+            context.Out.WriteLine($"The policy of bucket {bucket} allows " + level switch
+            {
+                "download" => "anybody to list and read objects.",
+                "upload" => "anybody to write and delete objects.",
+                "public" => "anybody to list, read, write and delete objects.",
+                _ => "no anonymous access. 's3d admin public-access list' shows whether ACLs do.",
+            });
+        });
+    }
+
+    private Command Usage()
+    {
+        (Argument<string> name, Option<bool> json) = (Name(), CommonOptions.Json());
+        Option<string> prefix = new("--prefix") { Description = "Count only keys with this prefix.", HelpName = "TEXT" };
+        var command = new Command(
+            "usage", "Show the current and noncurrent data of a bucket by folder. It lists every version, which takes time.")
+        {
+            name, prefix, json,
+        };
+        return Connect(command, async (session, flags) =>
+        {
+            string bucket = flags.GetRequiredValue(name);
+            List<PrefixUsage> rows = await PrefixUsage.ScanAsync(session, bucket, flags.GetValue(prefix) ?? "");
+            if (flags.GetValue(json))
+                context.Out.WriteLine(JsonSerializer.Serialize(rows, BucketJson.Default.ListPrefixUsage));
+            else
+                Show(rows);
+            if (rows.Count == PrefixUsage.RowsMax)
+                context.Error.WriteLine("s3d: warning: further folders count only in the total; select them with --prefix");
+        });
+    }
+
+    private void Show(List<PrefixUsage> rows)
+    {
+        Table table = Tables.New("Prefix", "Current", "Size", "Noncurrent", "Size", "Delete markers");
+        foreach (PrefixUsage row in rows.Skip(1).Append(rows[0]))
+        {
+            Tables.Row(
+                table, row == rows[0] ? "(total)" : row.Prefix, $"{row.CurrentObjects:N0}", StatusTable.Bytes(row.CurrentBytes),
+                $"{row.NoncurrentVersions:N0}", StatusTable.Bytes(row.NoncurrentBytes), $"{row.DeleteMarkers:N0}");
+        }
+
+        Tables.ConsoleFor(context).Write(table);
+    }
+
+    private Command Connect(Command command, Func<S3Session, ParseResult, Task> work)
+    {
+        Option<TimeSpan?> wait = DurationOption.Create("--wait", "Retry this long, like 2m, while no node is available.");
+        command.Options.Add(wait);
+        var target = new TargetOptions();
+        target.AddTo(command);
+        command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
+        {
+            using var session = new S3Session(target.Read(flags, context), context.Time, cancel)
+            {
+                Wait = flags.GetValue(wait) ?? TimeSpan.Zero,
+            };
+            await work(session, flags);
+            return ExitCode.Ok;
+        }));
+        return command;
+    }
+}
+
+/// <summary>The JSON output of <c>s3d bucket</c>, made without reflection.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSerializable(typeof(List<ListedBucket>))]
+[JsonSerializable(typeof(List<PrefixUsage>))]
+internal sealed partial class BucketJson : JsonSerializerContext;
