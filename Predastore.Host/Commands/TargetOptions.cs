@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Predastore.Host.Client;
 using Predastore.Host.Client.Profiles;
 using Predastore.Host.Config;
@@ -67,11 +68,32 @@ internal sealed class TargetOptions
             result.GetValue(_config) is { } path ? ClusterFile.Load(path) : null, endpoint, ca, context.Environment, http);
     }
 
+    /// <summary>
+    /// The parser accepts the options of a parent command, as in <c>s3d --config FILE admin ...</c>, but nothing reads them. A
+    /// default must not take their place.
+    /// </summary>
+    public static void RefuseMisplaced(ParseResult result, Func<Option, bool> matters)
+    {
+        for (SymbolResult? above = result.CommandResult.Parent; above is CommandResult parent; above = above.Parent)
+        {
+            if (parent.Children.OfType<OptionResult>().FirstOrDefault(one => !one.Implicit && matters(one.Option)) is { } given)
+            {
+                throw new StartupException(
+                    $"{given.Option.Name} has no effect before '{result.CommandResult.Command.Name}'; move it to the end",
+                    ExitCode.Usage);
+            }
+        }
+    }
+
     private ConnectionProfile? ProfileOf(ParseResult result, CommandContext context)
-        => (result.GetValue(_config), result.GetValue(_profile)) switch
+    {
+        ConnectionProfile? profile = (result.GetValue(_config), result.GetValue(_profile)) switch
         {
             (null, var name) => ProfileChoice.Find(name, result.GetValue(_endpoint) is not null, context.Environment),
             (_, null) => null,
             _ => throw new StartupException("give either --profile or --config", ExitCode.Usage),
         };
+        RefuseMisplaced(result, option => profile is not null || option.Name == _profile.Name);
+        return profile;
+    }
 }

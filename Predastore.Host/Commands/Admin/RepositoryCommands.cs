@@ -46,6 +46,7 @@ internal static class RepositoryCommands
         command.SetAction((flags, cancel) => RepositoryOptions.GuardAsync(context, async () =>
         {
             string? named = flags.GetValue(location);
+            TargetOptions.RefuseMisplaced(flags, _ => named is null);
             if (named is not null && TargetOptions.Of(command).Any(option => flags.GetResult(option) is { Implicit: false }))
                 throw new StartupException("give either --repository or connection options", ExitCode.Usage);
             using IRepositoryFiles files = named is not null ? RepositoryLocation.Open(named, context)

@@ -12,10 +12,12 @@ internal static class UsageError
         string problem = (unmatched, command) switch
         {
             (null or ['-', ..], { Action: null }) => $"'{path}' needs a command: {ListOf(command)}",
+            (['-', ..], _) when command.Options.Any(option => option.Name == unmatched)
+                => $"{unmatched} must come after '{command.Name}'",
             (['-', ..], _) => UnknownOption(command, unmatched),
             (not null, { Subcommands.Count: > 0 }) => UnknownCommand(result.RootCommandResult.Command, command, path, unmatched),
             (not null, _) => $"unexpected argument '{unmatched}'",
-            _ => result.Errors[0].Message,
+            _ => result.Errors[0].Message.Replace("\t", "", StringComparison.Ordinal),
         };
         return $"{problem} (see '{path} --help')";
     }

@@ -49,6 +49,9 @@ public sealed class CommandSyntaxSpecs : IDisposable
     [InlineData("admin user rm ann --name bob", "unexpected argument 'ann'")]
     [InlineData("admin key add ann", "unexpected argument 'ann'")]
     [InlineData("admin user add --may-read photos ann", "'--name' is required")]
+    [InlineData("--profile dr status", "--profile must come after 'status'")]
+    [InlineData("admin backup --profile dr status", "--profile has no effect before 'status'")]
+    [InlineData("admin backup --repository x list", "--repository has no effect before 'list'")]
     [InlineData("bucket create photos/cat", "is not a bucket name")]
     public async Task Mistake_should_be_named_with_a_suggestion(string line, string expected)
     {
