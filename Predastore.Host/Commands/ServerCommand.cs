@@ -24,6 +24,8 @@ internal static class ServerCommand
         certs.Aliases.Add("-S");
         Option<string?> settings = Text(
             "--config", "FILE", "A TOML file with the cluster file tables [s3], [metrics], [backup], [nats] and [vault].");
+        Option<string?> import = Text(MinioImportStart.Flag, "DIR", "Import the data directory of a stopped single-drive MinIO, "
+            + $"and serve meanwhile. It may be the server's own directory. Default: {MinioImportStart.Variable}.");
         Option<string[]> masters = new("--encryption-key-file")
         {
             Description = "Keep the master key in this file instead of with the data. A new store creates a missing file.",
@@ -34,7 +36,7 @@ internal static class ServerCommand
         var command = new Command("server", "Run a single server without a cluster file. It uses plain HTTP by default, "
             + "and takes its root credentials from S3D_ROOT_USER and S3D_ROOT_PASSWORD.")
         {
-            directories, address, console, cert, key, certs, settings, masters, quiet, anonymous,
+            directories, address, console, cert, key, certs, settings, import, masters, quiet, anonymous,
         };
         var common = new NodeFlagOptions();
         common.AddCommonTo(command);
@@ -50,6 +52,7 @@ internal static class ServerCommand
                 TlsKey = result.GetValue(key),
                 CertsFolder = result.GetValue(certs),
                 SettingsFile = result.GetValue(settings),
+                MinioDirectory = result.GetValue(import),
                 // Log only warnings, so that a new user finds the guide.
                 Node = node with
                 {

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
+using Predastore.Http.Migration.Volume;
 
 namespace Predastore.Host.Config;
 
@@ -121,6 +122,9 @@ public sealed record NodeOptions
 
     /// <summary>Finds more buckets to create while the node runs; null if only the cluster file has some.</summary>
     public Func<IEnumerable<BucketEntry>>? FindBuckets { get; init; }
+
+    /// <summary>The MinIO volume of <c>s3d server</c>; null for none.</summary>
+    public VolumeImportOptions? MinioImport { get; init; }
 
     /// <summary>True to switch on the store-wide setting for public ACLs before the node is ready.</summary>
     public bool IgnoresPublicAcls { get; init; }

@@ -19,6 +19,7 @@ using Predastore.Http.Identity;
 using Predastore.Http.Identity.Vault;
 using Predastore.Http.Logs;
 using Predastore.Http.Migration;
+using Predastore.Http.Migration.Volume;
 using Predastore.Http.Server;
 using Predastore.Http.Sites;
 using Predastore.Shards.Metrics;
@@ -45,6 +46,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private readonly PublicCertificate? _certificate;
     private readonly FileBuckets _buckets;
     private readonly MigrationService _mover;
+    private readonly VolumeImport _import;
     private readonly ILoggerFactory _loggers;
     private readonly ILogger _log;
     private readonly CancellationTokenSource _stopping = new();
@@ -68,9 +70,15 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         _file = new CurrentFile(options, node, _log);
         _status = new NodeStatusSource(_file, node);
         _certificate = options.Certificate is { } files ? new PublicCertificate(files) : null;
-        _buckets = new FileBuckets(options, node.Store, () => node.IsReady, _log);
+        _import = new VolumeImport(options.MinioImport, loggers.CreateLogger<VolumeImport>());
+        Completion = Task.WhenAny(node.Completion, _import.Refusal).Unwrap();
+        node.Reports.AddWarnings(() => _import.Warnings);
+        _buckets = new FileBuckets(options, node.Store, () => node.IsReady && _import.IsPrepared, _log);
         _mover = new MigrationService(
-            node.Store, row => RemoteMigrationSource.Open(row, node.Masters.Keys, TimeProvider.System), TimeProvider.System);
+            node.Store,
+            row => _import.SourceOf(row, TimeProvider.System)
+                ?? RemoteMigrationSource.Open(row, node.Masters.Keys, TimeProvider.System),
+            TimeProvider.System);
     }
 
     public NodeOptions Options { get; }
@@ -80,7 +88,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         get
         {
             // A job that has waited for the health check writes to these buckets at once.
-            bool ready = _node.IsReady && (_buckets.IsDone || !Options.Cluster.IsAlone);
+            bool ready = _node.IsReady && _import.IsPrepared && (_buckets.IsDone || !Options.Cluster.IsAlone);
             if (ready)
                 _hasBeenReady = true;
             return ready;
@@ -93,7 +101,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     public string WaitsFor => _node.WaitsFor();
 
-    public Task Completion => _node.Completion;
+    public Task Completion { get; }
 
     public bool TellReady() => _readiness.Tell(IsReady);
 
@@ -178,6 +186,9 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         foreach (Job job in NodeJobs.Of(Options, _node, _file, _trust, _mover, door.Links!, _loggers).Concat(_backups?.Jobs ?? []))
             yield return job;
         yield return _buckets.Job;
+        AuthEntry root = Options.Cluster.Auths[0];
+        foreach (Job job in _import.Jobs(door.Gate, root.AccountId, root.AccessKeyId, () => _node.IsReady))
+            yield return job;
         yield return door.Site!.WatchJob(() => _node.IsReady);
         yield return door.Site.ComparisonJob;
         if (_node.LeaderRows is not null)

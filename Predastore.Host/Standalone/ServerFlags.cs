@@ -19,6 +19,8 @@ internal sealed record ServerFlags
 
     public string? SettingsFile { get; init; }
 
+    public string? MinioDirectory { get; init; }
+
     /// <summary>The flags that every node has.</summary>
     public NodeFlags Node { get; init; } = new();
 }

@@ -42,6 +42,9 @@ internal sealed record ServerSettings
 
     public required Uri? PublicUrl { get; init; }
 
+    /// <summary>The MinIO volume to import; null for none.</summary>
+    public string? MinioDirectory { get; private init; }
+
     /// <summary>False leaves the stored setting as it is.</summary>
     public bool IgnoresPublicAcls { get; private init; }
 
@@ -67,6 +70,7 @@ internal sealed record ServerSettings
             MasterKeyFiles = KeyFilesOf(flags, variables),
             Region = RegionOf(variables.Find("S3D_REGION", "MINIO_SITE_REGION", "MINIO_REGION_NAME", "MINIO_REGION")),
             Buckets = [.. buckets?.Words.Select(word => ServerWords.Bucket(word, buckets)) ?? []],
+            MinioDirectory = MinioImportStart.DirectoryOf(flags.MinioDirectory, variables),
             IgnoresPublicAcls = IgnoresAcls(variables.Find("S3D_PUBLIC_ACLS")),
             Domains = DomainsOf(variables.Find("S3D_DOMAINS", "MINIO_DOMAIN")),
             CorsOrigins = origins is null

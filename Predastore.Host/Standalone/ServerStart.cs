@@ -33,7 +33,7 @@ internal sealed record ServerStart(
     private static async Task<ServerStart> OfStoreAsync(
         ServerSettings settings, List<string> warnings, CommandContext context, CancellationToken cancel)
     {
-        StoreFolders found = StoreFolders.Look(settings.Folders);
+        StoreFolders found = StoreFolders.Look(settings.Folders, settings.MinioDirectory);
         if (found.LacksMetadata)
         {
             IEnumerable<string> keyFlags = settings.MasterKeyFiles.SelectMany(key => new[] { "--encryption-key-file", key });
@@ -58,6 +58,7 @@ internal sealed record ServerStart(
         await CheckAsync(node, cancel);
         if (settings.MasterKeyFiles.Where(named => named != keys.MasterFile && Path.Exists(named)).ToArray() is [_, ..] there)
             NodeFiles.CheckMasterKeys(there);
+        node = node with { MinioImport = MinioImportStart.Prepare(settings, found, note, context.Out, cancel) };
 
         try
         {
@@ -98,6 +99,8 @@ internal sealed record ServerStart(
         if (settings is not { Flags.SettingsFile: null, MasterKeyFiles.Count: 0 })
             throw new StartupException(
                 $"{folder} has its own cluster.toml and master.key; edit those files, and do not specify others", ExitCode.Usage);
+        if (settings.MinioDirectory is not null)
+            throw new StartupException($"{folder} has the built-in cluster; import into a new directory", ExitCode.Usage);
         var local = LocalCluster.Prepare(folder, context.Time);
         ClusterFile file = ClusterFile.Load(local.ConfigFile);
         AuthEntry kept = file.Auths.First(auth => auth.IsAdmin);

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
+using Predastore.Http.Minio.Volume;
 using Predastore.Http.Protocol;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
@@ -47,10 +48,10 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     public static Guid? ClusterOf(string own) => IdentityOf(Path.Combine(own, DiskName))?.ClusterId;
 
     /// <exception cref="StartupException">They are not those of one store, and cannot become one.</exception>
-    public static StoreFolders Look(IReadOnlyList<string> folders)
+    public static StoreFolders Look(IReadOnlyList<string> folders, string? importedVolume = null)
     {
         foreach (string folder in folders)
-            RequireUsable(folder);
+            RequireUsable(folder, isImported: folder == importedVolume);
         string[] owns = [.. folders.Select(folder => Path.Combine(folder, Own))];
         string[] disks = [.. owns.Select(own => Path.Combine(own, DiskName))];
         DiskIdentity?[] identities = [.. disks.Select(IdentityOf)];
@@ -128,13 +129,14 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     }
 
     /// <summary>Empty folders with the name of a bucket. Scripts make them, because MinIO takes them for buckets.</summary>
-    public static string[] BucketsIn(string folder) => !Directory.Exists(folder) ? [] :
+    /// <remarks>Those of a MinIO volume are imported once, and must not come back after they are deleted.</remarks>
+    public static string[] BucketsIn(string folder) => !Directory.Exists(folder) || MinioVolume.IsIn(folder) ? [] :
     [
         .. Directory.EnumerateDirectories(folder).Select(path => Path.GetFileName(path))
             .Where(name => ResourceName.IsValidBucket(name) && IsEmptyFolder(Path.Combine(folder, name))),
     ];
 
-    private static void RequireUsable(string folder)
+    private static void RequireUsable(string folder, bool isImported)
     {
         if (File.Exists(folder))
             throw new StartupException($"{folder} is a file; specify a data directory");
@@ -145,7 +147,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
             string[] entries = [.. Directory.EnumerateFileSystemEntries(folder).Select(entry => Path.GetFileName(entry))];
             if (entries.Contains(Own))
                 _ = Directory.GetFileSystemEntries(Path.Combine(folder, Own));
-            else
+            else if (!isImported)
                 RequireUnused(folder, [.. entries.Except(BucketsIn(folder)).Order(StringComparer.Ordinal)]);
         }
         catch (UnauthorizedAccessException)
@@ -164,8 +166,9 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
         if (entries.Contains(".minio.sys"))
         {
             throw new StartupException(
-                $"{folder} contains MinIO data, which s3d cannot read and has not touched; start s3d on an empty directory, "
-                + "and migrate from the running MinIO with 's3d admin migrate' (docs/moving-from-minio.md)");
+                $"{folder} contains MinIO data, which s3d has not touched; to import it, stop MinIO and run 's3d server' with "
+                + $"{MinioImportStart.Flag} {folder} or {MinioImportStart.Variable}={folder}, or else "
+                + MinioVolumeException.MigrateOnline);
         }
 
         if (Array.Find(entries, name => !StrayFiles.IsStray(name)) is { } foreign)

@@ -50,7 +50,7 @@ internal static class MigrationViews
     };
 
     // Nothing is left to wait for, and only the administrator can end the migration.
-    private static bool IsStuck(MigrationRow migration)
+    public static bool IsStuck(MigrationRow migration)
         => migration is { Move.Phase: MigrationPhase.CutOver, Finish: true, CleanChecks: > 0, OnlyFailuresAreLeft: true }
             && !IsVerifying(migration)
             && migration is { Drop: false, Failing: > 0 } or { HasOpenMismatches: true };

@@ -16,6 +16,8 @@ public sealed class MinioOrigins(Gate gate) : IMinioOrigins
 
     public async Task<bool?> IsMinioAsync(RemoteRow remote, CancellationToken cancel)
     {
+        if (VolumeRemote.Is(remote))
+            return true;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         timeout.CancelAfter(Timeout);
         try

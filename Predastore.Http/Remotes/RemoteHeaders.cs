@@ -13,11 +13,14 @@ internal static class RemoteHeaders
     private const string MetaPrefix = "x-amz-meta-";
     private const int DigestBytesMin = 4, DigestBytesMax = 64, KeyNameBytesMax = 2048;
 
-    public static RemoteObject Read(RemoteResponse response, ulong size)
+    public static RemoteObject Read(RemoteResponse response, ulong size) => Read(response.Headers, name => response[name], size);
+
+    /// <summary>The same for headers with names in lower case, and a function that finds one of them.</summary>
+    public static RemoteObject Read(IEnumerable<(string Name, string Value)> headers, Func<string, string?> find, ulong size)
     {
         var row = new VersionRow { Size = size, Attributes = new Attributes() };
         List<string> losses = [];
-        foreach ((string name, string value) in response.Headers)
+        foreach ((string name, string value) in headers)
         {
             // The S3 gateway could not send such a header back, so the object could never be read.
             if (value.Any(character => character is < ' ' and not '\t' or '\x7F'))
@@ -30,24 +33,24 @@ internal static class RemoteHeaders
                 SetAttribute(row.Attributes, name, value);
         }
 
-        bool hasKmsKey = response["x-amz-server-side-encryption"]?.StartsWith("aws:kms", StringComparison.Ordinal) == true;
+        bool hasKmsKey = find("x-amz-server-side-encryption")?.StartsWith("aws:kms", StringComparison.Ordinal) == true;
         if (hasKmsKey)
         {
-            string key = response["x-amz-server-side-encryption-aws-kms-key-id"] ?? "";
+            string key = find("x-amz-server-side-encryption-aws-kms-key-id") ?? "";
             row.OldKmsKey = key.Length > 0 && RemoteListing.IsPlain(key, KeyNameBytesMax) ? key : "unknown";
             losses.Add($"It was encrypted with the KMS key {row.OldKmsKey}. This cluster encrypts it with its own keys.");
         }
 
-        if (response["x-amz-missing-meta"] is { } missing and not "0")
+        if (find("x-amz-missing-meta") is { } missing and not "0")
             losses.Add($"The source cannot return {RemoteResponse.Quote(missing)} entries of its user metadata.");
-        bool hasClientKey = response["x-amz-server-side-encryption-customer-algorithm"] is not null;
+        bool hasClientKey = find("x-amz-server-side-encryption-customer-algorithm") is not null;
         return new RemoteObject(row) { HasOpaqueEtag = hasKmsKey || hasClientKey, Loss = string.Join(' ', losses) };
 
         void SetChecksum(string name, string value)
         {
             if (ChecksumNames.TryParse(name, out ChecksumAlgorithm algorithm) && ChecksumOf(algorithm, value) is { } checksum)
             {
-                if (response["x-amz-checksum-type"] == "COMPOSITE")
+                if (find("x-amz-checksum-type") == "COMPOSITE")
                     checksum.Type = ChecksumType.ChecksumComposite;
                 row.Checksum ??= checksum;
             }

@@ -34,9 +34,11 @@ public sealed partial class RemoteStore : IDisposable
     private bool IsCurrentOnly { get; init; }
 
     /// <summary>Creates a client. It connects on the first request.</summary>
-    /// <exception cref="RemoteStoreException">This node cannot unwrap the secret.</exception>
+    /// <exception cref="RemoteStoreException">This node cannot unwrap the secret, or the remote is a directory.</exception>
     public static RemoteStore Open(RemoteRow row, MasterKeys masters, TimeProvider time)
     {
+        if (VolumeRemote.Is(row))
+            throw new RemoteStoreException(RemoteStoreFault.Unusable, VolumeRemote.OnlyAtStart);
         try
         {
             var connection = new RemoteConnection(row, RemoteSecrets.Of(row, masters), time, AddressFilter.IsLinkLocal);

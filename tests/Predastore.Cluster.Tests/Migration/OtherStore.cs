@@ -55,7 +55,9 @@ internal sealed class OtherStore : IDisposable
     /// <param name="tls">True for HTTPS.</param>
     /// <param name="isolated">True for a network namespace of its own.</param>
     /// <param name="domain">Buckets are also reached as names below it.</param>
-    public static Task<OtherStore> MinioAsync(string? data = null, bool tls = false, bool isolated = false, string domain = "")
+    /// <param name="kms">False for no KMS key, so that MinIO stores its users unencrypted.</param>
+    public static Task<OtherStore> MinioAsync(
+        string? data = null, bool tls = false, bool isolated = false, string domain = "", bool kms = true)
     {
         string program = Program("minio");
         return new OtherStore().StartedAsync(isolated, async store =>
@@ -64,15 +66,21 @@ internal sealed class OtherStore : IDisposable
             if (tls)
                 store.WriteCertificate();
             string[] words = ["server", "--certs-dir", store["certs"], "--address", $"{store.Host}:9000", data ?? store["data"]];
-            await store.LaunchAsync(program, [.. words, "--console-address", $"{store.Host}:9001"], new()
+            Dictionary<string, string> variables = new()
             {
                 ["MINIO_ROOT_USER"] = store.KeyId,
                 ["MINIO_ROOT_PASSWORD"] = store.Secret,
-                ["MINIO_KMS_SECRET_KEY"] = $"{KmsKey}:{Convert.ToBase64String(new byte[32])}",
                 ["MINIO_DOMAIN"] = domain,
                 ["MINIO_BROWSER"] = "off",
                 ["MINIO_UPDATE"] = "off",
-            });
+            };
+            if (kms)
+                variables["MINIO_KMS_SECRET_KEY"] = $"{KmsKey}:{Convert.ToBase64String(new byte[32])}";
+
+            // Otherwise MinIO refuses several drives on the root file system.
+            if (data?.Contains("...") == true)
+                variables["MINIO_CI_CD"] = "1";
+            await store.LaunchAsync(program, [.. words, "--console-address", $"{store.Host}:9001"], variables);
             await store.WaitReadyAsync();
         });
     }

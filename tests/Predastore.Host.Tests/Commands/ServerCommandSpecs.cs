@@ -16,6 +16,8 @@ public sealed class ServerCommandSpecs : IDisposable
     [InlineData("", "", "data directory")]
     [InlineData("file", "", "is a file")]
     [InlineData("minio", "", "s3d admin migrate")]
+    [InlineData("new", "S3D_IMPORT_MINIO=/none", "/none/.minio.sys/format.json does not exist")]
+    [InlineData("minio/new --import-minio minio", "", "would be a bucket of MinIO")]
     [InlineData("other", "", "contains PG_VERSION")]
     [InlineData("new new", "", "twice")]
     [InlineData("http://a/d", "", "s3d setup")]

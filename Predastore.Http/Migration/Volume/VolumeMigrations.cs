@@ -1,0 +1,127 @@
+using Predastore.Actors.Metadata;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Imports;
+using Predastore.Http.Admin.Migration;
+using Predastore.Http.Admin.Users;
+using Predastore.Http.Minio;
+using Predastore.Http.Minio.Volume;
+using Predastore.Http.Remotes;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Migration.Volume;
+
+/// <summary>
+/// The metadata changes of an import: what an administrator does with <c>migrate start</c>, <c>cutover</c> and <c>finish</c>.
+/// Every step can be repeated after a crash.
+/// </summary>
+internal sealed class VolumeMigrations(Gate gate, string account)
+{
+    private const int ItemsAtOnce = 100;
+
+    private static readonly AdminCaller Caller = new("--import-minio", "", "");
+
+    private readonly MigrationRecords _records = new(gate);
+    private readonly RemoteMetadataRows _remotes = new(gate);
+
+    /// <summary>Refuses a store that cannot take the import, and changes nothing.</summary>
+    /// <param name="import">The content of the volume.</param>
+    /// <param name="isResumed">True if an interrupted start may have left empty buckets.</param>
+    /// <param name="cancel">Cancels the queries.</param>
+    public async Task RequireUsableStoreAsync(MinioImport import, bool isResumed, CancellationToken cancel)
+    {
+        QueryResult cluster = await gate.Store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel);
+        if (cluster.Cluster.FeatureLevel < Feature.VerifiedMoves)
+            throw Refusal("the upgrade of this store is not finished", "run 's3d admin upgrade finish'");
+        if (cluster.Holds is { PausesJobs: true } holds)
+            throw Refusal($"migrations are paused, because {holds.Jobs}", "run 's3d admin recovery resume'");
+        if ((await _remotes.AllAsync(cancel)).Remotes.Any(row => row.Name == VolumeRemote.Name && !VolumeRemote.Is(row)))
+            throw Refusal($"this store already has a remote {VolumeRemote.Name}", "remove that remote");
+        foreach (ImportedBucket bucket in import.Items.OfType<ImportedBucket>())
+        {
+            if (await _records.BucketAsync(bucket.Name, cancel) is not ({ } local and not { Move.Remote: VolumeRemote.Name }))
+                continue;
+            var first = new Query { ListVersions = new ListVersions { Bucket = bucket.Name, AllVersions = true, Limit = 1 } };
+            if (!isResumed || local.Owner != account || (await gate.Store.QueryAsync(first, cancel)).Entries.Count > 0)
+                throw Refusal($"both this store and MinIO have a bucket {bucket.Name}", "delete that bucket");
+        }
+
+        static MinioVolumeException Refusal(string problem, string remedy)
+            => new($"{problem}; import into a new store, or first start without --import-minio and {remedy}");
+    }
+
+    /// <summary>Creates the users and buckets, and cuts each bucket over. Returns what does not carry over.</summary>
+    public async Task<List<ImportResult>> StartAsync(MinioImport import, CancellationToken cancel)
+    {
+        using ChangeScope change = BeginChange();
+        await _records.Rows.ChangeAsync(
+            new Command { PutRemote = VolumeRemote.NewRow(gate.Masters) }, "SetRemote", $"remote {VolumeRemote.Name}", cancel);
+        List<ImportResult> results = [.. import.Losses.Select(WithoutArchiveAdvice)];
+        var identities = new IdentityAdmin(gate, account);
+        foreach (ImportedItem[] items in import.Items.Where(item => item is not ImportedBucket).Chunk(ItemsAtOnce))
+            results.AddRange((await identities.ImportAsync(new ImportRequest { Items = items }, Caller, cancel)).Results);
+        foreach ((int index, ImportedBucket bucket) in import.Items.OfType<ImportedBucket>().Index())
+        {
+            if (await _records.BucketAsync(bucket.Name, cancel) is { Move.Phase: >= MigrationPhase.CutOver })
+                continue;
+            results.AddRange(await CreateBucketAsync(bucket, cancel));
+            await _records.ChangeAsync(new ChangeMove { Bucket = bucket.Name, Start = VolumeRemote.Name }, "StartMove", cancel);
+
+            // Only buckets have reports, so the first one holds the entries about users.
+            await _records.ReportLossesAsync(
+                bucket.Name, results.Where(one => one.Kind == "bucket" ? one.Name == bucket.Name : index == 0), cancel);
+            await _records.ChangeAsync(new ChangeMove { Bucket = bucket.Name, Cut = true }, "CutMove", cancel);
+        }
+
+        return results.FindAll(result => result.Outcome is ImportOutcome.Lost or ImportOutcome.Differs);
+    }
+
+    /// <summary>Asks each migration to finish, and removes the remote after the last one. Returns the migrations.</summary>
+    public async Task<MigrationRow[]> AdvanceAsync(CancellationToken cancel)
+    {
+        using ChangeScope change = BeginChange();
+        MigrationPage all = await _remotes.AllAsync(cancel);
+        MigrationRow[] migrations = [.. all.Moves.Where(migration => migration.Move.Remote == VolumeRemote.Name)];
+
+        // A second request would reset an administrator's --drop-unreadable.
+        foreach (MigrationRow migration in migrations.Where(one => RemoteMetadataRows.IsRunning(one) && !one.Finish))
+        {
+            var finish = new ChangeMove { Bucket = migration.Bucket, Cut = true, Finish = true };
+            await _records.ChangeAsync(finish, "FinishMove", cancel);
+        }
+
+        if (migrations.All(migration => migration.Move.Phase == MigrationPhase.Done) && all.Remotes.Any(VolumeRemote.Is))
+        {
+            var remove = new Command { RemoveRemote = new RemoveRemote { Name = VolumeRemote.Name } };
+            await _records.Rows.ChangeAsync(remove, "RemoveRemote", $"remote {VolumeRemote.Name}", cancel);
+        }
+
+        return migrations;
+    }
+
+    private static ChangeScope BeginChange()
+        => ChangeScope.Begin(command => AdminAudit.RowOf(MigrationActions.Start.Name, "{}"u8.ToArray(), Caller, command));
+
+    private static ImportResult WithoutArchiveAdvice(ImportResult loss) => loss with
+    {
+        Reason = loss.Reason!.Contains("--root-user", StringComparison.Ordinal)
+            ? "Its owner is neither a user in the volume nor the root user of this server. Create a new key."
+            : loss.Reason.Replace("the archive", "the volume", StringComparison.Ordinal),
+    };
+
+    private async Task<List<ImportResult>> CreateBucketAsync(ImportedBucket bucket, CancellationToken cancel)
+    {
+        // Versioning and Object Lock are a step of their own, so that no other setting that is refused takes them along.
+        Dictionary<string, string> state = bucket.Settings.Where(one => one.Key is "versioning" or "object-lock").ToDictionary();
+        ImportedBucket others = bucket with { Settings = bucket.Settings.Except(state).ToDictionary() };
+        var import = new BucketImport(gate, account, dryRun: false, replace: true);
+        List<ImportResult> results = [.. await import.RunAsync(others, cancel)];
+        BucketRow local = await _records.BucketAsync(bucket.Name, cancel) ?? throw Refusal(results[0]);
+        if (await BucketAlignment.ApplyAsync(gate, local, state, replace: true, cancel) is [var loss, ..])
+            throw Refusal(loss);
+        await _records.SetSlashesAsync(bucket.Name, drops: true, cancel);
+        return results;
+
+        static MinioVolumeException Refusal(ImportResult result)
+            => new($"cannot import the bucket {result.Name}: {result.Reason?.TrimEnd('.')}");
+    }
+}

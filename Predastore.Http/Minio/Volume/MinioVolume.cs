@@ -1,0 +1,71 @@
+using System.Text.Json;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Http.Minio.Volume;
+
+/// <summary>
+/// The data directory of a stopped single-drive MinIO. It is only read. Members throw <see cref="MinioVolumeException"/>.
+/// <code>
+/// BUCKET/KEY/xl.meta                       the versions of a key, and the data of small ones
+/// BUCKET/KEY/UUID/part.N                   the data of the others
+/// .minio.sys/format.json                   the kind and ID of the deployment
+/// .minio.sys/buckets/BUCKET/.metadata.bin  the settings of a bucket, stored as an object
+/// .minio.sys/config/iam/                   users, groups and policies, stored as objects
+/// </code>
+/// </summary>
+/// <param name="root">An absolute path.</param>
+public sealed class MinioVolume(string root)
+{
+    private const string SystemName = ".minio.sys";
+    private const int SystemObjectBytesMax = 16 << 20;
+
+    /// <summary>The absolute path.</summary>
+    public string Root => root;
+
+    internal KeyTree Tree { get; } = new();
+
+    /// <summary>Changes whenever MinIO starts, because MinIO replaces its directory of temporary files.</summary>
+    internal long LastUsed => MinioVolumeException.Guard(root, () => Directory.GetLastWriteTimeUtc(SystemPath("tmp")).Ticks);
+
+    /// <summary>True if any kind of MinIO has used the directory.</summary>
+    public static bool IsIn(string directory) => Directory.Exists(Path.Join(directory, SystemName));
+
+    internal string SystemPath(string name) => Path.Join(root, SystemName, name);
+
+    /// <summary>Returns the deployment ID, and refuses all other kinds of MinIO directories.</summary>
+    internal Guid ReadId()
+    {
+        string path = SystemPath("format.json");
+        if (!KeyTree.Exists(path))
+            throw new MinioVolumeException($"{path} does not exist; mount and specify the directory that 'minio server' used");
+        VolumeFormat? format = MinioVolumeException.Guard(
+            path, () => JsonSerializer.Deserialize(File.ReadAllBytes(path), VolumeJson.Default.VolumeFormat));
+        if (format is { Format: "xl-single" or "xl", Xl.Sets: [[_]] })
+            return format.Id;
+        string kind = format?.Format switch
+        {
+            "xl" => "is one of several drives of a MinIO",
+            "fs" => "has the format of MinIO's old filesystem mode",
+            _ => "has an unknown MinIO format",
+        };
+        throw new MinioVolumeException($"{root} {kind}, which cannot be imported; {MinioVolumeException.MigrateOnline}");
+    }
+
+    /// <summary>The directories that MinIO may treat as buckets, sorted.</summary>
+    internal string[] BucketDirectories() => MinioVolumeException.Guard(root, () => Directory.EnumerateDirectories(root)
+        .Select(path => Path.GetFileName(path)).Where(name => char.IsAsciiLetterOrDigit(name[0]) && !StrayFiles.IsStray(name))
+        .Order(StringComparer.Ordinal).ToArray());
+
+    /// <summary>The content of one of MinIO's own objects; null if it does not exist.</summary>
+    internal byte[]? ReadSystemObject(string directory)
+    {
+        if (Tree.Read(directory).Versions is not [{ IsDeleteMarker: false } version, ..])
+            return null;
+        if ((version.Size > SystemObjectBytesMax ? "too large" : version.Unsupported) is { } state)
+            throw new MinioVolumeException($"{directory} is {state}; {MinioVolumeException.MigrateOnline}");
+        using var content = new MemoryStream();
+        foreach (ReadOnlyMemory<byte> piece in XlBlocks.Read(directory, version, 0, version.Size))
+            content.Write(piece.Span);
+        return content.ToArray();
+    }
+}
