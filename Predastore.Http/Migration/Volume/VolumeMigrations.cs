@@ -34,6 +34,8 @@ internal sealed class VolumeMigrations(Gate gate, string account)
             throw Refusal("the upgrade of this store is not finished", "run 's3d admin upgrade finish'");
         if (cluster.Holds is { PausesJobs: true } holds)
             throw Refusal($"migrations are paused, because {holds.Jobs}", "run 's3d admin recovery resume'");
+        if (await gate.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel) is { Site.Row.TakesWrites: false })
+            throw new MinioVolumeException("this site takes no writes; import the volume at the primary site");
         if ((await _remotes.AllAsync(cancel)).Remotes.Any(row => row.Name == VolumeRemote.Name && !VolumeRemote.Is(row)))
             throw Refusal($"this store already has a remote {VolumeRemote.Name}", "remove that remote");
         foreach (ImportedBucket bucket in import.Items.OfType<ImportedBucket>())

@@ -70,7 +70,9 @@ internal sealed class PackedMap
                 return reader.ReadInt64();
             case MessagePackType.Boolean:
                 return reader.ReadBoolean();
-            case MessagePackType.String or MessagePackType.Binary:
+            case MessagePackType.String:
+                return (reader.ReadStringSequence() ?? ReadOnlySequence<byte>.Empty).First;
+            case MessagePackType.Binary:
                 return (reader.ReadBytes() ?? ReadOnlySequence<byte>.Empty).First;
             case MessagePackType.Array:
                 List<object?> items = [];

@@ -11,6 +11,8 @@ namespace Predastore.Http.Minio.Volume;
 /// </summary>
 internal static class VolumeExport
 {
+    public const string AdminPolicy = "consoleAdmin";
+
     private const string Policies = "policies.json";
 
     private static readonly (string Field, string File)[] BucketFields =
@@ -25,7 +27,7 @@ internal static class VolumeExport
     private static readonly (string Name, string Actions)[] BuiltInPolicies =
     [
         ("readonly", """["s3:GetBucketLocation","s3:GetObject"]"""), ("writeonly", """["s3:PutObject"]"""),
-        ("readwrite", """["s3:*"]"""), ("consoleAdmin", """["s3:*"]"""),
+        ("readwrite", """["s3:*"]"""), (AdminPolicy, """["s3:*"]"""),
     ];
 
     // The path below config/iam is Prefix, name, Suffix. A name may contain slashes.

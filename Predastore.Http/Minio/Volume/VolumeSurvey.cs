@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Text;
+using Predastore.Http.Admin.Users;
 using Predastore.Http.Protocol;
 using Predastore.Shards;
 
@@ -93,6 +94,7 @@ public sealed class VolumeSurvey
             var import = new MinioImport();
             new MinioIdentities(import, _volume.Root, _identities, rootUser, now).Read();
             MinioBuckets.Read(import, _volume.Root, _settings);
+            AddOmissions(import);
             return import;
         }
         catch (MinioArchiveException error)
@@ -100,6 +102,16 @@ public sealed class VolumeSurvey
             // Its second sentence is advice for archives.
             throw new MinioVolumeException($"{error.Message.Split(". ")[0]}; {MinioVolumeException.MigrateOnline}", error);
         }
+    }
+
+    private void AddOmissions(MinioImport import)
+    {
+        string uploads = _volume.SystemPath("multipart");
+        if (KeyTree.Exists(uploads) && _volume.Tree.Keys(uploads).Count() is > 0 and int count)
+            import.Lose("uploads", "in progress", $"Clients must repeat {Plural.Count(count, "unfinished multipart upload")}");
+        if (import.Items.OfType<ImportedUser>().SelectMany(user => user.Policies)
+            .Concat(import.Items.OfType<ImportedGroup>().SelectMany(group => group.Policies)).Contains(VolumeExport.AdminPolicy))
+            import.Lose("policy", VolumeExport.AdminPolicy, "It keeps only its S3 permissions. The root key manages the server");
     }
 
     private void AddKey(string name, string directory)

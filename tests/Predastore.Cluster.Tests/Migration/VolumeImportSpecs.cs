@@ -37,14 +37,18 @@ public sealed class VolumeImportSpecs(ITestOutputHelper output) : IDisposable
         {
             await _server.StartAsync(Volume);
             long copied = 0;
-            await WaitAsync($"kill {kill}", async () => (copied = await CopiedAsync()) >= Versions * kill / (Kills + 1));
+            if (kill > 0)
+                await WaitAsync($"kill {kill}", async () => (copied = await CopiedAsync()) >= Versions * kill / Kills);
             await _server.Process.KillAsync();
             output.WriteLine($"killed after {watch.Elapsed.TotalSeconds:0} s and {copied} versions");
         }
 
         await _server.StartAsync(Volume);
         await WaitForLogAsync("is complete", "import from MinIO has ended");
-        output.WriteLine($"done after {watch.Elapsed.TotalSeconds:0} s\n{await _server.TypeAsync("admin migrate report")}");
+        string report = await _server.TypeAsync("admin migrate report");
+        output.WriteLine($"done after {watch.Elapsed.TotalSeconds:0} s\n{report}");
+        Assert.Contains("1 unfinished multipart upload", report);
+        Assert.Contains("consoleAdmin", report);
         Assert.Equal(files, MinioFiles());
         using AmazonS3Client s3 = _server.Client();
         await WithMinioAsync(async (_, old) =>
@@ -167,6 +171,7 @@ public sealed class VolumeImportSpecs(ITestOutputHelper output) : IDisposable
         // The bitrot checksum pads each of these lengths differently.
         await SourceObjects.EachAsync(
             Enumerable.Range(1, 33), size => old.WriteAsync("plain", $".sizes/{size}", $"{Secret}{Secret}"[..size]));
+        await old.InitiateMultipartUploadAsync("open", "unfinished");
         await old.WriteAsync("open", "report", "listed");
         await old.WriteAsync("open", "report/2025", "unlisted");
         await File.WriteAllTextAsync(minio["policy.json"], """
@@ -179,6 +184,7 @@ public sealed class VolumeImportSpecs(ITestOutputHelper output) : IDisposable
             mc admin policy create old one policy.json
             mc admin group add old team bob off
             mc admin policy attach old one --group team
+            mc admin policy attach old consoleAdmin --user off
             mc admin user disable old off
             mc anonymous set download old/open
             mc tag set old/open team=web
