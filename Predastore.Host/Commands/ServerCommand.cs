@@ -26,6 +26,8 @@ internal static class ServerCommand
         certs.Aliases.Add("-S");
         Option<string?> settings = Text(
             "--config", "FILE", "A TOML file with the cluster file tables [s3], [metrics], [backup], [nats] and [vault].");
+        Option<string?> import = Text(MinioImportStart.Flag, "DIR", "Import the data directory of a stopped single-drive MinIO, "
+            + $"and serve meanwhile. It may be the server's own directory. Default: {MinioImportStart.Variable}.");
         Option<string[]> masters = new("--encryption-key-file")
         {
             Description = "Keep the master key in this file instead of with the data. A new store creates a missing file.",
@@ -39,7 +41,7 @@ internal static class ServerCommand
             + "S3D_PUBLIC_ACLS, and MinIO's variables, such as MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, MINIO_VOLUMES, MINIO_OPTS "
             + "and MINIO_CONFIG_ENV_FILE.")
         {
-            directories, address, console, cert, key, certs, settings, masters, quiet, anonymous,
+            directories, address, console, cert, key, certs, settings, import, masters, quiet, anonymous,
         };
         var cluster = new ClusterOptions();
         cluster.AddTo(command);
@@ -60,6 +62,7 @@ internal static class ServerCommand
                 TlsKey = result.GetValue(key),
                 CertsFolder = result.GetValue(certs),
                 SettingsFile = result.GetValue(settings),
+                MinioDirectory = result.GetValue(import),
                 // Log only warnings, so that a new user finds the guide.
                 Node = node with
                 {

@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
+using Predastore.Http.Migration.Volume;
 
 namespace Predastore.Host.Formation;
 
@@ -62,6 +63,9 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
     {
         var store = new DefinitionStore(node.Store, member);
         await store.RefreshAsync(cancel);
+        if (await VolumeImport.IsUnfinishedAsync(node.Store, cancel))
+            throw new StartupException(
+                "it is still importing a MinIO volume; join once 's3d admin migrate status' shows the end");
         QueryResult rows = await node.Reports.ClusterRowsAsync(cancel);
         if (applicant.DataOf is { } other && other != node.Reports.LastSeen?.ClusterId)
             throw new StartupException("the directories hold another store, which was not touched; specify empty directories");

@@ -43,6 +43,8 @@ internal sealed record ClusterFlags(
         {
             { List: not null, Join: not null }
                 => throw Wrong("--join takes local directories, not URLs; remove one or the other"),
+            { Contacts: not [] } when settings.MinioDirectory is not null
+                => throw Wrong("only a single server imports a MinIO volume; import it first, and then add hosts"),
             { Token: not null, Contacts: [] } => throw Wrong("a join token needs --join HOST"),
             { List.Port: int port } when port != settings.Address.Port
                 => throw Wrong($"the URLs have port {port}, but S3 listens on {settings.Address.Port}; add --address :{port}"),

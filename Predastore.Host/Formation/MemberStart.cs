@@ -4,6 +4,7 @@ using Predastore.Host.Files;
 using Predastore.Host.Setup;
 using Predastore.Host.Standalone;
 using Predastore.Host.Terminal;
+using Predastore.Http.Migration.Volume;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Formation;
@@ -112,9 +113,21 @@ internal sealed class MemberStart
             Cluster = file with { Auths = [StoreNote.AuthOf(root)], Source = MemberDirectories.ClusterFileOf(_home) },
             StopGrace = resolved.StopGrace,
             StoreJob = _spares.JobOf,
+            MinioImport = ImportOf(definition, restart.Token),
         };
         _flags.RequireScheme(options);
         return new MemberRun(options, location, root, _ownRoot is not null, settings, rejected, restart);
+    }
+
+    // Other hosts cannot read the volume, so none is admitted before its import has ended.
+    private VolumeImportOptions? ImportOf(ClusterDefinition definition, CancellationToken cancel)
+    {
+        var layout = new StoreNote(_settings.Folders.Count, definition.Data, definition.Parity, definition.Region);
+        if (definition.Members.Count == 1)
+            return MinioImportStart.Prepare(_settings, isNewStore: false, layout, _context.Out, cancel);
+        if (_settings.MinioDirectory is not null)
+            Warnings.Add($"a cluster imports no MinIO volume; remove {MinioImportStart.Flag} or {MinioImportStart.Variable}");
+        return null;
     }
 
     // The other replicas fill an empty one. A sole replica has mirrors instead.

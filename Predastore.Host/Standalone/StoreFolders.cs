@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
+using Predastore.Http.Minio.Volume;
 using Predastore.Http.Protocol;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
@@ -55,10 +56,10 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     public static Guid? ClusterOf(string own) => IdentityOf(Path.Combine(own, DiskName))?.ClusterId;
 
     /// <exception cref="StartupException">They are not those of one store, and cannot become one.</exception>
-    public static StoreFolders Look(IReadOnlyList<string> folders, bool allowsOtherFiles = false)
+    public static StoreFolders Look(IReadOnlyList<string> folders, string? importedVolume = null, bool allowsOtherFiles = false)
     {
         foreach (string folder in folders)
-            RequireUsable(folder, allowsOtherFiles);
+            RequireUsable(folder, allowsOtherFiles, isImported: folder == importedVolume);
         string[] owns = [.. folders.Select(folder => Path.Combine(folder, Own))];
         if (Array.Find(owns, own => File.Exists(Path.Combine(own, MemberFileName))) is { } member)
         {
@@ -143,13 +144,14 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     }
 
     /// <summary>Empty folders with the name of a bucket. Scripts make them, because MinIO takes them for buckets.</summary>
-    public static string[] BucketsIn(string folder) => !Directory.Exists(folder) ? [] :
+    /// <remarks>Those of a MinIO volume are imported once, and must not come back after they are deleted.</remarks>
+    public static string[] BucketsIn(string folder) => !Directory.Exists(folder) || MinioVolume.IsIn(folder) ? [] :
     [
         .. Directory.EnumerateDirectories(folder).Select(path => Path.GetFileName(path))
             .Where(name => ResourceName.IsValidBucket(name) && IsEmptyFolder(Path.Combine(folder, name))),
     ];
 
-    public static void RequireUsable(string folder, bool allowsOtherFiles = false)
+    public static void RequireUsable(string folder, bool allowsOtherFiles = false, bool isImported = false)
     {
         if (File.Exists(folder))
             throw new StartupException($"{folder} is a file; specify a data directory");
@@ -160,7 +162,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
             string[] entries = [.. Directory.EnumerateFileSystemEntries(folder).Select(entry => Path.GetFileName(entry))];
             if (entries.Contains(Own))
                 _ = Directory.GetFileSystemEntries(Path.Combine(folder, Own));
-            else if (!allowsOtherFiles || entries.Contains(".minio.sys"))
+            else if (!isImported && (!allowsOtherFiles || entries.Contains(".minio.sys")))
                 RequireUnused(folder, [.. entries.Except(BucketsIn(folder)).Order(StringComparer.Ordinal)]);
         }
         catch (UnauthorizedAccessException)
@@ -180,8 +182,9 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
         if (entries.Contains(".minio.sys"))
         {
             throw new StartupException(
-                $"{folder} contains MinIO data, which s3d cannot read and has not touched; start s3d on an empty directory, "
-                + "and migrate from the running MinIO with 's3d admin migrate' (docs/moving-from-minio.md)");
+                $"{folder} contains MinIO data, which s3d has not touched; to import it, stop MinIO and run 's3d server' with "
+                + $"{MinioImportStart.Flag} {folder} or {MinioImportStart.Variable}={folder}, or else "
+                + MinioVolumeException.MigrateOnline);
         }
 
         if (Array.Find(entries, name => !StrayFiles.IsStray(name)) is { } foreign)

@@ -64,10 +64,13 @@ internal static class McUsers
     {
         IdentityRow user = await FindAsync(call, asked.Parameter("accessKey"));
         string status = asked.Parameter("status");
+        bool wasDisabled = user.Inactive;
         await UserStatus.SetAsync(call, user, McCall.MeansDisabled(status));
 
         // To mc, the key with the user's name is the user. The import deactivates it for a disabled user.
-        if (!user.Inactive && await call.FindAsync(IdentityType.IdentityKey, [user.Name]) is [{ Inactive: true } key]
+        // Undoing 'user disable' must not also bring back a key that was revoked separately.
+        if (!wasDisabled && !user.Inactive
+            && await call.FindAsync(IdentityType.IdentityKey, [user.Name]) is [{ Inactive: true } key]
             && key.Owner == user.Id)
             KeyActions.SetStatus(call, key, isInactive: false);
         call.RequireNothing($"user {user.Name}, {status}");

@@ -62,6 +62,8 @@ public sealed class DisabledUserSpecs(IamDoor iam) : IClassFixture<IamDoor>
         await iam.AdminInAsync(MainAccount, "SetKeyStatus", $"AccessKeyId={user}", "Status=Inactive");
 
         await iam.Door.McAsync($"PUT set-user-status?accessKey={user}&status=enabled");
+        await AssertAllAsync(Ended, key);
+        await iam.Door.McAsync($"PUT set-user-status?accessKey={user}&status=enabled");
 
         await AssertAllAsync("200", key);
     }
