@@ -20,7 +20,7 @@ public sealed class ServerCommandSpecs : IDisposable
     [InlineData("minio/new --import-minio minio", "", "would be a bucket of MinIO")]
     [InlineData("other", "", "contains PG_VERSION")]
     [InlineData("new new", "", "twice")]
-    [InlineData("http://a/d", "", "s3d setup")]
+    [InlineData("http://a/d", "", "only host")]
     [InlineData("new --jason", "", "--jason")]
     [InlineData("minio --compat", "", "MinIO")]
     [InlineData("d{a...d}", "", "invalid range")]

@@ -1,0 +1,76 @@
+using System.Text.RegularExpressions;
+using Predastore.Cluster.Tests.Growing;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Formation;
+
+/// <summary>What an operator changes in a cluster without a cluster file.</summary>
+public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
+{
+    private readonly ServerHosts _hosts = new();
+
+    [Fact]
+    public async Task Cluster_should_survive_a_lost_home_disk_a_removal_and_new_keys()
+    {
+        string[] line = [.. _hosts.Line(1, 2, 3).Select(url => url + "/d{1...2}")];
+        Array.ForEach([1, 2, 3], host => _hosts.Start(host, [.. line, .. KeyOf(host)]));
+        await _hosts.ReadyAsync(1, 2, 3);
+        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+        load.Use(_hosts.Client(1));
+        await load.DuringAsync(() => load.AckedAsync(20));
+
+        await _hosts[2].KillAsync();
+        Directory.Delete(Path.Combine(_hosts.Data(2), "d1"), recursive: true);
+        _hosts.Start(2, [.. line, .. KeyOf(2)]);
+        await _hosts.ReadyAsync(2);
+        await _hosts.SettledAsync(2, nodes: 3);
+
+        string token = await _hosts.RunAsync(["token", Path.Combine(_hosts.Data(2), "d1"), .. KeyOf(2)]);
+        _hosts.Start(4, [_hosts.Data(4), "--join", _hosts.Address(2), "--token", token, .. KeyOf(4)], variables: []);
+        await _hosts.SettledAsync(4, nodes: 4);
+        await RepeatAsync("node", "remove", "--node", "3", "--allow-reduced-redundancy", "--timeout", "20");
+        await _hosts[3].WaitForExitAsync();
+        Assert.Contains("was removed", _hosts[3].Tail);
+        await _hosts.PrintsAsync(4, "its new metadata replica");
+        await _hosts.SettledAsync(4, nodes: 3);
+
+        await RotateMasterKeyAsync(1, 2, 4);
+        _hosts.Variables["S3D_ROOT_PASSWORD"] = "the-new-password";
+        await Task.WhenAll(_hosts[1].KillAsync(), _hosts[2].KillAsync());
+        Array.ForEach([1, 2], host => _hosts.Start(host, [.. line, .. KeyOf(host)]));
+        await _hosts.SettledAsync(4, nodes: 3);
+
+        await _hosts[1].KillAsync();
+        load.Use(_hosts.Client(2), _hosts.Client(4));
+        await load.DuringAsync(() => load.AckedAsync(5));
+        await load.CheckAsync("with only the two new replicas");
+        Assert.Empty(Directory.GetFiles(_hosts.Data(1), "master.key*", SearchOption.AllDirectories));
+    }
+
+    public void Dispose() => _hosts.Dispose();
+
+    private string[] KeyOf(int host) => ["--encryption-key-file", _hosts.PathOf($"{host}.key")];
+
+    private Task RepeatAsync(params string[] words) => Poll.UntilAsync(
+        async () =>
+        {
+            CommandResult result = await S3dProcess.RunAsync(["admin", .. words, "--endpoint", _hosts.Url(1)], _hosts.Variables);
+            output.WriteLine(result.Output + result.Error);
+            return result.ExitCode == 0;
+        },
+        TimeSpan.FromMinutes(3), string.Join(' ', words), TimeSpan.FromSeconds(2));
+
+    private async Task RotateMasterKeyAsync(params int[] hosts)
+    {
+        string id = Regex.Match(await _hosts.RunAsync("keygen", "--out", _hosts.PathOf("new.key")), "[0-9a-f]{16}").Value;
+        byte[] key = File.ReadAllBytes(_hosts.PathOf("new.key"));
+        Array.ForEach(hosts, host => File.AppendAllBytes(KeyOf(host)[1], key));
+        await RepeatAsync("master-key", "rotate", "--key", id);
+        await Poll.UntilAsync(
+            async () => !(await _hosts.AdminAsync(1, "master-key", "list", "--json")).Contains("\"former\""),
+            TimeSpan.FromMinutes(3), "the end of the rotation", TimeSpan.FromSeconds(1));
+        Array.ForEach(hosts, host => File.WriteAllBytes(KeyOf(host)[1], key));
+    }
+}
