@@ -21,6 +21,7 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
         load.Use(_hosts.Client(1));
         await load.DuringAsync(() => load.AckedAsync(20));
 
+        await RotateMasterKeyAsync(1, 2, 3);
         await _hosts[2].KillAsync();
         Directory.Delete(Path.Combine(_hosts.Data(2), "d1"), recursive: true);
         _hosts.Start(2, [.. line, .. KeyOf(2)]);
@@ -36,7 +37,6 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
         await _hosts.PrintsAsync(4, "its new metadata replica");
         await _hosts.SettledAsync(4, nodes: 3);
 
-        await RotateMasterKeyAsync(1, 2, 4);
         _hosts.Variables["S3D_ROOT_PASSWORD"] = "the-new-password";
         await Task.WhenAll(_hosts[1].KillAsync(), _hosts[2].KillAsync());
         Array.ForEach([1, 2], host => _hosts.Start(host, [.. line, .. KeyOf(host)]));

@@ -91,15 +91,15 @@ public sealed class SameLineSpecs(ITestOutputHelper output) : IDisposable
 
     private async Task StartAsync(int host, string[] words, Dictionary<string, string>? variables = null)
     {
-        if (!_spaces.ContainsKey(host))
+        if (!_spaces.TryGetValue(host, out NetworkNamespace? space))
         {
-            _spaces[host] = await NetworkNamespace.OnBridgeAsync(_bridge);
+            _spaces[host] = space = await NetworkNamespace.OnBridgeAsync(_bridge);
             await SetAddressAsync(host, $"{_prefix}{host}");
         }
 
         const string Mount = "mkdir -p \"$0\" \"$1\"; mount --bind \"$0\" \"$1\"; shift; exec \"$@\"";
         _hosts.Start(
             host, words, variables,
-            [.. _spaces[host].Enter, "unshare", "--mount", "sh", "-ec", Mount, _hosts.Data(host), _hosts.PathOf("mnt")]);
+            [.. space.Enter, "unshare", "--mount", "sh", "-ec", Mount, _hosts.Data(host), _hosts.PathOf("mnt")]);
     }
 }

@@ -11,7 +11,10 @@ namespace Predastore.Cluster.Tests.Harness;
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =
-        [SharedCluster.Name, ".GoldenClusterSpecs", ".ServerSpecs", ".LastReleaseSpecs", ".StatusSpecs", ".ShortTourSpecs"];
+    [
+        SharedCluster.Name, ".GoldenClusterSpecs", ".ServerSpecs", ".LastReleaseSpecs", ".SameLineSpecs", ".StatusSpecs",
+        ".ShortTourSpecs",
+    ];
 
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) => testCollections
         .OrderBy(collection => Longest.TakeWhile(name => !collection.DisplayName.EndsWith(name, StringComparison.Ordinal)).Count())
