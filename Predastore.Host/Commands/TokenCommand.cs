@@ -28,10 +28,10 @@ internal static class TokenCommand
         };
         command.SetAction((result, _) => CommandLine.GuardAsync(context, () =>
         {
-            (MemberState state, ClusterSecrets secrets) = Open(
+            (MemberState state, ClusterAuthority authority) = Open(
                 result.GetRequiredValue(directories), result.GetValue(keys), context);
             var token = JoinToken.Issue(
-                secrets, state.Definition.Id, context.Time.GetUtcNow() + (result.GetValue(lifetime) ?? DefaultLifetime));
+                authority, state.Definition.Id, context.Time.GetUtcNow() + (result.GetValue(lifetime) ?? DefaultLifetime));
             context.Out.WriteLine(token.Text);
             context.Error.WriteLine($"The token gives access to all data. Use it before {TimeText.FormatMinute(token.Expires)}:");
             context.Error.WriteLine(
@@ -48,13 +48,14 @@ internal static class TokenCommand
     };
 
     /// <exception cref="StartupException">The directories are not those of a member.</exception>
-    public static (MemberState State, ClusterSecrets Secrets) Open(
+    public static (MemberState State, ClusterAuthority Authority) Open(
         string[] directories, string[]? keyFiles, CommandContext context)
     {
         IEnumerable<string?> files = (keyFiles ?? []).Append(context.Environment(NodeOptionsResolver.KeyFileVariable));
-        (MemberState state, ClusterSecrets secrets) = MemberKeys.Open(ServerWords.Folders(directories), files.OfType<string>());
+        (MemberState state, ClusterAuthority authority) = MemberKeys.Open(
+            ServerWords.Folders(directories), files.OfType<string>());
         return state.Definition.Find(state.Node) is null
             ? throw new StartupException("this host was removed from its cluster; run the command on a member host")
-            : (state, secrets);
+            : (state, authority);
     }
 }

@@ -31,7 +31,7 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
             if (user == Scram.RootUser)
                 throw new StartupException(Formed);
             return node is { IsReady: true }
-                ? await AdmitLaterAsync(JoinToken.OfId(user, member.Secrets, member.Definition.Id), applicant, node, cancel)
+                ? await AdmitLaterAsync(JoinToken.OfId(user, member.Authority, member.Definition.Id), applicant, node, cancel)
                 : new PeerResponse("it is not ready; a majority of the hosts with a metadata replica must be running");
         }
         catch (Exception refusal) when (refusal is StartupException or AdminException)
@@ -103,6 +103,7 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
 
     private PeerResponse Welcome(MemberState state, Applicant applicant)
     {
+        state = state with { MasterKey = member.Authority.KeyId };
         byte[] keys = MemberKeys.Read(member.KeyFiles);
         return ClusterSecrets.Decrypt(member.State.Secrets, keys) is null
             ? new PeerResponse("its master key file is missing or damaged; restore that file")

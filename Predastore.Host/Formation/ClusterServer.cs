@@ -149,8 +149,7 @@ internal sealed class ClusterServer(ClusterFlags flags, CommandContext context, 
         CancellationToken stop = run.Restart.Token;
         var membership = new Membership(start.Member, run, flags, context.Time);
         await Preflight.CheckDoorsAsync(run.Options, ofServer: true, stop);
-        await using PeerListener listener = await PeerListener.StartAsync(
-            run.Options.ControlBind, membership, start.Member.Secrets, stop);
+        await using PeerListener listener = await PeerListener.StartAsync(run.Options.ControlBind, membership, stop);
         using ITimer? keys = start.Keys.Watch(context.Time);
         var node = new ServerStart([run.Options with { Membership = membership }], run.Root, IsRootGiven: true, settings.Folders);
 

@@ -15,6 +15,8 @@ internal sealed class Enrollment(
 
     private readonly HashSet<string> _printed = [];
 
+    public ClusterAuthority? Authority => null;
+
     /// <summary>Turns a single server into a cluster of one host.</summary>
     public static void Convert(ServerSettings settings, SharedSettings shared, string host)
     {
@@ -42,7 +44,7 @@ internal sealed class Enrollment(
     {
         var client = new PeerClient(flags.Token?.Credential() ?? flags.Secret ?? flags.RootPassword!, flags.Token?.Pin);
         string[] others = [.. flags.Contacts.Where(host => host != self.Host)];
-        await using PeerListener listener = await PeerListener.StartAsync(bind, this, null, cancel);
+        await using PeerListener listener = await PeerListener.StartAsync(bind, this, cancel);
         for (long started = context.Time.GetTimestamp(); ; await Task.Delay(Pause, context.Time, cancel))
         {
             PeerResponse[] responses = await Task.WhenAll(

@@ -38,7 +38,7 @@ internal static class GeneratedClusterFile
     /// <summary>
     /// The text has no secret in plain: a cluster file needs an access key, so it gets one that no node accepts.
     /// </summary>
-    public static byte[] TextOf(MemberState state, ClusterSecrets secrets) => Encoding.UTF8.GetBytes(FormattableString.Invariant(
+    public static byte[] TextOf(MemberState state, ClusterAuthority authority) => Encoding.UTF8.GetBytes(
         $"""
         # Generated for 's3d restore'. 's3d server' overwrites this file, and does not accept its access key.
         {StateLine}{Base64Url.EncodeToString(state.Encode())}
@@ -54,10 +54,10 @@ internal static class GeneratedClusterFile
 
         [[auth]]
         access_key_id = "unused"
-        secret_access_key = "{secrets.Derive("unused access key")}"
+        secret_access_key = "{authority.Derive("unused access key")}"
         account_id = "{StoreNote.Account}"
         {string.Concat(HostsOf(state.Definition).Select(ClusterText.Entries))}
-        """));
+        """);
 
     /// <summary>
     /// Prepares the step that makes a restored node a member again, with the hosts and paths that the file has now.
@@ -84,7 +84,7 @@ internal static class GeneratedClusterFile
         }
 
         var directories = new MemberDirectories([.. LocationIn(file, node).Directories.Values]);
-        var state = new MemberState(node, definition) { Secrets = saved.Secrets, IsJoining = true };
+        var state = new MemberState(node, definition) { Secrets = saved.Secrets, MasterKey = saved.MasterKey, IsJoining = true };
         if (directories.Read()?.Definition is not { } present)
             return () => directories.Create(state);
 

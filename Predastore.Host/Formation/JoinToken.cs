@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 namespace Predastore.Host.Formation;
 
 /// <summary>
-/// <c>s3d1-EXPIRY-RANDOM.PIN.SECRET</c>. The secret is derived from the CA key and the ID, so only a member can issue a token,
+/// <c>s3d1-EXPIRY-RANDOM.PIN.SECRET</c>. The secret is derived from the authority and the ID, so only a member can issue a token,
 /// any member can verify it, and nobody can extend it.
 /// </summary>
 internal sealed partial record JoinToken(string Id, string Pin, string Secret)
@@ -17,12 +17,12 @@ internal sealed partial record JoinToken(string Id, string Pin, string Secret)
 
     public string Text => $"{Id}.{Pin}.{Secret}";
 
-    public static JoinToken Issue(ClusterSecrets secrets, string cluster, DateTimeOffset expires) => OfId(
-        $"s3d1-{expires.ToUnixTimeSeconds()}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}", secrets, cluster)!;
+    public static JoinToken Issue(ClusterAuthority authority, string cluster, DateTimeOffset expires) => OfId(
+        $"s3d1-{expires.ToUnixTimeSeconds()}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}", authority, cluster)!;
 
     /// <summary>The token that a cluster would have issued with an ID; null if the text is no ID.</summary>
-    public static JoinToken? OfId(string id, ClusterSecrets secrets, string cluster)
-        => IdForm().IsMatch(id) ? new JoinToken(id, secrets.Pin(), secrets.Derive($"token {cluster} {id}")[..32]) : null;
+    public static JoinToken? OfId(string id, ClusterAuthority authority, string cluster)
+        => IdForm().IsMatch(id) ? new JoinToken(id, authority.Pin(), authority.Derive($"token {cluster} {id}")[..32]) : null;
 
     public static JoinToken? TryParse(string text) => Form().Match(text.Trim()) is { Success: true, Groups: var parts }
         ? new JoinToken(parts[1].Value, parts[2].Value, parts[3].Value)

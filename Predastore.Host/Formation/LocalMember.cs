@@ -11,6 +11,7 @@ internal sealed class LocalMember(
     private readonly Lock _lock = new(), _saving = new();
     private volatile MemberState _state = state;
     private volatile ClusterSecrets _secrets = secrets;
+    private volatile ClusterAuthority[] _authorities = ClusterAuthority.AllOf(state, secrets, MemberKeys.Read(keyFiles));
 
     /// <summary>Raised under a lock, so that handlers see the definitions in order.</summary>
     public event Action<ClusterDefinition>? Changed;
@@ -28,7 +29,13 @@ internal sealed class LocalMember(
     public IReadOnlyList<string> KeyFiles => keyFiles;
 
     /// <summary>What members prove to each other.</summary>
-    public Scram Credential { get; } = Scram.OfRandom(Scram.MemberUser, secrets.Derive($"member {state.Definition.Id}"));
+    public Scram Credential => Scram.OfRandom(Scram.MemberUser, Authority.Derive($"member {Definition.Id}"));
+
+    /// <summary>That of the current master key.</summary>
+    public ClusterAuthority Authority => _authorities[0];
+
+    /// <summary>During a rotation, nodes trust the CAs of all their master keys.</summary>
+    public IReadOnlyList<ClusterAuthority> Authorities => _authorities;
 
     public IEnumerable<string> Peers
         => Definition.Members.Where(member => member.Node != Node).Select(member => member.Location.Host);
@@ -63,12 +70,23 @@ internal sealed class LocalMember(
         try
         {
             MemberState now = _state;
-            directories.Update(now, GeneratedClusterFile.TextOf(now, _secrets));
+            directories.Update(now, GeneratedClusterFile.TextOf(now, Authority));
         }
         finally
         {
             _saving.Exit();
         }
+    }
+
+    /// <summary>True if they have changed. Key files that lack the current key change nothing.</summary>
+    public bool ReloadAuthorities()
+    {
+        ClusterAuthority[] found = ClusterAuthority.AllOf(_state, _secrets, MemberKeys.Read(keyFiles));
+        if (found is not [var current, ..] || current.KeyId != _state.MasterKey
+            || found.Select(one => one.KeyId).SequenceEqual(_authorities.Select(one => one.KeyId)))
+            return false;
+        _authorities = found;
+        return true;
     }
 
     /// <summary>Encrypts the secrets again if the root key or the master keys have changed.</summary>

@@ -17,9 +17,9 @@ internal static class MemberKeys
         return key.Id;
     });
 
-    /// <summary>Reads the state and the secrets of a member, which may be running.</summary>
+    /// <summary>Reads the state and the authority of a member, which may be running.</summary>
     /// <exception cref="StartupException">The directories are not those of a member, or the master key is missing.</exception>
-    public static (MemberState State, ClusterSecrets Secrets) Open(
+    public static (MemberState State, ClusterAuthority Authority) Open(
         IReadOnlyList<string> directories, IEnumerable<string> keyFiles)
     {
         foreach (string directory in directories)
@@ -29,8 +29,9 @@ internal static class MemberKeys
             + "restart it with --advertise and the address at which they reach it", ExitCode.Usage);
         byte[] keys = Read(
             directories.Select(MemberDirectories.OwnOf).Select(own => new StoreKeys(own).MasterFile).Concat(keyFiles));
-        return (state, ClusterSecrets.Decrypt(state.Secrets, keys) ?? throw new StartupException(
-            $"the master key of {directories[0]} is missing or wrong; specify it with --encryption-key-file"));
+        ClusterSecrets secrets = ClusterSecrets.Decrypt(state.Secrets, keys) ?? throw new StartupException(
+            $"the master key of {directories[0]} is missing or wrong; specify it with --encryption-key-file");
+        return (state, ClusterAuthority.AllOf(state, secrets, keys)[0]);
     }
 
     /// <summary>Stores the keys that the cluster has sent, unless this host already has them.</summary>

@@ -14,6 +14,9 @@ internal sealed record MemberState(uint Node, ClusterDefinition Definition)
     /// <summary>The encrypted <see cref="ClusterSecrets"/>.</summary>
     public IReadOnlyList<byte[]> Secrets { get; init; } = [];
 
+    /// <summary>The ID of the master key that the cluster last used.</summary>
+    public string? MasterKey { get; init; }
+
     /// <summary>True until the node has added its replica and its disks to the cluster.</summary>
     public bool IsJoining { get; init; }
 

@@ -31,19 +31,19 @@ internal sealed partial class MemberUpkeep(
         new("watch of the other hosts", JobEffects.None, _pause, WatchAsync),
         new("renewal of the node certificate", JobEffects.None, _pause, _ =>
         {
-            Renew(node.Trust, member.Secrets, time);
+            if (member.ReloadAuthorities() || IsDue(node.Trust, time))
+                node.Trust.Renew(ClusterAuthority.Issue(member.Node, member.Authorities, time));
             return Task.CompletedTask;
         }),
     ];
 
     private bool Leads => node.Node.Replica?.Role == RaftRole.Leader;
 
-    /// <summary>Replaces a certificate that is a month old, or that a wrong clock has dated ahead.</summary>
-    public static void Renew(ClusterTrust trust, ClusterSecrets secrets, TimeProvider time)
+    /// <summary>True for a certificate that is a month old, or that a wrong clock has dated ahead.</summary>
+    public static bool IsDue(ClusterTrust trust, TimeProvider time)
     {
         TimeSpan age = time.GetUtcNow() - new DateTimeOffset(trust.Certificate.NotBefore);
-        if (age < TimeSpan.Zero || age > RenewAfter)
-            trust.Renew(secrets.Issue(trust.Node, time).Trust);
+        return age < TimeSpan.Zero || age > RenewAfter;
     }
 
     public static string SaveKeyAdvice(IEnumerable<string> keyFiles)
@@ -81,6 +81,7 @@ internal sealed partial class MemberUpkeep(
             return;
         member.Change(state => state with
         {
+            MasterKey = MasterKey.NameOf(node.Node.Masters.Keys.Current.Id),
             WorkingSettings = run.Settings,
             ConfirmedHome = state.IsJoining ? state.ConfirmedHome ?? run.Location.Home : run.Location.Home,
         });

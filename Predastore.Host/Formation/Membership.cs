@@ -16,11 +16,13 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
 
     public bool IsFormed => member.Definition.Members.Count == 1 || (!_admissions.IsForming && Store.IsAvailable);
 
+    public ClusterAuthority Authority => member.Authority;
+
     private DefinitionStore Store => new(_node!.Node.Store, member);
 
-    public byte[] ExportClusterFile() => GeneratedClusterFile.TextOf(member.State, member.Secrets);
+    public byte[] ExportClusterFile() => GeneratedClusterFile.TextOf(member.State, member.Authority);
 
-    public ClusterTrust IssueCertificate() => member.Secrets.Issue(member.Node, time).Trust;
+    public ClusterTrust IssueCertificate() => ClusterAuthority.Issue(member.Node, member.Authorities, time);
 
     public IReadOnlyList<Job> Attach(MemberNode node)
     {
@@ -59,7 +61,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
     public async Task<SettingsDocument> SetSettingsAsync(SettingsChange change, CancellationToken cancel)
     {
         ClusterDefinition changed = await Store.ChangeAsync(
-            known => known with { Settings = known.Settings.Apply(change, member.Secrets, known.Region) }, cancel);
+            known => known with { Settings = known.Settings.Apply(change, member.Authority, known.Region) }, cancel);
         await member.GossipAsync([], cancel);
         return DocumentOf(changed);
     }
@@ -78,7 +80,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
     {
         Scram.MemberUser => (member.Credential, ""),
         Scram.RootUser when !_admissions.IsForming => (null, Admissions.Formed),
-        _ when JoinToken.OfId(user, member.Secrets, member.Definition.Id) is { } token => (token.Credential(), ""),
+        _ when JoinToken.OfId(user, member.Authority, member.Definition.Id) is { } token => (token.Credential(), ""),
         _ => flags.CredentialOf(user),
     };
 

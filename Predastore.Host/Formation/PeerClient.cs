@@ -73,7 +73,7 @@ internal sealed class PeerClient(Scram credential, string? pin = null)
         if (first.Error is not null)
             return new PeerResponse(first.Error, isMember);
         if (pin is not null && (first.Authority is null || !IsPinned(first.Authority, certificate)))
-            return new PeerResponse("it does not belong to the cluster that issued this token; check --join", IsFinal: true);
+            return new PeerResponse("this token is from another cluster, or from before a master key rotation", IsFinal: true);
         string nonces = Scram.Attribute(first.Scram, 'r');
         if (!nonces.StartsWith(nonce, StringComparison.Ordinal))
             throw new AuthenticationException("the nonce is not ours");

@@ -11,6 +11,9 @@ namespace Predastore.Host.Formation;
 /// <summary>Responds on the membership port.</summary>
 internal interface IPeerService
 {
+    /// <summary>Null on a host that is not a member yet.</summary>
+    ClusterAuthority? Authority { get; }
+
     /// <summary>The credential of a SCRAM user, or why this host has none.</summary>
     (Scram? Credential, string Refusal) CredentialOf(string user);
 
@@ -26,34 +29,27 @@ internal sealed class PeerListener : IAsyncDisposable
 
     private readonly Socket _socket;
     private readonly IPeerService _service;
-    private readonly ClusterTrust _trust;
-    private readonly string? _authority;
+    private readonly ClusterAuthority _temporary = ClusterAuthority.CreateRandom();
     private readonly CancellationTokenSource _stopping = new();
     private readonly List<Task> _connections = [];
     private readonly Task _accepting;
 
-    private PeerListener(Socket socket, IPeerService service, ClusterSecrets? secrets)
+    private PeerListener(Socket socket, IPeerService service)
     {
         (_socket, _service) = (socket, service);
-
-        // No node has the number 0, so this certificate opens no other port.
-        (_trust, string authority) = (secrets ?? ClusterSecrets.Create()).Issue(0, TimeProvider.System);
-        _authority = secrets is null ? null : authority;
         _accepting = TcpPorts.AcceptAsync(socket, Admit, TimeProvider.System, _stopping.Token);
     }
 
     /// <param name="bind">The address to listen on.</param>
     /// <param name="service">Responds to requests.</param>
-    /// <param name="secrets">Null on a host that is not a member yet.</param>
     /// <param name="cancel">Ends the name lookup.</param>
     /// <exception cref="StartupException">The port cannot be bound.</exception>
-    public static async Task<PeerListener> StartAsync(
-        string bind, IPeerService service, ClusterSecrets? secrets, CancellationToken cancel)
+    public static async Task<PeerListener> StartAsync(string bind, IPeerService service, CancellationToken cancel)
     {
         try
         {
             var endpoint = new IPEndPoint(await ListenAddress.ResolveAsync(bind, cancel), PeerFrames.Port);
-            return new PeerListener(TcpPorts.Listen(endpoint), service, secrets);
+            return new PeerListener(TcpPorts.Listen(endpoint), service);
         }
         catch (SocketException error)
         {
@@ -70,7 +66,6 @@ internal sealed class PeerListener : IAsyncDisposable
         await _accepting;
         await Task.WhenAll(_connections).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopping.Dispose();
-        _trust.Dispose();
     }
 
     private bool Admit(Socket accepted)
@@ -89,15 +84,16 @@ internal sealed class PeerListener : IAsyncDisposable
         try
         {
             await using var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+            ClusterAuthority? authority = _service.Authority;
             var options = new SslServerAuthenticationOptions
             {
-                ServerCertificateContext = _trust.CertificateContext,
+                ServerCertificateContext = (authority ?? _temporary).Listener.Trust.CertificateContext,
                 EnabledSslProtocols = SslProtocols.Tls13,
                 ApplicationProtocols = [PeerFrames.Protocol],
                 AllowTlsResume = false,
             };
             await tls.AuthenticateAsServerAsync(options, limit.Token);
-            if (await AuthenticateAsync(tls, limit.Token) is not { } user)
+            if (await AuthenticateAsync(tls, authority?.Listener.Pem, limit.Token) is not { } user)
                 return;
             PeerRequest request = await PeerFrames.ReadAsync(tls, FormationJson.Default.PeerRequest, limit.Token);
             PeerResponse response = await _service.RespondAsync(user, request, limit.Token);
@@ -109,19 +105,20 @@ internal sealed class PeerListener : IAsyncDisposable
         }
     }
 
-    private async Task<string?> AuthenticateAsync(SslStream tls, CancellationToken cancel)
+    private async Task<string?> AuthenticateAsync(SslStream tls, string? authority, CancellationToken cancel)
     {
         string first = await ReadAsync();
         (Scram? credential, string refusal) = _service.CredentialOf(Scram.Attribute(first, 'n'));
         if (credential is null)
         {
-            await WriteAsync(new Handshake(Authority: _authority, Error: refusal));
+            await WriteAsync(new Handshake(Authority: authority, Error: refusal));
             return null;
         }
 
         string nonce = Scram.Attribute(first, 'r'), nonces = nonce + PeerFrames.NewNonce();
-        await WriteAsync(new Handshake(credential.ServerFirst(nonces), _authority));
-        (string expected, string own) = credential.Finals(nonce, nonces, Scram.BindingOf(_trust.Certificate.RawData));
+        await WriteAsync(new Handshake(credential.ServerFirst(nonces), authority));
+        byte[] binding = Scram.BindingOf(tls.LocalCertificate!.GetRawCertData());
+        (string expected, string own) = credential.Finals(nonce, nonces, binding);
         bool isProved = Scram.AreEqual(await ReadAsync(), expected);
         if (!isProved)
             await Task.Delay(GuessDelay, cancel);

@@ -35,8 +35,8 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
     public static SharedSettings OfFile(string? path)
         => new(path is null ? "" : ClusterFile.ReadText(path), Path.GetFullPath(path ?? "settings.toml"), "");
 
-    public static string ProofOf(SettingsChange change, ClusterSecrets secrets)
-        => secrets.Derive($"settings {change.IfRevision} {change.Path?.Length} {change.Path} {change.Toml}");
+    public static string ProofOf(SettingsChange change, ClusterAuthority authority)
+        => authority.Derive($"settings {change.IfRevision} {change.Path?.Length} {change.Path} {change.Toml}");
 
     /// <summary>A cluster file with these settings, and without members.</summary>
     /// <exception cref="ClusterFileException">The text is wrong.</exception>
@@ -44,13 +44,13 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
         => ClusterFileParser.AddSettings(StoreNote.For(1, region).ToCluster(Source, ["disk"]), Toml, Source);
 
     /// <exception cref="AdminException">The change is wrong, or lacks its proof.</exception>
-    public SharedSettings Apply(SettingsChange change, ClusterSecrets secrets, string region)
+    public SharedSettings Apply(SettingsChange change, ClusterAuthority authority, string region)
     {
         if (Encoding.UTF8.GetByteCount(change.Toml) > BytesMax)
             throw new AdminException(AdminFault.Invalid, $"The settings may have at most {BytesMax >> 10} KiB.");
         if (change.IfRevision is not null && change.IfRevision != Revision)
             throw new AdminException(AdminFault.Refused, "The settings have just been changed. Check them, and try again.");
-        if (change.Proof is not null && (change.IfRevision is null || !Scram.AreEqual(change.Proof, ProofOf(change, secrets))))
+        if (change.Proof is not null && (change.IfRevision is null || !Scram.AreEqual(change.Proof, ProofOf(change, authority))))
             throw new AdminException(AdminFault.Refused, "The directory of --data-dir belongs to another cluster.");
         SharedSettings next = this with { Toml = change.Toml, Source = change.Proof is null ? Source : change.Path ?? Source };
         try

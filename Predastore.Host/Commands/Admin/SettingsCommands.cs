@@ -41,9 +41,9 @@ internal static class SettingsCommands
                 var change = new SettingsChange(read.Toml, Path: read.Source);
                 if (result.GetValue(data) is not { } directory)
                     return change;
-                (MemberState state, ClusterSecrets secrets) = TokenCommand.Open([directory], result.GetValue(keys), context);
+                (MemberState state, ClusterAuthority authority) = TokenCommand.Open([directory], result.GetValue(keys), context);
                 change = change with { IfRevision = state.Definition.Settings.Revision };
-                return change with { Proof = SharedSettings.ProofOf(change, secrets) };
+                return change with { Proof = SharedSettings.ProofOf(change, authority) };
             },
             Show = (console, _) => console.WriteLine(
                 "The settings are stored. The nodes restart one at a time, and 's3d status' warns until all have applied them."),

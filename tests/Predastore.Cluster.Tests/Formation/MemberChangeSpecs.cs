@@ -21,6 +21,7 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
         load.Use(_hosts.Client(1));
         await load.DuringAsync(() => load.AckedAsync(20));
 
+        string outdated = await TokenAsync();
         await RotateMasterKeyAsync(1, 2, 3);
         await _hosts[2].KillAsync();
         Directory.Delete(Path.Combine(_hosts.Data(2), "d1"), recursive: true);
@@ -28,8 +29,9 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
         await _hosts.ReadyAsync(2);
         await _hosts.SettledAsync(2, nodes: 3);
 
-        string token = await _hosts.RunAsync(["token", Path.Combine(_hosts.Data(2), "d1"), .. KeyOf(2)]);
-        _hosts.Start(4, [_hosts.Data(4), "--join", _hosts.Address(2), "--token", token, .. KeyOf(4)], variables: []);
+        string[] join = [_hosts.Data(4), "--join", _hosts.Address(1), "--token"];
+        await _hosts.RefusedAsync(4, [.. join, outdated], "before a master key rotation");
+        _hosts.Start(4, [.. join, await TokenAsync(), .. KeyOf(4)], variables: []);
         await _hosts.SettledAsync(4, nodes: 4);
         await RepeatAsync("node", "remove", "--node", "3", "--allow-reduced-redundancy", "--timeout", "20");
         await _hosts[3].WaitForExitAsync();
@@ -52,6 +54,8 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
     public void Dispose() => _hosts.Dispose();
 
     private string[] KeyOf(int host) => ["--encryption-key-file", _hosts.PathOf($"{host}.key")];
+
+    private Task<string> TokenAsync() => _hosts.RunAsync(["token", Path.Combine(_hosts.Data(2), "d2"), .. KeyOf(2)]);
 
     private Task RepeatAsync(params string[] words) => Poll.UntilAsync(
         async () =>

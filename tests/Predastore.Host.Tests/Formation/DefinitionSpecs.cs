@@ -11,7 +11,7 @@ public sealed class DefinitionSpecs
     private static readonly DateTimeOffset Now = DateTimeOffset.FromUnixTimeSeconds(1_800_000_000);
 
     private readonly ClusterDefinition _three = Cluster("a", "b", "c");
-    private readonly JoinToken _token = JoinToken.Issue(ClusterSecrets.Create(), "id", Now.AddHours(1));
+    private readonly JoinToken _token = JoinToken.Issue(ClusterAuthority.CreateRandom(), "id", Now.AddHours(1));
 
     [Fact]
     public void Token_should_admit_one_host_until_it_expires_and_let_only_that_host_repeat()

@@ -65,7 +65,7 @@ public sealed class MemberDirectorySpecs : IDisposable
 
     private ClusterFile FileWith(string editedHosts)
     {
-        string text = Encoding.UTF8.GetString(GeneratedClusterFile.TextOf(_state, ClusterSecrets.Create()));
+        string text = Encoding.UTF8.GetString(GeneratedClusterFile.TextOf(_state, ClusterAuthority.CreateRandom()));
         string path = Path.Combine(_folder.Path, "cluster.toml");
         File.WriteAllText(path, text.Replace($"host = \"{editedHosts}", "host = \"new"));
         return ClusterFile.Load(path);

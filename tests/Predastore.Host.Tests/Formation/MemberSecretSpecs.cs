@@ -13,7 +13,8 @@ public sealed class MemberSecretSpecs
 {
     private static readonly byte[] First = [.. Enumerable.Repeat((byte)1, 32)], Second = [.. Enumerable.Repeat((byte)2, 32)];
 
-    private readonly ClusterSecrets _secrets = ClusterSecrets.Create() with { Root = new RootKey("root", "root-password", "") };
+    private readonly ClusterSecrets _secrets = new([7], new RootKey("root", "root-password", ""));
+    private readonly ClusterAuthority _authority = new([7], First);
 
     [Fact]
     public void Scram_should_match_the_example_of_rfc_7677()
@@ -31,22 +32,38 @@ public sealed class MemberSecretSpecs
     public void Node_certificate_should_be_renewed_beyond_the_life_of_the_first_ca_certificate()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
-        using ClusterTrust own = _secrets.Issue(1, time).Trust;
+        using ClusterTrust own = ClusterAuthority.Issue(1, [_authority], time);
         time.Advance(TimeSpan.FromDays(4000));
-        using ClusterTrust peer = _secrets.Issue(2, time).Trust;
+        using ClusterTrust peer = ClusterAuthority.Issue(2, [new([7], First)], time);
         Assert.False(peer.TryValidatePeer(own.Certificate, 1, out _, out _));
 
         time.Advance(TimeSpan.FromDays(10));
-        MemberUpkeep.Renew(own, _secrets, time);
+        Assert.Equal((true, false), (MemberUpkeep.IsDue(own, time), MemberUpkeep.IsDue(peer, time)));
+        own.Renew(ClusterAuthority.Issue(1, [_authority], time));
         Assert.True(peer.TryValidatePeer(own.Certificate, 1, out _, out string reason), reason);
         Assert.True(own.TryValidatePeer(peer.Certificate, 2, out _, out reason), reason);
+    }
+
+    [Fact]
+    public void Certificate_of_an_old_master_key_should_work_only_until_that_key_is_removed()
+    {
+        var state = new MemberState(1, TestMembers.Cluster("a")) { MasterKey = new ClusterAuthority([], Second).KeyId };
+        using ClusterTrust old = TrustOf(First), rotating = TrustOf([.. First, .. Second]), done = TrustOf(Second);
+
+        Assert.Equal((true, true, false), (Accepts(rotating, old), Accepts(done, rotating), Accepts(done, old)));
+
+        ClusterTrust TrustOf(byte[] keys)
+            => ClusterAuthority.Issue(1, ClusterAuthority.AllOf(state, _secrets, keys), TimeProvider.System);
+
+        static bool Accepts(ClusterTrust own, ClusterTrust peer) => own.TryValidatePeer(peer.Certificate, 1, out _, out _);
     }
 
     /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden member file.</summary>
     [Fact]
     public void Member_file_of_level_4_should_open_with_either_master_key_and_no_other()
     {
-        ClusterDefinition three = TestMembers.Cluster("a", "b", "c") with { SpentTokens = [new("t", "e")], SavedKeys = ["k"] };
+        ClusterDefinition three =
+            TestMembers.Cluster("a", "b", "c") with { SpentTokens = [new("t", "e")], Id = _authority.Pin() };
         byte[] fresh = new MemberState(2, three) { Secrets = _secrets.Encrypt([.. First, .. Second]) }.Encode();
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             File.WriteAllBytes(Path.Combine(folder, "member-level-4"), fresh);
@@ -58,6 +75,7 @@ public sealed class MemberSecretSpecs
             MemberState state = MemberState.TryDecode(file)!;
             Assert.Equal(("b", "t"), (state.Definition.Find(state.Node)!.Location.Host, state.Definition.SpentTokens[0].Id));
             Assert.All([First, Second], key => Assert.Equal(_secrets.Root, ClusterSecrets.Decrypt(state.Secrets, key)?.Root));
+            Assert.Equal(state.Definition.Id, _authority.Pin());
             Assert.Null(ClusterSecrets.Decrypt(state.Secrets, new byte[32]));
             Assert.DoesNotContain("root-password", Encoding.Latin1.GetString([.. file, .. state.Secrets[0]]));
         });
@@ -74,14 +92,14 @@ public sealed class MemberSecretSpecs
     {
         var settings = new SharedSettings("", "/etc/settings.toml", "first");
         var change = new SettingsChange(toml, "first");
-        SettingsChange proved = change with { Proof = SharedSettings.ProofOf(change, _secrets) };
+        SettingsChange proved = change with { Proof = SharedSettings.ProofOf(change, _authority) };
 
-        SharedSettings changed = settings.Apply(proved, _secrets, "us-east-1");
+        SharedSettings changed = settings.Apply(proved, _authority, "us-east-1");
         Assert.Contains("--data-dir DIR", Refusal(settings, change));
         Assert.Contains("another cluster", Refusal(settings, proved with { Path = "/data/x" }));
         Assert.Contains("just been changed", Refusal(changed, proved));
         var harmless = new SettingsChange($"{toml}\n[metrics]\nbuckets = 5", Path: "/data/x");
-        Assert.Equal(settings.Source, changed.Apply(harmless, _secrets, "us-east-1").Source);
+        Assert.Equal(settings.Source, changed.Apply(harmless, _authority, "us-east-1").Source);
     }
 
     [Theory]
@@ -94,5 +112,5 @@ public sealed class MemberSecretSpecs
     }
 
     private string Refusal(SharedSettings settings, SettingsChange change)
-        => Assert.Throws<AdminException>(() => settings.Apply(change, _secrets, "us-east-1")).Message;
+        => Assert.Throws<AdminException>(() => settings.Apply(change, _authority, "us-east-1")).Message;
 }

@@ -9,20 +9,20 @@ namespace Predastore.Host.Tests.Formation;
 /// <summary>Only a host with the right credential, and with a direct TLS connection, gets a request through.</summary>
 public sealed class PeerChannelSpecs : IPeerService
 {
-    private readonly ClusterSecrets _secrets = ClusterSecrets.Create();
+    private readonly ClusterAuthority _authority = ClusterAuthority.CreateRandom();
     private readonly string _prefix = $"127.9.{Random.Shared.Next(256)}.";
     private readonly JoinToken _token;
     private int _requests;
 
-    public PeerChannelSpecs() => _token = JoinToken.Issue(_secrets, "id", DateTimeOffset.UtcNow);
+    public PeerChannelSpecs() => _token = JoinToken.Issue(_authority, "id", DateTimeOffset.UtcNow);
 
     [Fact]
     public async Task Token_should_work_only_with_its_own_expiry_secret_and_ca()
     {
-        await using PeerListener listener = await PeerListener.StartAsync(_prefix + 1, this, _secrets, default);
+        await using PeerListener listener = await PeerListener.StartAsync(_prefix + 1, this, default);
 
         Assert.Contains("did not issue", await AskAsync(_token with { Id = _token.Id.Replace("s3d1-", "s3d1-1") }));
-        Assert.Contains("does not belong", await AskAsync(_token with { Pin = ClusterSecrets.Create().Pin() }));
+        Assert.Contains("another cluster", await AskAsync(_token with { Pin = ClusterAuthority.CreateRandom().Pin() }));
         Assert.Equal(0, _requests);
         Assert.Equal("served", await AskAsync(_token));
 
@@ -34,9 +34,9 @@ public sealed class PeerChannelSpecs : IPeerService
     public async Task Proxy_that_terminates_tls_should_get_no_request_through()
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        await using PeerListener listener = await PeerListener.StartAsync(_prefix + 1, this, _secrets, limit.Token);
+        await using PeerListener listener = await PeerListener.StartAsync(_prefix + 1, this, limit.Token);
         using Socket proxy = TcpPorts.Listen(new IPEndPoint(IPAddress.Parse(_prefix + 2), PeerFrames.Port));
-        using ClusterTrust other = ClusterSecrets.Create().Issue(0, TimeProvider.System).Trust;
+        using ClusterTrust other = ClusterAuthority.CreateRandom().Listener.Trust;
         Task<PeerResponse> asked = new PeerClient(_token.Credential()).AskAsync(_prefix + 2, new(), limit.Token);
 
         await using var front = new SslStream(new NetworkStream(await proxy.AcceptAsync(limit.Token), ownsSocket: true));
@@ -51,8 +51,10 @@ public sealed class PeerChannelSpecs : IPeerService
         Assert.Equal(0, _requests);
     }
 
+    ClusterAuthority IPeerService.Authority => _authority;
+
     (Scram? Credential, string Refusal) IPeerService.CredentialOf(string user)
-        => (JoinToken.OfId(user, _secrets, "id")?.Credential(), "no token");
+        => (JoinToken.OfId(user, _authority, "id")?.Credential(), "no token");
 
     Task<PeerResponse> IPeerService.RespondAsync(string user, PeerRequest request, CancellationToken cancel)
     {
