@@ -59,7 +59,9 @@ public sealed class UsageSpecs
         UsagePage page;
         while ((page = store.Answer(new Query { ListUsage = new ListUsage() }).Usage).Counting)
             Assert.Equal(ResultCode.ResultOk, Execute(store, Step(5)).Code);
-        Assert.NotEmpty(page.Accounts);
+        BucketRow[] buckets = [.. store.Answer(new Query { ListBuckets = new ListBuckets { Limit = 1000 } }).Buckets];
+        Assert.Equal(buckets.Select(bucket => bucket.Name), page.Buckets.Select(row => row.Bucket));
+        Assert.Empty(buckets.Select(bucket => bucket.Owner).Except(page.Accounts.Select(row => row.Account)));
         Assert.All(page.Buckets, row => Assert.Equal(Listed(store, [row]), row.Used));
         Assert.All(page.Accounts, row => Assert.Equal(Listed(store, [.. page.Buckets.Where(bucket => bucket.Account == row.Account)]), row.Used));
     }
