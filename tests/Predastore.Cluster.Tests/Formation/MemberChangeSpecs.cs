@@ -51,6 +51,29 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
         Assert.Empty(Directory.GetFiles(_hosts.Data(1), "master.key*", SearchOption.AllDirectories));
     }
 
+    [Fact]
+    public async Task Two_hosts_that_join_at_once_should_make_five_voters()
+    {
+        _hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
+        Array.ForEach([1, 2, 3], host => _hosts.Start(host, _hosts.Line(1, 2, 3)));
+        await _hosts.ReadyAsync(1, 2, 3);
+        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+        load.Use(_hosts.Client(1));
+        await load.DuringAsync(() => load.AckedAsync(20));
+
+        Array.ForEach([4, 5], host => _hosts.Start(host, _hosts.Line(1, 2, 3, 4, 5)));
+        await _hosts.ReadyAsync(4, 5);
+        await _hosts.SettledAsync(5, nodes: 5);
+        await _hosts[1].KillAsync();
+        load.Use(_hosts.Client(4), _hosts.Client(5));
+        await load.DuringAsync(() => load.AckedAsync(5));
+        await load.CheckAsync("without the first host");
+
+        // Only with the new hosts as voters is there still a quorum.
+        await _hosts[2].KillAsync();
+        await _hosts.RunAsync("bucket", "create", "later", "--endpoint", _hosts.Url(5));
+    }
+
     public void Dispose() => _hosts.Dispose();
 
     private string[] KeyOf(int host) => ["--encryption-key-file", _hosts.PathOf($"{host}.key")];

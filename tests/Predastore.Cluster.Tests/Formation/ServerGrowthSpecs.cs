@@ -1,5 +1,7 @@
+using Amazon.S3;
 using Predastore.Cluster.Tests.Growing;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Migration;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Formation;
@@ -93,6 +95,39 @@ public sealed class ServerGrowthSpecs : IDisposable
         await _load.CheckAsync("restored");
         Assert.DoesNotContain(_hosts.Address(5), File.ReadAllText(_hosts.Own(2, "cluster.toml")));
         await _hosts.SettledAsync(1, nodes: 2);
+    }
+
+    [SkippableFact]
+    public async Task Server_should_admit_a_host_only_after_its_import_of_a_MinIO_volume()
+    {
+        string volume = _hosts.PathOf("volume"), text = new('x', 1 << 20);
+        using (OtherStore minio = await OtherStore.MinioAsync(volume, kms: false))
+        {
+            using AmazonS3Client old = minio.Client();
+            await old.PutBucketAsync("files");
+            await old.WriteAsync("files", "large", text);
+        }
+
+        // The import cannot finish while this file is missing.
+        string part = Directory.GetFiles(Path.Join(volume, "files"), "part.1", SearchOption.AllDirectories).Single();
+        File.Move(part, _hosts.PathOf("part"));
+        string[] line = [_hosts.Data(1), "--import-minio", volume];
+        _hosts.Start(1, line);
+        await _hosts.ReadyAsync(1);
+        await _hosts[1].TerminateAsync();
+        _hosts.Start(1, [.. line, "--advertise", _hosts.Address(1)]);
+        await _hosts.ReadyAsync(1);
+        string[] join = [_hosts.Data(2), "--join", _hosts.Url(1), "--token", await _hosts.RunAsync("token", _hosts.Data(1))];
+        await _hosts.RefusedAsync(2, join, "still importing");
+
+        File.Move(_hosts.PathOf("part"), part);
+        await _hosts.AdminAsync(1, "migrate", "finish", "--remote", "minio-volume");
+        await _hosts.PrintsAsync(1, "is complete");
+        Directory.Delete(volume, recursive: true);
+        _hosts.Start(2, join);
+        await _hosts.ReadyAsync(2);
+        using AmazonS3Client s3 = _hosts.Client(2);
+        Assert.Equal(text, await s3.TextAsync("files", "large"));
     }
 
     public void Dispose()

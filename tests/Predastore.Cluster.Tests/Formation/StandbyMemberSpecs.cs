@@ -1,0 +1,63 @@
+using System.Text.RegularExpressions;
+using Predastore.Cluster.Tests.Growing;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Formation;
+
+/// <summary>Two sites without cluster files.</summary>
+public sealed class StandbyMemberSpecs(ITestOutputHelper output) : IDisposable
+{
+    private const int Primary = 1, Standby = 2;
+
+    private readonly ServerHosts _hosts = new();
+
+    [Fact]
+    public async Task Standby_should_grow_keep_its_own_settings_and_take_over()
+    {
+        _hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
+        foreach (int host in new[] { Primary, Standby })
+        {
+            _hosts.Start(host, [_hosts.Data(host)]);
+            await _hosts.ReadyAsync(host);
+            await _hosts[host].TerminateAsync();
+            _hosts.Start(host, [_hosts.Data(host), "--advertise", _hosts.Address(host)]);
+        }
+
+        await _hosts.ReadyAsync(Primary, Standby);
+        await JoinSitesAsync();
+        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+        load.Use(_hosts.Client(Primary));
+        await load.DuringAsync(async () =>
+        {
+            await load.AckedAsync(20);
+            Array.ForEach([3, 4], host => _hosts.Start(host, [_hosts.Data(host), "--join", _hosts.Address(Standby)]));
+            await _hosts.ReadyAsync(3, 4);
+        });
+
+        string settings = _hosts.PathOf("settings.toml");
+        File.WriteAllText(settings, $"[backup]\nrepository = \"{_hosts.PathOf("backups")}\"\nevery = \"6h\"\n");
+        await _hosts.AdminAsync(3, "settings", "set", "--file", settings, "--data-dir", _hosts.Data(3));
+        await _hosts.SettledAsync(3, nodes: 3);
+        await _hosts.AdminAsync(Primary, "site", "switchover", "--force");
+        await _hosts.SettledAsync(Primary, nodes: 1);
+        Assert.DoesNotContain("6h", await _hosts.AdminAsync(Primary, "settings", "show"));
+        Assert.Contains("6h", await _hosts.AdminAsync(4, "settings", "show"));
+
+        await Task.WhenAll(_hosts[Primary].KillAsync(), _hosts[Standby].KillAsync());
+        load.Use(_hosts.Client(3), _hosts.Client(4));
+        await load.DuringAsync(() => load.AckedAsync(5));
+        await load.CheckAsync("on the hosts that joined the standby");
+    }
+
+    public void Dispose() => _hosts.Dispose();
+
+    private async Task JoinSitesAsync()
+    {
+        string key = await _hosts.AdminAsync(Standby, "remote", "accept", "--name", "main", "--site");
+        File.WriteAllText(_hosts.PathOf("secret"), Regex.Match(key, @"Secret: (\S+)").Groups[1].Value);
+        await _hosts.AdminAsync(
+            Primary, "remote", "set", "--name", "dr", "--address", _hosts.Url(Standby), "--plain-http",
+            "--key-id", Regex.Match(key, @"LINK-\w+").Value, "--secret-file", _hosts.PathOf("secret"));
+        await _hosts.AdminAsync(Primary, "site", "join", "--remote", "dr", "--address", _hosts.Url(Primary), "--plain-http");
+    }
+}
