@@ -7,6 +7,7 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Nodes;
 using Predastore.Http.Admin.Replicas;
 using Predastore.Http.Admin.Storages;
+using Predastore.Http.Migration.Volume;
 using StorageEntry = Predastore.Http.Admin.Storages.StorageEntry;
 
 namespace Predastore.Host.Operate;
@@ -33,6 +34,12 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
 
     private async Task<NodeChange> AddAsync(NodeTarget target, CancellationToken cancel)
     {
+        if (await VolumeImport.IsUnfinishedAsync(node.Store, cancel))
+        {
+            throw new AdminException(AdminFault.Invalid, "This store is still importing a MinIO volume, which a cluster cannot "
+                + "do. First run it with 's3d server --import-minio' until the import has ended.");
+        }
+
         long started = TimeProvider.System.GetTimestamp();
         while (true)
         {

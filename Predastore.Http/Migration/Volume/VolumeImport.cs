@@ -49,7 +49,16 @@ public sealed partial class VolumeImport(VolumeImportOptions? options, ILogger l
 
     /// <summary>True while the store still depends on a volume that only one host can read.</summary>
     public static async Task<bool> IsUnfinishedAsync(IObjectStore store, CancellationToken cancel)
-        => await VolumeImportState.ReadAsync(store, cancel) is { Phase: not VolumeImportPhase.Ended };
+    {
+        VolumeImportState? state = await VolumeImportState.ReadAsync(store, cancel);
+        if (state is not { Phase: VolumeImportPhase.Copying })
+            return state is { Phase: VolumeImportPhase.Preparing };
+
+        // If the migrations of a lost volume were cancelled, no job has recorded the end.
+        return await new Query { ListMoves = new ListMoves() }.PagesAsync(next => store.QueryAsync(next, cancel))
+            .SelectMany(page => page.Moves.Moves)
+            .AnyAsync(one => one.Move.Remote == VolumeRemote.Name && RemoteMetadataRows.IsRunning(one), cancel);
+    }
 
     /// <summary>The source for the remote of a volume; null for any other remote.</summary>
     public IMigrationSource? SourceOf(RemoteRow remote, TimeProvider time) => !VolumeRemote.Is(remote) ? null : new VolumeSource(
@@ -105,6 +114,8 @@ public sealed partial class VolumeImport(VolumeImportOptions? options, ILogger l
         round.IsLast = true;
         if (state is not { Phase: VolumeImportPhase.Ended })
             Warn([$"The MinIO data in {Volume.Root} is not fully imported: restart with --import-minio {Volume.Root}."]);
+        else if (state.LastUsed != Volume.LastUsed)
+            Warn([$"MinIO has run on {Volume.Root} since the import, and this store lacks any changes made there: see {Guide}."]);
     }
 
     private async Task PrepareAsync(
@@ -154,9 +165,7 @@ public sealed partial class VolumeImport(VolumeImportOptions? options, ILogger l
     {
         try
         {
-            // The operator may have removed the volume as soon as the migrations were done.
-            if (MinioVolume.IsIn(Volume.Root))
-                state = state.After(await SurveyAsync(cancel));
+            state = state.After(await SurveyAsync(cancel));
         }
         catch (MinioVolumeException error)
         {

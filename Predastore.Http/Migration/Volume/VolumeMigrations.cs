@@ -47,6 +47,11 @@ internal sealed class VolumeMigrations(Gate gate, string account)
                 throw Refusal($"both this store and MinIO have a bucket {bucket.Name}", "delete that bucket");
         }
 
+        // MinIO's keys would get the permissions of the existing user, group or policy, and nobody watches this import.
+        if (!isResumed && (await ImportIdentitiesAsync(import, dryRun: true, cancel)).Find(
+            one => one is { Outcome: ImportOutcome.Differs } or { Outcome: ImportOutcome.Same, Kind: not "policy" }) is { } taken)
+            throw Refusal($"both this store and MinIO have a {taken.Kind} {taken.Name}", $"remove that {taken.Kind}");
+
         static MinioVolumeException Refusal(string problem, string remedy)
             => new($"{problem}; import into a new store, or first start without --import-minio and {remedy}");
     }
@@ -58,9 +63,7 @@ internal sealed class VolumeMigrations(Gate gate, string account)
         await _records.Rows.ChangeAsync(
             new Command { PutRemote = VolumeRemote.NewRow(gate.Masters) }, "SetRemote", $"remote {VolumeRemote.Name}", cancel);
         List<ImportResult> results = [.. import.Losses.Select(WithoutArchiveAdvice)];
-        var identities = new IdentityAdmin(gate, account);
-        foreach (ImportedItem[] items in import.Items.Where(item => item is not ImportedBucket).Chunk(ItemsAtOnce))
-            results.AddRange((await identities.ImportAsync(new ImportRequest { Items = items }, Caller, cancel)).Results);
+        results.AddRange(await ImportIdentitiesAsync(import, dryRun: false, cancel));
         foreach ((int index, ImportedBucket bucket) in import.Items.OfType<ImportedBucket>().Index())
         {
             if (await _records.BucketAsync(bucket.Name, cancel) is { Move.Phase: >= MigrationPhase.CutOver })
@@ -109,6 +112,15 @@ internal sealed class VolumeMigrations(Gate gate, string account)
             ? "Its owner is neither a user in the volume nor the root user of this server. Create a new key."
             : loss.Reason.Replace("the archive", "the volume", StringComparison.Ordinal),
     };
+
+    private async Task<List<ImportResult>> ImportIdentitiesAsync(MinioImport import, bool dryRun, CancellationToken cancel)
+    {
+        var identities = new IdentityAdmin(gate, account);
+        List<ImportResult> results = [];
+        foreach (ImportedItem[] items in import.Items.Where(item => item is not ImportedBucket).Chunk(ItemsAtOnce))
+            results.AddRange((await identities.ImportAsync(new() { Items = items, DryRun = dryRun }, Caller, cancel)).Results);
+        return results;
+    }
 
     private async Task<List<ImportResult>> CreateBucketAsync(ImportedBucket bucket, CancellationToken cancel)
     {

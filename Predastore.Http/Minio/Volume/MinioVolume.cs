@@ -52,9 +52,18 @@ public sealed class MinioVolume(string root)
     }
 
     /// <summary>The directories that MinIO may treat as buckets, sorted.</summary>
-    internal string[] BucketDirectories() => MinioVolumeException.Guard(root, () => Directory.EnumerateDirectories(root)
-        .Select(path => Path.GetFileName(path)).Where(name => char.IsAsciiLetterOrDigit(name[0]) && !StrayFiles.IsStray(name))
-        .Order(StringComparer.Ordinal).ToArray());
+    internal string[] BucketDirectories() => MinioVolumeException.Guard(root, () =>
+    {
+        FileInfo? broken = new DirectoryInfo(root).EnumerateFiles()
+            .FirstOrDefault(file => IsBucketName(file.Name) && file.ResolveLinkTarget(true) is { Exists: false });
+        return broken is null ? BucketsIn(root) : throw new MinioVolumeException(
+            $"{broken.FullName} is a symbolic link whose target is missing; mount the target, or remove the link");
+    });
+
+    /// <summary>The buckets for which MinIO has settings, but no directory.</summary>
+    internal string[] MissingBuckets() => MinioVolumeException.Guard<string[]>(root, () =>
+        SystemPath("buckets") is var settings && !Directory.Exists(settings) ? [] :
+        [.. BucketsIn(settings).Except(BucketsIn(root)).Where(name => Path.Exists(Path.Join(settings, name, ".metadata.bin")))]);
 
     /// <summary>The content of one of MinIO's own objects; null if it does not exist.</summary>
     internal byte[]? ReadSystemObject(string directory)
@@ -68,4 +77,12 @@ public sealed class MinioVolume(string root)
             content.Write(piece.Span);
         return content.ToArray();
     }
+
+    private static bool IsBucketName(string name) => char.IsAsciiLetterOrDigit(name[0]) && !StrayFiles.IsStray(name);
+
+    private static string[] BucketsIn(string directory) =>
+    [
+        .. Directory.EnumerateDirectories(directory).Select(path => Path.GetFileName(path)).Where(IsBucketName)
+            .Order(StringComparer.Ordinal),
+    ];
 }

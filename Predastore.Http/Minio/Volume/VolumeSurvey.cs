@@ -106,6 +106,8 @@ public sealed class VolumeSurvey
 
     private void AddOmissions(MinioImport import)
     {
+        foreach (string bucket in _volume.MissingBuckets())
+            import.Lose("directory", bucket, "MinIO has settings for this bucket, but its directory is missing");
         string uploads = _volume.SystemPath("multipart");
         if (KeyTree.Exists(uploads) && _volume.Tree.Keys(uploads).Count() is > 0 and int count)
             import.Lose("uploads", "in progress", $"Clients must repeat {Plural.Count(count, "unfinished multipart upload")}");

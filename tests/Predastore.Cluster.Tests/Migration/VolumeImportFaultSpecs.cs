@@ -1,0 +1,166 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Amazon.S3;
+using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Server;
+
+namespace Predastore.Cluster.Tests.Migration;
+
+/// <summary><c>s3d server --import-minio</c> with damaged or unsupported volumes, and with an operator's mistakes.</summary>
+public sealed class VolumeImportFaultSpecs : VolumeImportBench
+{
+    private const string Flag = "--import-minio";
+
+    // The damaged object keeps the import from finishing, so each step happens in its middle.
+    [SkippableFact]
+    public async Task Unfinished_import_should_serve_clients_and_report_what_is_wrong()
+    {
+        string large = string.Join(' ', Enumerable.Range(0, 400_000)), data = Server["data"];
+        string part = await WriteDamagedObjectAsync(large);
+        await Server.StartAsync(data, Flag, Volume);
+        using (AmazonS3Client s3 = Server.Client())
+        {
+            await s3.DeleteObjectAsync("files", "deleted");
+            await s3.WriteAsync("files", "new", "text");
+            using GetObjectResponse range = await s3.GetObjectAsync(
+                new GetObjectRequest { BucketName = "files", Key = "large", ByteRange = new(2_000_000, 2_199_999) });
+            using var reader = new StreamReader(range.ResponseStream);
+            Assert.Equal(large[2_000_000..2_200_000], await reader.ReadToEndAsync());
+        }
+
+        await RequireUnavailableAsync();
+        await Server.WaitForAsync("admin migrate report", "block 1 does not match its bitrot checksum");
+        Assert.Contains("still importing", await Server.TypeAsync("admin node add --node 2", exit: null));
+        Assert.Contains("incomplete", await Server.TypeAsync($"admin backup --out {Server["backup"]}"));
+        Assert.Contains(Flag, await Server.TypeAsync("admin migrate start --remote minio-volume", exit: null));
+        Assert.Contains(Flag, await Server.TypeAsync("admin remote set --name minio-volume --deletes", exit: null));
+        await Server.Process.KillAsync();
+
+        FlipBit(part, 100);
+        await Server.StartAsync(data);
+        await RequireUnavailableAsync();
+        await Server.TypeAsync("admin migrate finish --remote minio-volume");
+        await Server.WaitForAsync("admin migrate status --json", Flag);
+        await Server.Process.KillAsync();
+
+        JsonNode format = JsonNode.Parse(await File.ReadAllTextAsync(Path.Join(Volume, ".minio.sys/format.json")))!;
+        format["id"] = $"{Guid.NewGuid()}";
+        Directory.CreateDirectory(Server["other/.minio.sys"]);
+        await File.WriteAllTextAsync(Server["other/.minio.sys/format.json"], format.ToJsonString());
+        Assert.Contains("is not the volume", await FailedStartAsync(data, Flag, Server["other"]));
+
+        await WithMinioAsync((_, old) => old.WriteAsync("files", "late", "text"));
+        await Server.StartAsync(data, Flag, Volume);
+        await WaitForLogAsync("may be incomplete");
+        await Server.WaitForAsync("status --json", "has changed during its import");
+        Directory.Delete(Volume, recursive: true);
+        using AmazonS3Client after = Server.Client();
+        Assert.Equal(large, await after.TextAsync("files", "large"));
+        Assert.Equal(["large", "late", "new"], (await StoreComparison.ListAsync(after, "files")).Select(one => one.Key));
+    }
+
+    [SkippableFact]
+    public async Task Import_should_not_merge_permissions_or_overlook_a_bucket()
+    {
+        await WithMinioAsync((minio, _) => McAsync(minio, $"mc mb old/files old/gone; mc admin user add old ann {Secret}"));
+        string[] line = [Server["data"], Flag, Volume];
+        await Server.StartAsync(line[0]);
+        await Server.TypeAsync("admin user add ann --may-read payroll");
+        await Server.Process.KillAsync();
+        Assert.Contains("both this store and MinIO have a user ann", await FailedStartAsync(line));
+
+        line[0] = Server["new"];
+        Directory.Delete(Path.Join(Volume, "gone"));
+        FileSystemInfo link = File.CreateSymbolicLink(Path.Join(Volume, "gone"), Server["unmounted"]);
+        Assert.Contains("gone is a symbolic link", await FailedStartAsync(line));
+        link.Delete();
+        await Server.StartAsync(line);
+        await Server.WaitForAsync("admin migrate report", "gone");
+    }
+
+    [SkippableFact]
+    public async Task Import_should_not_be_complete_if_the_volume_was_removed_before_its_end()
+    {
+        string part = await WriteDamagedObjectAsync(new string('x', 1 << 20));
+        await Server.StartAsync(Server["data"], Flag, Volume);
+        Directory.Delete(Path.Join(Volume, ".minio.sys"), recursive: true);
+        FlipBit(part, 100);
+        await Server.TypeAsync("admin migrate finish --remote minio-volume", exit: null);
+
+        await WaitForLogAsync("may be incomplete", "is complete");
+        Assert.Contains("may be incomplete", Server.Process.Tail);
+    }
+
+    [SkippableFact]
+    public async Task Cancelled_import_should_not_keep_the_store_from_growing()
+    {
+        await WriteDamagedObjectAsync(new string('x', 1 << 20));
+        await Server.StartAsync(Server["data"], Flag, Volume);
+        await Server.Process.KillAsync();
+        await Server.StartAsync(Server["data"]);
+        await Server.TypeAsync("admin migrate cancel --remote minio-volume --force");
+
+        Assert.DoesNotContain("still importing", await Server.TypeAsync("admin node add --node 2", exit: null));
+    }
+
+    [SkippableFact]
+    public async Task Unsupported_volume_should_be_refused_before_anything_is_written()
+    {
+        using (OtherStore minio = await OtherStore.MinioAsync(Volume))
+        {
+            using AmazonS3Client old = minio.Client();
+            await McAsync(minio, $"mc mb old/files; mc admin user add old ann {Secret}");
+            await McAsync(minio, "mc admin config set old compression enable=on");
+            await old.WriteAsync("files", "packed.txt", new string('x', 100_000));
+            await old.WriteAsync(
+                "files", "secret", "x", put => put.ServerSideEncryptionMethod = ServerSideEncryptionMethod.AES256);
+            await old.WriteAsync("files", "damaged", "x");
+        }
+
+        await RequireRefusedAsync("users and policies .* are encrypted");
+        Directory.Delete(Path.Join(Volume, ".minio.sys/config"), recursive: true);
+        await RequireRefusedAsync("compressed .1 version, such as files/packed.txt. or encrypted .*files/secret");
+        Directory.Delete(Path.Join(Volume, "files/packed.txt"), recursive: true);
+        Directory.Delete(Path.Join(Volume, "files/secret"), recursive: true);
+        FlipBit(Path.Join(Volume, "files/damaged/xl.meta"), 100);
+        await RequireRefusedAsync("damaged/xl.meta .its checksum is wrong");
+
+        Directory.Delete(Volume, recursive: true);
+        (await OtherStore.MinioAsync(Server["drive{1...2}"])).Dispose();
+        Directory.Move(Server["drive1"], Volume);
+        await RequireRefusedAsync("one of several drives");
+
+        async Task RequireRefusedAsync(string pattern)
+        {
+            Assert.Matches($"{pattern}.*s3d admin migrate", await FailedStartAsync(Volume, Flag, Volume));
+            Assert.False(Path.Exists(Path.Join(Volume, "_predastore")));
+        }
+    }
+
+    private async Task<string> WriteDamagedObjectAsync(string large)
+    {
+        await WithMinioAsync(async (_, old) =>
+        {
+            await old.PutBucketAsync("files");
+            await Task.WhenAll(old.WriteAsync("files", "large", large), old.WriteAsync("files", "deleted", "text"));
+        });
+        string part = Directory.GetFiles(Path.Join(Volume, "files"), "part.1", SearchOption.AllDirectories).Single();
+        FlipBit(part, 100);
+        return part;
+    }
+
+    private static void FlipBit(string file, int offset)
+    {
+        byte[] bytes = File.ReadAllBytes(file);
+        bytes[offset] ^= 1;
+        File.WriteAllBytes(file, bytes);
+    }
+
+    private async Task RequireUnavailableAsync()
+    {
+        using AmazonS3Client s3 = Server.Client();
+        AmazonS3Exception error = await Assert.ThrowsAsync<AmazonS3Exception>(() => s3.TextAsync("files", "large"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, error.StatusCode);
+    }
+}
