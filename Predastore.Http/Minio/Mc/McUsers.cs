@@ -72,7 +72,13 @@ internal static class McUsers
         if (!wasDisabled && !user.Inactive
             && await call.FindAsync(IdentityType.IdentityKey, [user.Name]) is [{ Inactive: true } key]
             && key.Owner == user.Id)
+        {
+            // Only a revocation ends the sessions of a key.
+            if (key.SessionsFromMs != 0)
+                throw IamError.Invalid("The user is enabled, but their key was revoked: 's3d admin key enable' undoes that.");
             KeyActions.SetStatus(call, key, isInactive: false);
+        }
+
         call.RequireNothing($"user {user.Name}, {status}");
         return null;
     }

@@ -52,7 +52,7 @@ public sealed class DisabledUserSpecs(IamDoor iam) : IClassFixture<IamDoor>
     }
 
     [Fact]
-    public async Task Only_enabling_should_reactivate_the_key_with_the_name_of_the_user()
+    public async Task Enabling_a_user_should_never_reactivate_a_revoked_key()
     {
         (string user, _) = await iam.UserWithAsync(Statement("Allow", "*"));
         var key = new AccessKey(user, "the-secret", WireDoor.Main.Account);
@@ -63,9 +63,10 @@ public sealed class DisabledUserSpecs(IamDoor iam) : IClassFixture<IamDoor>
 
         await iam.Door.McAsync($"PUT set-user-status?accessKey={user}&status=enabled");
         await AssertAllAsync(Ended, key);
-        await iam.Door.McAsync($"PUT set-user-status?accessKey={user}&status=enabled");
+        RawAnswer repeated = await iam.Door.Mc($"PUT set-user-status?accessKey={user}&status=enabled").SendAsync();
 
-        await AssertAllAsync("200", key);
+        Assert.Contains("s3d admin key enable", repeated.Body, StringComparison.Ordinal);
+        await AssertAllAsync(Ended, key);
     }
 
     [Fact]

@@ -42,6 +42,8 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
         Assert.Equal("200", await S3Async("one-root-reader", "GET", $"/{bucket}/secret/a"));
         Assert.Equal("403 AccessDenied", await S3Async("one-root-reader", "PUT", $"/{bucket}/a"));
         Assert.Equal("403 InvalidAccessKeyId", await S3Async("one-bob", "GET", $"/{bucket}"));
+        await door.Door.McAsync("PUT set-user-status?accessKey=one-bob&status=enabled");
+        Assert.Equal("403 AccessDenied", await S3Async("one-bob", "GET", $"/{bucket}"));
         RawAnswer unsigned = await (door.Door.Call("GET", $"/{bucket}/a") with { Proof = Proof.None }).SendAsync();
         Assert.Equal(200, unsigned.Status);
     }
