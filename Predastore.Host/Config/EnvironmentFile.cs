@@ -17,6 +17,9 @@ internal sealed partial class EnvironmentFile(Func<string, string?> environment,
 
     public IEnumerable<string> Names => values.Keys;
 
+    /// <summary>True if the variable names a file that does not exist.</summary>
+    public bool IsMissing { get; private init; }
+
     /// <summary>Names what has no effect; null if everything has.</summary>
     public string? Warning { get; private init; }
 
@@ -28,7 +31,7 @@ internal sealed partial class EnvironmentFile(Func<string, string?> environment,
     {
         string path = Unquote(environment(Variable) ?? "");
         if (path is "" || (path is ImageDefault && !File.Exists(path)))
-            return new(environment, []);
+            return new(environment, []) { IsMissing = path is not "" };
         try
         {
             if (new FileInfo(path) is { Exists: true, Length: > BytesMax })
@@ -42,7 +45,11 @@ internal sealed partial class EnvironmentFile(Func<string, string?> environment,
         }
         catch (IOException error) when (error is FileNotFoundException or DirectoryNotFoundException)
         {
-            return new(environment, []) { Warning = $"{Variable}: {path} does not exist; mount the file, or unset the variable" };
+            return new(environment, [])
+            {
+                IsMissing = true,
+                Warning = $"{Variable}: {path} does not exist; mount the file, or unset the variable",
+            };
         }
         catch (TextFileException error)
         {

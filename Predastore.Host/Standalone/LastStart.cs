@@ -20,6 +20,8 @@ internal sealed class LastStart(string home)
 
     private const string Heading = "# The settings of the last start, for 's3d grow --server'. Every start rewrites this file.\n";
 
+    private const string FromEnvironmentFile = $"# Some came from {EnvironmentFile.Variable}.\n";
+
     // A truncated file would otherwise be valid TOML.
     private const string End = "\n# end\n";
 
@@ -57,6 +59,10 @@ internal sealed class LastStart(string home)
         }
     }
 
+    /// <summary>False if it is not known.</summary>
+    public bool UsedEnvironmentFile() => StoreFiles.Read(_path) is { } bytes
+        && Encoding.UTF8.GetString(bytes).StartsWith(Heading + FromEnvironmentFile, StringComparison.Ordinal);
+
     /// <summary>Adds what flags and variables have set to the tables of <c>--config</c>.</summary>
     public static void AddFlags(SettingTables tables, NodeOptions node, NodeFlags flags)
     {
@@ -85,12 +91,13 @@ internal sealed class LastStart(string home)
         });
     }
 
-    public void Write(SettingTables tables, NodeOptions node, NodeFlags flags)
+    public void Write(SettingTables tables, NodeOptions node, NodeFlags flags, EnvironmentFile variables)
     {
         AddFlags(tables, node, flags);
+        string source = variables.Names.Any() ? FromEnvironmentFile : "";
         try
         {
-            StoreFiles.Write(_path, Encoding.UTF8.GetBytes(Heading + tables.ToToml() + End));
+            StoreFiles.Write(_path, Encoding.UTF8.GetBytes(Heading + source + tables.ToToml() + End));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -66,9 +66,8 @@ internal sealed record ServerStart(
         foreach (string folder in found.Disks.Prepend(node.Db!.Folder))
             FolderLocks.RequireFree(folder);
         var lastStart = new LastStart(found.Home);
-        if (node.Certificate is null && settings.CertificateSearch.EmptyFolder is { } empty && lastStart.UsedHttps())
-            throw new StartupException($"{empty} has neither public.crt nor tls.crt, but this server last used HTTPS; "
-                + "put the certificate back, or omit the option to serve plain HTTP", ExitCode.Usage);
+        var variables = EnvironmentFile.Load(context.Environment);
+        RequireFilesOf(lastStart, node, settings, variables);
         await CheckAsync(node, cancel);
         if (settings.MasterKeyFiles.Where(named => named != keys.MasterFile && Path.Exists(named)).ToArray() is [_, ..] there)
             NodeFiles.CheckMasterKeys(there);
@@ -90,7 +89,7 @@ internal sealed record ServerStart(
             if (!File.Exists(found.NoteFile))
                 note.Write(found.NoteFile);
             spread.Spread(isNew: found.Note is null);
-            lastStart.Write(tables, node, flags);
+            lastStart.Write(tables, node, flags, variables);
             node = node with
             {
                 MasterKeyFiles = masters,
@@ -105,6 +104,17 @@ internal sealed record ServerStart(
         {
             throw StoreFolders.NoRights(Path.GetDirectoryName(found.Home)!);
         }
+    }
+
+    // A missing mount must not turn HTTPS on one address into plain HTTP on all of them.
+    private static void RequireFilesOf(LastStart lastStart, NodeOptions node, ServerSettings settings, EnvironmentFile variables)
+    {
+        if (node.Certificate is null && settings.CertificateSearch.EmptyFolder is { } empty && lastStart.UsedHttps())
+            throw new StartupException($"{empty} has neither public.crt nor tls.crt, but this server last used HTTPS; "
+                + "put the certificate back, or omit the option to serve plain HTTP", ExitCode.Usage);
+        if (variables.IsMissing && lastStart.UsedEnvironmentFile())
+            throw new StartupException($"the file of {EnvironmentFile.Variable} is missing, and the last start took settings "
+                + "from it; put the file back, or unset the variable", ExitCode.Usage);
     }
 
     // Its three nodes run as they always did, and the first one opens the ports of the server as well.

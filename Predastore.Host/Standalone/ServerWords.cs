@@ -56,6 +56,8 @@ internal static class ServerWords
         _ when string.IsNullOrWhiteSpace(word) || word.Any(char.IsControl)
             => throw Wrong("a directory name is empty or contains a control character"),
         _ when LocalPaths.WhyUnexpanded(word, ".") is { } why => throw Wrong($"directory {why}"),
+        ['#', ..] when !Directory.Exists(word)
+            => throw Wrong($"directory {word} looks like a comment; put comments on a line of their own, or write ./{word}"),
         ['-', ..] => throw Wrong($"'s3d server' has no flag {word} (s3d server --help lists the flags)"),
         _ when word.Contains("://", StringComparison.Ordinal)
             => throw Wrong(

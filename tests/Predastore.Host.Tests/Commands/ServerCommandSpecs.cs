@@ -25,6 +25,7 @@ public sealed class ServerCommandSpecs : IDisposable
     [InlineData("minio --compat", "", "MinIO")]
     [InlineData("d{a...d}", "", "invalid range")]
     [InlineData("", "MINIO_VOLUMES=~/data", "only a shell")]
+    [InlineData("", "MINIO_VOLUMES=#big,~/disk", "comment")]
     [InlineData("new", "MINIO_OPTS=--certs-dir", "the value is missing")]
     [InlineData("new", "S3D_CERTS_DIR=/none", "neither public.crt")]
     [InlineData("new --console-address=:0", "", "not an address")]

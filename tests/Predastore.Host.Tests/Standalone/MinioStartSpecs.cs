@@ -63,6 +63,22 @@ public sealed class MinioStartSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Environment_file_should_be_required_once_a_start_has_read_it()
+    {
+        _server.Variables["MINIO_CONFIG_ENV_FILE"] = _server.Temp["env"];
+        await _server.StartAsync("server @/d");
+        await _server.StartAsync("server @/d");
+        _server.Temp.Write("env", "MINIO_BROWSER=off");
+        await _server.StartAsync("server @/d");
+
+        File.Delete(_server.Temp["env"]);
+        Assert.Null(await _server.RunAsync("server @/d"));
+        Assert.Contains("the last start took settings from it", _server.Error);
+        _server.Variables.Remove("MINIO_CONFIG_ENV_FILE");
+        Assert.NotNull(await _server.RunAsync("server @/d"));
+    }
+
+    [Fact]
     public async Task Variables_of_a_cloned_container_should_be_read_as_meant()
     {
         _server.Variables["MINIO_CONFIG_ENV_FILE"] = "config.env";
