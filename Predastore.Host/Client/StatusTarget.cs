@@ -1,4 +1,5 @@
 using Predastore.Host.Config;
+using Predastore.Host.Standalone;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Client;
@@ -59,9 +60,10 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
 
     private static HostPort ServerAddress(Func<string, string?> environment)
     {
-        string? name = ((string[])["S3D_ADDRESS", "MINIO_ADDRESS"]).FirstOrDefault(name => environment(name) is { Length: > 0 });
-        return name is null ? new HostPort("127.0.0.1", 9000) : ListenText.TryParse(environment(name)!, "127.0.0.1")
-            ?? throw Usage($"{name} \"{environment(name)}\" is not an address; write it like :9000 or 127.0.0.1:9000");
+        var variables = new ServerVariables(EnvironmentFile.Load(environment).Find, []);
+        Given? given = variables.Find("S3D_ADDRESS", "MINIO_ADDRESS")
+            ?? new MinioOpts(variables.Find(MinioOpts.Variable)?.Text ?? "").Take("--address");
+        return given is null ? new HostPort("127.0.0.1", 9000) : ServerWords.Address(given);
     }
 
     private static HostPort Dialled(HostPort address)

@@ -13,6 +13,9 @@ namespace Predastore.Host.Commands;
 /// <summary><c>s3d bucket</c>: what an init job needs, without another S3 client.</summary>
 internal sealed class BucketCommands(CommandContext context)
 {
+    private static readonly string[] SwitchValues =
+        ["off", "yes", "enable", "enabled", "disabled", "suspended", "compliance", "governance"];
+
     public Command Create() => new("bucket", "Create and list buckets, set their anonymous access, and show their usage.")
     {
         Ensure(), List(), Anonymous(), Usage(),
@@ -35,6 +38,14 @@ internal sealed class BucketCommands(CommandContext context)
             // The parser takes an unknown option for one more name.
             if (Array.Find(flags.GetRequiredValue(names), name => name.StartsWith('-')) is { } option)
                 throw new StartupException(UsageError.UnknownOption(command, option), ExitCode.Usage);
+            if ((flags.GetValue(versioning) || flags.GetValue(locking)) && flags.GetRequiredValue(names) is [_, _, ..] several
+                && several.Intersect(SwitchValues).FirstOrDefault() is { } value)
+            {
+                throw new StartupException(
+                    $"--versioning and --object-lock take no value; if '{value}' is a bucket, create it by itself",
+                    ExitCode.Usage);
+            }
+
             string[] valid = [.. flags.GetRequiredValue(names).Select(BucketClient.Checked)];
             foreach (string name in valid)
             {

@@ -58,32 +58,42 @@ internal sealed class TargetOptions
 
     /// <summary>The cluster file of <c>--config</c> or of the profile; null if there is none.</summary>
     public string? ConfigOf(ParseResult result, CommandContext context)
-        => ProfileOf(result, context)?.Config ?? result.GetValue(_config);
+        => ProfileOf(result, context)?.Config ?? ValueOf(result, _config);
 
     /// <exception cref="StartupException">Something is missing; one line.</exception>
     public StatusTarget Read(ParseResult result, CommandContext context)
     {
-        (string? endpoint, string? ca, bool http) = (result.GetValue(_endpoint), result.GetValue(_ca), result.GetValue(_http));
+        (string? endpoint, string? ca, bool http) = (ValueOf(result, _endpoint), ValueOf(result, _ca), result.GetValue(_http));
         return ProfileOf(result, context)?.Resolve(endpoint, ca, http) ?? StatusTarget.Resolve(
-            result.GetValue(_config) is { } path ? ClusterFile.Load(path) : null, endpoint, ca, context.Environment, http);
+            ValueOf(result, _config) is { } path ? ClusterFile.Load(path) : null, endpoint, ca, context.Environment, http);
     }
 
     /// <summary>
-    /// The parser accepts the options of a parent command, as in <c>s3d --config FILE admin ...</c>, but nothing reads them. A
-    /// default must not take their place.
+    /// The parser accepts the options of a parent command, as in <c>s3d admin backup --repository DIR list</c>. A default must
+    /// not take their place.
     /// </summary>
     public static void RefuseMisplaced(ParseResult result, Func<Option, bool> matters)
     {
-        for (SymbolResult? above = result.CommandResult.Parent; above is CommandResult parent; above = above.Parent)
+        if (OfParents(result).FirstOrDefault(one => matters(one.Option)) is { } given)
         {
-            if (parent.Children.OfType<OptionResult>().FirstOrDefault(one => !one.Implicit && matters(one.Option)) is { } given)
-            {
-                throw new StartupException(
-                    $"{given.Option.Name} has no effect before '{result.CommandResult.Command.Name}'; move it to the end",
-                    ExitCode.Usage);
-            }
+            throw new StartupException(
+                $"{given.Option.Name} has no effect before '{result.CommandResult.Command.Name}'; move it to the end",
+                ExitCode.Usage);
         }
     }
+
+    private static IEnumerable<OptionResult> OfParents(ParseResult result)
+    {
+        for (SymbolResult? above = result.CommandResult.Parent; above is CommandResult parent; above = above.Parent)
+        {
+            foreach (OptionResult given in parent.Children.OfType<OptionResult>().Where(one => !one.Implicit))
+                yield return given;
+        }
+    }
+
+    // 's3d --config FILE admin ...' must not reach the store that the variables name. Scripts with both must keep working.
+    private static string? ValueOf(ParseResult result, Option<string?> option) => result.GetValue(option)
+        ?? OfParents(result).FirstOrDefault(one => one.Option.Name == option.Name)?.Tokens[^1].Value;
 
     private ConnectionProfile? ProfileOf(ParseResult result, CommandContext context)
     {

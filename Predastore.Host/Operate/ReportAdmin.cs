@@ -5,6 +5,7 @@ using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Tracing;
 using Predastore.Host.Files;
+using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Census;
 using Predastore.Http.Admin.Traces;
@@ -35,6 +36,8 @@ internal sealed class ReportAdmin(CurrentFile current, ClusterNode node, LiveTra
         {
             if (node.Store.FeatureLevel < Feature.TracedCallers)
                 throw new AdminException(AdminFault.Refused, "These filters need 's3d admin upgrade finish'. Use --errors.");
+            if (match.Operation is { } operation)
+                RequireOperation(operation);
             question.Filter = new RequestFilter
             {
                 Denied = match.Denied,
@@ -47,6 +50,16 @@ internal sealed class ReportAdmin(CurrentFile current, ClusterNode node, LiveTra
         }
 
         await output.WriteAsync((await node.Traces.WatchAsync(question, cancel)).ToByteArray(), cancel);
+    }
+
+    private static void RequireOperation(string name)
+    {
+        IReadOnlyList<string> known = TraceActions.Operations;
+        if (known.Contains(name, StringComparer.OrdinalIgnoreCase))
+            return;
+        throw new AdminException(
+            AdminFault.Invalid,
+            $"There is no such operation. Specify one such as {Spelling.Closest(name, known) ?? "PutObject"}.");
     }
 
     private async Task<NodeTraffic> TrafficAsync(uint number, CancellationToken cancel)

@@ -12,10 +12,13 @@ namespace Predastore.Http.Requests;
 internal sealed class RequestRecord
 {
     /// <summary>Stands for the operation of a request that was refused before it had one.</summary>
-    private const string Unknown = "Unknown";
+    public const string Unknown = "Unknown";
 
     /// <summary>Stands for the operation of requests to websites.</summary>
     public const string Website = "Website";
+
+    /// <summary>Stands for the operation of IAM and STS requests.</summary>
+    public const string Iam = "Iam";
 
     /// <summary>The status of a request whose client has gone, as nginx writes it.</summary>
     public const int ClientGone = 499;

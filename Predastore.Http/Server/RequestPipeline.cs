@@ -102,7 +102,7 @@ internal sealed class RequestPipeline
                 await MinioAsync(http, target);
             else if (IdentityDoor.IsFor(http.Request, target, name))
             {
-                record.Operation = "Iam";
+                record.Operation = RequestRecord.Iam;
                 if (_site is not null)
                     await _site.AwaitStartupCheckAsync(http.RequestAborted);
 

@@ -62,6 +62,9 @@ public sealed class TraceSpecs(SharedCluster shared)
         await ExpectAsync("--user root --prefix a", "caller: arn.*:root, access key .*\n  denied: .*Keep", "typo|Objects");
         await ExpectAsync("--key-id typo", "not authenticated, access key typo\n  denied: ", ":root");
         await ExpectAsync("--operation deleteobjects", "DeleteObjects", " 403 ");
+        Assert.Contains(
+            "such as GetObject.",
+            (await admin.TryAsync(["admin", "trace", "--operation", "GetObjekt", "--for", "1s", .. admin.Target])).Error);
 
         async Task ExpectAsync(string filters, string shown, string hidden)
         {

@@ -8,6 +8,10 @@ namespace Predastore.Host.Client.Profiles;
 /// </summary>
 internal static class ProfileChoice
 {
+    // These suggest that the command is meant for another store than that of the default profile.
+    private static readonly string[] OtherTargets =
+        ["AWS_ENDPOINT_URL_S3", "S3D_ADDRESS", "MINIO_ADDRESS", EnvironmentFile.Variable];
+
     /// <summary>Null if the flags and variables alone decide.</summary>
     /// <param name="named">The value of <c>--profile</c>.</param>
     /// <param name="hasEndpointFlag">True if <c>--endpoint</c> is given.</param>
@@ -22,8 +26,8 @@ internal static class ProfileChoice
         bool hasEndpoint = hasEndpointFlag || (Value("AWS_ENDPOINT_URL") ?? local) is not null;
         if (StatusTarget.RootOf(environment) is not null || (hasKey && hasEndpoint))
             return null;
-        if (Value("AWS_PROFILE") is not { } awsName)
-            return hasKey || hasEndpoint ? null : saved.Find("default");
+        if ((Value("AWS_PROFILE") ?? Value("AWS_DEFAULT_PROFILE")) is not { } awsName)
+            return hasKey || hasEndpoint || OtherTargets.Any(one => Value(one) is not null) ? null : saved.Find("default");
         ConnectionProfile aws = AwsProfiles.Find(awsName, environment) ?? throw new StartupException(
             $"AWS_PROFILE is '{awsName}', but the AWS config and credentials files have no such profile; correct or unset it",
             ExitCode.Usage);
@@ -31,7 +35,7 @@ internal static class ProfileChoice
         // As in the AWS CLI, the other variables override the profile.
         return aws with
         {
-            Endpoint = Value("AWS_ENDPOINT_URL") ?? aws.Endpoint ?? local,
+            Endpoint = Value("AWS_ENDPOINT_URL_S3") ?? Value("AWS_ENDPOINT_URL") ?? aws.Endpoint ?? local,
             CaFile = Value("AWS_CA_BUNDLE") ?? aws.CaFile,
             Region = Value("AWS_DEFAULT_REGION") ?? Value("AWS_REGION") ?? aws.Region,
             KeyId = Value("AWS_ACCESS_KEY_ID") ?? aws.KeyId,

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands.Help;
 

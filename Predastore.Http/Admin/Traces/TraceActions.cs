@@ -1,4 +1,6 @@
 using System.Text.Json.Serialization;
+using Predastore.Http.Requests;
+using Predastore.Http.Routing;
 
 namespace Predastore.Http.Admin.Traces;
 
@@ -8,6 +10,10 @@ public static class TraceActions
     public static readonly AdminContract<TraceFilter> Watch = new(
         "trace/watch", AdminEffect.Reads, TraceJson.Default.TraceFilter,
         "Return the requests that completed since the last call, as a protobuf WatchAnswer.");
+
+    /// <summary>The operation names that a trace can show.</summary>
+    public static IReadOnlyList<string> Operations
+        => [.. Routes.All.Select(route => route.Name).Union([RequestRecord.Iam, RequestRecord.Website, RequestRecord.Unknown])];
 }
 
 /// <summary>Selects the requests to trace.</summary>

@@ -60,6 +60,7 @@ public sealed class ProfileSpecs : IDisposable
     [InlineData($"{Key} {Url}", "--profile aws", "aws@aws.test")]
     [InlineData("AWS_PROFILE=aws", "", "aws@aws.test")]
     [InlineData($"AWS_PROFILE=aws {Url}", "", "aws@env.test")]
+    [InlineData($"AWS_DEFAULT_PROFILE=aws {Url} AWS_ENDPOINT_URL_S3=https://s3.test", "", "aws@s3.test")]
     [InlineData($"AWS_PROFILE=aws {Key}", "", "env@aws.test")]
     [InlineData($"AWS_PROFILE=broken {Key} {Url}", "", "env@env.test")]
     [InlineData($"AWS_PROFILE=missing {Key}", "--endpoint https://flag.test", "env@flag.test")]
@@ -76,12 +77,21 @@ public sealed class ProfileSpecs : IDisposable
     [InlineData("", "--profile main --config x", "either --profile or --config")]
     [InlineData("", "--profile main --endpoint http://other.test", "plain HTTP")]
     [InlineData("", "--endpoint https://other.test", "no credentials")]
+    [InlineData("AWS_ENDPOINT_URL_S3=https://s3.test", "", "use --profile")]
+    [InlineData("S3D_ADDRESS=:9100", "", "use --profile")]
+    [InlineData("MINIO_CONFIG_ENV_FILE=mistyped.env", "", "use --profile")]
     [InlineData("AWS_PROFILE=main", "", "no such profile")]
     [InlineData("AWS_PROFILE=amazon", "", "no endpoint_url")]
     [InlineData("AWS_PROFILE=role", "", "no long-term access key")]
     [InlineData("AWS_PROFILE=broken", "", "config:17: this line is not a setting")]
     public void Unusable_profile_should_never_fall_back_to_another_cluster(string variables, string flags, string expected)
         => Assert.Contains(expected, Assert.Throws<StartupException>(() => Resolve(variables, flags)).Message);
+
+    [Theory]
+    [InlineData("MINIO_ADDRESS=:9100")]
+    [InlineData("MINIO_OPTS=\"--quiet --address :9100\"")]
+    public void Environment_file_should_give_the_address_of_its_server(string line)
+        => Assert.Equal(9100, Resolve($"{Root} MINIO_CONFIG_ENV_FILE={_home.Write("env", line)}", "").Endpoints[0].Port);
 
     [Fact]
     public async Task Profile_should_be_saved_privately_listed_without_its_secret_and_removed()

@@ -52,6 +52,9 @@ public sealed class CommandSyntaxSpecs : IDisposable
     [InlineData("--profile dr status", "--profile must come after 'status'")]
     [InlineData("admin backup --profile dr status", "--profile has no effect before 'status'")]
     [InlineData("admin backup --repository x list", "--repository has no effect before 'list'")]
+    [InlineData("bucket create abc --object-lock compliance", "take no value")]
+    [InlineData("bucket create abc --versioning off", "take no value")]
+    [InlineData("admin backup --endpoint ftp://x status", "ftp://x is not an address")]
     [InlineData("bucket create photos/cat", "is not a bucket name")]
     public async Task Mistake_should_be_named_with_a_suggestion(string line, string expected)
     {
@@ -59,6 +62,15 @@ public sealed class CommandSyntaxSpecs : IDisposable
         _runner.Environment["AWS_ACCESS_KEY_ID"] = _runner.Environment["AWS_SECRET_ACCESS_KEY"] = "unused";
 
         Assert.Contains(expected, await _runner.FailAsync(ExitCode.Usage, line.Split(' ')));
+    }
+
+    [Fact]
+    public async Task Cluster_file_before_the_command_should_override_the_variables()
+    {
+        _runner.Environment["AWS_ENDPOINT_URL"] = "http://127.0.0.1:0";
+
+        Assert.NotEqual(0, await _runner.RunAsync("--config", "missing.toml", "admin", "user", "rm", "ann"));
+        Assert.Contains("missing.toml does not exist", _runner.Error.ToString());
     }
 
     [Fact]

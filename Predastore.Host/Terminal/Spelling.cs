@@ -1,4 +1,4 @@
-namespace Predastore.Host.Commands.Help;
+namespace Predastore.Host.Terminal;
 
 /// <summary>Guesses which name a mistyped word stands for.</summary>
 internal static class Spelling
