@@ -71,7 +71,7 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
 
         // Only with the new hosts as voters is there still a quorum.
         await _hosts[2].KillAsync();
-        await _hosts.RunAsync("bucket", "create", "later", "--endpoint", _hosts.Url(5));
+        await _hosts.RunAsync("bucket", "create", "later", "--wait", "1m", "--endpoint", _hosts.Url(5));
     }
 
     public void Dispose() => _hosts.Dispose();
