@@ -60,8 +60,8 @@ internal sealed class LastStart(string home)
     }
 
     /// <summary>False if it is not known.</summary>
-    public bool UsedEnvironmentFile() => StoreFiles.Read(_path) is { } bytes
-        && Encoding.UTF8.GetString(bytes).StartsWith(Heading + FromEnvironmentFile, StringComparison.Ordinal);
+    public bool UsedEnvironmentFile()
+        => Encoding.UTF8.GetString(StoreFiles.Read(_path)).StartsWith(Heading + FromEnvironmentFile, StringComparison.Ordinal);
 
     /// <summary>Adds what flags and variables have set to the tables of <c>--config</c>.</summary>
     public static void AddFlags(SettingTables tables, NodeOptions node, NodeFlags flags)
