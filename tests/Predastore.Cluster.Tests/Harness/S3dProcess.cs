@@ -25,6 +25,7 @@ public sealed class S3dProcess : IDisposable
     private readonly Queue<string> _tail = new();
     private readonly StringBuilder? _output;
     private readonly Lock _gate = new();
+    private int _openStreams = 2;
 
     static S3dProcess() => AppDomain.CurrentDomain.ProcessExit += (_, _) =>
     {
@@ -71,7 +72,8 @@ public sealed class S3dProcess : IDisposable
 
     public int Pid => _process.Id;
 
-    public bool HasExited => _process.HasExited;
+    /// <summary>True once it has ended and <see cref="Tail"/> has its last lines.</summary>
+    public bool HasExited => _process.HasExited && Volatile.Read(ref _openStreams) == 0;
 
     public int ExitCode => _process.ExitCode;
 
@@ -209,7 +211,11 @@ public sealed class S3dProcess : IDisposable
     private void Keep(string? line, bool isOutput)
     {
         if (line is null)
+        {
+            Interlocked.Decrement(ref _openStreams);
             return;
+        }
+
         lock (_gate)
         {
             if (_log is { BaseStream: not null })
