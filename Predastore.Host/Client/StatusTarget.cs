@@ -1,5 +1,4 @@
 using Predastore.Host.Config;
-using Predastore.Host.Standalone;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Client;
@@ -60,10 +59,11 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
 
     private static HostPort ServerAddress(Func<string, string?> environment)
     {
-        var variables = new ServerVariables(EnvironmentFile.Load(environment).Find, []);
-        Given? given = variables.Find("S3D_ADDRESS", "MINIO_ADDRESS")
-            ?? new MinioOpts(variables.Find(MinioOpts.Variable)?.Text ?? "").Take("--address");
-        return given is null ? new HostPort("127.0.0.1", 9000) : ServerWords.Address(given);
+        Func<string, string?> variables = EnvironmentFile.Load(environment).Find;
+        Given? given = Given.Find(variables, "S3D_ADDRESS", "MINIO_ADDRESS")
+            ?? new MinioOpts(Given.Find(variables, MinioOpts.Variable)?.Text ?? "").Take("--address");
+        return given is null ? new HostPort("127.0.0.1", 9000) : ListenText.TryParse(given.Text, "127.0.0.1")
+            ?? throw given.Wrong($"\"{given.Text}\" is not an address; write it like :9000 or 127.0.0.1:9000");
     }
 
     private static HostPort Dialled(HostPort address)

@@ -3,25 +3,6 @@ using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Standalone;
 
-/// <summary>A setting as somebody gave it.</summary>
-/// <param name="Source">The flag or the variable, for errors.</param>
-/// <param name="Text">Its value.</param>
-internal sealed record Given(string Source, string Text)
-{
-    /// <summary>The members of a list that has commas or spaces between them.</summary>
-    public string[] Words => Text.Split([',', ' ', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-
-    /// <summary>The value of a switch; null if it is neither on nor off.</summary>
-    public bool? Switch => Text.ToLowerInvariant() switch
-    {
-        "on" or "true" or "yes" or "enabled" or "1" => true,
-        "off" or "false" or "no" or "disabled" or "0" => false,
-        _ => null,
-    };
-
-    public StartupException Wrong(string why) => new($"{Source}: {why}", ExitCode.Usage);
-}
-
 /// <summary>
 /// The environment of <c>s3d server</c>. It notes what was asked for, so that no variable of MinIO is ignored in silence.
 /// </summary>
@@ -54,12 +35,11 @@ internal sealed class ServerVariables(Func<string, string?> environment, IEnumer
         return context with { Environment = file.Find, Variables = () => context.Variables().Union(file.Names) };
     }
 
-    /// <summary>The first of these variables that is set and not empty.</summary>
+    /// <inheritdoc cref="Given.Find"/>
     public Given? Find(params string[] wanted)
     {
         _asked.UnionWith(wanted);
-        return wanted.Select(name => new Given(name, EnvironmentFile.Unquote(environment(name) ?? "")))
-            .FirstOrDefault(given => given.Text.Length > 0);
+        return Given.Find(environment, wanted);
     }
 
     /// <summary>Lines about the variables of MinIO that nobody has asked for.</summary>

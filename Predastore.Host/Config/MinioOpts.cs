@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
-using Predastore.Host.Config;
 
-namespace Predastore.Host.Standalone;
+namespace Predastore.Host.Config;
 
 /// <summary>The flags in <c>MINIO_OPTS</c>, which MinIO's systemd unit puts on the command line.</summary>
 internal sealed partial class MinioOpts(string text)
