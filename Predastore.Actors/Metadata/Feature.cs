@@ -217,4 +217,7 @@ public static class Feature
 
     /// <summary>Every version passes the rules of its bucket, and a replica keeps what its target set.</summary>
     public const uint Admission = 4;
+
+    /// <summary>The history of deleted and overwritten objects, with point-in-time reads and restores.</summary>
+    public const uint Rewind = 4;
 }
