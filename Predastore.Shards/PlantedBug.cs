@@ -202,6 +202,15 @@ internal enum PlantedBug
 
     /// <summary>Two clusters do not compare their histories, so a rolled-back one continues as if nothing was lost.</summary>
     RollbackNotDetected,
+
+    /// <summary>An updated version keeps the log index of its previous state, so earlier times show the update.</summary>
+    RewindSinceKept,
+
+    /// <summary>The history row of an update has no reference of its own.</summary>
+    RewindReferenceMissing,
+
+    /// <summary>A locked rewind history can be purged, evicted and shortened at once.</summary>
+    RewindLockIgnored,
 }
 
 /// <summary>

@@ -13,6 +13,7 @@ public sealed partial class Command
         { PutVersion.Fill: not null } or { MergeListing: not null } or { ChangeMove: not null } => VersionAudit.Migration,
         { PutVersion.Merge: true } or { CompleteUpload.Merge: not null } => VersionAudit.Restore,
         { Audit.IsOfAdministrator: true, OpCase: OpOneofCase.PutVersion or OpOneofCase.CompleteUpload } => VersionAudit.Restore,
+        { ChangeRewind: { Restore: not null } or { HasAdvance: true } } => VersionAudit.Restore,
         _ => null,
     };
 }

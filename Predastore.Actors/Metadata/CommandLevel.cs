@@ -37,6 +37,7 @@ public static class CommandLevel
         Op.ShareTarget => Feature.TargetClaims,
         Op.MergeOffer => Highest(
             [Feature.Links, .. command.MergeOffer.Items.Select(item => Highest(Of(item.Version), Of(item.Removed)))]),
+        Op.ChangeRewind => Feature.Rewind,
         Op.RecordClock => Feature.ClockChecks,
         Op.MarkRollback => Feature.RollbackDetection,
         Op.ChangeSite => Of(command.ChangeSite),
@@ -54,7 +55,7 @@ public static class CommandLevel
         Op.CountShapes => Feature.Shapes,
         Op.SetMaintenance => Feature.Maintenance,
         Op.ReplaceData => Of(command.ReplaceData.Data),
-        Op.RaiseLevel => command.RaiseLevel.Level,
+        Op.RaiseLevel => Highest(command.RaiseLevel.Level, From(Feature.Rewind, command.RaiseLevel.RewindSeconds > 0)),
         Op.CreateBucket => Of(command.CreateBucket, settings),
         Op.UpdateBucket => Of(command.UpdateBucket, settings),
         Op.PutVersion => Of(command.PutVersion),
@@ -108,7 +109,8 @@ public static class CommandLevel
 
     private static uint Of(PutVersion put) => Highest(
         From(Feature.Events, put.Origin is not null), From(Feature.QuickWrites, put.DecidedOn is not null), Of(put.Version), Of(put.Data),
-        From(Feature.Moves, put.Fill is not null), From(Feature.Stamps, put.Merge), From(Feature.Links, put.Link is not null));
+        From(Feature.Moves, put.Fill is not null), From(Feature.Stamps, put.Merge), From(Feature.Links, put.Link is not null),
+        From(Feature.Rewind, put.Source?.Until > 0));
 
     private static uint Of(PutPart put) => Highest(
         Of(put.Part), Of(put.Data), From(Feature.Moves, put.Fill is not null), From(Feature.Links, put.Link is not null),
@@ -173,6 +175,7 @@ public static class CommandLevel
         From(Feature.Moves, version is { Headers: not HeadersRead.HeadersFinal }),
         From(Feature.Links, version is { Replica: true } or { Expired: true }),
         From(Feature.Admission, version?.Local is not null),
+        From(Feature.Rewind, version?.Since > 0),
         Of(version?.Checksum));
 
     private static uint Of(Checksum? checksum) => checksum is null ? 1 : Of(checksum.Algorithm);

@@ -54,4 +54,12 @@ public static class EventNames
     public static bool Fits(NotificationRule rule, string name, string key)
         => key.StartsWith(rule.Prefix, StringComparison.Ordinal) && key.EndsWith(rule.Suffix, StringComparison.Ordinal)
             && (Covers(rule, name) || (rule.MinioForm && Covers(rule, OfMinio(name))));
+
+    /// <summary>The event for a version that no request of a client has made.</summary>
+    internal static string OfNewVersion(VersionRow row) => row switch
+    {
+        { DeleteMarker: true } => Marker,
+        { Parts: > 0 } => Complete,
+        _ => Put,
+    };
 }

@@ -26,7 +26,7 @@ public sealed record WriteRoute
     public static readonly WriteRoute Migration =
         new() { HasForeignAccounts = true, CountsQuota = false, DefaultLock = DefaultLock.Ignored };
 
-    /// <summary><c>s3d restore object</c>.</summary>
+    /// <summary><c>s3d restore object</c>, and a restore from the rewind history.</summary>
     public static readonly WriteRoute Restore = new();
 
     /// <summary>A standby mirrors its primary, which has admitted the version.</summary>

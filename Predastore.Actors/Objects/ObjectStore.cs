@@ -96,6 +96,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
             put.Version.Size = from.Size;
             put.Version.Parts = from.Parts;
             put.Source = new CopySource { BucketId = from.BucketId, Key = from.Key, Position = from.Position };
+            put.Source.Until = version.Rewind?.Until ?? 0;
             put.Source.Keys.AddRange(keys);
             CommandResult result = await ExecuteAsync(new Command { PutVersion = put }, cancel).ConfigureAwait(false);
             if (result.Code != ResultCode.ResultRewritten || tries == CopyTriesMax)

@@ -1,3 +1,4 @@
+using Predastore.Actors.Metadata.Apply.Rewind;
 using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata.Apply;
@@ -19,6 +20,8 @@ internal sealed class ApplyContext(MetadataWriter rows, Command command, ulong i
 
     /// <summary>Changes of versions, for the audit log. Null unless replication, a migration or a restore makes them.</summary>
     public VersionChanges? Changes { get; } = command.Importer is null ? null : new VersionChanges();
+
+    public HistoryRecorder Rewind => field ??= new HistoryRecorder(this);
 
     public VersionIntake Intake => field ??= new VersionIntake(rows, command, CreationTimeMs, ExpiryTimeMs);
 

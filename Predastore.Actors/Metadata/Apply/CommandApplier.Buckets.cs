@@ -44,6 +44,7 @@ internal sealed partial class CommandApplier
         _sites.OnBucketCreated(row);
         _rows.PutBucket(row);
         _rows.Counters().Buckets++;
+        _context.Rewind.OnBucketCreated(row);
         return new CommandResult { Bucket = row };
     }
 
@@ -130,6 +131,7 @@ internal sealed partial class CommandApplier
         _replication.OnBucketDeleted(row);
         _rows.DeleteBucket(row);
         _rows.Counters().Buckets--;
+        _context.Rewind.OnBucketDeleted(row);
         return new CommandResult { Bucket = row };
     }
 }

@@ -25,9 +25,7 @@ internal sealed partial class CommandApplier
                 break;
             case VersionRow.DataOneofCase.UploadId:
                 if (foreign && AddPartKeys(from.UploadId, source, target.Id) is { } without) return without;
-                UploadRow upload = _rows.Upload(from.UploadId)!;
-                upload.References++;
-                _rows.PutUpload(upload);
+                AddReference(from);
                 row.UploadId = from.UploadId;
                 break;
             case VersionRow.DataOneofCase.Inline:
@@ -62,9 +60,15 @@ internal sealed partial class CommandApplier
         return null;
     }
 
-    private VersionRow? FindSource(CopySource source) =>
-        source.Position is null ? null
-        : _rows.Version(source.BucketId, source.Key, source.Position) is { DeleteMarker: false, Remote: null } row ? row : null;
+    private VersionRow? FindSource(CopySource source)
+    {
+        if (source.Position is null) return null;
+        var name = new VersionRow { BucketId = source.BucketId, Key = source.Key, Position = source.Position };
+        VersionRow? row = source.Until == 0
+            ? _rows.Version(source.BucketId, source.Key, source.Position)
+            : _rows.Past(KeySchema.Past(new PastRow { Version = name, Until = source.Until }))?.Version;
+        return row is { DeleteMarker: false, Remote: null } ? row : null;
+    }
 
     private static CommandResult SourceGone() => Refuse(ResultCode.ResultConflict, "the source version is gone");
 

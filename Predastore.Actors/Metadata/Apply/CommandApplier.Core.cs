@@ -2,10 +2,19 @@ using Google.Protobuf;
 
 namespace Predastore.Actors.Metadata.Apply;
 
-/// <content>What the appliers of replication, migration and sites may call.</content>
+/// <content>What the appliers of replication, migration, sites and rewind may call.</content>
 internal sealed partial class CommandApplier : IApplyCore
 {
     void IApplyCore.InsertVersion(BucketRow bucket, VersionRow row, VersionRow? replaced) => InsertVersion(bucket, row, replaced);
+
+    void IApplyCore.AddVersion(BucketRow bucket, VersionRow row, VersionRow? newest) => AddVersion(bucket, row, newest);
+
+    DeleteResult IApplyCore.DeleteCurrent(BucketRow bucket, DeleteVersions delete, DeleteItem item)
+        => DeleteCurrent(bucket, delete, item);
+
+    void IApplyCore.AddReference(VersionRow row) => AddReference(row);
+
+    void IApplyCore.DropReference(VersionRow row) => DropReference(row);
 
     void IApplyCore.RemoveVersion(BucketRow bucket, VersionRow row) => RemoveVersion(bucket, row);
 
@@ -32,10 +41,19 @@ internal sealed partial class CommandApplier : IApplyCore
 
     void IApplyCore.DereferenceUpload(ByteString uploadId) => DereferenceUpload(uploadId);
 
+    void IApplyCore.AddBucket(BucketRow bucket)
+    {
+        bucket.Uid = _context.NextStamp();
+        _sites.OnBucketCreated(bucket);
+        _rows.Counters().Buckets++;
+        _context.Core.StoreBucket(bucket);
+    }
+
     void IApplyCore.StoreBucket(BucketRow bucket)
     {
         bucket.Generation++;
         _sites.OnBucketChanged(bucket);
+        _context.Rewind.OnBucketChanged(bucket);
         _rows.PutBucket(bucket);
     }
 

@@ -1,3 +1,4 @@
+using Predastore.Actors.Metadata.Apply.Rewind;
 using static Predastore.Actors.Metadata.Apply.CommandResults;
 
 namespace Predastore.Actors.Metadata.Apply;
@@ -18,6 +19,8 @@ internal sealed partial class CommandApplier
         (cluster.FeatureLevel, cluster.LevelVersion) = (raise.Level, raise.Version);
         _rows.PutCluster(cluster);
         _rows.PutSchemaVersion(raise.Level);
+        if (raise is { Level: Feature.Rewind, RewindSeconds: > 0 })
+            new RewindSettings(_context).SetDefault(new RewindSetting { KeepSeconds = raise.RewindSeconds }, overridesLock: false);
         return Raised(cluster, raise);
     }
 

@@ -114,6 +114,7 @@ internal sealed partial class CommandApplier
 
         if (isReplica && !Planted.Has(PlantedBug.OwnProtectionForgotten)) ReplicaMerge.NoteLocal(row, update);
         FieldStamping.AfterUpdate(_context, bucket, row, before, isReplica);
+        _context.Rewind.OnVersionUpdating(bucket, row);
         _rows.PutVersion(row);
         if (unchanged is not null) _replication.OnVersionUpdated(bucket, unchanged, row);
         TellUpdated(bucket, row, update);
@@ -155,9 +156,10 @@ internal sealed partial class CommandApplier
         if (replaced is not null)
         {
             _migration.OnVersionRemoved(bucket, replaced);
-            EraseVersion(bucket, replaced);
+            EraseVersion(bucket, replaced, isOverwritten: !row.DeleteMarker);
         }
 
+        _context.Rewind.OnVersionInserting(bucket, row, replaced);
         _rows.PutVersion(row);
         _rows.Counters().Versions++;
         CountVersion(bucket, row, 1);
@@ -173,13 +175,29 @@ internal sealed partial class CommandApplier
         _replication.OnVersionRemoved(bucket, row);
     }
 
-    private void EraseVersion(BucketRow bucket, VersionRow row)
+    private void EraseVersion(BucketRow bucket, VersionRow row, bool isOverwritten = false)
     {
         _migration.OnVersionErased(bucket, row);
         _rows.DeleteVersion(row);
         _context.Changes?.Erased(bucket.Dropped ? _rows.Dropped(bucket.Id)!.Name : bucket.Name, row);
         _rows.Counters().Versions--;
+        if (!_context.Rewind.TryKeep(bucket, row, isOverwritten)) DropReference(row);
         CountVersion(bucket, row, -1);
+    }
+
+    private void AddReference(VersionRow row)
+    {
+        _rows.Counters().Bytes += row.Inline?.Size ?? 0;
+        if (!row.DataId.IsEmpty && _rows.Data(row.DataId) is { } data) Reference(data);
+        if (!row.UploadId.IsEmpty && _rows.Upload(row.UploadId) is { } upload)
+        {
+            upload.References++;
+            _rows.PutUpload(upload);
+        }
+    }
+
+    private void DropReference(VersionRow row)
+    {
         switch (row.DataCase)
         {
             case VersionRow.DataOneofCase.DataId:

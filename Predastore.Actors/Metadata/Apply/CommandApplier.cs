@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata.Apply.Migration;
 using Predastore.Actors.Metadata.Apply.Replication;
+using Predastore.Actors.Metadata.Apply.Rewind;
 using Predastore.Actors.Metadata.Apply.Sites;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Raft;
@@ -20,7 +21,7 @@ namespace Predastore.Actors.Metadata.Apply;
 /// <item>what a command does depends on the feature level in the cluster row, and never on the version of the program;</item>
 /// <item>the text of a refusal is kept with its result, so it is a row too: another text needs a new feature level.</item>
 /// </list>
-/// Replication, migration and sites have appliers of their own. This class calls their hooks, and they see it as <see cref="IApplyCore"/>.
+/// Replication, migration, sites and rewind have appliers of their own. This class calls their hooks, and they see it as <see cref="IApplyCore"/>.
 /// </summary>
 internal sealed partial class CommandApplier
 {
@@ -165,13 +166,15 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.ChangeHistory => _replication.Apply(_command.ChangeHistory),
             Command.OpOneofCase.ChangeSite => _sites.Apply(_command.ChangeSite),
             Command.OpOneofCase.RecordClock => Record(_command.RecordClock),
-            Command.OpOneofCase.MarkRollback => HistoryFork.Apply(_rows, _command.MarkRollback, TimeMs),
+            Command.OpOneofCase.MarkRollback => HistoryFork.Apply(_rows, _command.MarkRollback, _index, TimeMs),
+            Command.OpOneofCase.ChangeRewind => RewindCommands.Apply(_context, _replication, _command.ChangeRewind),
             _ => throw Unknown(_index, $"command {_command.OpCase} is unknown here"),
         };
         if (result.Code != ResultCode.ResultOk) return result;
         _sites.Commit(result);
         _replication.Commit(result);
         _migration.Commit();
+        _context.Rewind.Commit();
         if (_command.Audit is not null) NoteChange(new IdentityTables(_rows.Now).Newest().Index, _command.Audit);
         return result;
     }

@@ -1,3 +1,4 @@
+using Predastore.Actors.Metadata.Apply.Rewind;
 using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata.Apply;
@@ -14,7 +15,7 @@ internal static class HistoryFork
     private const uint SessionLeap = 1 << 20;
     private const long MsPerSession = 64;
 
-    public static CommandResult Apply(MetadataWriter rows, MarkRollback mark, long nowMs)
+    public static CommandResult Apply(MetadataWriter rows, MarkRollback mark, ulong index, long nowMs)
     {
         if (mark.Origin == 0 || mark.Reason.Length is 0 or > ReasonCharsMax)
             return new() { Code = ResultCode.ResultInvalidArgument, Message = "a rollback needs an origin and a reason" };
@@ -23,6 +24,8 @@ internal static class HistoryFork
             rows.Counters().Origin = mark.Origin;
             if (!mark.WithDisks)
                 RetireSessions(rows, nowMs);
+            // If the disks went back too, they still have the shards of the history.
+            RestoreJobs.AfterRecovery(rows, mark.WithDisks ? 0 : index, nowMs);
             Begin(rows, mark.Reason, nowMs, untilMs: 0);
         }
 

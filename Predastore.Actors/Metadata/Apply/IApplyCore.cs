@@ -11,6 +11,17 @@ internal interface IApplyCore
     /// <summary>Stores a version whose data is referenced already, and erases the null version that it replaces.</summary>
     void InsertVersion(BucketRow bucket, VersionRow row, VersionRow? replaced = null);
 
+    /// <summary>The same for a new current version, which gets its id, its time and the default retention here.</summary>
+    void AddVersion(BucketRow bucket, VersionRow row, VersionRow? newest);
+
+    /// <summary>Deletes a key as a client would without a version id, and emits the event.</summary>
+    DeleteResult DeleteCurrent(BucketRow bucket, DeleteVersions delete, DeleteItem item);
+
+    /// <summary>Adds a reference to the data of a version, for one more row that has it.</summary>
+    void AddReference(VersionRow row);
+
+    void DropReference(VersionRow row);
+
     /// <summary>Deletes a version as a client would: the deletion is replicated, and a migration remembers it.</summary>
     void RemoveVersion(BucketRow bucket, VersionRow row);
 
@@ -42,6 +53,9 @@ internal interface IApplyCore
 
     /// <summary>Drops one reference to a completed upload. After the last one its parts are garbage.</summary>
     void DereferenceUpload(ByteString uploadId);
+
+    /// <summary>Stores a bucket under a free name. A standby gets it as a new bucket.</summary>
+    void AddBucket(BucketRow bucket);
 
     /// <summary>Stores a changed bucket under its next generation, so that gateway caches and the standby follow.</summary>
     void StoreBucket(BucketRow bucket);

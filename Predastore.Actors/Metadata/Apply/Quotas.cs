@@ -20,12 +20,15 @@ internal static class Quotas
         return Refusal(rows, bucket, (long)size - (long)(replaced?.Size ?? 0), addsObject: replaced is not { DeleteMarker: false });
     }
 
-    /// <summary>Why more bytes or one more object do not fit; null if they do.</summary>
-    public static string? Refusal(MetadataReader rows, BucketRow bucket, long bytes, bool addsObject)
+    /// <summary>Why more bytes or one more object do not fit beside what a dry run has planned; null if they do.</summary>
+    public static string? Refusal(MetadataReader rows, BucketRow bucket, long bytes, bool addsObject, Usage? planned = null)
     {
         UsageRow account = rows.AccountUsage(bucket.Owner);
-        return Refusal("The bucket", bucket.Quota, rows.BucketUsage(bucket.Id).Used, bytes, addsObject)
-            ?? Refusal("The account that owns the bucket", account.Quota, account.Used, bytes, addsObject);
+        return Refusal("The bucket", bucket.Quota, With(rows.BucketUsage(bucket.Id).Used), bytes, addsObject)
+            ?? Refusal("The account that owns the bucket", account.Quota, With(account.Used), bytes, addsObject);
+
+        Usage With(Usage used)
+            => planned is null ? used : new(used) { Bytes = used.Bytes + planned.Bytes, Objects = used.Objects + planned.Objects };
     }
 
     // The text does not say what is used, because who may write need not be allowed to list.

@@ -23,6 +23,7 @@ internal sealed class VersionIntake(MetadataWriter rows, Command command, long c
         not null => _header.Source == _header.Target ? WriteRoute.Rejoin : WriteRoute.LostAndFound,
         _ when command.PutVersion?.Fill is not null => WriteRoute.Migration,
         _ when command is { PutVersion.Merge: true } or { CompleteUpload.Merge: not null } => WriteRoute.Restore,
+        _ when command.ChangeRewind is not null => WriteRoute.Restore,
         _ => WriteRoute.Client,
     };
 

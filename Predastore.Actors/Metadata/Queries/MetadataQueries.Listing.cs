@@ -12,6 +12,7 @@ public sealed partial class MetadataQueries
 {
     private QueryResult Answer(ListVersions query, Walked? walked)
     {
+        if (query.At is not null) return new RewindQueries(_rows).Answer(query);
         if (_rows.Bucket(query.Bucket) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         var result = new QueryResult { Bucket = bucket };
         if (query.Limit == 0) return result;
@@ -211,7 +212,7 @@ public sealed partial class MetadataQueries
 
     private QueryResult Answer(ListVersionParts query, Walked? walked)
     {
-        QueryResult result = Answer(new GetVersion { Bucket = query.Bucket, Key = query.Key, VersionId = query.VersionId, WithData = true }, walked);
+        QueryResult result = Answer(new GetVersion { Bucket = query.Bucket, Key = query.Key, VersionId = query.VersionId, WithData = true, At = query.At }, walked);
         if (result.Code != ResultCode.ResultOk) return result;
         VersionRow version = result.Version;
         result.Parts.Clear();

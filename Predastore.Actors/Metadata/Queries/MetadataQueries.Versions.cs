@@ -9,6 +9,12 @@ public sealed partial class MetadataQueries
 {
     private QueryResult Answer(GetVersion query, Walked? walked)
     {
+        if (query.At is not null)
+        {
+            QueryResult past = new RewindQueries(_rows).Answer(query);
+            return past.Version is null ? past : WithVersion(past, past.Version, query);
+        }
+
         if (_rows.Bucket(query.Bucket) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         bool current = query.VersionId.Length == 0;
         bool valid = true;
@@ -41,6 +47,11 @@ public sealed partial class MetadataQueries
             return result;
         }
 
+        return WithVersion(result, row, query);
+    }
+
+    private QueryResult WithVersion(QueryResult result, VersionRow row, GetVersion query)
+    {
         if (query.WithData || query.PartNumber > 0)
         {
             ResultCode code = AddData(result, row, query);

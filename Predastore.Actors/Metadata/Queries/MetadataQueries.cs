@@ -66,6 +66,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.ListLinked => Answer(query.ListLinked),
             Query.OpOneofCase.ListLinkKeys => Answer(query.ListLinkKeys),
             Query.OpOneofCase.ListFindings => Answer(query.ListFindings),
+            Query.OpOneofCase.Rewind => new RewindQueries(_rows).Answer(query.Rewind),
             Query.OpOneofCase.GetSite => Answer(query.GetSite),
             _ => Refuse(ResultCode.ResultUnsupported, "this replica does not know the query"),
         };
@@ -90,13 +91,16 @@ public sealed partial class MetadataQueries(IKvView view)
     {
         int limit = Limit(query.Limit, 10_000);
         QueryResult result = new();
-        byte[] prefix = KeySchema.Bucket(query.Prefix);
+        byte[] prefix = KeySchema.Bucket(query.Prefix), deleted = KeySchema.Bucket(KeySchema.DeletedBucketPrefix);
         byte[] start = KeySchema.Bucket(query.After);
         if (query.After.Length > 0) start = [.. start, 0];
         if (start.AsSpan().SequenceCompareTo(prefix) < 0) start = prefix;
         using IKvCursor cursor = _view.CursorBefore(KeySchema.After(prefix));
         for (cursor.Seek(start); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
+            // Rewind may keep very many deleted buckets.
+            if (cursor.Key.StartsWith(deleted)) cursor.Seek(KeySchema.After(deleted));
+            if (!cursor.Valid || !cursor.Key.StartsWith(prefix)) break;
             BucketRow row = BucketRow.Parser.ParseFrom(cursor.Value);
             if (row.Dropped || (query.Owner.Length > 0 && row.Owner != query.Owner)) continue;
             if (result.Buckets.Count == limit)

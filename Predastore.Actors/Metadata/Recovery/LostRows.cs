@@ -47,7 +47,7 @@ internal static class LostRows
             Put(KeySchema.BucketById(bucket.Id), Encoding.UTF8.GetBytes(bucket.Name));
             return true;
         });
-        Filter(database, KeySchema.BucketIdTable, (rows, _, name) => rows.Bucket(Encoding.UTF8.GetString(name)) is not null);
+        Filter(database, KeySchema.BucketIdTable, (rows, _, name) => rows.View.Get([KeySchema.BucketTable, .. name]) is not null);
         Filter(database, KeySchema.OpenUploadTable,
             (rows, key, _) => rows.Upload(ByteString.CopyFrom(KeySchema.UploadIdOfOpenUpload(key))) is not null);
         Filter(database, KeySchema.PartTable, (rows, key, value) =>

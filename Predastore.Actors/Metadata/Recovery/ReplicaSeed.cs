@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata.Apply;
+using Predastore.Actors.Metadata.Apply.Rewind;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Raft;
@@ -102,6 +103,7 @@ public static class ReplicaSeed
             }
 
             HistoryFork.RetireSessions(rows, nowMs);
+            RestoreJobs.AfterRecovery(rows, begin.Index, nowMs);
             HistoryFork.Begin(rows, HoldRows.Restored, nowMs, untilMs);
             database.Write(rows.ToBatch(begin.Index, begin.Term), sync: false);
         }

@@ -60,7 +60,8 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = 8 << 20) : I
     [
         KeySchema.MetaTable or KeySchema.BucketTable or KeySchema.BucketIdTable or KeySchema.BucketUsageTable or KeySchema.AccountUsageTable
             or KeySchema.SessionTable or KeySchema.RingTable or KeySchema.StorageTable or KeySchema.StorageUseTable or KeySchema.ReplicaTable
-            or KeySchema.ShapeTable or KeySchema.StreamTable or KeySchema.ReplicationKeyTable or KeySchema.InboundStreamTable,
+            or KeySchema.ShapeTable or KeySchema.StreamTable or KeySchema.ReplicationKeyTable or KeySchema.InboundStreamTable
+            or KeySchema.RewindTable,
         ..,
     ];
 

@@ -68,6 +68,11 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 99 inlet 8, log index of the sender 8, key*, slot grave by index   -> the key of the grave
 /// 9A id of a link key, 00, at a target: origin 8    history token    -> HistoryRow
 /// 9F link 8, key*, slot 12                          degraded replica -> BacklogEntry with key and slot
+/// B0 bucket 8, key*, until 8, position 12           rewind history   -> PastRow
+/// B1 bucket 8, until 8, number 4                    history by index -> the key of the history row
+/// B2 second 8                                       time mark        -> TimeMark
+/// B3 bucket 8                                       rewind state     -> RewindRow
+/// B4 id 8                                           restore          -> RestoreRow
 ///
 /// key* = UTF-8 of the key with 00 -> 00 FF, then the terminator 00 01: the raw byte order of keys holds, and a key never
 ///        runs into what follows it. FF never occurs in UTF-8, so a search for escaped text cannot match misaligned.

@@ -7,7 +7,7 @@ public partial class MetadataReader
     public SiteRow? Site() => Row(KeySchema.Site, SiteRow.Parser);
 
     /// <summary>All buckets that clients can name.</summary>
-    internal List<BucketRow> NamedBuckets() => Rows([KeySchema.BucketTable], BucketRow.Parser).FindAll(row => !row.Dropped);
+    internal List<BucketRow> NamedBuckets() => StoredBuckets().FindAll(row => !row.Dropped);
 
     internal List<IdentityRow> AllIdentities() => Rows([KeySchema.IdentityTable], IdentityRow.Parser);
 
@@ -31,7 +31,7 @@ public partial class MetadataReader
     internal DroppedRow? Dropped(ulong bucketId) => Row(KeySchema.OfBucket(KeySchema.DroppedTable, bucketId), DroppedRow.Parser);
 
     /// <summary>True if the cluster has nothing that the settings of a primary would destroy.</summary>
-    internal bool IsEmptySite() => Counters() is { Versions: 0, OpenUploads: 0 }
+    internal bool IsEmptySite() => Counters() is { Versions: 0, OpenUploads: 0, Rewind: null or { Rows: 0 } }
         && Migrations().TrueForAll(row => row.Move.Phase >= MigrationPhase.Sweeping)
         && Page([KeySchema.IdentityTable], [], 2).TrueForAll(row => row.Key[1] == (byte)IdentityType.IdentitySiteKey
             || row.Key.AsSpan().SequenceEqual(KeySchema.Identity(IdentityType.IdentitySettings, StoreSettings.Id)));

@@ -32,12 +32,13 @@ public partial class MetadataReader(IKvView view)
     /// <summary>The hosts and shared settings; null for a cluster with a cluster file.</summary>
     public DefinitionRow? Definition() => Row(KeySchema.Definition, DefinitionRow.Parser);
 
-    /// <summary>A bucket by name.</summary>
-    public BucketRow? Bucket(string name) => Row(KeySchema.Bucket(name), BucketRow.Parser);
+    /// <summary>A bucket by name. A deleted bucket that rewind keeps is found only by its id.</summary>
+    public BucketRow? Bucket(string name) =>
+        name.StartsWith(KeySchema.DeletedBucketPrefix, StringComparison.Ordinal) ? null : Row(KeySchema.Bucket(name), BucketRow.Parser);
 
     /// <summary>A bucket by id.</summary>
     public BucketRow? Bucket(ulong id) =>
-        View.Get(KeySchema.BucketById(id)) is { } name ? Bucket(System.Text.Encoding.UTF8.GetString(name)) : null;
+        View.Get(KeySchema.BucketById(id)) is { } name ? Row([KeySchema.BucketTable, .. name], BucketRow.Parser) : null;
 
     /// <summary>
     /// The newest version of a key, delete markers included. A bucket that never had versioning has only null versions. Point reads find those,

@@ -17,6 +17,7 @@ public static class RowCensus
         var uploads = new Dictionary<ByteString, uint>();
         var data = new List<DataRow>();
         var kept = new Dictionary<ByteString, uint>();
+        var history = new List<PastRow>();
         var hashes = new List<ByteString>();
         var use = new Dictionary<uint, ulong>();
         ulong versions = 0, garbage = 0, heals = 0, open = 0;
@@ -31,6 +32,23 @@ public static class RowCensus
                     if (version.DataCase == VersionRow.DataOneofCase.DataId) Count(references, version.DataId);
                     if (version.DataCase == VersionRow.DataOneofCase.UploadId) Count(uploads, version.UploadId);
                     Assert.Equal(version.IsNull, version.Equals(reader.NullVersion(version.BucketId, version.Key)));
+                    break;
+                case KeySchema.PastTable:
+                    PastRow past = PastRow.Parser.ParseFrom(cursor.Value);
+                    history.Add(past);
+                    if (!past.Version.DataId.IsEmpty) Count(references, past.Version.DataId);
+                    if (!past.Version.UploadId.IsEmpty) Count(uploads, past.Version.UploadId);
+                    Assert.Equal(cursor.Key.ToArray(), view.Get(KeySchema.PastLog(past)));
+                    Assert.NotNull(reader.Rewind(past.Version.BucketId));
+                    break;
+                case KeySchema.PastLogTable:
+                    Assert.NotNull(reader.Past(cursor.Value));
+                    break;
+                case KeySchema.RewindTable:
+                    RewindRow state = RewindRow.Parser.ParseFrom(cursor.Value);
+                    List<PastRow> own = history.FindAll(one => one.Version.BucketId == state.BucketId);
+                    Assert.Equal((own.Count, own.Sum(one => one.CountedBytes)), (state.Rows, state.Bytes));
+                    Assert.Equal(state.Deleted is not null, reader.Bucket(state.BucketId)!.Dropped);
                     break;
                 case KeySchema.PartTable:
                     PartRow part = PartRow.Parser.ParseFrom(cursor.Value);
@@ -68,6 +86,7 @@ public static class RowCensus
         Assert.True(hashes.Count == hashes.Distinct().Count(), told);
         foreach ((uint id, ulong count) in use) Assert.True(reader.StorageUse(id) == count, told);
         Counters counters = reader.Counters();
+        Assert.Equal(history.Count, counters.Rewind?.Rows ?? 0);
         Assert.True((versions, garbage, heals, open) == (counters.Versions, counters.GarbageRows, counters.HealRows, counters.OpenUploads), told);
         Assert.True(((ulong)data.Count, (ulong)data.Sum(d => (long)d.Size)) == (counters.DataRows, counters.Bytes), told);
     }

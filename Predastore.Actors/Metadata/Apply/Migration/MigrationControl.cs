@@ -86,6 +86,13 @@ internal sealed class MigrationControl(
 
         if (!context.HasStamps)
             return NoStamps();
+        if (context.Rewind.StateOf(bucket.Id) is { Setting.Locked: true, Rows: > 0 })
+        {
+            return InvalidState(
+                $"The bucket {bucket.Name} has a locked rewind history, and a migration would interrupt it. "
+                + "Delete the empty bucket and start again: its history stays.");
+        }
+
         if (context.Core.HasVersions(bucket) || _rows.Page(KeySchema.OpenUploads(bucket.Id), [], 1).Count > 0)
         {
             return Refuse(

@@ -81,6 +81,7 @@ internal sealed class OfferMerger(ApplyContext context, InboundStreamTracker inb
         if (!existing.Equals(before))
         {
             merger.AdvanceClock(existing);
+            context.Rewind.OnVersionUpdating(bucket, existing);
             _rows.PutVersion(existing);
             tracker.VersionUpdated(bucket, before, existing);
             tracker.ReturnRefusedAcl(bucket, existing);

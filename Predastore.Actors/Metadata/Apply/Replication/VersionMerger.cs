@@ -170,12 +170,6 @@ internal sealed class VersionMerger(ApplyContext context, InboundStreamTracker i
         bool hasSubscribers = bucket.Notifications is not null || _rows.Listeners is { Any: true };
         if (!hasSubscribers || !row.Position.Equals(_rows.Newest(bucket, row.Key)!.Position))
             return;
-        string name = row switch
-        {
-            { DeleteMarker: true } => EventNames.Marker,
-            { Parts: > 0 } => EventNames.Complete,
-            _ => EventNames.Put,
-        };
-        context.Core.EmitEvent(bucket, row, ReplicationApplier.NewEventOrigin(), name);
+        context.Core.EmitEvent(bucket, row, ReplicationApplier.NewEventOrigin(), EventNames.OfNewVersion(row));
     }
 }

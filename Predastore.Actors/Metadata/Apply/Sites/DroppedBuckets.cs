@@ -25,7 +25,7 @@ internal sealed class DroppedBuckets(ApplyContext context, ReplicationApplier re
         _rows.DeleteBucket(bucket);
 
         // No request can name a bucket with a slash.
-        _rows.PutBucket(new BucketRow
+        _rows.PutBucket(context.Rewind.OnBucketDropped(bucket, new BucketRow
         {
             Name = FormattableString.Invariant($"dropped/{bucket.Id}"),
             Id = bucket.Id,
@@ -37,7 +37,7 @@ internal sealed class DroppedBuckets(ApplyContext context, ReplicationApplier re
             Keys = { bucket.Keys },
             Generation = bucket.Generation + 1,
             Dropped = true,
-        });
+        }));
         _rows.Put(KeyOf(bucket.Id), new DroppedRow { BucketId = bucket.Id, Name = bucket.Name });
     }
 

@@ -78,5 +78,7 @@ internal sealed class SettingsWriter(ApplyContext context, DroppedBuckets droppe
         suspendedRules.Set(row.Id, row.Links);
         row.Links.Clear();
         _rows.PutBucket(row);
+        if (old is null)
+            context.Rewind.OnBucketCreated(row);
     }
 }

@@ -1,0 +1,185 @@
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Shards;
+
+namespace Predastore.Actors.Metadata.Apply.Rewind;
+
+/// <summary>
+/// The hooks by which one command records the rewind history. Invariants: while a bucket records, every state of a version that
+/// ends leaves a history row in the same batch; that row owns one reference to the data; and the row of the bucket, with its
+/// encryption key, outlives the history rows. A cluster that never had rewind pays one null check for each hook.
+/// </summary>
+internal sealed class HistoryRecorder(ApplyContext context)
+{
+    private readonly MetadataWriter _rows = context.Rows;
+
+    // A command may change the state of a bucket a thousand times, so it is stored once.
+    private RewindRow? _state;
+    private bool _isStateChanged;
+    private uint _number;
+
+    /// <summary>Who causes the changes, if the command does not say it.</summary>
+    public EventOrigin? Origin { get; set; }
+
+    public RewindClock Clock => field ??= new RewindClock(context);
+
+    /// <summary>The state of a bucket. Pass it to <see cref="Store"/> after a change, before asking for another bucket.</summary>
+    public RewindRow? StateOf(ulong bucketId)
+    {
+        if (_rows.Counters().Rewind is null || _state?.BucketId == bucketId)
+            return _state;
+        Commit();
+        return _state = _rows.Rewind(bucketId);
+    }
+
+    public void Store(RewindRow state)
+    {
+        if (_state?.BucketId != state.BucketId)
+            Commit();
+        (_state, _isStateChanged) = (state, true);
+    }
+
+    public void Remove(RewindRow state)
+    {
+        Commit();
+        _state = null;
+        _rows.Delete(KeySchema.Rewind(state.BucketId));
+    }
+
+    /// <summary>Call it after the command has succeeded.</summary>
+    public void Commit()
+    {
+        if (_isStateChanged)
+            _rows.Put(KeySchema.Rewind(_state!.BucketId), _state);
+        _isStateChanged = false;
+    }
+
+    /// <summary>Call it before a new version is stored.</summary>
+    public void OnVersionInserting(BucketRow bucket, VersionRow row, VersionRow? replaced)
+    {
+        if (BeginState(bucket, row) is not { IsRecording: true } state || !row.DeleteMarker)
+            return;
+        // A delete marker ends no version, but users look for it in the log. The row is visible at no index.
+        if (_rows.Newest(bucket, row.Key) is { DeleteMarker: false } hidden && Stamp.IsBelow(hidden.Position, row.Position)
+            && (replaced is null || Stamp.IsBelow(replaced.Position, hidden.Position)))
+            Keep(state, new VersionRow(row) { Size = hidden.Size }, PastCause.DeleteMarker);
+    }
+
+    /// <summary>Call it before a version is stored with other tags, ACL, locks or storage class.</summary>
+    public void OnVersionUpdating(BucketRow bucket, VersionRow row)
+    {
+        if (BeginState(bucket, row) is not { IsRecording: true } state)
+            return;
+        VersionRow before = _rows.Version(bucket.Id, row.Key, row.Position)!;
+        if (before.Since == context.Index)
+            return;
+        if (Planted.Has(PlantedBug.RewindSinceKept))
+            row.Since = before.Since;
+        if (!Planted.Has(PlantedBug.RewindReferenceMissing))
+            context.Core.AddReference(before);
+        Keep(state, before, PastCause.Updated);
+    }
+
+    /// <summary>Call it before the usage drops. True if the history takes over the reference of the erased version.</summary>
+    public bool TryKeep(BucketRow bucket, VersionRow row, bool isOverwritten)
+    {
+        // What began in this command was never visible.
+        if (StateOf(bucket.Id) is not { IsRecording: true } state || row.Since == context.Index)
+            return false;
+        Clock.Mark();
+        PastCause deletion = context.IsLifecycleExpiry ? PastCause.Expired : PastCause.Deleted;
+        Keep(state, row, isOverwritten ? PastCause.Overwritten : deletion);
+        return true;
+    }
+
+    public void OnBucketCreated(BucketRow bucket)
+    {
+        if (_rows.Counters().Rewind?.DefaultSetting is { KeepSeconds: > 0 } setting)
+            new RewindSettings(context).Change(bucket, setting, isOwn: false, overridesLock: false);
+    }
+
+    /// <summary>Imported versions arrive out of order and without data, so a migration is a gap in the history.</summary>
+    public void OnBucketChanged(BucketRow bucket)
+    {
+        if (StateOf(bucket.Id) is not { } state || state.IsMigrating == bucket.Move is not null)
+            return;
+        if (bucket.Move is not null)
+            (state.GapFrom, state.GapUntil) = (state.GapUntil > state.Horizon ? state.GapFrom : context.Index, ulong.MaxValue);
+        else
+            (state.GapUntil, state.Horizon) = (context.Index, state.Rows == 0 ? context.Index : state.Horizon);
+        Clock.Mark();
+        Store(state);
+    }
+
+    /// <summary>A standby hides a bucket that still has versions. Returns the row to store for it.</summary>
+    public BucketRow OnBucketDropped(BucketRow bucket, BucketRow dropped)
+        => StateOf(bucket.Id) is { } state ? Hide(bucket, state, dropped.Name) : dropped;
+
+    /// <summary>Call it after the row of the bucket was deleted.</summary>
+    public void OnBucketDeleted(BucketRow bucket)
+    {
+        if (StateOf(bucket.Id) is not { } state)
+            return;
+        string name = FormattableString.Invariant($"{KeySchema.DeletedBucketPrefix}{state.Name}/{bucket.Id}");
+        if (state is { IsOn: false, Rows: 0 })
+            Remove(state);
+        else
+            _rows.PutBucket(Hide(bucket, state, name));
+    }
+
+    private BucketRow Hide(BucketRow bucket, RewindRow state, string name)
+    {
+        Clock.Mark();
+        (state.Deleted, state.DeletedIndex) = (Clock.Now(), state.DeletedIndex == 0 ? context.Index : state.DeletedIndex);
+        Store(state);
+        var hidden = new BucketRow(bucket) { Name = name, Dropped = true, Generation = bucket.Generation + 1 };
+        (hidden.Uid, hidden.Move, hidden.Notifications, hidden.HasInboundStreams) = (null, null, null, false);
+        hidden.Links.Clear();
+        hidden.FormerLinks.Clear();
+        return hidden;
+    }
+
+    private RewindRow? BeginState(BucketRow bucket, VersionRow row)
+    {
+        row.Since = 0;
+        if (StateOf(bucket.Id) is not { IsOn: true } state)
+            return null;
+        row.Since = context.Index;
+        Clock.Mark();
+        return state;
+    }
+
+    private void Keep(RewindRow state, VersionRow version, PastCause cause)
+    {
+        var row = new PastRow { Version = version, Until = context.Index, Number = _number++, Time = Clock.Now(), Cause = cause };
+        Command command = context.Command;
+        EventOrigin? origin = Origin ?? command.PutVersion?.Origin ?? command.DeleteVersions?.Origin
+            ?? command.UpdateVersion?.Origin ?? command.CompleteUpload?.Origin;
+        (row.Principal, row.Address) = (origin?.Principal ?? command.Importer ?? "", origin?.Address ?? "");
+        byte[] key = KeySchema.Past(row);
+        _rows.Put(key, row);
+        _rows.PutRaw(KeySchema.PastLog(row), key);
+
+        // Two slots of one window each, so together they cover at least the last window.
+        if (row.Time.AgeMs - state.PeakAgeMs > state.Setting.KeepSeconds * TimeSpan.MillisecondsPerSecond)
+            (state.PreviousPeakBytes, state.PeakBytes, state.PeakAgeMs) = (state.PeakBytes, 0, row.Time.AgeMs);
+        state.PeakBytes = Math.Max(state.PeakBytes, _rows.BucketUsage(state.BucketId).Used.Bytes);
+        Count(state, row, 1);
+    }
+
+    /// <summary>Deletes a history row, and drops its reference.</summary>
+    public void Free(RewindRow state, PastRow row)
+    {
+        _rows.Delete(KeySchema.Past(row));
+        _rows.Delete(KeySchema.PastLog(row));
+        context.Core.DropReference(row.Version);
+        Count(state, row, -1);
+    }
+
+    private void Count(RewindRow state, PastRow row, int sign)
+    {
+        RewindCounters total = _rows.Counters().Rewind;
+        (state.Rows, state.Bytes) = (state.Rows + sign, state.Bytes + (sign * row.CountedBytes));
+        (total.Rows, total.Bytes) = (total.Rows + sign, total.Bytes + (sign * row.CountedBytes));
+        Store(state);
+    }
+}

@@ -1,0 +1,76 @@
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Actors.Metadata.Apply.Rewind;
+
+/// <summary>Decides with which ACL an old version comes back, and whether the quotas and the state of its data allow it.</summary>
+internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bool isDryRun)
+{
+    private readonly RestoreRow _job = plan.Job;
+    private readonly Admission _rules = new(plan.Target, rows.AccessOf(plan.Target), WriteRoute.Restore);
+    private readonly ulong _recoveredIndex = rows.Counters().Rewind.RecoveredIndex;
+    private readonly ulong _privateBelow =
+        plan.IsClone || plan.Job.UndeletesBucket ? ulong.MaxValue : rows.Rewind(plan.Target.Id)!.UndeletedIndex;
+
+    /// <summary>True if a client would see no difference, apart from the version id, the time and the locks.</summary>
+    public static bool IsSameObject(VersionRow? current, VersionRow row)
+        => current is { DeleteMarker: false } && current.DataId == row.DataId && current.UploadId == row.UploadId
+            && current.Inline?.Sealed == row.Inline?.Sealed && current.Etag == row.Etag && current.Tags.Equals(row.Tags)
+            && Equals(current.InnerSeal, row.InnerSeal)
+            && (current.Attributes ?? new Attributes()).Equals(row.Attributes ?? new Attributes());
+
+    /// <summary>A copy of the old version, with the ACL that it may have today.</summary>
+    public VersionRow Prepare(PastRow past, VersionRow? current)
+    {
+        VersionRow row = past.Version.Clone();
+        if (row.Since < _privateBelow)
+        {
+            ObjectAcl.Clear(row);
+            row.Owner = plan.Target.Owner;
+        }
+
+        // Somebody may have made the object private on purpose, also before it was deleted.
+        if (current is null ? past.Cause == PastCause.Updated : !ObjectAcl.IsPublic(current))
+            ObjectAcl.Close(row);
+        _rules.AdmitAcl(row);
+        return row;
+    }
+
+    /// <summary>Counts a version that is about to be written. False if the restore has failed instead.</summary>
+    public bool TryAdmit(PastRow past, VersionRow row, VersionRow? replaced)
+    {
+        bool isUnverified = past.Until != 0 && past.Until <= _recoveredIndex && !(row.DataId.IsEmpty && row.UploadId.IsEmpty);
+        if (isUnverified && !_job.Request.AllowUnverified)
+        {
+            return Fail(row, "Its history is from before the metadata was restored or rolled back, so its data may have been "
+                + "deleted since. Download it from the bucket alias to check, and repeat the restore with --allow-unverified.");
+        }
+
+        Usage growth = Growth(row, replaced);
+        Usage? planned = isDryRun ? new Usage { Bytes = _job.Counts.AddedBytes, Objects = _job.Counts.AddedObjects } : null;
+        if (Quotas.Refusal(rows, plan.Target, growth.Bytes, growth.Objects > 0, planned) is { } full)
+            return Fail(row, full);
+        CountUsage(row, replaced);
+        _job.Counts.Unverified += isUnverified ? 1 : 0;
+        _job.Counts.MadePrivate += ObjectAcl.IsPublic(past.Version) && !ObjectAcl.IsPublic(row) ? 1 : 0;
+        return true;
+    }
+
+    public void CountUsage(VersionRow? added, VersionRow? erased)
+    {
+        Usage growth = Growth(added, erased);
+        _job.Counts.AddedBytes += growth.Bytes;
+        _job.Counts.AddedObjects += growth.Objects;
+    }
+
+    private static Usage Growth(VersionRow? added, VersionRow? erased) => new()
+    {
+        Bytes = (long)(added?.Size ?? 0) - (long)(erased?.Size ?? 0),
+        Objects = (added is { DeleteMarker: false } ? 1 : 0) - (erased is { DeleteMarker: false } ? 1 : 0),
+    };
+
+    private bool Fail(VersionRow row, string why)
+    {
+        (_job.State, _job.Error) = (RestoreState.Failed, $"The key {row.Key} cannot be restored. {why}");
+        return false;
+    }
+}

@@ -1,0 +1,57 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata.Apply.Replication;
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Actors.Metadata.Apply.Rewind;
+
+/// <summary>Writes what a restore has decided, through the same paths as a client, so that replication and usage follow.</summary>
+internal sealed class RestoreWriter(ApplyContext context, ReplicationApplier replication, BucketRow target, EventOrigin origin)
+{
+    private readonly MetadataWriter _rows = context.Rows;
+
+    /// <summary>Stores an old state as a new version. A standby or a lifecycle rule would drop one with the old time.</summary>
+    public void Add(VersionRow row)
+    {
+        if (row.BucketId != target.Id)
+            ShareKeys(row);
+        (row.Retention, row.LegalHold, row.LegalHoldKnown) = (null, false, false);
+        context.Core.AddReference(row);
+        context.Core.AddVersion(target, row, _rows.Newest(target, row.Key));
+    }
+
+    /// <summary>Puts a permanently deleted version back, with its id, its time and its locks.</summary>
+    public void Reinsert(VersionRow row)
+    {
+        // A replica may still have a later state of the version, which would win every field.
+        if (!row.DeleteMarker && target.Links.Count > 0 && context.NextStamp() is { } now)
+            row.Stamps = new FieldStamps { Tags = now, Acl = now, LegalHold = now, Retention = now, StorageClass = now };
+        context.Core.AddReference(row);
+        replication.AddMerged(target, row);
+    }
+
+    public void Delete(string key)
+        => context.Core.DeleteCurrent(target, new DeleteVersions { Owner = target.Owner, Origin = origin }, new() { Key = key });
+
+    /// <summary>Emits the event for a version that has become current.</summary>
+    public void Announce(VersionRow row) => context.Core.EmitEvent(target, row, origin, EventNames.OfNewVersion(row));
+
+    private void ShareKeys(VersionRow row)
+    {
+        row.Inline?.Key?.BucketId = target.Id;
+        IEnumerable<ByteString> dataIds = row.UploadId.IsEmpty
+            ? [row.DataId]
+            : _rows.Page(KeySchema.Parts(row.UploadId.Span), [], int.MaxValue)
+                .Select(part => PartRow.Parser.ParseFrom(part.Value).DataId);
+        foreach (DataRow data in dataIds.Where(id => !id.IsEmpty).Select(_rows.Data).OfType<DataRow>())
+        {
+            if (data.Keys.Any(key => key.BucketId == target.Id))
+                continue;
+            // Each clone adds a key, so those of buckets that are gone are dropped here.
+            List<WrappedKey> keys = [.. data.Keys.Where(key => _rows.View.Get(KeySchema.BucketById(key.BucketId)) is not null)];
+            IEnumerable<WrappedKey> copy =
+                keys.Where(key => key.BucketId == row.BucketId).Select(key => new WrappedKey(key) { BucketId = target.Id });
+            RowRules.Assign(data.Keys, keys.Concat(copy));
+            _rows.PutData(data);
+        }
+    }
+}

@@ -1,0 +1,69 @@
+namespace Predastore.Actors.Metadata;
+
+/// <content>The limits of a rewind window.</content>
+public sealed partial class RewindSetting
+{
+    /// <summary>The window of a new store.</summary>
+    public const uint DefaultSeconds = 24 * 60 * 60;
+
+    /// <summary>The longest window.</summary>
+    public const uint SecondsMax = 365 * DefaultSeconds;
+}
+
+/// <content>When history expires.</content>
+public sealed partial class RewindCounters
+{
+    /// <summary>The most time that one tick counts. It bounds how outdated the age in a new row can be.</summary>
+    public const long TickMsMax = 10 * TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>True if something is older than the window.</summary>
+    public bool HasExpired(RewindTime time, uint keepSeconds, long nowMs)
+    {
+        long keepMs = keepSeconds * TimeSpan.MillisecondsPerSecond, ageMs = Clock.AgeMs - time.AgeMs;
+        // What a wrong clock has dated in the future expires by its age alone, which runs at most twice too fast.
+        return ageMs >= 2 * (keepMs + TickMsMax) || (ageMs >= keepMs && nowMs - time.WallMs >= keepMs);
+    }
+}
+
+/// <content>The states of a bucket's history.</content>
+public sealed partial class RewindRow
+{
+    private const long MetadataBytesPerRow = 600;
+
+    /// <summary>An estimate of the space that the history takes, before erasure coding.</summary>
+    public long Weight => Bytes + (Rows * MetadataBytesPerRow);
+
+    /// <summary>True while a migration keeps the history from being recorded.</summary>
+    public bool IsMigrating => GapUntil == ulong.MaxValue;
+
+    internal bool IsOn => Setting.KeepSeconds > 0;
+
+    internal bool IsRecording => IsOn && !IsMigrating;
+
+    internal bool IsPendingDue(RewindCounters counters, long nowMs)
+        => Pending is not null && counters.HasExpired(PendingSince, Setting.KeepSeconds, nowMs);
+
+    internal bool IsBucketExpired(RewindCounters counters, long nowMs)
+        => Deleted is not null && Rows == 0 && (!IsOn || counters.HasExpired(Deleted, Setting.KeepSeconds, nowMs));
+
+    internal bool IsRowExpired(ulong until, RewindTime time, RewindCounters counters, long nowMs)
+        => until <= Horizon || counters.HasExpired(time, Setting.KeepSeconds, nowMs);
+}
+
+/// <content>What the expiry job has to do.</content>
+public sealed partial class RewindBucket
+{
+    /// <summary>True if an <see cref="ExpireRewind"/> would change something, unless a restore holds the history.</summary>
+    public bool IsDue(RewindCounters counters, long nowMs)
+        => Row.IsPendingDue(counters, nowMs) || Row.IsBucketExpired(counters, nowMs)
+            || (Oldest is not null && Row.IsRowExpired(OldestUntil, Oldest, counters, nowMs));
+}
+
+/// <content>What a history row costs.</content>
+public sealed partial class PastRow
+{
+    /// <summary>After an update or a rename, a live version has the same shards.</summary>
+    internal long CountedBytes => (long)(Cause is PastCause.Updated or PastCause.Renamed or PastCause.DeleteMarker
+        ? Version.Inline?.Size ?? 0
+        : Version.Size);
+}
