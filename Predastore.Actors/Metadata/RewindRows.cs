@@ -31,7 +31,7 @@ public sealed partial class RewindRow
     private const long MetadataBytesPerRow = 600;
 
     /// <summary>An estimate of the space that the history takes, before erasure coding.</summary>
-    public long Weight => Bytes + (Rows * MetadataBytesPerRow);
+    public long Weight => WeightOf(Bytes, Rows);
 
     /// <summary>True while a migration keeps the history from being recorded.</summary>
     public bool IsMigrating => GapUntil == ulong.MaxValue;
@@ -39,6 +39,8 @@ public sealed partial class RewindRow
     internal bool IsOn => Setting.KeepSeconds > 0;
 
     internal bool IsRecording => IsOn && !IsMigrating;
+
+    internal static long WeightOf(long bytes, long rows) => bytes + (rows * MetadataBytesPerRow);
 
     internal bool IsPendingDue(RewindCounters counters, long nowMs)
         => Pending is not null && counters.HasExpired(PendingSince, Setting.KeepSeconds, nowMs);

@@ -57,6 +57,7 @@ public sealed class HistoryExpirySpecs : HistoryBench
     [Fact]
     public void Eviction_should_free_the_oldest_row_and_refuse_the_times_that_need_it()
     {
+        Assert.Equal(StateOf(_bucket).Weight, StateOf(_bucket).PeakBytes);
         Evict(_bucket, 1);
         Assert.Equal((1, Bench.NowMs), (StateOf(_bucket).Rows, StateOf(_bucket).EvictedMs));
         Assert.Equal(ResultCode.ResultOutsideWindow, Ask(new() { Resolve = _before }).Code);

@@ -94,7 +94,7 @@ internal sealed class HistoryRecorder(ApplyContext context)
     public void OnBucketCreated(BucketRow bucket)
     {
         if (_rows.Counters().Rewind?.DefaultSetting is { KeepSeconds: > 0 } setting)
-            new RewindSettings(context).Change(bucket, setting, isOwn: false, overridesLock: false);
+            new RewindSettings(context).Change(bucket, setting, isOwn: false, overridesLock: false).CreatedIndex = context.Index;
     }
 
     /// <summary>Imported versions arrive out of order and without data, so a migration is a gap in the history.</summary>
@@ -162,7 +162,8 @@ internal sealed class HistoryRecorder(ApplyContext context)
         // Two slots of one window each, so together they cover at least the last window.
         if (row.Time.AgeMs - state.PeakAgeMs > state.Setting.KeepSeconds * TimeSpan.MillisecondsPerSecond)
             (state.PreviousPeakBytes, state.PeakBytes, state.PeakAgeMs) = (state.PeakBytes, 0, row.Time.AgeMs);
-        state.PeakBytes = Math.Max(state.PeakBytes, _rows.BucketUsage(state.BucketId).Used.Bytes);
+        Usage used = _rows.BucketUsage(state.BucketId).Used;
+        state.PeakBytes = Math.Max(state.PeakBytes, RewindRow.WeightOf(used.Bytes, used.Objects + used.DeleteMarkers));
         Count(state, row, 1);
     }
 

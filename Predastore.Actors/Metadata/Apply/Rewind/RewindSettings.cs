@@ -5,7 +5,7 @@ namespace Predastore.Actors.Metadata.Apply.Rewind;
 
 /// <summary>
 /// Sets the rewind window of a bucket, or the default. Invariant: under a lock, a shorter window or an unlock takes effect only
-/// after one whole window, so whatever a stolen key deletes can be restored for that long.
+/// after one whole window, so the owner has that long to notice a stolen key.
 /// </summary>
 internal sealed class RewindSettings(ApplyContext context)
 {

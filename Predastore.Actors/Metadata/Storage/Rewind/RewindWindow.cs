@@ -48,7 +48,8 @@ internal sealed class RewindWindow(MetadataReader rows, ulong newestIndex)
 
     /// <summary>True if the point lies before the creation of a bucket whose history is complete.</summary>
     public bool IsBeforeCreation(BucketRow bucket, RewindPoint point)
-        => rows.Rewind(bucket.Id)?.Horizon == bucket.Id && ChangeAfter(point)?.Index <= bucket.Id;
+        => rows.Rewind(bucket.Id) is { } state && state.Horizon == state.CreatedIndex
+            && ChangeAfter(point)?.Index <= state.CreatedIndex;
 
     /// <summary>The first second that shows the state after a log index, or a later state.</summary>
     public long FirstSecondAfter(ulong index)
