@@ -9,6 +9,7 @@
 #   scripts/bench.sh ceph [--quick]            three nodes beside the Ceph gateway that runs at CEPH_URL; docs/testing.md says what it needs
 #   scripts/bench.sh other URL PID,PID...      another store on this machine beside the bare server; set its key and region in AWS_*
 #   scripts/bench.sh features                  what metrics with the access log cost, and what 10,000 users with a bucket policy cost
+#   scripts/bench.sh rewind                    what the rewind history costs; fails if a goal is missed
 #   scripts/bench.sh disk                      raw writes with fsync
 #   scripts/bench.sh listing                   pages of buckets with 10,000 and with 1,000,000 keys; fails if the large one costs over 1.5 times as much
 #   scripts/bench.sh scale [--share P] [N...]  the limits of scale of docs/cluster-reference.md, or some of them, at a part of their size; fails if one is missed
@@ -32,7 +33,7 @@ S3D=${S3D_PROGRAM:-$ROOT/artifacts/s3d-packaged/s3d}
 cells=. seconds=3 rounds=3 warm=30 idle=20 pids=() args=() net=20
 
 usage() {
-  sed -n '3,16s/^# *//p' "${BASH_SOURCE[0]}" >&2
+  sed -n '3,17s/^# *//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 }
 
@@ -164,6 +165,11 @@ done
 [[ -z ${BENCH_BASELINE:-} || $1 == minio || $1 == loads || -f $ROOT/config/$1.toml ]] ||
   die "'$1' measures no baseline; unset BENCH_BASELINE, or use minio, loads or the name of a cluster"
 require_dotnet
+if [[ $1 == rewind ]]; then
+  precompile_s3d
+  PREDASTORE_REWIND_COST=1 run_specs Predastore.Cluster.Tests RewindCostSpecs
+  exit
+fi
 if [[ $1 == real ]]; then
   [[ $2 =~ ^[1-9][0-9]{3,8}$ ]] || usage
   # A node of the packages is compiled ahead of time too, and the times of starts are compared.

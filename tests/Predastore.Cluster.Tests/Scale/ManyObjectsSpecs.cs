@@ -12,7 +12,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
     private const string Bucket = ManyObjects.Bucket;
     private const int Rounds = 5, WarmUpRounds = 4, RoundsOfRequests = WarmUpRounds + Rounds, EntriesOfCut = 12_000;
     private const double GrowthMax = 1.5;
-    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(15), Limit = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(30);
 
     private static int Objects => TestVariables.Number("PREDASTORE_SCALE_OBJECTS", 0);
 
@@ -88,7 +88,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
                 TimeSpan.FromSeconds(TestVariables.Number("READY_SECONDS", 600)), "the status is ok");
             await cluster.WaitReadyAsync();
             output.WriteLine($"16 nodes with 192 disks were ready after {watch.Elapsed.TotalSeconds:0} s");
-            output.WriteLine($"idle, each takes {await IdlePercentAsync(cluster) / 16:0.0} % of a core "
+            output.WriteLine($"idle, each takes {await ClusterCpu.IdlePercentAsync(cluster, Rounds) / 16:0.0} % of a core "
                 + $"and {cluster.Nodes.Average(node => cluster.Process(node).ResidentBytes >> 20):0} MiB");
             Assert.All(cluster.Nodes, node =>
                 Assert.DoesNotContain("left the cluster", cluster.Files.LogOf(node), StringComparison.Ordinal));
@@ -126,28 +126,6 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         using HttpClient http = cluster.Http();
         await Parallel.ForAsync(
             0, EntriesOfCut, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (_, _) => await PutAsync(http, 1));
-    }
-
-    private static double CpuSeconds(S3Cluster cluster) => cluster.Nodes.Sum(node =>
-    {
-        using var process = Process.GetProcessById(cluster.Process(node).Pid);
-        return process.TotalProcessorTime.TotalSeconds;
-    });
-
-    // The median of some rounds, because the runtime still optimises code in the first one.
-    private static async Task<double> IdlePercentAsync(S3Cluster cluster)
-    {
-        List<double> rounds = [];
-        while (rounds.Count < Rounds)
-        {
-            double before = CpuSeconds(cluster);
-
-            // This is the measurement, and no wait for something.
-            await Task.Delay(Idle);
-            rounds.Add(100 * (CpuSeconds(cluster) - before) / Idle.TotalSeconds);
-        }
-
-        return rounds.Order().ElementAt(Rounds / 2);
     }
 
     private static async Task<double> P99Async(Func<Task> request)
@@ -189,7 +167,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
 
         await S3Cluster.WaitUntilAsync(
             async () => await cluster.TryStatusAsync() is { Maintenance.GarbageBacklog: 0 }, Limit, "the garbage is collected");
-        figures["idle CPU of three nodes in % of a core"] = await IdlePercentAsync(cluster);
+        figures["idle CPU of three nodes in % of a core"] = await ClusterCpu.IdlePercentAsync(cluster, Rounds);
         figures["seconds until a killed node is ready"] = await SecondsToReadyAsync(cluster, requests[1].Send);
         return figures;
     }
