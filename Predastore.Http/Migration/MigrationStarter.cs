@@ -17,7 +17,6 @@ namespace Predastore.Http.Migration;
 /// </summary>
 internal sealed class MigrationStarter(Gate gate, MigrationStart request, string account, RemoteStore store)
 {
-    private const int ItemsAtOnce = 100;
     private const string SlashesNotDropped =
         "MinIO drops the leading slashes of keys, so a client that requests '/a' finds nothing "
         + "on this cluster. Finish the upgrade, and run 's3d admin migrate slashes --bucket NAME --leading drop'.";
@@ -116,14 +115,8 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart request, string
             if (!_isMinio)
                 return [Lost("Users can be imported only from MinIO. Create them with 's3d admin user add'.")];
             MinioImport import = await _settings.ExportMinioUsersAsync(request.RootUser, cancel);
-            var identities = new IdentityAdmin(gate, account);
-            List<ImportResult> results = [];
-            foreach (ImportedItem[] items in import.Items.Chunk(ItemsAtOnce))
-            {
-                var batch = new ImportRequest { Replace = request.Replace, Items = items };
-                results.AddRange((await identities.ImportAsync(batch, caller, cancel)).Results);
-            }
-
+            List<ImportResult> results = await new IdentityAdmin(gate, account)
+                .ImportAllAsync(new ImportRequest { Replace = request.Replace, Items = import.Items }, caller, cancel);
             if (compareKeys)
                 _warnings = await StaleKeys.WarningsAsync(gate.Store, account, import, cancel);
             return [.. results, .. import.Losses];

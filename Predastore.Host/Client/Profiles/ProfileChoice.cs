@@ -26,10 +26,11 @@ internal static class ProfileChoice
         bool hasEndpoint = hasEndpointFlag || (Value("AWS_ENDPOINT_URL") ?? local) is not null;
         if (StatusTarget.RootOf(environment) is not null || (hasKey && hasEndpoint))
             return null;
-        if ((Value("AWS_PROFILE") ?? Value("AWS_DEFAULT_PROFILE")) is not { } awsName)
+        string chooser = Value("AWS_PROFILE") is null ? "AWS_DEFAULT_PROFILE" : "AWS_PROFILE";
+        if (Value(chooser) is not { } awsName)
             return hasKey || hasEndpoint || OtherTargets.Any(one => Value(one) is not null) ? null : saved.Find("default");
         ConnectionProfile aws = AwsProfiles.Find(awsName, environment) ?? throw new StartupException(
-            $"AWS_PROFILE is '{awsName}', but the AWS config and credentials files have no such profile; correct or unset it",
+            $"{chooser} is '{awsName}', but the AWS config and credentials files have no such profile; correct or unset it",
             ExitCode.Usage);
 
         // As in the AWS CLI, the other variables override the profile.

@@ -56,6 +56,16 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
         return new IdentityAnswer(IamXml.ToJson(new XElement("Result", content)) as JsonObject ?? []);
     }
 
+    /// <summary>Imports any number of items, in batches.</summary>
+    internal async Task<List<ImportResult>> ImportAllAsync(ImportRequest request, AdminCaller admin, CancellationToken cancel)
+    {
+        const int ItemsAtOnce = 100;
+        List<ImportResult> results = [];
+        foreach (ImportedItem[] items in request.Items.Chunk(ItemsAtOnce))
+            results.AddRange((await ImportAsync(request with { Items = items }, admin, cancel)).Results);
+        return results;
+    }
+
     internal async Task<ImportAnswer> ImportAsync(ImportRequest asked, AdminCaller admin, CancellationToken cancel)
     {
         string account = asked.Account ?? firstAccount;

@@ -16,8 +16,6 @@ namespace Predastore.Http.Migration.Volume;
 /// </summary>
 internal sealed class VolumeMigrations(Gate gate, string account)
 {
-    private const int ItemsAtOnce = 100;
-
     private static readonly AdminCaller Caller = new("--import-minio", "", "");
 
     private readonly MigrationRecords _records = new(gate);
@@ -113,14 +111,9 @@ internal sealed class VolumeMigrations(Gate gate, string account)
             : loss.Reason.Replace("the archive", "the volume", StringComparison.Ordinal),
     };
 
-    private async Task<List<ImportResult>> ImportIdentitiesAsync(MinioImport import, bool dryRun, CancellationToken cancel)
-    {
-        var identities = new IdentityAdmin(gate, account);
-        List<ImportResult> results = [];
-        foreach (ImportedItem[] items in import.Items.Where(item => item is not ImportedBucket).Chunk(ItemsAtOnce))
-            results.AddRange((await identities.ImportAsync(new() { Items = items, DryRun = dryRun }, Caller, cancel)).Results);
-        return results;
-    }
+    private Task<List<ImportResult>> ImportIdentitiesAsync(MinioImport import, bool dryRun, CancellationToken cancel)
+        => new IdentityAdmin(gate, account).ImportAllAsync(
+            new() { Items = [.. import.Items.Where(item => item is not ImportedBucket)], DryRun = dryRun }, Caller, cancel);
 
     private async Task<List<ImportResult>> CreateBucketAsync(ImportedBucket bucket, CancellationToken cancel)
     {
