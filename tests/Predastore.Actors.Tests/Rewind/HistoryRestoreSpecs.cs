@@ -56,6 +56,19 @@ public sealed class HistoryRestoreSpecs : HistoryBench
     }
 
     [Fact]
+    public void Delete_marker_below_a_restored_version_should_come_back()
+    {
+        BucketRow bucket = Bench.Bucket(versioning: Versioning.Enabled);
+        Put(bucket, "a=1");
+        Bench.Delete("b", "a");
+        Put(bucket, "a=2");
+        (List<(string Key, string Id)> ids, RewindPoint point) = (VersionIds(), Now(bucket));
+        ids[..2].ForEach(one => Bench.Delete("b", one.Key, one.Id));
+        Restore(new() { Point = point });
+        Assert.Equal(ids, VersionIds());
+    }
+
+    [Fact]
     public void Restore_should_touch_only_its_prefix_or_its_keys()
     {
         BucketRow bucket = Bench.Bucket();

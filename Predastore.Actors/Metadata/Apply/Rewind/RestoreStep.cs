@@ -111,7 +111,8 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
             return false;
         if (IsUndelete && past.Cause == PastCause.Overwritten)
             return false;
-        bool hidesObject = row.DeleteMarker && progress.Current is not null && Stamp.IsBelow(progress.Current, row.Position);
+        bool hidesObject = row.DeleteMarker && progress.Current is not null && Stamp.IsBelow(progress.Current, row.Position)
+            && (progress.Top is null || Stamp.IsBelow(progress.Top.Position, row.Position));
         return (!hidesObject || _job.Request.Mode == RestoreMode.Exact) && rows.InSlot(_target.Id, row.Key, row.Slot) is null
             && rows.ForeignPosition(_target, row.Key, row.ForeignId) is null;
     }
