@@ -109,7 +109,7 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         VersionRow row = past.Version;
         if (plan.IsClone || _source.IsUnversioned || IsOnlyRenamed(past) || _target.RefusalOfKey(row.Key) is not null)
             return false;
-        if (IsUndelete && past.Cause == PastCause.Overwritten)
+        if ((IsUndelete && past.Cause == PastCause.Overwritten) || (row.IsNull && progress.NullVersion is not null))
             return false;
         bool hidesObject = row.DeleteMarker && progress.Current is not null && Stamp.IsBelow(progress.Current, row.Position)
             && (progress.Top is null || Stamp.IsBelow(progress.Top.Position, row.Position));
@@ -140,7 +140,9 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         VersionRow? current = rows.Newest(_target, key);
         bool cameBack = progress.Top is not null && (current is null || !Stamp.IsBelow(progress.Top.Position, current.Position));
         current = cameBack ? progress.Top : current;
-        PastRow? wanted = BucketSnapshot.Higher(FindLive(key), progress.Best);
+        PastRow? wanted = FindLive(key) is { } live && !live.Version.Position.Equals(progress.Top?.Position)
+            ? BucketSnapshot.Higher(progress.Best, live)
+            : progress.Best;
         bool hadObject = progress.Current is not null;
 
         if (wanted is not { Version.DeleteMarker: false } || IsOnlyRenamed(wanted))
@@ -148,6 +150,8 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
             bool removes = hadObject ? _job.Request.Mode == RestoreMode.Exact && !plan.IsClone : cameBack;
             if (removes)
                 Remove(current!, progress);
+            else if (cameBack)
+                KeepCurrent(key, progress);
             return;
         }
 
@@ -169,6 +173,14 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
             _rowsLeft -= plan.IsClone ? row.Parts : 0;
             CountRestored(row, hadObject);
         }
+    }
+
+    // The key had no object at that time, so a version that came back must not displace the one that it has today.
+    private void KeepCurrent(string key, KeyProgress progress)
+    {
+        if (CurrentBefore(key, progress) is { } row
+            && _admission.TryAdmit(new PastRow { Version = row }, row, ReplacedBy(key, progress)))
+            writer?.Add(row);
     }
 
     private PastRow? FindLive(string key)

@@ -22,8 +22,9 @@ internal sealed class RestoreWriter(ApplyContext context, ReplicationApplier rep
     /// <summary>Puts a permanently deleted version back, with its id, its time and its locks.</summary>
     public void Reinsert(VersionRow row)
     {
-        // A replica may still have a later state of the version, which would win every field.
-        if (!row.DeleteMarker && target.Links.Count > 0 && context.NextStamp() is { } now)
+        // A replica may still have a later state of the version, which would win every field. Replication rules that are newer
+        // than the version cover it by the timestamp of its tags, so a delete marker needs one too.
+        if (context.NextStamp() is { } now)
             row.Stamps = new FieldStamps { Tags = now, Acl = now, LegalHold = now, Retention = now, StorageClass = now };
         context.Core.AddReference(row);
         replication.AddMerged(target, row);
