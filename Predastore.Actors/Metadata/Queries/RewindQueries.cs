@@ -163,6 +163,12 @@ internal sealed class RewindQueries(MetadataReader rows)
 
     private void AddPlan(QueryResult result, PlanRestore query)
     {
+        if (query.Cursor?.Open is { Best.Version: null } or { Best.Version.Position: null } or { Top.Position: null })
+        {
+            (result.Code, result.Message) = (ResultCode.ResultInvalidArgument, "The cursor is not that of a previous page.");
+            return;
+        }
+
         ulong index = rows.Applied().Index;
         if (RestorePlan.Create(rows, index, query.Request ?? new StartRestore(), out CommandResult refusal) is not { } plan)
         {

@@ -47,12 +47,16 @@ public sealed class RestoreRuleSpecs : HistoryBench
     public void Restore_should_not_publish_what_was_made_private_since()
     {
         BucketRow bucket = Bench.Bucket();
-        string[] keys = ["closed", "closed-and-deleted", "deleted", "opened"];
+        string[] keys = ["closed", "closed-and-deleted", "deleted", "redacted", "copied-private", "opened"];
         Array.ForEach(keys, key => Put(bucket, key + "=1"));
-        Array.ForEach(keys[..3], key => SetAcl(key, "public-read"));
+        Array.ForEach(keys[..5], key => SetAcl(key, "public-read"));
         RewindPoint point = Now(bucket);
         Array.ForEach(keys[..2], key => SetAcl(key, ""));
         Array.ForEach(keys[1..3], key => Bench.Delete("b", key));
+        SetAcl("redacted", "");
+        Put(bucket, "redacted=2 copied-private=1");
+        SetAcl("redacted", "public-read");
+        Bench.Delete("b", "copied-private");
         SetAcl("opened", "public-read");
 
         Restore(new() { Point = point });
@@ -75,6 +79,37 @@ public sealed class RestoreRuleSpecs : HistoryBench
         Assert.Equal(1, Restore(new() { Point = point }).Counts.MadePrivate);
         QueryResult found = Bench.Get("b", "c");
         Assert.Equal(("", 0, false), (found.Bucket.Acl, found.Bucket.Documents.Count, ObjectAcl.IsPublic(found.Version)));
+    }
+
+    [Fact]
+    public void Last_settings_of_a_deleted_bucket_should_neither_block_its_restore_nor_lock_its_objects()
+    {
+        BucketRow bucket = Bench.Bucket(objectLock: true);
+        Put(bucket, "a=1");
+        RewindPoint point = Now(bucket);
+        var rule = new DefaultRetention { Mode = LockMode.LockCompliance, Years = 99 };
+        Run(new() { UpdateBucket = new() { Name = "b", SetDefaultRetention = true, DefaultRetention = rule } });
+        Run(new() { UpdateBucket = new() { Name = "b", Quota = new() { Bytes = 1 } } });
+        DeleteBucket();
+        Restore(new() { Point = point });
+        Assert.Null(Bench.Get("b", "a").Version.Retention);
+    }
+
+    [Fact]
+    public void Migrating_bucket_should_be_cloned_only_from_before_the_migration()
+    {
+        BucketRow bucket = Bench.Bucket();
+        PutMany(bucket, 201, "1");
+        RewindPoint before = Now(bucket);
+        DeleteAllVersions();
+        var undelete = new StartRestore { Point = new() { Bucket = "b" }, Mode = RestoreMode.Undelete, To = "c" };
+        RestoreRow running = Start(undelete);
+        Run(new() { PutRemote = new() { Name = "old", Address = "http://127.0.0.1:1" } });
+        Run(new() { ChangeMove = new() { Bucket = "b", Start = "old" } });
+
+        Assert.Contains("is being migrated", Finish(running).Error);
+        Change(new() { Restore = new(undelete) { To = "d" } }, ResultCode.ResultInvalidState);
+        Assert.Equal(201, Restore(new() { Point = before, To = "e" }).Counts.Restored);
     }
 
     [Fact]

@@ -100,6 +100,8 @@ internal sealed class HistoryExpiry(ApplyContext context)
             ? KeySchema.PastOf(state.BucketId, purge.Key)
             : KeySchema.KeysFrom(KeySchema.PastTable, state.BucketId, KeySchema.Escape(purge.Prefix));
         List<(byte[] Key, byte[] Value)> found = _rows.Page(range, purge.After.Span, RowsPerCommandMax);
+        if (found.Count > 0)
+            state.PurgedIndex = context.Index;
         found.ForEach(row => Free(state, PastRow.Parser.ParseFrom(row.Value)));
         if (found.Count == RowsPerCommandMax)
             _page.Next = ByteString.CopyFrom(found[^1].Key);

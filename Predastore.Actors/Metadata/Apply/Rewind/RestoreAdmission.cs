@@ -28,8 +28,7 @@ internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bo
             row.Owner = plan.Target.Owner;
         }
 
-        // Somebody may have made the object private on purpose, also before it was deleted.
-        if (current is null ? past.Cause == PastCause.Updated : !ObjectAcl.IsPublic(current))
+        if (MayHaveBeenMadePrivate(past, current))
             ObjectAcl.Close(row);
         _rules.AdmitAcl(row);
         return row;
@@ -61,6 +60,11 @@ internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bo
         _job.Counts.AddedBytes += growth.Bytes;
         _job.Counts.AddedObjects += growth.Objects;
     }
+
+    // By another ACL, or by a private copy, and also if the object was replaced or deleted afterwards.
+    private static bool MayHaveBeenMadePrivate(PastRow past, VersionRow? current) => current is null
+        ? past.Cause is PastCause.Updated or PastCause.Overwritten
+        : !ObjectAcl.IsPublic(current) || (past.Cause == PastCause.Updated && current.Etag != past.Version.Etag);
 
     private static Usage Growth(VersionRow? added, VersionRow? erased) => new()
     {

@@ -63,7 +63,7 @@ internal sealed class RestoreJobs(ApplyContext context, ReplicationApplier repli
         if (_rows.Bucket(job.BucketId) is not { } source || _rows.Rewind(job.BucketId) is not { IsOn: true } state
             || state.Horizon > job.Index)
             return Fail(job, $"Rewind was turned off for the bucket {job.Bucket} while the restore ran.");
-        return RestorePlan.CheckWritable(_rows, target) is { } refusal
+        return RestorePlan.CheckReady(_rows, source, target, job.Request.Mode) is { } refusal
             ? Fail(job, refusal.Message)
             : Step(new RestorePlan(job, new BucketSnapshot(source, job.Index, job.Stamp), target));
     }

@@ -40,7 +40,8 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
             target = existing ?? NewTarget(bucket, name, request, undeletes);
         }
 
-        if (CheckTarget(rows, bucket, target) is { } unfit)
+        RestoreRow? running = rows.RunningRestore(bucket.Id) ?? rows.RunningRestore(target.Id);
+        if ((running is null ? CheckReady(rows, bucket, target, request.Mode) : Busy(running.Bucket)) is { } unfit)
         {
             refusal = unfit;
             return null;
@@ -53,19 +54,17 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
         return new RestorePlan(job, source, target);
     }
 
-    /// <summary>Null if the site and the target take the writes of a restore now.</summary>
-    public static CommandResult? CheckWritable(MetadataReader rows, BucketRow target)
+    /// <summary>Null if the site and both buckets allow a step of a restore now.</summary>
+    public static CommandResult? CheckReady(MetadataReader rows, BucketRow source, BucketRow target, RestoreMode mode)
     {
         if (rows.Site() is { TakesWrites: false } site)
             return Refuse(ResultCode.ResultReadOnly, SiteGuard.WhyReadOnly(rows, site));
-        return target.Move is null ? null : InvalidState(
-            $"The bucket {target.Name} is being migrated. Finish the migration first, or restore into a new bucket with --to.");
+        // An undelete reads the current versions, whose data a migration may not have fetched yet.
+        BucketRow migrating = mode == RestoreMode.Undelete && source.Move is not null ? source : target;
+        return migrating.Move is null ? null : InvalidState(
+            $"The bucket {migrating.Name} is being migrated. Finish the migration first, "
+            + "or clone a time before it with --at and --to.");
     }
-
-    private static CommandResult? CheckTarget(MetadataReader rows, BucketRow source, BucketRow target)
-        => (rows.RunningRestore(source.Id) ?? rows.RunningRestore(target.Id)) is { } running
-            ? Busy(running.Bucket)
-            : CheckWritable(rows, target);
 
     private static BucketSnapshot? FindSource(MetadataReader rows, ulong index, StartRestore request, out CommandResult refusal)
     {
@@ -115,6 +114,8 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
             Versioning = source.Versioning == Versioning.Enabled ? Versioning.Enabled : Versioning.Off,
         };
         (target.Name, target.Dropped, target.Acl, target.Grants) = (name, false, "", null);
+        // Nobody can change these while the bucket is deleted, so they could block its restore, or lock its objects for years.
+        (target.Quota, target.DefaultRetention) = (null, null);
         target.Documents.Clear();
         foreach (string document in request.Documents.Keys.Order(StringComparer.Ordinal))
             target.Documents.Add(document, request.Documents[document]);
