@@ -58,6 +58,9 @@ public sealed record ClusterStatus
 
     /// <summary>Replication totals for each remote and each source; null if unknown, and below feature level 3.</summary>
     public ReplicationReport? Replication { get; init; }
+
+    /// <summary>The rewind window and history; null if unknown, and below feature level 4.</summary>
+    public RewindSummary? Rewind { get; init; }
 }
 
 /// <summary>
