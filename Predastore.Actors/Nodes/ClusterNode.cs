@@ -15,6 +15,7 @@ using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Raft.History;
+using Predastore.Actors.Rewind;
 using Predastore.Actors.Stores;
 using Predastore.Actors.Systems;
 using Predastore.Actors.Topology;
@@ -362,7 +363,7 @@ public sealed class ClusterNode : IAsyncDisposable
             var counts = new BootCounts(_disk, Disks, registrar, TimeOf("predastore.count-interval"), _log);
             Disks.RunForEach(id => [counts.OfDisk(id), rollbacks.JobOf(id, Disks.FolderOf)]);
             Job[] jobs = [.. counts.Jobs(_replica?.Raft, refused => _ended.TrySetException(refused)), _clocks.Job, .. Masters.Jobs()];
-            loops.Add(Jobs.RunAsync([.. jobs, Maintenance.Clock.Job, _latencyJob, .. _copies.Start()], cancel));
+            loops.Add(Jobs.RunAsync([.. jobs, Maintenance.Clock.Job, _latencyJob, .. _copies.Start(), .. RewindJobs()], cancel));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -375,6 +376,16 @@ public sealed class ClusterNode : IAsyncDisposable
         }
 
         await Task.WhenAll(loops).ConfigureAwait(false);
+    }
+
+    private Job[] RewindJobs()
+    {
+        if (LeaderRows is not { } rows)
+            return [];
+        var parts = new ExpiryParts(
+            rows, () => _replica!.Machine.News?.Changes ?? 0, Reports.AllAsync, Maintenance.MakeClockGuard(),
+            TimeProvider.System);
+        return [RestoreJob.Of(rows, Store.ExecuteAsync), new ExpiryJob(parts).Job];
     }
 
     // Called for every actor system: for the first one, and for each that follows after the cluster has removed this node.

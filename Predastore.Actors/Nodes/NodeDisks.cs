@@ -142,6 +142,7 @@ internal sealed partial class NodeDisks(
             BytesTotal = stats.Disk.TotalBytes,
             BytesFree = stats.Disk.FreeBytes,
             BytesLive = stats.LiveBytes,
+            BytesReclaimable = stats.ReclaimableBytes,
             Shards = stats.Shards,
             FileSystem = disk.FileSystem ??= Shards.Disk.MountTable.Read().FileSystemOf(disk.Folder),
             FencedSegments = (uint)stats.FencedSegments,

@@ -18,9 +18,13 @@ public sealed class NodeLevels
     private readonly NodeReports _reports;
     private readonly ClockRecorder _clock;
     private readonly ILogger _log;
+    private volatile bool _isRaising;
 
     internal NodeLevels(IMetadata metadata, NodePeers peers, NodeReports reports, ClockRecorder clock, ILogger log)
         => (_metadata, _peers, _reports, _clock, _log) = (metadata, peers, reports, clock, log);
+
+    /// <summary>True while the job of <see cref="RaiseNewCluster"/> has not ended.</summary>
+    public bool IsRaising => _isRaising;
 
     /// <summary>Whether the cluster can have a higher feature level, and who is in the way.</summary>
     /// <exception cref="StoreException">The metadata group does not answer.</exception>
@@ -37,6 +41,8 @@ public sealed class NodeLevels
     /// <exception cref="StoreException">The metadata group does not answer, or refuses. Asked again, it goes on where it stands.</exception>
     public async Task RaiseLevelAsync(UpgradeCheck check, CancellationToken cancel)
     {
+        // Only a new cluster gets a rewind window: the users of an upgraded one rely on deletions being final.
+        uint rewindSeconds = _isRaising ? RewindSetting.DefaultSeconds : 0;
         for (uint level = check.Level + 1; level <= check.Goal; level++)
         {
             var command = new Command
@@ -44,6 +50,7 @@ public sealed class NodeLevels
                 RaiseLevel = new RaiseLevel
                 {
                     Level = level, Version = FeatureLevels.Version, Origin = level == Feature.Stamps ? StampClock.NewOrigin() : 0,
+                    RewindSeconds = level == Feature.Rewind ? rewindSeconds : 0,
                 },
                 TimeMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(),
             };
@@ -68,6 +75,7 @@ public sealed class NodeLevels
     public Job RaiseNewCluster()
     {
         TimeSpan pause = RaisePauseMin;
+        _isRaising = true;
         return new Job("raise of the feature level", JobEffects.None, pause, TryAsync)
         {
             FirstPause = TimeSpan.Zero,
@@ -88,7 +96,7 @@ public sealed class NodeLevels
                     return;
             }
 
-            round.IsLast = true;
+            (round.IsLast, _isRaising) = (true, false);
         }
     }
 }

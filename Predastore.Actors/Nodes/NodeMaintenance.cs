@@ -76,7 +76,7 @@ public sealed class NodeMaintenance
             name, (_, _) => JobActor.Props(jobs, job(MakeClockGuard())));
     }
 
-    private ClockGuard MakeClockGuard()
+    internal ClockGuard MakeClockGuard()
         => new(TimeProvider.System, OtherClocksAsync, _log) { Recorded = () => Parts.Cluster.Current?.Counters.Clock };
 
     internal MaintenanceReport Report()

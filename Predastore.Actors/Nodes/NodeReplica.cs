@@ -139,6 +139,7 @@ internal sealed class NodeReplica : IDisposable
     public ReplicaReport Report()
     {
         RaftStatus replica = Status;
+        DiskSpace space = _space.Measure();
         var report = new ReplicaReport
         {
             Role = RoleOf(replica),
@@ -151,6 +152,9 @@ internal sealed class NodeReplica : IDisposable
             Members = replica.Members.ToWire(),
             Readable = replica.Readable,
             Full = !_space.HasRoom,
+            BytesTotal = space.TotalBytes,
+            BytesFree = space.FreeBytes,
+            FileSystem = _space.FileSystem,
             Copies = (uint)(_copies?.Mirror.Copies ?? 0),
             CopiesWanted = (uint)(_copies?.Wanted ?? 0),
         };

@@ -20,7 +20,7 @@ internal static class StatusSummary
         foreach (string problem in status.Warnings.Concat(FailingJobs(status)).Concat(PausedJobs(status)))
             console.MarkupLineInterpolated($"[yellow]! {problem}[/]");
         console.WriteLine();
-        foreach (string line in Overview(status).Concat(BackgroundWork(status)))
+        foreach (string line in Overview(status).Concat(RewindSummaryText.Lines(status.Rewind)).Concat(BackgroundWork(status)))
             console.WriteLine(SafeText.Line(line));
         if (isVerbose)
         {

@@ -37,16 +37,24 @@ internal static class RunCommand
         }
 
         IReadOnlyList<NodeOptions> nodes = NodeOptionsResolver.Resolve(ClusterFile.Load(config), flags, context.Environment);
-        return await RunAsync(context, nodes, output => local?.PrintGuide(output, nodes), cancellation);
+        return await RunAsync(context, nodes, PrintGuide, cancellation);
+
+        void PrintGuide(TextWriter output, string rewind)
+        {
+            if (rewind.Length > 0)
+                output.WriteLine($"rewind: {rewind}");
+            local?.PrintGuide(output, nodes);
+        }
     }
 
     /// <summary>Checks the nodes, and runs them until they are stopped.</summary>
     /// <param name="context">The world.</param>
     /// <param name="nodes">Those of this process.</param>
-    /// <param name="guide">Says how to go on, once they are ready.</param>
+    /// <param name="guide">Says how to go on, once they are ready. It gets the rewind setting in words.</param>
     /// <param name="cancellation">Stops them.</param>
     public static async Task<ExitCode> RunAsync(
-        CommandContext context, IReadOnlyList<NodeOptions> nodes, Action<TextWriter> guide, CancellationToken cancellation)
+        CommandContext context, IReadOnlyList<NodeOptions> nodes, Action<TextWriter, string> guide,
+        CancellationToken cancellation)
     {
         if (OpenFiles.Check(nodes, OpenFiles.Limit()) is { } few)
             context.Error.WriteLine($"s3d: warning: {few}");
@@ -63,6 +71,6 @@ internal static class RunCommand
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, context.Stop);
         using var signals = new StopSignals(
             stop, reload: () => context.Out.WriteLine("SIGHUP is ignored, because a node reloads its files automatically"));
-        return await NodeGroup.RunAsync(context, nodes, () => guide(context.Out), stop.Token);
+        return await NodeGroup.RunAsync(context, nodes, rewind => guide(context.Out, rewind), stop.Token);
     }
 }

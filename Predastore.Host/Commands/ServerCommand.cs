@@ -78,14 +78,14 @@ internal static class ServerCommand
             return await RunAsync(context, start, cancel);
 
             Task<ExitCode> RunAsync(CommandContext world, ServerStart server, CancellationToken stop)
-                => RunCommand.RunAsync(world, server.Nodes, output => Guide(output, server), stop);
+                => RunCommand.RunAsync(world, server.Nodes, (output, rewind) => Guide(output, server, rewind), stop);
 
-            void Guide(TextWriter output, ServerStart server)
+            void Guide(TextWriter output, ServerStart server, string rewind)
             {
                 if (result.GetValue(quiet))
                     return;
                 context.Error.WriteLine(ServerGuide.ApiLine(server.Nodes[0]));
-                ServerGuide.Write(output, server, result.GetValue(anonymous));
+                ServerGuide.Write(output, server, rewind, result.GetValue(anonymous));
             }
         }));
         return command;

@@ -26,4 +26,7 @@ public interface IRunningNode : IAsyncDisposable
 
     /// <summary>Completes when the node has stopped by itself: normally never; faulted with what ended it otherwise.</summary>
     Task Completion { get; }
+
+    /// <summary>The default rewind window in words, for the startup banner.</summary>
+    Task<string> DescribeRewindAsync(CancellationToken cancel) => Task.FromResult("");
 }

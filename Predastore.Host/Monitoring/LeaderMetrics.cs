@@ -33,6 +33,7 @@ internal sealed class LeaderMetrics : IDisposable
         _meter.CreateObservableGauge("predastore.cluster.objects", Objects, null, "Object versions, excluding delete markers.");
         MigrationMetrics.AddTo(_meter, rows.Ask);
         new ReplicationMetrics(rows.Ask, time).AddTo(_meter);
+        new RewindMetrics(rows.Ask, time).AddTo(_meter);
         if (bucketsMax == 0)
             return;
         _meter.CreateObservableGauge("predastore.bucket.objects", () => OfBuckets(row => row.Used.Objects), null,

@@ -18,10 +18,10 @@ internal static class NodeGroup
     private static readonly TimeSpan ReadyPoll = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Runs until asked to stop or until a node ends by itself.</summary>
-    /// <param name="onReady">Called once, when all nodes are ready.</param>
+    /// <param name="onReady">Called once, when all nodes are ready, with the rewind setting in words.</param>
     /// <exception cref="StartupException">A node could not start; those started before it have been stopped.</exception>
     public static async Task<ExitCode> RunAsync(
-        CommandContext context, IReadOnlyList<NodeOptions> nodes, Action onReady, CancellationToken stop)
+        CommandContext context, IReadOnlyList<NodeOptions> nodes, Action<string> onReady, CancellationToken stop)
     {
         var running = new List<IRunningNode>();
         var notice = new ServiceNotice(context);
@@ -38,7 +38,7 @@ internal static class NodeGroup
             EndpointFile.Write(context, nodes[0]);
             notice.Started();
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            Task ready = AnnounceReadyAsync(context, running, onReady + notice.Ready, ended.Token);
+            Task ready = AnnounceReadyAsync(context, running, onReady + (_ => notice.Ready()), ended.Token);
             Task first = await Task.WhenAny([WaitAsync(stop), .. running.Select(node => node.Completion)]);
             await ended.CancelAsync();
             await ready;
@@ -70,7 +70,7 @@ internal static class NodeGroup
     }
 
     private static async Task AnnounceReadyAsync(
-        CommandContext context, List<IRunningNode> running, Action onReady, CancellationToken ended)
+        CommandContext context, List<IRunningNode> running, Action<string> onReady, CancellationToken ended)
     {
         long started = context.Time.GetTimestamp();
         bool noticed = false;
@@ -88,8 +88,9 @@ internal static class NodeGroup
                     context.Out.WriteLine($"node {waiting.Options.Node} is still not ready after {ReadyNotice.TotalSeconds:0} s{reason}");
                 }
             }
+            string rewind = await running[0].DescribeRewindAsync(ended);
             context.Out.WriteLine("ready");
-            onReady();
+            onReady(rewind);
             await context.Out.FlushAsync(ended);
         }
         catch (OperationCanceledException)

@@ -91,7 +91,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         get
         {
             // A job that has waited for the health check writes to these buckets at once.
-            bool ready = HasJoined && _import.IsPrepared
+            bool ready = HasJoined && !LacksRewind && _import.IsPrepared
                 && (_buckets.IsDone || Options.Cluster is { IsAlone: false, IsGenerated: false });
             if (ready)
                 _hasBeenReady = true;
@@ -105,11 +105,16 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     public string WaitsFor => _node.IsReady && !HasJoined ? "a new cluster waits until all its hosts have started" : _node.WaitsFor();
 
+    // The very first deletion on a new server must be kept too.
+    private bool LacksRewind => Options.Cluster.IsAlone && _node.Levels.IsRaising;
+
     private bool HasJoined => _node.IsReady && Options.Membership is not { IsFormed: false };
 
     public Task Completion { get; }
 
     public bool TellReady() => _readiness.Tell(IsReady);
+
+    public Task<string> DescribeRewindAsync(CancellationToken cancel) => RewindBanner.ReadAsync(_node, cancel);
 
     public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => _status.GetAsync(cancel);
 

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Host.Client;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Upgrades;
 
@@ -10,6 +11,9 @@ internal sealed class UpgradeAdmin(ClusterNode node)
 {
     private const string RepairAdvice = " Now run 's3d admin public-access repair'. "
         + "It finds unintended public access left by migrations, imports and replication in older versions.";
+
+    private const string RewindAdvice = " Rewind is off, so deletions are still final. "
+        + $"To keep deleted and overwritten objects for a day, run '{RewindSummaryText.TurnOn}'.";
 
     public IEnumerable<AdminAction> Actions() =>
     [
@@ -26,13 +30,15 @@ internal sealed class UpgradeAdmin(ClusterNode node)
             return Show(before);
         if (!before.IsReady)
             throw new AdminException(AdminFault.Refused, $"The upgrade cannot be finished yet: {Hindrances(before)}.");
+        bool lacksRewind = before.Level < Feature.Rewind && !node.Levels.IsRaising;
         await node.Levels.RaiseLevelAsync(before, cancel);
         UpgradeCheck after = await node.Levels.CheckUpgradeAsync(cancel);
         return Show(after) with
         {
             Message = $"The upgrade is finished: the cluster is now at feature level {after.Level}. "
                 + "No node can be downgraded to a version that does not support this level."
-                + (before.Level < Feature.StoreAcls ? RepairAdvice : ""),
+                + (before.Level < Feature.StoreAcls ? RepairAdvice : "")
+                + (lacksRewind && after.Level >= Feature.Rewind ? RewindAdvice : ""),
         };
     }
 

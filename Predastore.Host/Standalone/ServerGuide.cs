@@ -8,7 +8,7 @@ namespace Predastore.Host.Standalone;
 /// </summary>
 internal static class ServerGuide
 {
-    public static void Write(TextWriter output, ServerStart start, bool hidesKey)
+    public static void Write(TextWriter output, ServerStart start, string rewind, bool hidesKey)
     {
         NodeOptions node = start.Nodes[0];
         (string scheme, HostPort address) = node.Door;
@@ -24,6 +24,7 @@ internal static class ServerGuide
             Region      {node.Cluster.Region}
             Data        {string.Join(' ', start.Folders)}: {Safety(node)}
             Master key  {string.Join(" and ", node.MasterKeyFiles)}: {Secrecy(node, start.Folders)}
+            Rewind      {rewind}
 
             To try it, in a shell:
               export AWS_ENDPOINT_URL={Url(address)} AWS_DEFAULT_REGION={node.Cluster.Region}

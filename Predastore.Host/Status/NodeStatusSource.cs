@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Rewind;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Http.Admin;
@@ -21,6 +22,7 @@ internal sealed class NodeStatusSource(CurrentFile current, ClusterNode node)
         ClusterFile file = current.Now;
         Task<QueryResult?> rows = RowsAsync(cancel);
         Task<ReplicationReport?> replication = ReplicationAsync(cancel);
+        Task<RewindTotals?> rewind = RewindAsync(cancel);
         NodeReport?[] answers = await Task.WhenAll(file.Nodes.Select(number => node.Reports.OfAsync(number, cancel)));
         Dictionary<uint, NodeReport> reports = answers.OfType<NodeReport>().ToDictionary(report => report.Node);
         var inputs = new StatusInputs
@@ -33,6 +35,7 @@ internal sealed class NodeStatusSource(CurrentFile current, ClusterNode node)
             ClocksAheadMs = node.ClocksAhead.ToDictionary(clock => clock.Key, clock => (long)clock.Value.TotalMilliseconds),
             Files = await FilesAsync(file, reports, cancel),
             Replication = await replication,
+            Rewind = await rewind,
             Now = TimeProvider.System.GetUtcNow(),
         };
         return ClusterStatusOf.Make(file, inputs, node.Transports);
@@ -60,6 +63,30 @@ internal sealed class NodeStatusSource(CurrentFile current, ClusterNode node)
         {
             var rows = new ReplicationRows(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), new ReplicationChoice());
             return ReplicationViews.Sums(await rows.ReadAsync(query => node.Store.QueryAsync(query, limit.Token)));
+        }
+        catch (Exception error) when (error is StoreException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<RewindTotals?> RewindAsync(CancellationToken cancel)
+    {
+        if (node.Store.FeatureLevel < Feature.Rewind)
+            return null;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(Patience);
+        try
+        {
+            var totals = new RewindTotals(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
+            while (totals.Next is { } query)
+            {
+                if ((await node.Store.QueryAsync(query, limit.Token)).Rewind is not { } page)
+                    return null;
+                totals.Add(page);
+            }
+
+            return totals;
         }
         catch (Exception error) when (error is StoreException or OperationCanceledException)
         {

@@ -34,7 +34,7 @@ internal static class RecoveryWarnings
         if (record is null || !record.HasJumped(nowMs))
             return null;
         string effect = record.IsAhead(nowMs)
-            ? "Lifecycle expiration is suspended, and retention periods do not expire"
+            ? "Lifecycle expiration is suspended, and retention periods and rewind history do not expire"
             : "New versions and their default retention use the last recorded time";
         return $"The clock has jumped: it shows {TimeText.FormatMinute(now)}, and the last recorded time is "
             + $"{TimeText.FormatMinute(record.LastMs)}. {effect}. "

@@ -2,6 +2,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Rewind;
 using Predastore.Actors.Topology;
 using Predastore.Http.Admin.Replication;
 
@@ -36,6 +37,9 @@ internal sealed record StatusInputs
 
     /// <summary>The sums of replication; null below its feature level, and if the metadata group does not answer.</summary>
     public ReplicationReport? Replication { get; init; }
+
+    /// <summary>The sums of the rewind history; null in the same cases.</summary>
+    public RewindTotals? Rewind { get; init; }
 
     public required DateTimeOffset Now { get; init; }
 

@@ -22,6 +22,7 @@ internal static class StatusWarnings
         .. RecoveryWarnings.Of(inputs.Rows, inputs.Now),
         .. SingleCopy(file, inputs),
         .. RedundancyStatusOf.Warnings(inputs),
+        .. RewindStatusOf.Warnings(inputs),
         .. inputs.Replication?.Warnings ?? [],
         .. inputs.Rows?.HealBacklog > 0 ? [$"{inputs.Rows.HealBacklog} {(inputs.Rows.HealBacklog == 1 ? "object is" : "objects are")} waiting to be healed."] : Array.Empty<string>(),
     ];

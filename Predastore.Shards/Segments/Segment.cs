@@ -52,6 +52,16 @@ internal sealed class Segment
     /// <summary>Dead bytes whose blocks the file system has got back since the store was opened.</summary>
     public long FreedBytes => Volatile.Read(ref _freedBytes);
 
+    /// <summary>Dead bytes whose holes wait for a reader, or for the next compaction step.</summary>
+    public long UnpunchedBytes
+    {
+        get
+        {
+            lock (_sync)
+                return _postponed.Sum(range => range.Length) + _pendingPunches.Sum(range => range.Length);
+        }
+    }
+
     /// <summary>Rooms handed out whose fate is open. Guarded by the store's lock.</summary>
     public int Reservations { get; set; }
 

@@ -110,11 +110,20 @@ public sealed partial class SegmentStore
         }
     }
 
+    private long ReclaimableBytes(Segment segment)
+        => segment is { Sealed: true, Reservations: 0, Stuck: false } && IsWorthIt(segment)
+            && segment.LiveBytes <= LastRoomForCopies
+            ? segment.Tail - SegmentHeader.Bytes - segment.FreedBytes - segment.LiveBytes
+            : segment.UnpunchedBytes;
+
     private bool Fits(Segment source)
     {
         lock (_lock)
             return source.LiveBytes <= RoomForCopies();
     }
+
+    private long LastRoomForCopies
+        => Math.Max(0, _lastSpace.FreeBytes - (long)(_lastSpace.TotalBytes / 100.0 * _options.CompactionFloorPercent));
 
     /// <summary>Bytes above the floor.</summary>
     private long RoomForCopies()
@@ -122,7 +131,7 @@ public sealed partial class SegmentStore
         lock (_lock)
         {
             RefreshSpace();
-            return Math.Max(0, _lastSpace.FreeBytes - (long)(_lastSpace.TotalBytes / 100.0 * _options.CompactionFloorPercent));
+            return LastRoomForCopies;
         }
     }
 

@@ -110,7 +110,8 @@ public sealed partial class SegmentStore : IDisposable
                 all.Sum(s => s.Tail - SegmentHeader.Bytes - s.FreedBytes) - live,
                 _shards,
                 _reservations.Count,
-                _failure);
+                _failure)
+            { ReclaimableBytes = all.Sum(ReclaimableBytes) };
         }
     }
 
@@ -178,4 +179,8 @@ public sealed record OpenReport(
 /// <param name="Failure">Why the store takes no writes, or null.</param>
 public sealed record StoreStats(
     SpaceState Space, DiskSpace Disk, int Segments, int FencedSegments, long LiveBytes, long DeadBytes, long Shards, int Reservations,
-    string? Failure);
+    string? Failure)
+{
+    /// <summary>The dead bytes that hole punching and compaction will free without further deletions.</summary>
+    public long ReclaimableBytes { get; init; }
+}

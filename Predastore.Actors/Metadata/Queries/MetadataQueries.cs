@@ -43,6 +43,8 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.WalkData => Answer(query.WalkData),
             Query.OpOneofCase.WalkHeals => Answer(query.WalkHeals),
             Query.OpOneofCase.WalkGarbage => Answer(query.WalkGarbage),
+            Query.OpOneofCase.MeasureGarbage
+                => new() { GarbageSize = GarbageSample.Measure(_view, _rows.Counters().GarbageRows) },
             Query.OpOneofCase.GetCluster => Answer(query.GetCluster),
             Query.OpOneofCase.WalkUploads => Answer(query.WalkUploads),
             Query.OpOneofCase.CheckExtents => Answer(query.CheckExtents),

@@ -17,6 +17,23 @@ public sealed class MetadataSpace(IDisk disk, string folder, TimeProvider time)
     private long? _asked;
     private bool _hasRoom = true;
 
+    /// <summary>Names the file system, as <see cref="MountTable.FileSystemOf"/> does.</summary>
+    public string FileSystem => field ??= MountTable.Read().FileSystemOf(folder);
+
+    /// <summary>The size and free space of the file system now; zeros if it cannot be asked.</summary>
+    public DiskSpace Measure()
+    {
+        try
+        {
+            return disk.Space(folder);
+        }
+        catch (IOException)
+        {
+            // Ignore the error, because the next write reports it.
+            return new DiskSpace(0, 0);
+        }
+    }
+
     /// <summary>True while more than the reserve is free; at most two seconds old. A disk that cannot be asked has room.</summary>
     public bool HasRoom
     {
@@ -27,17 +44,8 @@ public sealed class MetadataSpace(IDisk disk, string folder, TimeProvider time)
                 if (_asked is { } last && time.GetElapsedTime(last) < Fresh)
                     return _hasRoom;
                 _asked = time.GetTimestamp();
-                try
-                {
-                    DiskSpace space = disk.Space(folder);
-                    _hasRoom = space.FreeBytes * 100.0 >= space.TotalBytes * ReservePercent;
-                }
-                catch (IOException)
-                {
-                    // Ignore the error, because the next write reports it.
-                    _hasRoom = true;
-                }
-
+                DiskSpace space = Measure();
+                _hasRoom = space.FreeBytes * 100.0 >= space.TotalBytes * ReservePercent;
                 return _hasRoom;
             }
         }

@@ -1,0 +1,57 @@
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Metadata.Queries;
+
+/// <summary>Measures the data that waits for garbage collection. A long backlog is estimated from its oldest rows.</summary>
+internal static class GarbageSample
+{
+    private const int PartitionRowsMax = 256;
+
+    public static GarbageSize Measure(IKvView view, ulong garbageRows)
+    {
+        var size = new GarbageSize();
+        ulong seen = 0;
+        for (int partition = 0; partition < KeySchema.Partitions && seen < garbageRows; partition++)
+        {
+            byte[] prefix = KeySchema.GarbagePartition(partition);
+            using IKvCursor cursor = view.CursorBefore(KeySchema.After(prefix));
+            int read = 0;
+            for (cursor.Seek(prefix); read < PartitionRowsMax && cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+            {
+                GarbageRow row = GarbageRow.Parser.ParseFrom(cursor.Value);
+                (seen, read) = (seen + 1, read + 1);
+                if (row.Data is { } data)
+                    AddShards(size, data);
+                else
+                    read += AddParts(size, view, KeySchema.Parts(row.UploadId.Span));
+            }
+        }
+
+        double scale = (double)garbageRows / Math.Max(1, seen);
+        (size.Sampled, size.UploadBytes) = (seen < garbageRows, size.UploadBytes * scale);
+        foreach (DiskGarbage disk in size.Disks.Values)
+            (disk.Shards, disk.Bytes) = (disk.Shards * scale, disk.Bytes * scale);
+        return size;
+    }
+
+    private static void AddShards(GarbageSize size, DataRow data)
+    {
+        foreach (uint id in data.Placement)
+        {
+            if (!size.Disks.TryGetValue(id, out DiskGarbage? disk))
+                size.Disks[id] = disk = new DiskGarbage();
+            disk.Shards++;
+            disk.Bytes += (double)data.Size / data.DataShards;
+        }
+    }
+
+    private static int AddParts(GarbageSize size, IKvView view, byte[] prefix)
+    {
+        int parts = 0;
+        using IKvCursor cursor = view.CursorBefore(KeySchema.After(prefix));
+        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next(), parts++)
+            size.UploadBytes += PartRow.Parser.ParseFrom(cursor.Value).Size;
+        return parts;
+    }
+}

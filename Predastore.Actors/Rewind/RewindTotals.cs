@@ -1,0 +1,82 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Rewind;
+
+/// <summary>
+/// Sums up the history of all buckets for the status and the metrics. Run <see cref="Next"/> and pass its page to
+/// <see cref="Add"/>, until there is no next query. Not thread-safe.
+/// </summary>
+/// <param name="nowMs">Unix milliseconds.</param>
+public sealed class RewindTotals(long nowMs)
+{
+    private readonly List<RewindRow> _pending = [];
+    private ListRewind? _next = new();
+
+    /// <summary>Null once all buckets are counted.</summary>
+    public Query? Next => _next is null ? null : new Query { Rewind = new QueryRewind { Buckets = _next } };
+
+    /// <summary>The default setting, and the size of the history.</summary>
+    public RewindCounters Counters { get; private set; } = new();
+
+    /// <summary>Existing buckets that have a window.</summary>
+    public int Buckets { get; private set; }
+
+    /// <summary>Deleted buckets that can be restored.</summary>
+    public int DeletedBuckets { get; private set; }
+
+    /// <summary>History rows that cannot be evicted.</summary>
+    public long LockedRows { get; private set; }
+
+    /// <summary>Their bytes.</summary>
+    public long LockedBytes { get; private set; }
+
+    /// <summary>Buckets whose window is shorter than their setting, because history was evicted.</summary>
+    public int EvictedBuckets { get; private set; }
+
+    /// <summary>The shortest window of a bucket, after evictions; null if no bucket has one.</summary>
+    public long? ShortestSeconds { get; private set; }
+
+    /// <summary>The bucket with that window.</summary>
+    public string? ShortestBucket { get; private set; }
+
+    /// <summary>Locked buckets that are about to be unlocked, or to get a shorter window.</summary>
+    public IReadOnlyList<RewindRow> Pending => _pending;
+
+    /// <summary>Takes the response to <see cref="Next"/>.</summary>
+    public void Add(RewindPage page)
+    {
+        // The earliest times cost seeks, so only a page that needs them is read again with them.
+        if (_next is { WithEarliest: false } && page.Buckets.Any(bucket => WasEvicted(bucket.Row)))
+        {
+            _next = new ListRewind(_next) { WithEarliest = true };
+            return;
+        }
+
+        Counters = page.Counters ?? new();
+        _next = page.Next.IsEmpty ? null : new ListRewind { After = page.Next };
+        foreach (RewindBucket bucket in page.Buckets.Where(bucket => bucket.Row.Setting is { KeepSeconds: > 0 }))
+            Count(bucket.Row, bucket.EarliestSecond);
+    }
+
+    private bool WasEvicted(RewindRow row) => row.EvictedMs > 0 && nowMs - row.EvictedMs < row.Setting?.KeepSeconds * 1000L;
+
+    private void Count(RewindRow row, long earliestSecond)
+    {
+        if (row.Deleted is null)
+            Buckets++;
+        else
+            DeletedBuckets++;
+        if (row.Setting.Locked)
+            (LockedRows, LockedBytes) = (LockedRows + row.Rows, LockedBytes + row.Bytes);
+        if (row.Pending is not null)
+            _pending.Add(row);
+
+        long seconds = row.Setting.KeepSeconds;
+        if (WasEvicted(row))
+            seconds = earliestSecond == 0 ? 0 : Math.Clamp((nowMs / 1000) - earliestSecond, 0, seconds);
+        if (seconds < row.Setting.KeepSeconds)
+            EvictedBuckets++;
+        if (ShortestSeconds is null || seconds < ShortestSeconds)
+            (ShortestSeconds, ShortestBucket) = (seconds, row.Name);
+    }
+}
