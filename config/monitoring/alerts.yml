@@ -209,3 +209,20 @@ groups:
         annotations:
           summary: "No contact from the replication source {{ $labels.source }} for {{ $value | humanizeDuration }}"
           description: "The source is down, unreachable or paused. Its newer changes have not been replicated to this cluster."
+
+      - alert: PredastoreRewindUnlocking
+        expr: max by (job) (predastore_rewind_pending_changes) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The locked rewind window of {{ $value }} buckets is about to be unlocked or shortened"
+          description: "The change takes effect after one window. If nobody intended it, an administrator key may be stolen."
+
+      - alert: PredastoreRewindEvicted
+        expr: max by (job) (predastore_rewind_evicted_buckets) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} buckets have a shorter rewind window than is set"
+          description: "Their oldest history was evicted, because a disk is low on space or the history outgrew its bucket."

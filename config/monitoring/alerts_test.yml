@@ -232,3 +232,21 @@ tests:
         exp_samples:
           - labels: '{job="forgotten"}'
             value: 1
+
+  - name: an unlock is reported at once, and an eviction if it lasts
+    interval: 1m
+    input_series:
+      - series: predastore_rewind_pending_changes{job="unlocked", instance="a"}
+        values: "0x18 1x5"
+      - series: predastore_rewind_evicted_buckets{job="small", instance="a"}
+        values: "2x30"
+      - series: predastore_rewind_evicted_buckets{job="brief", instance="a"}
+        values: "0x15 1x10"
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing", alertname=~"PredastoreRewind.*"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="PredastoreRewindUnlocking", job="unlocked"}'
+            value: 1
+          - labels: '{alertname="PredastoreRewindEvicted", job="small"}'
+            value: 1

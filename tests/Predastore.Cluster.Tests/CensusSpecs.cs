@@ -15,6 +15,7 @@ public sealed class CensusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
     public Task Census_should_count_shards_against_rows() => Cluster.RunAsync(async () =>
     {
         AmazonS3Client s3 = Cluster.Client(1);
+        await Cluster.SetRewindAsync(keepSeconds: 0);
         await s3.PutBucketAsync("census");
         foreach (int i in Enumerable.Range(0, Objects))
             await s3.PutObjectAsync(new PutObjectRequest { BucketName = "census", Key = $"{i}", InputStream = new MemoryStream(new byte[150_000 + i]) });

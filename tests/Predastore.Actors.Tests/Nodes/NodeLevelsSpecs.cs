@@ -15,13 +15,30 @@ public sealed class NodeLevelsSpecs
         Assert.Equal([2u, 3u], metadata.Steps);
     }
 
+    [Theory]
+    [InlineData(true, 86400)]
+    [InlineData(false, 0)]
+    public async Task Only_a_new_cluster_should_get_a_rewind_window(bool isNew, uint seconds)
+    {
+        var metadata = new AtLevelThree();
+        var levels = new NodeLevels(metadata, null!, null!, null!, NullLogger.Instance);
+        if (isNew)
+            levels.RaiseNewCluster();
+        await levels.RaiseLevelAsync(new UpgradeCheck(2, 4, []), default);
+
+        Assert.Equal([0u, seconds], metadata.Windows);
+    }
+
     private sealed class AtLevelThree : IMetadata
     {
         public List<uint> Steps { get; } = [];
 
+        public List<uint> Windows { get; } = [];
+
         public Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
         {
             Steps.Add(command.RaiseLevel.Level);
+            Windows.Add(command.RaiseLevel.RewindSeconds);
             return Task.FromResult(new CommandResult { Code = Steps[^1] == 3 ? ResultCode.ResultOk : ResultCode.ResultConflict });
         }
 

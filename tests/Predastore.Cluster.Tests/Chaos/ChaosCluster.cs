@@ -99,6 +99,7 @@ public sealed class ChaosCluster : IAsyncDisposable
     /// <summary>Deletes all objects and aborts all uploads; afterwards no row and no shard may be left.</summary>
     public async Task<TimeSpan> EmptyAsync(TimeSpan limit)
     {
+        await Nodes.SetRewindAsync(keepSeconds: 0);
         foreach (string key in Ledger.Replay().Keys)
             await Clients[0].DeleteObjectAsync(Workload.Bucket, key);
         ListMultipartUploadsResponse uploads = await Clients[0].ListMultipartUploadsAsync(new ListMultipartUploadsRequest { BucketName = Workload.Bucket });

@@ -9,6 +9,7 @@ using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Census;
+using Predastore.Http.Admin.Rewind;
 using Predastore.Http.Admin.Users;
 using Predastore.Testing;
 using Xunit.Abstractions;
@@ -255,6 +256,11 @@ public sealed class S3Cluster : IAsyncDisposable
     /// <exception cref="StartupException">The node does not answer, or cannot count now.</exception>
     public Task<CensusResult> CensusAsync(int? node = null) => new AdminClient(TimeProvider.System).RunAsync(
         Target(node ?? Nodes.First(IsRunning)), CensusActions.Count, new(), CensusTimeout, CancellationToken.None);
+
+    /// <summary>Sets the default rewind window. With 0, deletions free space, and so does the history of earlier ones.</summary>
+    public Task SetRewindAsync(long keepSeconds) => new AdminClient(TimeProvider.System).RunAsync(
+        Target(Nodes.First(IsRunning)), RewindActions.Set, new(Default: true, KeepSeconds: keepSeconds),
+        AdminClient.ActionTimeout, CancellationToken.None);
 
     /// <summary>Calls an action of the IAM API, or one that only administrators have, as <c>s3d admin</c> does.</summary>
     /// <returns>Its result.</returns>

@@ -69,6 +69,7 @@ public sealed class QuietRestoreSpecs
         await using StoreUnderTest store = await StoreUnderTest.CreateAsync(nodes);
         await store.StartAsync();
         await store.S3.PutBucketAsync(StoreUnderTest.Bucket);
+        await store.AdminAsync("rewind set --default --keep 0 --yes");
         await store.PutAsync("monday");
         await store.AdminAsync($"backup --out {store["monday"]} --metadata-only");
         await store.PutAsync("friday");

@@ -58,6 +58,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
         await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output), empty = await S3Cluster.CreateAsync(shape, output);
         await cluster.RunAsync(() => empty.RunAsync(async () =>
         {
+            await cluster.SetRewindAsync(keepSeconds: 0);
             ObjectSet objects = await FillAsync(cluster, 200);
 
             // It ends with node 3 killed.

@@ -36,6 +36,7 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
         await cluster.RunAsync(async () =>
         {
             AmazonS3Client s3 = cluster.Client(1);
+            await cluster.SetRewindAsync(keepSeconds: 0);
             await s3.PutBucketAsync(Bucket);
             for (int i = 0; i < Objects; i++)
                 await PutAsync(s3, i);

@@ -23,6 +23,7 @@ public sealed class StatusSummarySpecs
         ClusterStatus status = Healthy(host) with
         {
             Replication = new([dr], [], []) { Site = new("primary", 1, "dr", DateTimeOffset.UnixEpoch) },
+            Rewind = new(0, false),
         };
 
         string[] lines = Print(status);

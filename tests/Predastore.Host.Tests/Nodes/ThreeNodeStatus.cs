@@ -3,6 +3,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Rewind;
 using Predastore.Actors.Topology;
 using Predastore.Host.Config;
 using Predastore.Host.Status;
@@ -21,6 +22,8 @@ public abstract class ThreeNodeStatus
     private protected Dictionary<uint, NodeReport> Reports { get; } = [];
 
     private protected QueryResult? Rows { get; set; } = NewRows();
+
+    private protected RewindTotals? Rewind { get; set; }
 
     protected ThreeNodeStatus()
     {
@@ -82,6 +85,7 @@ public abstract class ThreeNodeStatus
         {
             Node = 1,
             Rows = Rows,
+            Rewind = Rewind,
             LastSeen = null,
             Reports = Reports,
             Topology = new TopologyView(

@@ -56,6 +56,21 @@ public sealed class SegmentHoleSpecs
         Assert.All([0, 4, 5, 7], number => Assert.Equal(Content(number, Bytes), store.Read(Key(number))));
     }
 
+    [Theory]
+    [InlineData(1, true, 1)]
+    [InlineData(1, false, 0)]
+    [InlineData(6, false, 6)]
+    public async Task Only_space_that_will_be_freed_should_count_as_reclaimable(int deleted, bool punches, int reclaimable)
+    {
+        using SegmentStore store = await OpenWithAsync(Options with { PunchBytesMin = punches ? 1 : 1 << 20 }, PerSegment + 1);
+        foreach (int number in Enumerable.Range(1, deleted))
+            store.Delete(Key(number));
+        Assert.Equal(reclaimable * (64L << 10), store.Stats().ReclaimableBytes);
+
+        store.CompactStep(1 << 20);
+        Assert.Equal(0, store.Stats().ReclaimableBytes);
+    }
+
     [Fact]
     public async Task Reservation_at_once_should_never_call_the_disk()
     {

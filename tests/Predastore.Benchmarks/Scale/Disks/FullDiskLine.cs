@@ -22,6 +22,7 @@ internal sealed class FullDiskLine : IScaleLine
         await using LoneNode lone = await LoneNode.StartAsync(
             run.Folder, disk, 2, 1, 4, $"predastore.maintenance.relocate-after = {relocateSeconds}s");
         await lone.ReadyAsync();
+        await lone.TurnRewindOffAsync();
         for (int i = 0; i < Objects; i++)
             await lone.PutAsync($"old-{i}", Bytes);
         disk.IsFull = true;

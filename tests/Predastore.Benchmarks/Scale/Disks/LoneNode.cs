@@ -99,6 +99,12 @@ internal sealed class LoneNode(ClusterNode node) : IAsyncDisposable
         return length;
     }
 
+    public async Task TurnRewindOffAsync()
+    {
+        await UntilAsync(() => node.Store.FeatureLevel >= Feature.Rewind, "it has its feature level");
+        await RunAsync(new Command { ChangeRewind = new() { Set = new() { Setting = new() } } });
+    }
+
     public Task DeleteAsync(string key)
         => RunAsync(new Command { DeleteVersions = new() { Bucket = BucketName, Items = { new DeleteItem { Key = key } } } });
 

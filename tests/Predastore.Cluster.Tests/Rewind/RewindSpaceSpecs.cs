@@ -1,0 +1,94 @@
+using System.Net;
+using Amazon.S3;
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Disks;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Server;
+using Predastore.Http.Admin;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Rewind;
+
+/// <summary>The rewind history on small file systems.</summary>
+public sealed class RewindSpaceSpecs(ITestOutputHelper output)
+{
+    private const string Bucket = "photos";
+    private const int ShardBytes = 1 << 20, DiskShards = 192;
+
+    // The long tier overwrites five times the capacity of three nodes.
+    [SkippableFact]
+    public async Task Overwrites_should_not_fill_half_full_disks_and_leave_nothing_after_the_window()
+    {
+        DiskCluster.RequireMounts();
+        ClusterShape shape = ChaosOptions.IsLong ? ClusterShape.Three : DiskCluster.Shape(1);
+        await using S3Cluster cluster = await S3Cluster.StartAsync(
+            shape with { NodeDiskBytes = DiskShards * ShardBytes }, output);
+        await cluster.RunAsync(async () =>
+        {
+            AmazonS3Client s3 = cluster.Client(configure: config => config.MaxErrorRetry = 0);
+            await s3.PutBucketAsync(Bucket);
+            int objects = (int)((await cluster.StatusAsync()).Storages[0].BytesFree!.Value / ShardBytes) - (DiskShards / 2);
+            for (int key = 0; key < objects; key++)
+                await PutAsync(s3, key, shape.Data);
+
+            using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+            for (int put = 0; put < DiskShards * (ChaosOptions.IsLong ? 5 : 0.55) && await pace.WaitForNextTickAsync(); put++)
+            {
+                // On an overloaded machine, the garbage alone could fill the disks, also without rewind.
+                if (put % 5 == 0)
+                    await WaitAsync(cluster, status => status.Maintenance.GarbageBacklog < DiskShards / 5, "less garbage");
+                await PutAsync(s3, put % objects, shape.Data);
+            }
+
+            await WaitAsync(cluster, status => status.Rewind is { DefaultKeepSeconds: 86400, EvictedBuckets: 1 }, "an eviction");
+            await cluster.SetRewindAsync(keepSeconds: 2);
+            for (int key = 0; key < objects; key++)
+                await s3.DeleteObjectAsync(Bucket, $"{key}");
+            await s3.DeleteBucketAsync(Bucket);
+            await WaitAsync(cluster, status => status.Rewind is { Versions: 0, DeletedBuckets: 0 }, "the end of the window");
+            await cluster.WaitExactAsync(DiskCluster.Limit, census => census is { Rows: 0, GarbageBacklog: 0 });
+        });
+    }
+
+    [SkippableFact]
+    public async Task Locked_history_should_outlast_a_full_disk()
+    {
+        DiskCluster.RequireMounts();
+        using var server = new OneServer();
+        using SmallDisk disk = SmallDisk.Mount(server["d"], DiskCluster.DiskBytes);
+        await server.StartAsync(server["d"]);
+        Assert.Contains("kept for 24 hours; turn it off with 's3d admin rewind set --default --keep 0'", server.Process.Tail);
+        using AmazonS3Client s3 = server.Client();
+        await s3.PutBucketAsync(Bucket);
+        await server.TypeAsync($"admin rewind set --bucket {Bucket} --keep 1h --lock --yes");
+        await PutAsync(s3, 0, 20);
+        await s3.DeleteObjectAsync(Bucket, "0");
+
+        // The eviction of this bucket shows that the job has seen the full disk.
+        await s3.PutBucketAsync("unlocked");
+        await s3.PutObjectAsync(new() { BucketName = "unlocked", Key = "k", ContentBody = new string('x', ShardBytes) });
+        disk.FillUp(leftBytes: ShardBytes);
+        await s3.DeleteObjectAsync("unlocked", "k");
+        await server.WaitForAsync("status --json", "\"evictedBuckets\": 1");
+        await server.WaitForAsync("status --json", "uploads are refused on that node");
+        await server.WaitForAsync("status --json", "Locked rewind history holds 20");
+        AmazonS3Exception refused = await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => PutAsync(s3, 1, 0));
+        Assert.Equal(HttpStatusCode.InsufficientStorage, refused.StatusCode);
+        const string Restore = $"admin rewind restore --bucket {Bucket} --deleted --yes";
+        string said = await server.TypeAsync(Restore, exit: null);
+        output.WriteLine(said);
+        Assert.Contains("space", said.Split('\n', StringSplitOptions.RemoveEmptyEntries)[^1]);
+
+        disk.Free();
+        await server.WaitForAsync("status", "health: ok");
+        await server.TypeAsync(Restore);
+        using var restored = await s3.GetObjectAsync(Bucket, "0");
+        Assert.Equal(Content.Name(Content.Of(1, 0, 20 * ShardBytes)), await Content.NameAsync(restored.ResponseStream));
+    }
+
+    private static async Task PutAsync(AmazonS3Client s3, int key, int shards) => await s3.PutObjectAsync(
+        new() { BucketName = Bucket, Key = $"{key}", InputStream = new MemoryStream(Content.Of(1, key, shards * ShardBytes)) });
+
+    private static Task WaitAsync(S3Cluster cluster, Func<ClusterStatus, bool> holds, string what)
+        => S3Cluster.WaitUntilAsync(async () => holds(await cluster.StatusAsync()), DiskCluster.Limit, what);
+}
