@@ -32,7 +32,9 @@ public sealed record UsageList(IReadOnlyList<BucketUsage> Buckets, IReadOnlyList
 
 /// <summary>One bucket.</summary>
 /// <param name="Counting">True while data of an older version is being counted. The figures are too low until then.</param>
-public sealed record BucketUsage(string Name, string Account, UsedAmount Used, QuotaLimits? Quota, bool Counting);
+/// <param name="RewindBytes">The size of the rewind history, which does not count towards quotas.</param>
+public sealed record BucketUsage(
+    string Name, string Account, UsedAmount Used, QuotaLimits? Quota, bool Counting, long RewindBytes = 0);
 
 /// <summary>The total of all buckets of an account.</summary>
 public sealed record AccountUsage(string Id, UsedAmount Used, QuotaLimits? Quota);

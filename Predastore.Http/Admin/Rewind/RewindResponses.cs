@@ -1,0 +1,85 @@
+namespace Predastore.Http.Admin.Rewind;
+
+/// <summary>The rewind state of this site, with a page of buckets.</summary>
+/// <param name="Now">The server's clock.</param>
+/// <param name="Versions">In the history of all buckets.</param>
+/// <param name="Bytes">The size of those versions.</param>
+/// <param name="Restores">The running and recent restores of the selected buckets, oldest first. On the first page only.</param>
+/// <param name="Notes">What the administrator should know.</param>
+/// <param name="Next">Null on the last page.</param>
+public sealed record RewindStatus(
+    DateTimeOffset Now, RewindWindow Default, long Versions, long Bytes, IReadOnlyList<RewindBucketStatus> Buckets,
+    IReadOnlyList<RewindRestore> Restores, IReadOnlyList<string> Notes, string? Next);
+
+/// <summary>A rewind setting.</summary>
+/// <param name="KeepSeconds">0 means off.</param>
+public sealed record RewindWindow(long KeepSeconds, bool Locked);
+
+/// <summary>The rewind state of one bucket.</summary>
+/// <param name="Id">Hexadecimal. It tells apart buckets that had the same name.</param>
+/// <param name="Deleted">Null if the bucket exists.</param>
+/// <param name="Window">The setting in force.</param>
+/// <param name="Inherited">True if the bucket follows the default.</param>
+/// <param name="Pending">A weaker setting that is delayed by the lock.</param>
+/// <param name="PendingAt">The earliest time at which the pending setting takes effect.</param>
+/// <param name="Earliest">The earliest time that can be read or restored; null if there is none.</param>
+/// <param name="Versions">Deleted and overwritten versions in the history.</param>
+/// <param name="Evicted">When history was last freed early, for space.</param>
+/// <param name="Migrating">True during a migration, which suspends the history.</param>
+/// <param name="Alias">For the requested time, or else for the latest one. Null if that is outside the window.</param>
+public sealed record RewindBucketStatus(
+    string Name, string Id, string Account, DateTimeOffset Created, DateTimeOffset? Deleted, RewindWindow Window, bool Inherited,
+    RewindWindow? Pending, DateTimeOffset? PendingAt, DateTimeOffset? Earliest, long Versions, long Bytes,
+    DateTimeOffset? Evicted, bool Migrating, string? Alias);
+
+/// <summary>A page of changes, newest first.</summary>
+/// <param name="Next">Null on the last page. A page may be short or empty and still have a next one.</param>
+public sealed record RewindLog(
+    string Bucket, string BucketId, IReadOnlyList<RewindLogEntry> Changes, IReadOnlyList<string> Notes, string? Next);
+
+/// <summary>One version that was deleted or changed.</summary>
+/// <param name="Change">The change number. The keys of one request share it.</param>
+/// <param name="Cause">deleted, overwritten, updated, expired, renamed or delete-marker.</param>
+/// <param name="Principal">Who made the change; empty if that is not known.</param>
+public sealed record RewindLogEntry(
+    ulong Change, DateTimeOffset Time, string Cause, string Key, string VersionId, long Size, string Principal, string Address);
+
+/// <summary>The result of a dry run so far.</summary>
+/// <param name="Request">With the bucket ID and the time fixed. Send it to <c>rewind/restore</c> to run this plan.</param>
+/// <param name="Target">The bucket that is written to.</param>
+/// <param name="UndeletesBucket">True if the bucket itself is deleted and comes back.</param>
+/// <param name="Warnings">To show before the restore starts. They are complete in the last response.</param>
+/// <param name="Next">Null when the counts are complete.</param>
+public sealed record RewindPlan(
+    RewindRestoreRequest Request, string Bucket, string Target, bool UndeletesBucket, RewindCounts Counts,
+    IReadOnlyList<string> Warnings, string? Next);
+
+/// <summary>A restore. It runs in the background until its state is done or failed.</summary>
+/// <param name="Id">Also the change number of its start.</param>
+/// <param name="State">running, done or failed. A cancelled restore has failed.</param>
+/// <param name="Error">Why it failed.</param>
+/// <param name="Target">The bucket that is written to.</param>
+public sealed record RewindRestore(
+    ulong Id, string State, string? Error, RewindRestoreRequest Request, string Bucket, string Target, bool UndeletesBucket,
+    RewindCounts Counts, DateTimeOffset Started, DateTimeOffset? Ended)
+{
+    public const string Running = "running", Done = "done", Failed = "failed";
+}
+
+/// <summary>What a restore has changed, or would change.</summary>
+/// <param name="Keys">Examined.</param>
+/// <param name="Restored">Keys whose current object came back.</param>
+/// <param name="Overwritten">Those of the restored keys that had another current object.</param>
+/// <param name="Versions">Permanently deleted versions and delete markers that came back with their IDs.</param>
+/// <param name="Deleted">Keys that did not exist at the given time.</param>
+/// <param name="Skipped">Keys that a client changed after the restore began, or that the bucket refuses.</param>
+/// <param name="SkippedKeys">The first 20 of them.</param>
+/// <param name="MadePrivate">Versions that lost a public ACL.</param>
+/// <param name="Unverified">Versions that were deleted before the metadata was restored or rolled back.</param>
+public sealed record RewindCounts(
+    long Keys, long Restored, long RestoredBytes, long Overwritten, long Versions, long Deleted, long Skipped,
+    IReadOnlyList<string> SkippedKeys, long MadePrivate, long Unverified);
+
+/// <summary>What one purge request erased.</summary>
+/// <param name="Next">Null when the purge is complete. Otherwise repeat the request with this as <c>after</c>.</param>
+public sealed record RewindPurged(long Versions, long Bytes, string? Next);
