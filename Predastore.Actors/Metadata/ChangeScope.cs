@@ -24,6 +24,14 @@ public sealed class ChangeScope : IDisposable
     /// <param name="describe">Makes the audit row of a command that has none.</param>
     public static ChangeScope Begin(Func<Command, AuditRow> describe) => Flowing.Value = new ChangeScope(describe);
 
+    /// <summary>Runs work whose commands get no audit row, such as the further pages of an audited command.</summary>
+    public static async Task<T> OutsideAsync<T>(Func<Task<T>> work)
+    {
+        // An async method cannot change the value for its caller.
+        Flowing.Value = null;
+        return await work().ConfigureAwait(false);
+    }
+
     /// <summary>The audit row that a command of this change gets.</summary>
     public AuditRow Describe(Command command) => _describe(command);
 

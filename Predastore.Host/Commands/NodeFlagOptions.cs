@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
 using Predastore.Host.Config;
+using Predastore.Http.Admin.Rewind;
 
 namespace Predastore.Host.Commands;
 
@@ -74,6 +75,10 @@ internal sealed class NodeFlagOptions
             + "are kept, and background jobs are paused as after a restore.",
     };
 
+    private readonly Option<bool> _rewindOverride = CommonOptions.Switch(
+        RewindLockGuard.Flag,
+        "Let administrators override rewind locks through this node. No lock stops a stolen root key while it is set.");
+
     private readonly Option<int?> _stopGrace = new("--stop-grace")
     {
         Description = "How long a stopping node keeps serving requests while /_/health/ready returns 503, so that load balancers can react. Default: "
@@ -129,6 +134,7 @@ internal sealed class NodeFlagOptions
     {
         command.Options.Add(_newDisks);
         command.Options.Add(_olderMetadata);
+        command.Options.Add(_rewindOverride);
         command.Options.Add(_stopGrace);
         command.Options.Add(_metrics);
         command.Options.Add(_accessLog);
@@ -155,6 +161,7 @@ internal sealed class NodeFlagOptions
     {
         NewDisks = result.GetValue(_newDisks) ?? [],
         AcceptsOlderMetadata = result.GetValue(_olderMetadata),
+        AllowsRewindOverride = result.GetValue(_rewindOverride),
         StopGraceSeconds = result.GetValue(_stopGrace),
         Metrics = result.GetValue(_metrics),
         AccessLog = result.GetValue(_accessLog),

@@ -93,6 +93,9 @@ public sealed record NodeOptions
     /// <summary>True to start although the metadata is older than the disks. It then counts as restored.</summary>
     public bool AcceptsOlderMetadata { get; init; }
 
+    /// <summary>True if administrators may override a rewind lock through this node. Only the command line sets it.</summary>
+    public bool AllowsRewindOverride { get; init; }
+
     /// <summary>Storage ids whose disks were lost and have empty ones in their place.</summary>
     public IReadOnlyCollection<uint> NewDisks { get; init; } = [];
 

@@ -107,6 +107,7 @@ public static class NodeOptionsResolver
             NewReplica = flags.NewReplica,
             NewDisks = flags.NewDisks,
             AcceptsOlderMetadata = flags.AcceptsOlderMetadata,
+            AllowsRewindOverride = flags.AllowsRewindOverride,
             LogLevel = flags.LogLevel ?? LogLevel.Information,
             StopGrace = StopGrace(file, flags),
             AccessLog = LogOf(flags.AccessLog, file.S3.AccessLog, folder, node),

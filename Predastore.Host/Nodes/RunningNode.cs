@@ -155,7 +155,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                     LinkStore = node.Store,
                     Site = running.SiteOptions(),
                     Health = running,
-                    Admin = gate => NodeAdmin.Of(running._file, node, gate, traffic, running.SiteOptions()),
+                    Admin = gate => NodeAdmin.Of(
+                        running._file, node, gate, traffic, running.SiteOptions(), options.AllowsRewindOverride),
                     Traffic = traffic,
                     Loggers = loggers,
                     Meters = meters,

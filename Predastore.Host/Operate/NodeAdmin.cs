@@ -5,6 +5,7 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Admin.Quotas;
+using Predastore.Http.Admin.Rewind;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Console;
 using Predastore.Http.Migration;
@@ -18,7 +19,15 @@ namespace Predastore.Host.Operate;
 /// <summary>Every action that a node serves to its operator: one line for each area.</summary>
 internal static class NodeAdmin
 {
-    public static AdminActions Of(CurrentFile current, ClusterNode node, Gate gate, LiveTraffic traffic, SiteOptions site) => new(
+    public static AdminActions Of(
+        CurrentFile current, ClusterNode node, Gate gate, LiveTraffic traffic, SiteOptions site, bool allowsRewindOverride)
+    {
+        AdminAction[] actions =
+            [.. new RewindAdmin(gate, allowsRewindOverride).Actions(), .. Areas(current, node, gate, traffic, site)];
+        return new AdminActions(allowsRewindOverride ? actions : RewindLockGuard.Protect(actions, node.Store));
+    }
+
+    private static AdminAction[] Areas(CurrentFile current, ClusterNode node, Gate gate, LiveTraffic traffic, SiteOptions site) =>
     [
         .. new IdentityAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new PublicAccessAdmin(gate, new MinioOrigins(gate)).Actions(),
@@ -39,7 +48,7 @@ internal static class NodeAdmin
         .. new RecoveryAdmin(
             node.Store, gate.Time, Events(gate, node).ResumeAllAsync, new ReplicationAdmin(gate).ResumeAllAsync).Actions(),
         .. new ReportAdmin(current, node, traffic).Actions(),
-    ]);
+    ];
 
     private static EventAdmin Events(Gate gate, ClusterNode node) => new(gate, TargetAccess.Opener(node.Masters.Keys));
 }

@@ -16,6 +16,14 @@ public sealed class AdminAction
 
     public AdminContract Contract { get; }
 
+    /// <summary>The same action, after a check of the request body that throws to refuse it.</summary>
+    internal AdminAction GuardedBy(Func<ReadOnlyMemory<byte>, CancellationToken, Task> check)
+        => new(Contract, async (body, caller, open, cancel) =>
+        {
+            await check(body, cancel);
+            return await _work(body, caller, open, cancel);
+        });
+
     /// <summary>Carries it out. Every command that a change proposes has a row for the audit in it.</summary>
     /// <param name="open">Gives the place for the answer of an action that answers with bytes.</param>
     /// <returns>The JSON of the answer; null after bytes.</returns>

@@ -46,6 +46,8 @@ public sealed record AdminContract<TRequest, TAnswer>(
 
     /// <summary>The same for work that takes <see cref="NoArguments"/>.</summary>
     public AdminAction By(Func<CancellationToken, Task<TAnswer>> run) => By((_, _, cancel) => run(cancel));
+
+    internal TRequest Parse(ReadOnlyMemory<byte> body) => Read(body, Request);
 }
 
 /// <summary>An action that takes JSON and answers with bytes of any length.</summary>

@@ -6,6 +6,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.PolicyRows;
+using Predastore.Http.Requests;
 using Predastore.Http.Settings;
 
 namespace Predastore.Http.Iam;
@@ -67,6 +68,13 @@ internal static class AccountActions
         var buckets = new Query { ListBuckets = new ListBuckets { Owner = id, Limit = 1 } };
         if ((await call.Gate.Store.QueryAsync(buckets, call.Cancel)).Buckets.Count > 0)
             throw IamError.DeleteConflict($"The account {id} still has buckets. Delete them first.");
+        if (await RewindBuckets.ListAsync(call.Gate.Store, call.Cancel)
+            .FirstOrDefaultAsync(bucket => bucket.Owner == id, call.Cancel) is { Row: var deleted })
+        {
+            throw IamError.DeleteConflict($"The account {id} still has the deleted bucket {deleted.Name} in the rewind history. "
+                + $"Wait until it expires, or erase it with 's3d admin rewind purge --bucket-id {deleted.BucketId:x}'.");
+        }
+
         await IamApi.ChangeAsync(call, id, async inside =>
         {
             inside.RequireNothing($"keys and providers of account {id}");

@@ -25,6 +25,9 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // They need a cluster without a cluster file. ServerGrowthSpecs looks for their rows.
         "settings/set", "master-key/confirm-saved",
 
+        // RewindRestoreSpecs and RewindAdminSpecs look for their rows.
+        "rewind/set", "rewind/restore", "rewind/cancel", "rewind/purge",
+
         // It needs a schedule. BackupScheduleSpecs looks for this row.
         "backup/accept",
 
@@ -177,11 +180,11 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         => JsonSerializer.Deserialize(
             await admin.AdminAsync(["audit", "--json", .. flags]), IdentityAdminJson.Default.AuditAnswer)!;
 
-    private static StatusTarget TargetOf(S3Cluster cluster)
+    internal static StatusTarget TargetOf(S3Cluster cluster)
         => StatusTarget.Resolve(ClusterFile.Load(cluster.Files.ConfigFile), null, cluster.Files.CaFile, _ => null);
 
     // A node names its actions when it is asked for an unknown one, and says which methods each one takes.
-    private static async Task<string[]> ChangingActionsAsync(S3Cluster cluster)
+    internal static async Task<string[]> ChangingActionsAsync(S3Cluster cluster)
     {
         HttpClient http = cluster.Http();
         string[] all = (await RefusalAsync("none")).Split(": ")[^1].TrimEnd('.').Split(", ");

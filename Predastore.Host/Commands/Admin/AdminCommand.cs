@@ -3,6 +3,7 @@ using Predastore.Host.Commands.Admin.Identities;
 using Predastore.Host.Commands.Admin.Migration;
 using Predastore.Host.Commands.Admin.Remotes;
 using Predastore.Host.Commands.Admin.Replication;
+using Predastore.Host.Commands.Admin.Rewind;
 using Predastore.Host.Commands.Admin.Sites;
 using Predastore.Host.Terminal;
 
@@ -24,6 +25,7 @@ internal static class AdminCommand
             SettingsCommands.Create(context),
             UpgradeCommand.Create(context),
             MasterKeyCommands.Create(context),
+            RewindCommands.Create(context),
             BackupCommand.Create(context),
             RecoveryCommands.Create(context),
             RemoteCommands.Create(context),

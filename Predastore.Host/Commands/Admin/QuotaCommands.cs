@@ -59,11 +59,11 @@ internal static class QuotaCommands
 
     private static void Show(IAnsiConsole console, UsageList usage)
     {
-        Table table = Tables.New("Bucket", "Account", "Objects", "Size", "Delete markers", "Open uploads", "Quota");
+        Table table = Tables.New("Bucket", "Account", "Objects", "Size", "Delete markers", "Open uploads", "Quota", "Rewind");
         foreach (BucketUsage bucket in usage.Buckets)
-            Tables.Row(table, [bucket.Name, bucket.Account, .. Cells(bucket.Used, bucket.Quota)]);
+            Tables.Row(table, [bucket.Name, bucket.Account, .. Cells(bucket.Used, bucket.Quota, bucket.RewindBytes)]);
         foreach (AccountUsage account in usage.Accounts)
-            Tables.Row(table, ["(all buckets)", account.Id, .. Cells(account.Used, account.Quota)]);
+            Tables.Row(table, ["(all buckets)", account.Id, .. Cells(account.Used, account.Quota, account.RewindBytes)]);
         console.Write(table);
         if (usage.Buckets.Any(bucket => bucket.Used.Objects > 0))
             console.WriteLine("Objects and sizes include noncurrent versions. 's3d bucket usage NAME' shows them separately.");
@@ -73,7 +73,7 @@ internal static class QuotaCommands
             console.WriteLine($"There are more buckets. 's3d admin usage --after {usage.Next}' shows them.");
     }
 
-    private static string[] Cells(UsedAmount used, QuotaLimits? quota)
+    private static string[] Cells(UsedAmount used, QuotaLimits? quota, long rewindBytes)
     {
         string?[] limits =
         [
@@ -81,6 +81,10 @@ internal static class QuotaCommands
             quota is { Objects: > 0 } ? $"{100.0 * used.Objects / quota.Objects:0} % of {quota.Objects:N0} objects" : null,
         ];
         string uploads = used.Uploads == 0 ? "0" : $"{used.Uploads:N0} ({StatusTable.Bytes(used.UploadBytes)})";
-        return [$"{used.Objects:N0}", StatusTable.Bytes(used.Bytes), $"{used.DeleteMarkers:N0}", uploads, string.Join(", ", limits.OfType<string>())];
+        return
+        [
+            $"{used.Objects:N0}", StatusTable.Bytes(used.Bytes), $"{used.DeleteMarkers:N0}", uploads,
+            string.Join(", ", limits.OfType<string>()), StatusTable.Bytes(rewindBytes),
+        ];
     }
 }

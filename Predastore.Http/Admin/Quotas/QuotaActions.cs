@@ -37,7 +37,8 @@ public sealed record BucketUsage(
     string Name, string Account, UsedAmount Used, QuotaLimits? Quota, bool Counting, long RewindBytes = 0);
 
 /// <summary>The total of all buckets of an account.</summary>
-public sealed record AccountUsage(string Id, UsedAmount Used, QuotaLimits? Quota);
+/// <param name="RewindBytes">The size of the rewind history, including that of deleted buckets.</param>
+public sealed record AccountUsage(string Id, UsedAmount Used, QuotaLimits? Quota, long RewindBytes = 0);
 
 /// <summary>The usage of all versions, and of incomplete multipart uploads with their parts.</summary>
 public sealed record UsedAmount(long Bytes, long Objects, long DeleteMarkers, long Uploads, long UploadBytes);

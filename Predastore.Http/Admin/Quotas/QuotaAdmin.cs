@@ -21,7 +21,7 @@ public sealed class QuotaAdmin(Gate gate)
         UsagePage page = found.Usage ?? throw new AdminException(AdminFault.NotFound, $"There is no bucket {asked.Bucket}.");
         if (query.Account.Length > 0 && page is { Buckets.Count: 0, Accounts: [{ Quota: null }] })
             await _rows.RequireAccountAsync(query.Account, cancel);
-        return Show(found);
+        return await ShowAsync(found, cancel);
     }
 
     private async Task<UsageList> SetAsync(QuotaChange asked, CancellationToken cancel)
@@ -40,15 +40,20 @@ public sealed class QuotaAdmin(Gate gate)
             ? (new Command { UpdateBucket = new UpdateBucket { Name = whose.Bucket, Quota = quota } }, $"bucket {whose.Bucket}")
             : (new Command { SetAccountQuota = new SetAccountQuota { Account = whose.Account, Quota = quota } }, $"account {whose.Account}");
         await _rows.ChangeAsync(command, "SetQuota", target, cancel);
-        return Show(await _rows.QueryAsync(new Query { ListUsage = whose }, cancel));
+        return await ShowAsync(await _rows.QueryAsync(new Query { ListUsage = whose }, cancel), cancel);
     }
 
-    private static UsageList Show(QueryResult found)
+    private async Task<UsageList> ShowAsync(QueryResult found, CancellationToken cancel)
     {
         UsagePage page = found.Usage ?? new UsagePage();
+        List<RewindBucket> history = await RewindBuckets.ListAsync(gate.Store, cancel).ToListAsync(cancel);
+        var byBucket = history.Where(one => one.Row.Deleted is null).ToLookup(one => one.Row.Name, one => one.Row.Bytes);
+        var byAccount = history.ToLookup(one => one.Owner, one => one.Row.Bytes);
         return new UsageList(
-            [.. page.Buckets.Select(row => new BucketUsage(row.Bucket, row.Account, Show(row.Used), Show(row.Quota), page.Counting))],
-            [.. page.Accounts.Select(row => new AccountUsage(row.Account, Show(row.Used), Show(row.Quota)))],
+            [.. page.Buckets.Select(row => new BucketUsage(
+                row.Bucket, row.Account, Show(row.Used), Show(row.Quota), page.Counting, byBucket[row.Bucket].Sum()))],
+            [.. page.Accounts.Select(row => new AccountUsage(
+                row.Account, Show(row.Used), Show(row.Quota), byAccount[row.Account].Sum()))],
             found.Truncated ? found.NextAfter : null);
     }
 

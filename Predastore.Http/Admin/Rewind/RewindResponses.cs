@@ -1,3 +1,5 @@
+using Predastore.Shards;
+
 namespace Predastore.Http.Admin.Rewind;
 
 /// <summary>The rewind state of this site, with a page of buckets.</summary>
@@ -13,7 +15,21 @@ public sealed record RewindStatus(
 
 /// <summary>A rewind setting.</summary>
 /// <param name="KeepSeconds">0 means off.</param>
-public sealed record RewindWindow(long KeepSeconds, bool Locked);
+public sealed record RewindWindow(long KeepSeconds, bool Locked)
+{
+    /// <summary>Exact, like <c>36 hours</c> or <c>7 days (locked)</c>.</summary>
+    public override string ToString() => KeepSeconds switch
+    {
+        0 => "off",
+        > TimeSpan.SecondsPerDay when KeepSeconds % TimeSpan.SecondsPerDay == 0 => In(TimeSpan.SecondsPerDay, "day"),
+        _ when KeepSeconds % TimeSpan.SecondsPerHour == 0 => In(TimeSpan.SecondsPerHour, "hour"),
+        _ when KeepSeconds % TimeSpan.SecondsPerMinute == 0 => In(TimeSpan.SecondsPerMinute, "minute"),
+        _ => In(1, "second"),
+    };
+
+    private string In(long unitSeconds, string unit)
+        => Plural.Count(KeepSeconds / unitSeconds, unit) + (Locked ? " (locked)" : "");
+}
 
 /// <summary>The rewind state of one bucket.</summary>
 /// <param name="Id">Hexadecimal. It tells apart buckets that had the same name.</param>

@@ -19,22 +19,8 @@ internal sealed class SiteCommandRun(CommandContext context, StatusTarget cluste
 
     public static Command Command(
         CommandContext context, string name, AdminContract action, Option[] options, Func<SiteCommandRun, ParseResult, Task> run)
-    {
-        Option<bool> json = CommonOptions.Json();
-        var command = new Command(name, action.Description);
-        foreach (Option option in options)
-            command.Options.Add(option);
-
-        var target = new TargetOptions();
-        target.AddTo(command);
-        command.Options.Add(json);
-        command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
-        {
-            await run(new SiteCommandRun(context, target.Read(flags, context), flags.GetValue(json), cancel), flags);
-            return ExitCode.Ok;
-        }));
-        return command;
-    }
+        => AdminDialog.Command(context, name, action, options, (cluster, isJson, flags, cancel)
+            => run(new SiteCommandRun(context, cluster, isJson, cancel), flags));
 
     public Task<TAnswer> AskAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)
         => _client.RunAsync(cluster, action, request, action.Changes ? ChangeTimeout : AdminClient.ActionTimeout, cancel);

@@ -1,0 +1,128 @@
+using System.CommandLine;
+using Predastore.Host.Client;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Rewind;
+using Predastore.Shards;
+
+namespace Predastore.Host.Commands.Admin.Rewind;
+
+/// <summary><c>s3d admin rewind</c>. The verbs <c>set</c> and <c>restore</c> have their own classes.</summary>
+internal static class RewindCommands
+{
+    public static Command Create(CommandContext context)
+        => new("rewind", "Undo deletions and overwrites: restore objects and buckets to a point in time.")
+        {
+            Status(context),
+            Log(context),
+            RewindRestoreCommand.Create(context),
+            Cancel(context),
+            RewindSetCommand.Create(context),
+            Purge(context),
+        };
+
+    private static Command Status(CommandContext context)
+    {
+        (Option<string?> bucket, Option<string?> id) = RewindOptions.Bucket();
+        Option<string?> at = RewindOptions.At("Show the bucket aliases for this time");
+        return RewindRun.Command(context, RewindActions.Status, [bucket, id, at], async (run, flags) =>
+        {
+            var request = new RewindStatusRequest(flags.GetValue(bucket), flags.GetValue(id), flags.GetValue(at));
+            RewindStatus status = await run.AllPagesAsync(await run.AskAsync(RewindActions.Status, request), request);
+            run.Print(RewindActions.Status, status, RewindLines.Status);
+        });
+    }
+
+    private static Command Log(CommandContext context)
+    {
+        (Option<string?> bucket, Option<string?> id) = RewindOptions.Bucket();
+        Option<string?> prefix = RewindOptions.Prefix();
+        Option<bool> deleted = CommonOptions.Switch("--deleted", "Show only keys that are still deleted.");
+        Option<int> limit = new("--limit")
+        {
+            Description = "How many changes to show.",
+            HelpName = "N",
+            DefaultValueFactory = _ => 100,
+        };
+        return RewindRun.Command(context, RewindActions.Log, [bucket, id, prefix, deleted, limit], async (run, flags) =>
+        {
+            var request = new RewindLogRequest(
+                flags.GetValue(bucket), flags.GetValue(id), flags.GetValue(prefix), flags.GetValue(deleted));
+            List<RewindLogEntry> changes = [];
+            RewindLog? first = null;
+            do
+            {
+                int wanted = Math.Min(flags.GetValue(limit) - changes.Count, RewindAdmin.LogPageMax);
+                RewindLog page = await run.AskAsync(RewindActions.Log, request with { Limit = wanted });
+                first ??= page;
+                changes.AddRange(page.Changes);
+                request = request with { BucketId = page.BucketId, After = page.Next };
+            }
+            while (request.After is not null && changes.Count < flags.GetValue(limit));
+
+            run.Print(RewindActions.Log, first with { Changes = changes, Next = request.After }, RewindLines.Log);
+        });
+    }
+
+    private static Command Cancel(CommandContext context)
+    {
+        Option<ulong> id = new("--id")
+        {
+            Description = "The restore, as 's3d admin rewind status' shows it.",
+            HelpName = "ID",
+            Required = true,
+        };
+        return new AdminVerb<RewindRestoreId, RewindRestore>(RewindActions.Cancel)
+        {
+            Options = [id],
+            Read = flags => new RewindRestoreId(flags.GetValue(id)),
+            Show = (_, restore) => RestoreLines.Result(context, restore),
+            Exit = restore => restore.State == RewindRestore.Done ? ExitCode.Refused : ExitCode.Ok,
+        }.Create(context);
+    }
+
+    private static Command Purge(CommandContext context)
+    {
+        (Option<string?> bucket, Option<string?> id) = RewindOptions.Bucket();
+        Option<string?> key = RewindOptions.Text("--key", "KEY", "Only this key."), prefix = RewindOptions.Prefix();
+        Option<bool> yes = CommonOptions.Yes();
+        return RewindRun.Command(context, RewindActions.Purge, [bucket, id, key, prefix, yes], (run, flags) => PurgeAsync(
+            run, new(flags.GetValue(bucket), flags.GetValue(id), flags.GetValue(key), flags.GetValue(prefix)),
+            flags.GetValue(yes)));
+    }
+
+    private static async Task PurgeAsync(RewindRun run, RewindPurgeRequest request, bool isConfirmed)
+    {
+        if (request is { Bucket: null, BucketId: null } or { Key: not null, Prefix: not null })
+            throw new StartupException("give --bucket or --bucket-id, and at most one of --key and --prefix", ExitCode.Usage);
+        RewindStatus status = await run.AskAsync(RewindActions.Status, new(request.Bucket, request.BucketId));
+        if (status.Buckets is not [var bucket])
+        {
+            throw new StartupException($"{status.Buckets.Count} buckets have had this name; select one with --bucket-id, "
+                + $"which 's3d admin rewind status --bucket {request.Bucket}' shows", ExitCode.Refused);
+        }
+
+        string what = request switch
+        {
+            { Key: { } key } => $"the history of the key {key} in bucket {bucket.Name}",
+            { Prefix: { } prefix } => $"the history of all keys that begin with {prefix} in bucket {bucket.Name}",
+            _ => $"{(bucket.Deleted is null ? "the whole history of" : "the deleted")} bucket {bucket.Name} "
+                + $"({Plural.Count(bucket.Versions, "version")}, {StatusTable.Bytes(bucket.Bytes)})",
+        };
+        await run.ConfirmAsync(
+            [$"This permanently erases {what}. Existing objects, clones and backups are not changed.", .. status.Notes],
+            isConfirmed);
+        var total = new RewindPurged(0, 0, null);
+        do
+        {
+            RewindPurged page = await run.AskAsync(RewindActions.Purge, request with { BucketId = bucket.Id, After = total.Next });
+            total = new RewindPurged(total.Versions + page.Versions, total.Bytes + page.Bytes, page.Next);
+        }
+        while (total.Next is not null);
+
+        run.Print(RewindActions.Purge, total, (context, erased)
+            => context.Out.WriteLine($"Erased {Plural.Count(erased.Versions, "version")} ({StatusTable.Bytes(erased.Bytes)})."));
+        if (total.Versions == 0 && (request.Key ?? request.Prefix) is not null)
+            throw new StartupException("no key in the history matched; 's3d admin rewind log' lists the keys", ExitCode.Refused);
+    }
+}

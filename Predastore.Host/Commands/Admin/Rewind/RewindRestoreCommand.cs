@@ -1,0 +1,142 @@
+using System.CommandLine;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Rewind;
+using Predastore.Shards;
+
+namespace Predastore.Host.Commands.Admin.Rewind;
+
+/// <summary><c>s3d admin rewind restore</c>: plans, asks for confirmation, starts the restore, and waits for its end.</summary>
+internal sealed class RewindRestoreCommand(RewindRun run)
+{
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(3), StallMax = TimeSpan.FromMinutes(10);
+
+    public static Command Create(CommandContext context)
+    {
+        (Option<string?> bucket, Option<string?> id) = RewindOptions.Bucket();
+        Option<string?> at = RewindOptions.At("Restore the state at this time"), prefix = RewindOptions.Prefix();
+        Option<ulong?> change = new("--before-change")
+        {
+            Description = "Restore the state just before this change, which 's3d admin rewind log' shows.",
+            HelpName = "NUMBER",
+        };
+        Option<bool> deleted = CommonOptions.Switch(
+            "--deleted", "Bring back what was deleted in the whole window, or since --at. No object is overwritten.");
+        Option<string[]> keys = new("--key")
+        {
+            Description = "Only this key. Repeat it for up to 100 keys.",
+            HelpName = "KEY",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        Option<bool> exact = CommonOptions.Switch("--exact", "Also delete the keys that were created since that time.");
+        Option<string?> to = RewindOptions.Text("--to", "BUCKET", "Create a clone, or give a deleted bucket this new name.");
+        Option<bool> unverified = CommonOptions.Switch(
+            "--allow-unverified", "Include versions deleted before a metadata restore or rollback, whose data may be gone.");
+        Option<bool> dryRun = CommonOptions.Switch("--dry-run", "Only show what would change."), yes = CommonOptions.Yes();
+        Option[] options = [bucket, id, at, change, deleted, keys, prefix, exact, to, unverified, dryRun, yes];
+        return RewindRun.Command(context, RewindActions.Restore, options, (run, flags) =>
+        {
+            var request = new RewindRestoreRequest(
+                flags.GetValue(bucket), flags.GetValue(id), flags.GetValue(at), flags.GetValue(change), flags.GetValue(deleted),
+                flags.GetValue(exact), flags.GetValue(prefix), flags.GetValue(keys) is [_, ..] given ? given : null,
+                flags.GetValue(to), flags.GetValue(unverified));
+            return new RewindRestoreCommand(run).RunAsync(request, flags.GetValue(dryRun), flags.GetValue(yes));
+        });
+    }
+
+    private async Task RunAsync(RewindRestoreRequest request, bool isDryRun, bool isConfirmed)
+    {
+        RewindPlan plan = await run.AskAsync(RewindActions.Plan, new(request));
+        while (plan.Next is not null)
+        {
+            run.Messages.Error.WriteLine($"Planning: {Plural.Count(plan.Counts.Keys, "key")} examined.");
+            plan = await run.AskAsync(RewindActions.Plan, new(plan.Request, plan.Next));
+        }
+
+        if (isDryRun)
+        {
+            run.Print(RewindActions.Plan, plan, (context, _)
+                => context.Out.WriteLine(string.Join('\n', RestoreLines.Plan(plan).Append("Dry run: nothing was changed."))));
+        }
+
+        RequireChanges(plan, plan.Counts);
+        if (isDryRun)
+            return;
+        await run.ConfirmAsync(RestoreLines.Plan(plan), isConfirmed);
+        RewindRestore restore = await WaitAsync(await StartAsync(plan.Request), plan.Counts.Keys);
+        run.Print(RewindActions.Restore, restore, RestoreLines.Result);
+        if (restore.State != RewindRestore.Done)
+            throw Refused($"restore {restore.Id} is incomplete. {restore.Error}");
+        if (restore.Counts.Skipped > 0)
+            throw Refused($"restore {restore.Id} skipped {Plural.Count(restore.Counts.Skipped, "key")}");
+        RequireChanges(plan, restore.Counts);
+    }
+
+    private static void RequireChanges(RewindPlan plan, RewindCounts counts)
+    {
+        bool undeletesEmptyBucket = plan is { UndeletesBucket: true, Request: { Prefix: null, Keys: null } }
+            && (counts.Keys == 0 || plan.Request.Deleted);
+        if (counts.Restored + counts.Versions + counts.Deleted > 0 || undeletesEmptyBucket)
+            return;
+        if (counts.Skipped > 0)
+            throw Refused($"nothing can be restored. {RestoreLines.Skipped(counts)}");
+        string why = plan.Request.Deleted
+            ? "no deleted object matches. To undo overwrites, use --at without --deleted"
+            : "the selected objects did not exist at that time, or have not changed since. Try another time, or --deleted";
+        throw Refused($"nothing to restore: {why}. 's3d admin rewind log --bucket {plan.Bucket}' shows the changes");
+    }
+
+    private async Task<RewindRestore> StartAsync(RewindRestoreRequest request)
+    {
+        ulong previous = (await FindLatestAsync(request))?.Id ?? 0;
+        try
+        {
+            return await run.AskAsync(RewindActions.Restore, request);
+        }
+        catch (StartupException error) when (error.ExitCode == ExitCode.Refused)
+        {
+            // The node may have died between starting the restore and responding.
+            if (await FindLatestAsync(request) is { } found && (found.Id > previous || found.State == RewindRestore.Running))
+                return found;
+            throw;
+        }
+    }
+
+    private async Task<RewindRestore?> FindLatestAsync(RewindRestoreRequest request)
+        => (await run.AskAsync(RewindActions.Status, new(BucketId: request.BucketId))).Restores
+            .LastOrDefault(restore => restore.Request.ToCommand() == request.ToCommand());
+
+    private async Task<RewindRestore> WaitAsync(RewindRestore restore, long plannedKeys)
+    {
+        if (restore.State != RewindRestore.Running)
+            return restore;
+        run.Messages.Out.WriteLine($"Restore {restore.Id} has started, and continues if this command is interrupted. "
+            + $"To stop it, run: s3d admin rewind cancel --id {restore.Id}");
+        TimeProvider time = run.Messages.Time;
+        long reportedAt = time.GetTimestamp(), advancedAt = reportedAt;
+        while (restore.State == RewindRestore.Running)
+        {
+            RewindCounts before = restore.Counts;
+            if (time.GetElapsedTime(advancedAt) > StallMax)
+            {
+                throw Refused($"restore {restore.Id} has made no progress for {StallMax.TotalMinutes:0} minutes, and remains "
+                    + "active; check 's3d status --verbose' and 's3d admin rewind status'");
+            }
+
+            if (time.GetElapsedTime(reportedAt) >= ProgressInterval)
+            {
+                run.Messages.Error.WriteLine($"Progress: {before.Keys:N0} of {Math.Max(before.Keys, plannedKeys):N0} keys.");
+                reportedAt = time.GetTimestamp();
+            }
+
+            await run.PauseAsync();
+            restore = await run.AskAsync(RewindActions.Progress, new(restore.Id));
+            if (restore.Counts.Keys + restore.Counts.Versions > before.Keys + before.Versions)
+                advancedAt = time.GetTimestamp();
+        }
+
+        return restore;
+    }
+
+    private static StartupException Refused(string message) => new(message, ExitCode.Refused);
+}

@@ -1,0 +1,145 @@
+using System.Diagnostics;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Requests;
+using Predastore.Shards;
+
+namespace Predastore.Http.Admin.Rewind;
+
+/// <summary>The actions of the area <c>rewind</c>. Those for restores are in <see cref="RewindRestores"/>.</summary>
+/// <param name="gate">The services of the node.</param>
+/// <param name="allowsOverride">True if the node was started with <see cref="RewindLockGuard.Flag"/>.</param>
+public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
+{
+    /// <summary>The most changes in one page of the log.</summary>
+    public const int LogPageMax = 1000;
+
+    private readonly RewindMetadata _metadata = new(gate);
+
+    /// <summary>After this long, a plan or a purge returns a cursor, so that the client does not time out.</summary>
+    internal TimeSpan TimeBudget { get; init; } = TimeSpan.FromSeconds(15);
+
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        RewindActions.Status.By(StatusAsync),
+        RewindActions.Set.By(SetAsync),
+        RewindActions.Log.By(LogAsync),
+        RewindActions.Purge.By(PurgeAsync),
+        .. new RewindRestores(gate, TimeBudget).Actions(),
+    ];
+
+    private async Task<RewindStatus> StatusAsync(RewindStatusRequest request, CancellationToken cancel)
+    {
+        long? second = request.At is null ? null : await RewindInput.SecondAsync(request.At, gate.Time, cancel);
+        bool listsAll = request is { Bucket: null, BucketId: null };
+        var all = new ListRewind { After = RewindInput.Cursor(request.After), WithEarliest = true };
+        RewindPage page = listsAll
+            ? await _metadata.QueryAsync(new QueryRewind { Buckets = all }, cancel)
+            : await _metadata.FindAsync(request.Bucket, request.BucketId, cancel);
+        IEnumerable<RestoreRow> restores = request.After is null ? await _metadata.RestoresAsync(cancel) : [];
+        RewindCounters counters = page.Counters ?? new RewindCounters();
+        DateTimeOffset now = gate.Time.GetUtcNow();
+        List<string> notes = [];
+        if (await _metadata.SiteRoleAsync(cancel) != SiteRole.SiteNone)
+            notes.Add("The other site has its own rewind settings, locks and history. Run 'set' and 'purge' at both sites.");
+        if (allowsOverride)
+            notes.Add($"This node runs with {RewindLockGuard.Flag}, so locks do not stop a stolen key. Restart it without.");
+        return new RewindStatus(
+            now, RewindViews.Of(counters.DefaultSetting), counters.Rows, counters.Bytes,
+            [.. page.Buckets.Select(bucket => RewindViews.Of(bucket, second, now))],
+            [.. restores.Where(restore => listsAll || page.Buckets.Any(bucket
+                => bucket.Row.BucketId == restore.BucketId || bucket.Row.BucketId == restore.TargetId)).Select(RewindViews.Of)],
+            notes, RewindViews.Cursor(page.Next));
+    }
+
+    private async Task<RewindStatus> SetAsync(RewindChange change, CancellationToken cancel)
+    {
+        if (change.Default != change is { Bucket: null, BucketId: null })
+            throw RewindInput.Invalid("Specify either a bucket or --default.");
+        if (change.OverrideLock && !allowsOverride)
+            throw new AdminException(AdminFault.Refused, $"This node cannot override a rewind lock. {RewindLockGuard.Advice}");
+        RewindPage page = change.Default
+            ? await _metadata.QueryAsync(new QueryRewind(), cancel)
+            : await _metadata.FindAsync(change.Bucket, change.BucketId, cancel);
+        RewindRow? row = change.Default ? null : page.Buckets[0].Row;
+        RewindWindow inherited = RewindViews.Of(page.Counters?.DefaultSetting);
+        RewindWindow next = change.ApplyTo(row is null ? inherited : RewindViews.Of(row.Setting), inherited);
+        var set = new SetRewind
+        {
+            BucketId = row?.BucketId ?? 0,
+            Setting = change.Inherit ? null : new RewindSetting { KeepSeconds = (uint)next.KeepSeconds, Locked = next.Locked },
+            OverrideLock = change.OverrideLock,
+        };
+        string target = $"{(row is null ? "default" : RewindViews.Name(row))}: {next}"
+            + (change.Inherit ? ", inherited" : "") + (change.OverrideLock ? ", overriding the lock" : "");
+        await _metadata.ChangeAsync(new ChangeRewind { Set = set }, "SetRewind", target, cancel);
+        try
+        {
+            return await StatusAsync(new(BucketId: row is null ? null : RewindViews.Id(row.BucketId)), cancel);
+        }
+        catch (AdminException gone) when (gone.Fault == AdminFault.NotFound)
+        {
+            // A shorter window can remove a deleted bucket at once.
+            return await StatusAsync(new RewindStatusRequest(), cancel);
+        }
+    }
+
+    private async Task<RewindLog> LogAsync(RewindLogRequest request, CancellationToken cancel)
+    {
+        if (request.Limit is < 1 or > LogPageMax)
+            throw RewindInput.Invalid($"The limit must be between 1 and {LogPageMax}.");
+        IReadOnlyList<RewindBucket> buckets = (await _metadata.FindAsync(request.Bucket, request.BucketId, cancel)).Buckets;
+        RewindRow row = buckets[0].Row;
+        var list = new ListPast
+        {
+            BucketId = row.BucketId,
+            Prefix = RewindInput.Prefix(request.Prefix),
+            After = RewindInput.Cursor(request.After),
+            Limit = (uint)request.Limit,
+            StillDeleted = request.Deleted,
+        };
+        RewindPage page = await _metadata.QueryAsync(new QueryRewind { Log = list }, cancel);
+        List<string> notes = [];
+        if (row.Deleted is { } deleted)
+            notes.Add($"Bucket {row.Name} was deleted at {TimeText.Format(deleted.WallMs)}.");
+        if (row.Setting is not { KeepSeconds: > 0 })
+            notes.Add($"Rewind is off for bucket {row.Name}.");
+        if (buckets.Count > 1)
+            notes.Add($"This is the log of {RewindViews.Name(row)}. {BucketChoice.Ambiguity(buckets)}");
+        return new RewindLog(
+            row.Name, RewindViews.Id(row.BucketId), [.. page.Log.Select(RewindViews.Of)], notes, RewindViews.Cursor(page.Next));
+    }
+
+    private async Task<RewindPurged> PurgeAsync(RewindPurgeRequest request, CancellationToken cancel)
+    {
+        // An unset variable in a script must not select the whole bucket.
+        if (request is { Key: "" } or { Prefix: "" } or { Key: not null, Prefix: not null })
+            throw RewindInput.Invalid("Specify either a key or a prefix, which must not be empty.");
+        RewindRow row = BucketChoice.Only((await _metadata.FindAsync(request.Bucket, request.BucketId, cancel)).Buckets).Row;
+        if (row.Setting is { Locked: true })
+        {
+            throw new AdminException(AdminFault.Refused, $"The rewind history of bucket {row.Name} is locked, so nothing "
+                + "can be purged. 's3d admin rewind set --unlock' ends the lock after one window.");
+        }
+
+        var purge = new PurgeRewind
+        {
+            BucketId = row.BucketId,
+            Key = RewindInput.Prefix(request.Key),
+            Prefix = RewindInput.Prefix(request.Prefix),
+            After = RewindInput.Cursor(request.After),
+        };
+
+        // A request with a cursor is audited too, because the client can make one up.
+        long started = Stopwatch.GetTimestamp();
+        string target = RewindViews.Name(row) + RewindViews.Filter(purge.Prefix, request.Key is { } key ? [key] : []);
+        RewindPage page = await _metadata.ChangeAsync(new ChangeRewind { Purge = purge }, "PurgeRewind", target, cancel);
+        (long versions, long bytes) = (page.FreedRows, page.FreedBytes);
+        while (!page.Next.IsEmpty && Stopwatch.GetElapsedTime(started) < TimeBudget)
+        {
+            page = await _metadata.ContinueAsync(new ChangeRewind { Purge = new(purge) { After = page.Next } }, cancel);
+            (versions, bytes) = (versions + page.FreedRows, bytes + page.FreedBytes);
+        }
+
+        return new RewindPurged(versions, bytes, RewindViews.Cursor(page.Next));
+    }
+}

@@ -1,0 +1,75 @@
+using Predastore.Actors.Metadata;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Admin.Rewind;
+
+/// <summary>Runs the queries and commands of rewind, and turns their refusals into <see cref="AdminException"/>.</summary>
+internal sealed class RewindMetadata(Gate gate)
+{
+    private readonly AdminRows _rows = new(gate, Feature.Rewind, "rewind");
+
+    public static void Require(ResultCode code, string message)
+    {
+        if (code == ResultCode.ResultOk)
+            return;
+        throw code switch
+        {
+            ResultCode.ResultNoSuchBucket => new AdminException(AdminFault.NotFound, "The bucket no longer exists."),
+            ResultCode.ResultInvalidArgument => RewindInput.Invalid(RewindViews.Sentence(message)),
+            _ => new AdminException(AdminFault.Refused, RewindViews.Sentence(message.Length > 0 ? message : $"refused: {code}")),
+        };
+    }
+
+    public async Task<RewindPage> QueryAsync(QueryRewind query, CancellationToken cancel)
+    {
+        QueryResult result = await _rows.QueryAsync(new Query { Rewind = query }, cancel);
+        Require(result.Code, result.Message);
+        return result.Rewind;
+    }
+
+    /// <summary>At least one bucket: the existing one first, then the deleted ones, newest first.</summary>
+    public async Task<RewindPage> FindAsync(string? name, string? id, CancellationToken cancel)
+    {
+        if (name is "" || (name ?? id) is null)
+            throw RewindInput.Invalid("Specify a bucket, by name or by ID.");
+        ListRewind list = id is null ? new() { Name = name } : new() { BucketId = RewindInput.BucketId(id) };
+        list.WithEarliest = true;
+        QueryResult result = await _rows.QueryAsync(new Query { Rewind = new QueryRewind { Buckets = list } }, cancel);
+        if (result.Rewind is not { Buckets: [{ Row: var row }, ..] } page)
+        {
+            throw new AdminException(AdminFault.NotFound, $"There is no bucket {(id is null ? name : $"with ID {id}")}, "
+                + "and none in the rewind history. 's3d admin rewind status' lists the buckets that can be restored.");
+        }
+
+        return name is null || name == row.Name ? page : throw RewindInput.Invalid($"Bucket {id} is {row.Name}, not {name}.");
+    }
+
+    public async Task<IReadOnlyList<RestoreRow>> RestoresAsync(CancellationToken cancel)
+        => (await QueryAsync(new QueryRewind { Restores = true }, cancel)).Restores;
+
+    public async Task<SiteRole> SiteRoleAsync(CancellationToken cancel)
+        => (await _rows.QueryAsync(new Query { GetSite = new GetSite() }, cancel)).Site?.Row?.Role ?? SiteRole.SiteNone;
+
+    /// <summary>Runs a command with an audit entry. The caller has checked the feature level with a query.</summary>
+    public Task<RewindPage> ChangeAsync(ChangeRewind change, string action, string target, CancellationToken cancel)
+        => ExecuteAsync(AdminAudit.Named(new Command { ChangeRewind = change }, action, target), cancel);
+
+    /// <summary>Runs a further command of a change that already has its audit entry.</summary>
+    public Task<RewindPage> ContinueAsync(ChangeRewind change, CancellationToken cancel)
+        => ChangeScope.OutsideAsync(() => ExecuteAsync(new Command { ChangeRewind = change }, cancel));
+
+    private async Task<RewindPage> ExecuteAsync(Command command, CancellationToken cancel)
+    {
+        try
+        {
+            CommandResult result = await gate.Store.ExecuteAsync(command, cancel);
+            Require(result.Code, result.Message);
+            return result.Rewind ?? new RewindPage();
+        }
+        catch (StoreException full) when (full.Failure == StoreFailure.Full)
+        {
+            throw new AdminException(
+                AdminFault.Refused, $"{RewindViews.Sentence(full.Message)} Free space on the metadata disks, and try again.");
+        }
+    }
+}

@@ -1,0 +1,138 @@
+using System.Diagnostics;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+using Predastore.Http.Requests;
+using Predastore.Shards;
+
+namespace Predastore.Http.Admin.Rewind;
+
+/// <summary>Plans, starts, shows and cancels restores. A job of the leader advances them.</summary>
+internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
+{
+    private readonly RewindMetadata _metadata = new(gate);
+
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        RewindActions.Plan.By(PlanAsync),
+        RewindActions.Restore.By(StartAsync),
+        RewindActions.Progress.By(ProgressAsync),
+        RewindActions.Cancel.By(CancelAsync),
+    ];
+
+    private async Task<RewindPlan> PlanAsync(RewindPlanRequest request, CancellationToken cancel)
+    {
+        PlanRestore position = RewindInput.PlanCursor(request.After);
+        (StartRestore start, RewindBucket bucket, BucketRow source) = await PrepareAsync(request.Request ?? new(), cancel);
+        long started = Stopwatch.GetTimestamp();
+        RestoreRow row;
+        do
+        {
+            row = (await _metadata.QueryAsync(new QueryRewind { Plan = new(position) { Request = start } }, cancel)).Restores[0];
+            position = new PlanRestore { Cursor = row.Cursor, Counts = row.Counts };
+        }
+        while (row.State == RestoreState.Running && Stopwatch.GetElapsedTime(started) < timeBudget);
+
+        if (row.State == RestoreState.Failed)
+            throw Refused($"The restore would fail, so nothing was changed. {RewindViews.Sentence(row.Error)}");
+        return new RewindPlan(
+            RewindViews.Of(start, source.Id), source.Name, row.Target, row.UndeletesBucket, RewindViews.Of(row.Counts),
+            [.. RestoreWarnings.Of(start, bucket, source, row.Counts)],
+            row.State == RestoreState.Running ? position.ToByteString().ToBase64() : null);
+    }
+
+    private async Task<RewindRestore> StartAsync(RewindRestoreRequest request, AdminCaller caller, CancellationToken cancel)
+    {
+        (StartRestore start, RewindBucket bucket, BucketRow source) = await PrepareAsync(request, cancel);
+        if (RestoredSettings.NewName(start, bucket.Row) is { } name)
+            start.Documents.Add(RestoredSettings.Documents(source, name));
+        start.Origin = new EventOrigin
+        {
+            Principal = AuditRow.Administrator(caller.KeyId),
+            Address = caller.From,
+            RequestId = caller.RequestId,
+        };
+        string target = RewindViews.Name(bucket.Row) + RewindViews.Filter(start.Prefix, start.Keys)
+            + (request.Deleted ? " deleted objects" : "")
+            + (start.Point.HasSecond ? $" at {RewindViews.Timestamp(start.Point.Second)}" : "")
+            + (start.Point.HasBeforeChange ? $" before change {start.Point.BeforeChange}" : "")
+            + (request.Exact ? " exact" : "") + (request.To is null ? "" : $" to {request.To}");
+        RewindPage page = await _metadata.ChangeAsync(new ChangeRewind { Restore = start }, "RestoreRewind", target, cancel);
+        return RewindViews.Of(page.Restores[0]);
+    }
+
+    private async Task<RewindRestore> ProgressAsync(RewindRestoreId restore, CancellationToken cancel) => RewindViews.Of(
+        (await _metadata.RestoresAsync(cancel)).FirstOrDefault(row => row.Id == restore.Id) ?? throw new AdminException(
+            AdminFault.NotFound, $"There is no restore {restore.Id}. 's3d admin rewind status' lists the recent ones."));
+
+    private async Task<RewindRestore> CancelAsync(RewindRestoreId id, CancellationToken cancel)
+    {
+        RewindRestore restore = await ProgressAsync(id, cancel);
+        if (restore.State != RewindRestore.Running)
+            return restore;
+        var stop = new ChangeRewind { Stop = new StopRestore { Id = id.Id, Error = "An administrator cancelled it." } };
+        await _metadata.ChangeAsync(stop, "CancelRewindRestore", $"restore {id.Id} of bucket {restore.Bucket}", cancel);
+        return await ProgressAsync(id, cancel);
+    }
+
+    // The state machine checks all of this again. These checks exist to tell the user what would work.
+    private async Task<Prepared> PrepareAsync(RewindRestoreRequest request, CancellationToken cancel)
+    {
+        StartRestore start = await RewindInput.RestoreAsync(request, gate.Time, cancel);
+        RewindPage found = await _metadata.FindAsync(request.Bucket, request.BucketId, cancel);
+        if (await _metadata.SiteRoleAsync(cancel) is not (SiteRole.SiteNone or SiteRole.SitePrimary))
+        {
+            throw Refused("This site is read-only. Restore at the primary site, "
+                + "or copy the objects from a bucket alias of this site, which 's3d admin rewind status' shows.");
+        }
+
+        RewindBucket bucket = BucketChoice.ForRestore(found.Buckets, start);
+        RewindRow row = bucket.Row;
+        RewindPoint point = start.Point;
+        point.BucketId = row.BucketId;
+        if (row.Setting is not { KeepSeconds: > 0 })
+        {
+            throw Refused($"Rewind is off for bucket {row.Name}, so it has no history. "
+                + $"To keep future changes, run: s3d admin rewind set --bucket {row.Name} --keep 24h");
+        }
+
+        // A history that reaches back to the creation has every deletion since any earlier time.
+        if (request.Deleted && point.HasSecond && !BucketChoice.WasCreatedBefore(bucket, point) && row.Horizon == row.BucketId)
+            point.ClearWhen();
+        QueryResult resolved = await ChangeScope.OutsideAsync(() => gate.Store.ResolveAsync(point, cancel));
+        if (resolved.Code == ResultCode.ResultOutsideWindow)
+        {
+            throw OutsideWindow(
+                found.Buckets.Count > 1 ? request with { BucketId = RewindViews.Id(row.BucketId) } : request,
+                bucket, point, resolved.Message);
+        }
+
+        RewindMetadata.Require(resolved.Code, resolved.Message);
+        if (row.Deleted is { } deleted && request.To is null
+            && await gate.Store.QueryAsync(new Query { GetBucket = new() { Name = row.Name } }, cancel) is { Bucket: not null })
+        {
+            throw Refused($"Bucket {row.Name} was deleted at {TimeText.Format(deleted.WallMs)}, and its name is taken by a new "
+                + $"bucket. To restore it under another name, run: {(request with { To = "NEW-NAME" }).ToCommand()}");
+        }
+
+        return new Prepared(start, bucket, resolved.Bucket);
+    }
+
+    private static AdminException OutsideWindow(RewindRestoreRequest request, RewindBucket bucket, RewindPoint point, string why)
+    {
+        if (point.WhenCase == RewindPoint.WhenOneofCase.None)
+            return Refused(RewindViews.Sentence(why));
+        string name = bucket.Row.Name;
+        if (BucketChoice.WasDeletedBefore(bucket, point))
+            why = $"Bucket {name} no longer existed then: it was deleted at {TimeText.Format(bucket.Row.Deleted.WallMs)}";
+        else if (point.HasSecond && !BucketChoice.WasCreatedBefore(bucket, point))
+            why = $"Bucket {name} did not exist yet at that time. {RewindViews.Sentence(why)}";
+        RewindRestoreRequest undelete = request with { At = null, BeforeChange = null, Exact = false, Deleted = true };
+        return Refused(
+            $"{RewindViews.Sentence(why)} To bring back everything that was deleted in the window, run: {undelete.ToCommand()}");
+    }
+
+    private static AdminException Refused(string message) => new(AdminFault.Refused, message);
+
+    private sealed record Prepared(StartRestore Start, RewindBucket Bucket, BucketRow Source);
+}

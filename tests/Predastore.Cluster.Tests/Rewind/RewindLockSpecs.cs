@@ -1,0 +1,119 @@
+using System.Net;
+using System.Text;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Host.Client;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Rewind;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Rewind;
+
+/// <summary>
+/// The root key calls every changing admin action while a deleted bucket is locked. A new action needs a case, with its most
+/// destructive request. If that can harm the history, it also needs a rule in <see cref="RewindLockGuard"/>.
+/// </summary>
+public sealed class RewindLockSpecs(ITestOutputHelper output)
+{
+    // Each line has actions, and their request. SELF is the address of the cluster under test.
+    private const string RefusedByLock = """
+        rewind/purge {"bucket": "photos"}
+        rewind/purge {"bucket": "photos", "prefix": "dir"}
+        rewind/set {"bucket": "photos", "keepSeconds": 0, "locked": false, "overrideLock": true}
+        code/set {"data": 3, "parity": 0, "acceptFewer": true}
+        node/remove replica/remove {"node": 3, "acceptFewer": true}
+        recovery/release-shards {}
+        remote/accept {"name": "other", "site": true}
+        site/join {"remote": "other", "address": "SELF"}
+        """;
+
+    private const string Harmless = """
+        rewind/set {"default": true, "keepSeconds": 0, "locked": false}
+        rewind/set {"bucket": "photos", "keepSeconds": 1, "locked": false}
+        rewind/restore {"bucket": "photos", "deleted": true, "keys": ["dir0/0"]}
+        rewind/cancel {"id": 1}
+        backup/accept backup/resume backup/restore recovery/accept-clock recovery/resume upgrade/finish {}
+        bucket/policy {"bucket": "photos"}
+        quota/set {"bucket": "photos", "bytes": 1}
+        public-access/set {"acls": "ignore"}
+        public-access/repair {"apply": true}
+        identity/change {"action": "DeleteAccount", "parameters": {"AccountId": "123456789012"}}
+        identity/import {"items": []}
+        events/set {"target": {"name": "hook", "kind": "webhook", "address": "SELF"}, "skipTest": true}
+        events/test events/resend events/resume events/skip events/remove {"name": "hook"}
+        remote/accept {"name": "other", "buckets": ["*"], "deletes": true}
+        remote/set {"name": "other", "address": "SELF", "keyId": "unknown", "secret": "unknown-secret"}
+        move/start move/cut move/finish move/cancel {"remote": "other", "buckets": ["photos"]}
+        move/limit {"remote": "other", "bytesPerSecond": 1}
+        move/slashes {"bucket": "photos", "drop": true}
+        replication/pause replication/resume replication/resend replication/verify replication/remove {"bucket": "photos"}
+        replication/share {"bucket": "photos", "remote": "other", "target": "photos"}
+        remote/revoke remote/remove {"name": "other"}
+        site/switch site/promote site/rejoin site/leave {}
+        settings/set {"toml": "[s3]\nallow_rewind_override = true"}
+        master-key/use {"key": "0123456789abcdef"}
+        master-key/confirm-saved {"keys": []}
+        code/set {"data": 3, "parity": 0}
+        storage/drain storage/remove storage/renew storage/add storage/scrub {"ids": [1, 2, 3]}
+        storage/replace {"old": 1, "by": 2}
+        node/maintenance {"node": 3, "seconds": 1}
+        node/remove replica/remove replica/replace replica/add replica/promote node/add {"node": 3}
+        """;
+
+    [Fact]
+    public async Task Locked_history_should_survive_every_admin_action_and_yield_only_to_the_start_flag()
+    {
+        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        await cluster.RunAsync(async () =>
+        {
+            IEnumerable<string> covered = Cases(RefusedByLock).Concat(Cases(Harmless)).Select(one => one.Action);
+            Assert.Equal(await AuditSpecs.ChangingActionsAsync(cluster), covered.Distinct().Order(StringComparer.Ordinal));
+            var admin = new Administrator(cluster);
+            var bucket = new SampleBucket(21);
+            await TypeAsync("rewind set --default --keep 24h --lock --yes");
+            await bucket.CreateAsync(cluster.Client());
+            await bucket.DeleteAsync(cluster.Client());
+
+            foreach ((string action, string body) in Cases(RefusedByLock))
+                Assert.Matches("^Conflict.*(is locked|rewind lock)", await CallAsync(cluster, action, body));
+            foreach ((string action, string body) in Cases(Harmless))
+                Assert.DoesNotContain("body is not valid", await CallAsync(cluster, action, body));
+
+            await TypeAsync("quota remove --bucket photos");
+            await TypeAsync("rewind restore --bucket photos --deleted --yes");
+            await bucket.VerifyAsync(cluster.Client());
+
+            await cluster.KillAsync(1);
+            cluster.StartNode(1, RewindLockGuard.Flag);
+            await cluster.WaitReadyAsync();
+            await TypeAsync($"recovery release-shards --yes --endpoint {cluster.Endpoint(1)}");
+            await TypeAsync($"rewind set --bucket photos --unlock --override-lock --yes --endpoint {cluster.Endpoint(1)}");
+            Assert.Contains("Erased 21 versions", await TypeAsync("rewind purge --bucket photos --yes"));
+
+            Task<string> TypeAsync(string line) => admin.AdminAsync(line.Split(' '));
+        });
+    }
+
+    private static IEnumerable<(string Action, string Body)> Cases(string table) => table.Split('\n')
+        .Select(line => line.Split(" {", 2)).SelectMany(parts => parts[0].Split(' ').Select(action => (action, "{" + parts[1])));
+
+    private async Task<string> CallAsync(S3Cluster cluster, string action, string json)
+    {
+        Uri node = cluster.Endpoint(1);
+        byte[] body = Encoding.UTF8.GetBytes(json.Replace("SELF", node.ToString()));
+        AdminContract contract = RewindActions.Set with { Name = action };
+        string result = "";
+        await S3Cluster.WaitUntilAsync(TryAsync, TimeSpan.FromMinutes(2), $"a response to {action}");
+        output.WriteLine($"{action}: {result}");
+        return result;
+
+        async Task<bool> TryAsync()
+        {
+            using HttpRequestMessage request =
+                new AdminClient(TimeProvider.System).Sign(AuditSpecs.TargetOf(cluster), node, contract, body);
+            using HttpResponseMessage response = await cluster.Http().SendAsync(request);
+            Assert.False(response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.InternalServerError, action);
+            result = $"{response.StatusCode} {AdminClient.MessageOf(await response.Content.ReadAsByteArrayAsync())}";
+            return response.StatusCode != HttpStatusCode.ServiceUnavailable;
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Amazon.S3;
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Server;
+using Predastore.Host.Commands;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Users;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Rewind;
+
+/// <summary><c>s3d admin rewind restore</c> with real nodes.</summary>
+public sealed class RewindRestoreSpecs(ITestOutputHelper output)
+{
+    private const string Restore = "rewind restore --bucket photos --yes";
+
+    [Fact]
+    public async Task New_user_should_get_a_deleted_bucket_back_by_following_the_messages()
+    {
+        using var server = new OneServer();
+        await server.StartAsync(server["data"]);
+        using AmazonS3Client s3 = server.Client();
+        var bucket = new SampleBucket(12);
+        await bucket.CreateAsync(s3);
+        await bucket.DeleteAsync(s3);
+
+        Assert.Contains("photos (deleted)", await server.TypeAsync("admin rewind status"));
+        Assert.Matches("deleted.*dir3/10", await server.TypeAsync("admin rewind log --bucket photos"));
+        string refusal = await server.TypeAsync($"admin {Restore} --at 1h", exit: 6);
+        Assert.Contains("12 objects restored", await server.TypeAsync($"{refusal.Split("run: s3d ")[1].Trim()} --yes"));
+        await bucket.VerifyAsync(s3);
+    }
+
+    // More than one command of a restore or a purge handles.
+    [Fact]
+    public Task Restore_should_survive_its_leader_and_a_clone_its_source() => RunAsync(610, Administrator.Limit);
+
+    [SkippableFact]
+    public Task Hundred_thousand_objects_should_be_restored_and_cloned_within_a_minute_each()
+    {
+        ChaosOptions.RequireLong();
+        return RunAsync(100_000, TimeSpan.FromMinutes(1));
+    }
+
+    private async Task RunAsync(int objects, TimeSpan limit)
+    {
+        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        await cluster.RunAsync(async () =>
+        {
+            var admin = new Administrator(cluster);
+            var bucket = new SampleBucket(objects);
+            await admin.AdminAsync("rewind", "set", "--default", "--keep", "24h");
+            await bucket.CreateAsync(cluster.Client());
+            await cluster.WaitExactAsync(Administrator.Limit);
+            int extents = CountExtents();
+
+            await bucket.DeleteAsync(cluster.Client());
+            await TimeAsync("--deleted");
+            await TimeAsync("--at 0s --to clone");
+
+            await bucket.DeleteAsync(cluster.Client());
+            int leader = 0;
+            await S3Cluster.WaitUntilAsync(
+                async () => (leader = (int)((await cluster.TryStatusAsync())?.Raft.Leader ?? 0)) > 0, limit, "a leader");
+            using var said = new StartWatcher(() => cluster.KillAsync(leader));
+            var context = new CommandContext { Out = said, Error = said, Environment = _ => null, Launcher = null! };
+            int exit = await CommandLine.RunAsync(["admin", .. Restore.Split(' '), "--deleted", .. admin.Target], context);
+            Assert.True(exit == 0 && said.Triggered is not null, said.ToString());
+            await said.Triggered;
+            cluster.StartNode(leader);
+            await cluster.WaitReadyAsync();
+            await bucket.VerifyAsync(cluster.Client());
+            Assert.InRange(CountExtents(), 1, extents);
+
+            await bucket.DeleteAsync(cluster.Client());
+            string purge = await admin.AdminAsync("rewind", "purge", "--bucket", SampleBucket.Name, "--yes");
+            Assert.Contains($"Erased {3 * objects:N0} versions", purge);
+            await cluster.WaitExactAsync(Administrator.Limit);
+            await bucket.VerifyAsync(cluster.Client(), "clone");
+
+            // A slow purge takes several requests, each with its own entry.
+            Assert.Matches("^(PurgeRewind )+(RestoreRewind ){3}SetRewind$", await AuditedAsync(admin));
+
+            int CountExtents() => cluster.Nodes.Sum(node => LiveExtents.Of(cluster.Files.StorageFolder(node)).Count);
+
+            async Task TimeAsync(string flags)
+            {
+                var watch = Stopwatch.StartNew();
+                Assert.Contains($"{objects:N0} objects restored", await admin.AdminAsync($"{Restore} {flags}".Split(' ')));
+                output.WriteLine($"restore {flags}: {objects:N0} objects in {watch.Elapsed.TotalSeconds:0.0} s");
+                Assert.InRange(watch.Elapsed, TimeSpan.Zero, limit);
+            }
+        });
+    }
+
+    private static async Task<string> AuditedAsync(Administrator admin) => string.Join(
+        ' ',
+        JsonSerializer.Deserialize(await admin.AdminAsync("audit", "--json"), IdentityAdminJson.Default.AuditAnswer)!.Entries
+            .Select(entry => entry.Action).Where(action => action.Contains("rewind", StringComparison.OrdinalIgnoreCase)));
+
+    /// <summary>Acts as soon as the command reports that its restore is running.</summary>
+    private sealed class StartWatcher(Func<Task> act) : StringWriter
+    {
+        public Task? Triggered { get; private set; }
+
+        public override void Write(string? value)
+        {
+            base.Write(value);
+            if (ToString().Contains("has started"))
+                Triggered ??= act();
+        }
+    }
+}
