@@ -27,7 +27,8 @@ internal static class NodeAdmin
         return new AdminActions(allowsRewindOverride ? actions : RewindLockGuard.Protect(actions, node.Store));
     }
 
-    private static AdminAction[] Areas(CurrentFile current, ClusterNode node, Gate gate, LiveTraffic traffic, SiteOptions site) =>
+    private static AdminAction[] Areas(
+        CurrentFile current, ClusterNode node, Gate gate, LiveTraffic traffic, SiteOptions site) =>
     [
         .. new IdentityAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new PublicAccessAdmin(gate, new MinioOrigins(gate)).Actions(),

@@ -105,9 +105,9 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
     {
         public Task? Triggered { get; private set; }
 
-        public override void Write(string? value)
+        public override void WriteLine(string? value)
         {
-            base.Write(value);
+            base.WriteLine(value);
             if (ToString().Contains("has started"))
                 Triggered ??= act();
         }

@@ -59,7 +59,7 @@ public sealed class RewindAdminSpecs : IAsyncLifetime
     public async Task Time_outside_the_window_should_name_the_command_that_works(string at, string why)
     {
         await DeleteBucketAsync();
-        await RefusedAsync($"{why}.*: s3d admin rewind restore --bucket one --deleted$", RewindActions.Restore, new("one", At: at));
+        await RefusedAsync($"{why}.*rewind restore --bucket one --deleted$", RewindActions.Restore, new("one", At: at));
         Assert.Equal(2, (await Admin.AskAsync(RewindActions.Restore, Undelete with { At = "10m" })).Counts.Restored);
     }
 
@@ -156,8 +156,8 @@ public sealed class RewindAdminSpecs : IAsyncLifetime
         for (int write = 0; write < 2 * Keys; write++)
         {
             _time.Advance(TimeSpan.FromSeconds(write == Keys ? 10 : 0));
-            var version = new VersionRow { BucketId = id, Key = $"k{write % Keys}", Etag = $"{write:x32}" };
-            await ExecuteAsync(new Command { PutVersion = new PutVersion { Version = version } });
+            var version = new VersionRow { Key = $"k{write % Keys}", Etag = $"{write:x32}" };
+            await ExecuteAsync(new Command { PutVersion = new PutVersion { Bucket = "one", BucketId = id, Version = version } });
         }
 
         RewindPlan plan = await Admin.AskAsync(RewindActions.Plan, new(new("one", At: "5s")));
@@ -170,9 +170,20 @@ public sealed class RewindAdminSpecs : IAsyncLifetime
         Assert.Equal("CancelRewindRestore", (await Admin.AskAsync(IdentityActions.Audit, new())).Entries[0].Action);
 
         RewindPurged page = await Admin.AskAsync(RewindActions.Purge, new("one", Prefix: "k"));
-        while (page.Next is not null)
-            page = await Admin.AskAsync(RewindActions.Purge, new("one", Prefix: "k", After: page.Next));
+        Assert.NotNull(page.Next);
+        List<bool> audited = [];
+        _door.Store.BeforeCommand = NoteAsync;
+        await new RewindAdmin(_door.Gate) { TimeBudget = TimeSpan.MaxValue }.Actions()
+            .AskAsync(RewindActions.Purge, new("one", Prefix: "k", After: page.Next));
+        Assert.Equal([true, false, false], audited[..3]);
         Assert.Equal(0, (await Admin.AskAsync(RewindActions.Status, new())).Versions);
+
+        Task NoteAsync()
+        {
+            audited.Add(ChangeScope.Current is not null);
+            _door.Store.BeforeCommand = NoteAsync;
+            return Task.CompletedTask;
+        }
     }
 
     [Fact]

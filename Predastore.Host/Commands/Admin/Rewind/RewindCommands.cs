@@ -115,7 +115,8 @@ internal static class RewindCommands
         var total = new RewindPurged(0, 0, null);
         do
         {
-            RewindPurged page = await run.AskAsync(RewindActions.Purge, request with { BucketId = bucket.Id, After = total.Next });
+            request = request with { BucketId = bucket.Id, After = total.Next };
+            RewindPurged page = await run.AskAsync(RewindActions.Purge, request);
             total = new RewindPurged(total.Versions + page.Versions, total.Bytes + page.Bytes, page.Next);
         }
         while (total.Next is not null);
