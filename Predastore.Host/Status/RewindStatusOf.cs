@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
 using Predastore.Actors.Rewind;
 using Predastore.Host.Client;
 using Predastore.Http.Admin;
