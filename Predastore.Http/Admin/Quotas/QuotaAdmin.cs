@@ -21,7 +21,7 @@ public sealed class QuotaAdmin(Gate gate)
         UsagePage page = found.Usage ?? throw new AdminException(AdminFault.NotFound, $"There is no bucket {asked.Bucket}.");
         if (query.Account.Length > 0 && page is { Buckets.Count: 0, Accounts: [{ Quota: null }] })
             await _rows.RequireAccountAsync(query.Account, cancel);
-        return await ShowAsync(found, cancel);
+        return await ShowAsync(query, found, cancel);
     }
 
     private async Task<UsageList> SetAsync(QuotaChange asked, CancellationToken cancel)
@@ -40,19 +40,25 @@ public sealed class QuotaAdmin(Gate gate)
             ? (new Command { UpdateBucket = new UpdateBucket { Name = whose.Bucket, Quota = quota } }, $"bucket {whose.Bucket}")
             : (new Command { SetAccountQuota = new SetAccountQuota { Account = whose.Account, Quota = quota } }, $"account {whose.Account}");
         await _rows.ChangeAsync(command, "SetQuota", target, cancel);
-        return await ShowAsync(await _rows.QueryAsync(new Query { ListUsage = whose }, cancel), cancel);
+        return await ShowAsync(whose, await _rows.QueryAsync(new Query { ListUsage = whose }, cancel), cancel);
     }
 
-    private async Task<UsageList> ShowAsync(QueryResult found, CancellationToken cancel)
+    private async Task<UsageList> ShowAsync(ListUsage query, QueryResult found, CancellationToken cancel)
     {
         UsagePage page = found.Usage ?? new UsagePage();
         List<RewindBucket> history = await RewindBuckets.ListAsync(gate.Store, cancel).ToListAsync(cancel);
         var byBucket = history.Where(one => one.Row.Deleted is null).ToLookup(one => one.Row.Name, one => one.Row.Bytes);
         var byAccount = history.ToLookup(one => one.Owner, one => one.Row.Bytes);
+
+        // An account whose objects were all deleted has no usage row.
+        bool listsAll = query is { Bucket: "", Account: "", After: "" };
+        IEnumerable<UsageRow> accounts = page.Accounts.UnionBy(
+            byAccount.Where(bytes => listsAll && bytes.Sum() > 0).Select(one => new UsageRow { Account = one.Key, Used = new() }),
+            row => row.Account);
         return new UsageList(
             [.. page.Buckets.Select(row => new BucketUsage(
                 row.Bucket, row.Account, Show(row.Used), Show(row.Quota), page.Counting, byBucket[row.Bucket].Sum()))],
-            [.. page.Accounts.Select(row => new AccountUsage(
+            [.. accounts.Select(row => new AccountUsage(
                 row.Account, Show(row.Used), Show(row.Quota), byAccount[row.Account].Sum()))],
             found.Truncated ? found.NextAfter : null);
     }

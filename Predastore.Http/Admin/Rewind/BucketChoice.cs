@@ -25,9 +25,8 @@ internal static class BucketChoice
         return withHistory.Length == 0 ? buckets[0] : Only(withHistory);
     }
 
-    /// <summary>For a change number, the start of the history counts as the creation.</summary>
     public static bool WasCreatedBefore(RewindBucket bucket, RewindPoint point)
-        => IsBefore(bucket.CreatedMs, bucket.Row.Horizon, point);
+        => IsBefore(bucket.CreatedMs, bucket.Row.CreatedIndex, point);
 
     public static bool WasDeletedBefore(RewindBucket bucket, RewindPoint point)
         => bucket.Row.Deleted is { } deleted && IsBefore(deleted.WallMs, bucket.Row.DeletedIndex, point);

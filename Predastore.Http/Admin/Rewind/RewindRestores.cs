@@ -97,7 +97,8 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
         }
 
         // A history that reaches back to the creation has every deletion since any earlier time.
-        if (request.Deleted && point.HasSecond && !BucketChoice.WasCreatedBefore(bucket, point) && row.Horizon == row.BucketId)
+        if (request.Deleted && point.HasSecond && !BucketChoice.WasCreatedBefore(bucket, point)
+            && row.Horizon == row.CreatedIndex)
             point.ClearWhen();
         QueryResult resolved = await ChangeScope.OutsideAsync(() => gate.Store.ResolveAsync(point, cancel));
         if (resolved.Code == ResultCode.ResultOutsideWindow)
@@ -125,7 +126,7 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
         string name = bucket.Row.Name;
         if (BucketChoice.WasDeletedBefore(bucket, point))
             why = $"Bucket {name} no longer existed then: it was deleted at {TimeText.Format(bucket.Row.Deleted.WallMs)}";
-        else if (point.HasSecond && !BucketChoice.WasCreatedBefore(bucket, point))
+        else if (!BucketChoice.WasCreatedBefore(bucket, point))
             why = $"Bucket {name} did not exist yet at that time. {RewindViews.Sentence(why)}";
         RewindRestoreRequest undelete = request with { At = null, BeforeChange = null, Exact = false, Deleted = true };
         return Refused(

@@ -51,7 +51,6 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
         {
             var admin = new Administrator(cluster);
             var bucket = new SampleBucket(objects);
-            await admin.AdminAsync("rewind", "set", "--default", "--keep", "24h");
             await bucket.CreateAsync(cluster.Client());
             await cluster.WaitExactAsync(Administrator.Limit);
             int extents = CountExtents();
@@ -75,13 +74,14 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
             Assert.InRange(CountExtents(), 1, extents);
 
             await bucket.DeleteAsync(cluster.Client());
+            await admin.AdminAsync("rewind", "set", "--bucket", "clone", "--keep", "0", "--yes");
             string purge = await admin.AdminAsync("rewind", "purge", "--bucket", SampleBucket.Name, "--yes");
             Assert.Contains($"Erased {3 * objects:N0} versions", purge);
             await cluster.WaitExactAsync(Administrator.Limit);
             await bucket.VerifyAsync(cluster.Client(), "clone");
 
             // A slow purge takes several requests, each with its own entry.
-            Assert.Matches("^(PurgeRewind )+(RestoreRewind ){3}SetRewind$", await AuditedAsync(admin));
+            Assert.Matches("^(PurgeRewind )+SetRewind( RestoreRewind){3}$", await AuditedAsync(admin));
 
             int CountExtents() => cluster.Nodes.Sum(node => LiveExtents.Of(cluster.Files.StorageFolder(node)).Count);
 
