@@ -60,6 +60,7 @@ public static class CommandLevel
         Op.PutVersion => Of(command.PutVersion),
         Op.DeleteVersions => Of(command.DeleteVersions),
         Op.UpdateVersion => Of(command.UpdateVersion),
+        Op.RenameKey => Feature.Rename,
         Op.CreateUpload => Of(command.CreateUpload.Upload),
         Op.PutPart => Of(command.PutPart),
         Op.CompleteUpload => Of(command.CompleteUpload),

@@ -180,6 +180,9 @@ public static class Feature
     /// <summary>A restore or a replication stream replaces the unreadable data of a version that exists.</summary>
     public const uint DataRepair = 4;
 
+    /// <summary>RenameObject and its client tokens.</summary>
+    public const uint Rename = 4;
+
     /// <summary>A copied part that shares the data of its source.</summary>
     public const uint SharedParts = 4;
 

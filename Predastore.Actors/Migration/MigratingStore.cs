@@ -55,17 +55,20 @@ internal sealed class MigratingStore(IObjectStore store, ReadThrough readThrough
     public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
     {
         CommandResult result = await store.ExecuteAsync(command, cancel).ConfigureAwait(false);
-        if (result.Moves is { Needs.Count: > 0 })
+        if (NeedsSource(result))
             result = await readThrough.RunLimitedAsync(RetryAsync, cancel).ConfigureAwait(false);
         return RequireAccepted(result);
 
         async Task<CommandResult> RetryAsync(CancellationToken deadline)
         {
             string bucket = command.DeleteVersions?.Bucket ?? command.UpdateVersion?.Bucket ?? command.CompleteUpload?.Bucket
-                ?? command.PutVersion.Bucket;
-            while (result.Moves is { Needs.Count: > 0 } migrations)
+                ?? command.RenameKey?.Bucket ?? command.PutVersion.Bucket;
+            while (NeedsSource(result))
             {
-                await readThrough.ResolveNeedsAsync(bucket, migrations.Needs, null, 0, deadline).ConfigureAwait(false);
+                Task asked = result.Version is { Remote: not null } remote
+                    ? readThrough.FetchDataAsync(new QueryResult { Bucket = new() { Name = bucket }, Version = remote }, deadline)
+                    : readThrough.ResolveNeedsAsync(bucket, result.Moves.Needs, null, 0, deadline);
+                await asked.ConfigureAwait(false);
                 result = await store.ExecuteAsync(command, cancel).ConfigureAwait(false);
             }
 
@@ -119,6 +122,10 @@ internal sealed class MigratingStore(IObjectStore store, ReadThrough readThrough
                 : "This bucket is being migrated, and accepts writes only after 's3d admin migrate cutover'. Until then, write "
                     + "to the source.",
         };
+
+    // A refused rename names the version whose data it needs.
+    private static bool NeedsSource(CommandResult result)
+        => result is { Moves.Needs.Count: > 0 } or { Code: ResultCode.ResultMoving, Version.Remote: not null };
 
     private static bool NeedsParts(Query query, QueryResult result)
         => result.Version is { Remote: not null, Parts: > 0 }

@@ -127,6 +127,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.PutVersion => Put(_command.PutVersion),
             Command.OpOneofCase.DeleteVersions => Delete(_command.DeleteVersions),
             Command.OpOneofCase.UpdateVersion => Update(_command.UpdateVersion),
+            Command.OpOneofCase.RenameKey => new RenameApplier(_context, _migration).Apply(_command.RenameKey),
             Command.OpOneofCase.CreateUpload => Create(_command.CreateUpload),
             Command.OpOneofCase.PutPart => Put(_command.PutPart),
             Command.OpOneofCase.CompleteUpload => Complete(_command.CompleteUpload),

@@ -53,6 +53,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.WalkWrapped => Answer(query.WalkWrapped),
             Query.OpOneofCase.ListUsage => Answer(query.ListUsage),
             Query.OpOneofCase.CheckQuota => Answer(query.CheckQuota),
+            Query.OpOneofCase.FindRename => RenameTokens.Find(_rows, query.FindRename),
             Query.OpOneofCase.ListEvents => Answer(query.ListEvents),
             Query.OpOneofCase.ListOutboxes => AllOutboxes(),
             Query.OpOneofCase.GetDefinition => new QueryResult { Definition = _rows.Definition() },

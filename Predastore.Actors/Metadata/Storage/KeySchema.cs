@@ -29,6 +29,9 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 25 upload id 16, offset 8, part number 4          part by offset   -> empty (completed uploads only)
 /// 26 bucket 8, key*, foreign id                     foreign id       -> position 12
 /// 27 bucket 8, key*, version id                     tombstone        -> ListedVersion (while the bucket is moved in)
+/// 28 00                                             rename tokens    -> how many were ever stored 8
+/// 28 01 number modulo TokensMax, 4                  token by age     -> token id
+/// 28 02 token id                                    rename token     -> RenameTokenRow
 /// 30 data id 32                                     data             -> DataRow
 /// 31 object hash 32                                 alias            -> data id 32 (only where the hash is not the data id)
 /// 32 partition 1, index 8, id                       garbage          -> GarbageRow
@@ -92,6 +95,7 @@ public static partial class KeySchema
     internal const byte OpenUploadTable = 0x23;
     internal const byte PartTable = 0x24;
     internal const byte PartOffsetTable = 0x25;
+    internal const byte RenameTokenTable = 0x28;
     internal const byte DataTable = 0x30;
     internal const byte AliasTable = 0x31;
     internal const byte GarbageTable = 0x32;

@@ -112,7 +112,7 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
         Op.PutPart => command.PutPart is { Link: null, Fill: null },
         Op.CompleteUpload => command.CompleteUpload.Link is null,
         Op.ChangeMove => command.ChangeMove.Start.Length > 0,
-        Op.DeleteVersions or Op.UpdateVersion or Op.CreateUpload => true,
+        Op.DeleteVersions or Op.UpdateVersion or Op.RenameKey or Op.CreateUpload => true,
         Op.CreateBucket or Op.UpdateBucket or Op.DeleteBucket or Op.ChangeIdentities or Op.SetAccountQuota => true,
         _ => false,
     };
