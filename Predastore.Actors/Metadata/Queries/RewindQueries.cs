@@ -57,7 +57,8 @@ internal sealed class RewindQueries(MetadataReader rows)
         // Some clients repeat a read with the version id of their first response.
         if (found is { Version.DeleteMarker: false }
             && (query.VersionId.Length == 0 || query.VersionId == VersionId.Format(found.Version)))
-            (result.Version, result.IsLatest, result.Rewind) = (found.Version, true, new RewindPage { Until = found.Until });
+            (result.Version, result.IsLatest, result.Rewind) =
+                (found.Version, true, new RewindPage { Until = found.Until, Cause = found.Cause });
         else
             result.Code = query.VersionId.Length == 0 ? ResultCode.ResultNoSuchKey : ResultCode.ResultNoSuchVersion;
         return result;

@@ -87,6 +87,8 @@ internal sealed class HistoryRecorder(ApplyContext context)
             return false;
         Clock.Mark();
         PastCause deletion = context.IsLifecycleExpiry ? PastCause.Expired : PastCause.Deleted;
+        if (context.Command.RenameKey?.Source == row.Key)
+            (deletion, isOverwritten) = (PastCause.Renamed, false);
         Keep(state, row, isOverwritten ? PastCause.Overwritten : deletion);
         return true;
     }
@@ -153,7 +155,7 @@ internal sealed class HistoryRecorder(ApplyContext context)
         var row = new PastRow { Version = version, Until = context.Index, Number = _number++, Time = Clock.Now(), Cause = cause };
         Command command = context.Command;
         EventOrigin? origin = Origin ?? command.PutVersion?.Origin ?? command.DeleteVersions?.Origin
-            ?? command.UpdateVersion?.Origin ?? command.CompleteUpload?.Origin;
+            ?? command.UpdateVersion?.Origin ?? command.CompleteUpload?.Origin ?? command.RenameKey?.Origin;
         (row.Principal, row.Address) = (origin?.Principal ?? command.Importer ?? "", origin?.Address ?? "");
         byte[] key = KeySchema.Past(row);
         _rows.Put(key, row);
