@@ -15,6 +15,7 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);
 
     [SkippableTheory]
+    [InlineData("aliases", "bash", "aliases.sh", "command -v aws && rclone version && minio-mc --version")]
     [InlineData("aws-cli", "bash", "aws-cli.sh", "aws --version")]
     [InlineData("boto3", "python3", "boto3_round.py", "python3 -c 'import boto3'")]
     [InlineData("mc", "bash", "mc-watch.sh", "minio-mc --version")]
