@@ -12,9 +12,9 @@ internal static class AliasRouting
     public static async ValueTask ApplyAsync(S3Request request)
     {
         // CreateBucket refuses the reserved suffix itself.
-        if (IsAlias(request.Bucket) && request.Route.Operation != S3Operation.CreateBucket)
+        if (RewindAlias.TryParse(request.Bucket, out RewindPoint? point) && request.Route.Operation != S3Operation.CreateBucket)
         {
-            request.Alias = Open(request, request.Bucket, request.VersionId);
+            request.Alias = Open(request, point, request.VersionId);
             if (!Serves(request.Route.Operation))
             {
                 throw S3Error.MethodNotAllowed.Because(
@@ -22,28 +22,21 @@ internal static class AliasRouting
                     + "Send this request to the bucket itself.");
             }
         }
-        else if (request.Route.Header == Routes.CopySource && CopySources.Find(request) is var (bucket, _, id) && IsAlias(bucket))
+        else if (request.Route.Header == Routes.CopySource && CopySources.Find(request) is var (bucket, _, id)
+            && RewindAlias.TryParse(bucket, out point))
         {
             // A condition on the copy source must see the name of the real bucket.
-            request.SourceAlias = Open(request, bucket, id);
+            request.SourceAlias = Open(request, point, id);
             await request.SourceAlias.FindBucketAsync();
         }
     }
-
-    private static bool IsAlias(string bucket) => bucket.EndsWith(RewindAlias.Suffix, StringComparison.Ordinal);
 
     private static bool Serves(S3Operation operation) => operation
         is GetObject or HeadObject or GetObjectAttributes or GetObjectTagging or ListObjects or ListObjectsV2 or HeadBucket
         or GetBucketLocation or Preflight;
 
-    private static BucketAlias Open(S3Request request, string name, string versionId)
+    private static BucketAlias Open(S3Request request, RewindPoint point, string versionId)
     {
-        if (!RewindAlias.TryParse(name, out RewindPoint? point))
-        {
-            throw S3Error.NoSuchBucket.Because(
-                "The name is not a valid bucket alias. Write the bucket and a UTC time, as in photos-20270131t120000z-s3alias.");
-        }
-
         // An older replica would ignore the time, and answer with today's objects.
         if (request.Store.FeatureLevel < Feature.Rewind)
             throw Upgrading.Refusal("keep no rewind history");

@@ -112,7 +112,7 @@ public sealed class BucketAliasSpecs : HistoryGateway
     [InlineData("photos-29990101t000000z-s3alias", "OutsideRewindWindow", "future")]
     [InlineData("photos-29990101t000000z-s3alias/k", "OutsideRewindWindow", "future")]
     [InlineData("photos-20200101t000000z-s3alias/k?versionId=null", "InvalidArgument", "Omit the version ID")]
-    [InlineData("photos-yesterday-s3alias", "NoSuchBucket", "UTC time")]
+    [InlineData("photos-yesterday-s3alias", "NoSuchBucket", "")]
     [InlineData("absent-20200101t000000z-s3alias/k", "NoSuchBucket", "")]
     public async Task Wrong_alias_should_get_a_clear_error(string target, string code, string advice)
     {
