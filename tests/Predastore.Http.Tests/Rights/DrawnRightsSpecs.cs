@@ -41,12 +41,23 @@ public sealed class DrawnRightsSpecs(ITestOutputHelper output)
                 kind.Average(outcome => outcome.IsAllowed ? 1d : 0), kind.Key == CallerKind.OtherUser ? 0.02 : 0.03, 0.99));
     }
 
-    /// <summary>This seed draws a policy with s3:prefix and a route that is not implemented, which few seeds do.</summary>
+    /// <summary>Few seeds draw a policy with s3:prefix and a route that is not implemented.</summary>
     [Fact]
     public async Task Key_of_an_object_should_be_a_prefix_only_for_the_right_to_list()
     {
-        await using FakeProvider login = await FakeProvider.StartAsync();
-        Assert.All(await Drawing.RunAsync(132, login), outcome => Assert.Null(outcome.Disagreement));
+        var door = new PolicyDoor();
+        await door.InitializeAsync();
+        try
+        {
+            const string IfPrefix = """, "Condition": {"StringEquals": {"s3:prefix": "k"}}""";
+            await door.SetPolicyAsync(PolicyDoor.Statement("Allow", "s3:*", IfPrefix));
+            Assert.Equal((404, "NoSuchKey"), await door.AskAsync(null, "GET", "k"));
+            Assert.Equal((403, "AccessDenied"), await door.AskAsync(null, "GET", "k", "annotation"));
+        }
+        finally
+        {
+            await door.DisposeAsync();
+        }
     }
 
     private static int? Number(string variable)

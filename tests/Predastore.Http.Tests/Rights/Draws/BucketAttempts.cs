@@ -143,7 +143,9 @@ internal sealed class BucketAttempts(Scene scene, DrawnCaller caller, DrawnPolic
 
         // A target takes only one source bucket.
         document = document.Replace(Documents.Copies, $"{Documents.Copies}-{scene.Bucket}", StringComparison.Ordinal);
-        if (deletes && name != "policy")
+
+        // The bucket already has a policy and a tag, and the model must know their values.
+        if (deletes && name is not ("policy" or "tagging"))
             await scene.AsOwnerAsync(scene.Call("PUT", "", name, document));
         S3Call call = name == "acl"
             ? scene.Call("PUT", "", name, "", ("x-amz-acl", "public-read"))

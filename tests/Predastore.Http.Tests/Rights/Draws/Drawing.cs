@@ -37,6 +37,7 @@ internal sealed class Drawing
     [
         .. AllRoutes.Where(route => IsOfObjects(route) && route.Missing is null),
         .. Enumerable.Repeat(AllRoutes.Single(route => route.Operation == S3Operation.DeleteObjects), 3),
+        AllRoutes.Single(route => route.Operation == S3Operation.RenameObject),
     ];
 
     private readonly DrawnPolicies _draw;
