@@ -83,7 +83,7 @@ internal sealed class VersionRestore(
     // Applies the bucket's ACL and retention rules. The state machine does the same once the cluster has the feature level.
     private async Task<AdmittedVersion> AdmitAsync(BucketRow bucket)
     {
-        VersionRow row = _version.Clone();
+        var row = new VersionRow(_version) { Since = 0 };
         if (store.FeatureLevel < Feature.Admission)
             row.Local = null;
         BucketAccess access = await store.AccessOfAsync(bucket, CancellationToken.None).ConfigureAwait(false);

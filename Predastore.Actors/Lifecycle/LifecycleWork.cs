@@ -211,7 +211,8 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
         private async Task<bool> IsCurrentAsync(CancellationToken cancel)
         {
             QueryResult now = await parts.QueryAsync(new Query { GetBucket = new GetBucket { Id = bucket.Id } }, cancel).ConfigureAwait(false);
-            _isStale = now.Bucket is null || !now.Bucket.Documents.TryGetValue(LifecycleOf.RulesDocument, out ByteString? rulesNow)
+            _isStale = now.Bucket is not { Dropped: false }
+                || !now.Bucket.Documents.TryGetValue(LifecycleOf.RulesDocument, out ByteString? rulesNow)
                 || rulesNow != bucket.Documents[LifecycleOf.RulesDocument];
             return !_isStale;
         }

@@ -62,7 +62,7 @@ internal sealed class ChangedReplica(IReplicationStore store, ReplicationKeyRow 
         {
             Bucket = bucket.Name,
             BucketId = bucket.Id,
-            Version = new VersionRow(replica) { Key = name, Stamps = null, Replica = false },
+            Version = new VersionRow(replica) { Key = name, Stamps = null, Replica = false, Since = 0 },
             Source = new CopySource { BucketId = bucket.Id, Key = replica.Key, Position = replica.Position },
             Preconditions = new Preconditions { IfNoneMatchAny = true },
         };

@@ -82,6 +82,7 @@ internal sealed class ReplicationIntake(
     private async Task<MergeOutcome?> PrepareAsync(VersionRow? row)
     {
         row?.ClearData();
+        row?.Since = 0;
         try
         {
             if (row?.InnerSeal is { Kind: InnerSealKind.InnerSealKms } && !head.Site)

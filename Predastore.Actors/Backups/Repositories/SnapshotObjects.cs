@@ -53,6 +53,7 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
         string? previousKey = null;
         await foreach (VersionRow version in RowsAsync(prefix, VersionRow.Parser, cancel).ConfigureAwait(false))
         {
+            version.Since = 0;
             UploadRow? upload = version.UploadId.IsEmpty
                 ? null : await RowAsync(KeySchema.Upload(version.UploadId.Span), UploadRow.Parser, cancel).ConfigureAwait(false);
             yield return new RestoreHead

@@ -42,7 +42,7 @@ public sealed partial class MetadataQueries
     }
 
     private bool HasNoEnabledRule(ReplicationStreamRow stream)
-        => !stream.Site && _rows.Bucket(stream.BucketId)?.LinkOf(stream) is { Rules.Count: 0 };
+        => !stream.Site && _rows.SourceOf(stream)?.LinkOf(stream) is { Rules.Count: 0 };
 
     private QueryResult Answer(ListBacklog query)
     {
@@ -50,7 +50,8 @@ public sealed partial class MetadataQueries
             return Refuse(ResultCode.ResultNotFound);
         foreach (BacklogEntry entry in BacklogPage(result, stream, query).Select(row => BacklogEntry.Parser.ParseFrom(row)))
         {
-            VersionRow? row = entry.Live || query.Degraded ? _rows.InSlot(stream.BucketId, entry.Key, entry.Slot) : null;
+            bool hasVersion = result.Bucket is not null && (entry.Live || query.Degraded);
+            VersionRow? row = hasVersion ? _rows.InSlot(stream.BucketId, entry.Key, entry.Slot) : null;
             result.Links.Versions.Add(Describe(result, stream, entry, row));
         }
 
@@ -159,6 +160,9 @@ public sealed partial class MetadataQueries
             ChecksumType = upload?.ChecksumType ?? default,
         };
 
+        // A log index means nothing to another cluster, and an older one would store it as an unknown field.
+        row?.Since = 0;
+
         // Only the standby gets the row as it is. Other targets get the ACL that is in effect.
         if (row is not null && !stream.Site)
         {
@@ -229,7 +233,7 @@ public sealed partial class MetadataQueries
         {
             Cluster = _rows.Cluster(),
             Counters = _rows.Counters(),
-            Bucket = _rows.Bucket(stream.BucketId),
+            Bucket = _rows.SourceOf(stream),
             Links = new ReplicationPage { Links = { stream }, Remotes = { _rows.Remote(stream.Remote)! } },
         };
     }

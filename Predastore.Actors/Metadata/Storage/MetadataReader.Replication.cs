@@ -10,6 +10,10 @@ public partial class MetadataReader
     /// <summary>All streams, by id.</summary>
     public List<ReplicationStreamRow> Streams() => Rows([KeySchema.StreamTable], ReplicationStreamRow.Parser);
 
+    /// <summary>The bucket of a stream; null once it was deleted, even if rewind keeps it or has brought it back.</summary>
+    internal BucketRow? SourceOf(ReplicationStreamRow stream)
+        => stream.State == ReplicationStreamState.Draining ? null : Bucket(stream.BucketId);
+
     public BacklogEntry? Backlog(ulong stream, string key, Position? slot)
         => Row(KeySchema.Slot(KeySchema.BacklogTable, stream, key, slot), BacklogEntry.Parser);
 

@@ -120,7 +120,7 @@ internal sealed class StreamLifecycle(ApplyContext context, StreamCache streams)
     /// <summary>Ends a stream whatever its backlog, and stores its bucket without it.</summary>
     public void Remove(ReplicationStreamRow stream)
     {
-        if (_rows.Bucket(stream.BucketId) is { } bucket)
+        if (_rows.SourceOf(stream) is { } bucket)
         {
             if (bucket.LinkOf(stream) is { } link)
                 RememberDestination(bucket, link);

@@ -37,7 +37,7 @@ internal sealed class StreamUpdates(ApplyContext context, StreamCache streams, B
     private void Update(ReplicationStreamRow stream, ChangeLink change)
     {
         // Null while the stream drains.
-        BucketRow? bucket = _rows.Bucket(stream.BucketId);
+        BucketRow? bucket = _rows.SourceOf(stream);
         if (bucket is not null && (change.Rescan || HasTargetChanged(stream, change)))
             stream.RestartScan();
         UpdateStatus(stream, change);

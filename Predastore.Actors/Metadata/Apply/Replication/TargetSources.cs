@@ -19,6 +19,16 @@ internal sealed class TargetSources(MetadataWriter rows)
         if (bucket.Links.Any(link => !link.Site && link.Remote == wanted.Remote && link.Target == wanted.Target))
             return null;
         RemoteRow remote = rows.Remote(wanted.Remote)!;
+        List<ReplicationStreamRow> draining = rows.Streams()
+            .FindAll(stream => stream.State == ReplicationStreamState.Draining && IsRival(stream.Remote, stream.Target));
+
+        // Rewind has brought the bucket back. Its old stream would delete the replicas that a new one sends.
+        if (draining.Find(stream => stream.BucketId == bucket.Id) is { } old)
+        {
+            return $"Deletions from before the bucket was restored are still being sent to {old.Remote}/{old.Target}. Wait for "
+                + $"them, or discard them with 's3d admin replication remove --bucket {old.Bucket} --remote {old.Remote}'.";
+        }
+
         List<TargetClaim> claims = [.. rows.ClaimsOn(wanted.Target).Items.Where(claim => IsOnSameStore(remote, claim))];
         if (claims.Exists(claim => claim.BucketId == bucket.Id))
             return null;
@@ -27,8 +37,7 @@ internal sealed class TargetSources(MetadataWriter rows)
         bool isTaken = claims.Count > 0
             || (_buckets ??= rows.NamedBuckets()).Exists(other => other.Id != bucket.Id
                 && other.Links.Concat(other.FormerLinks).Any(link => !link.Site && IsRival(link.Remote, link.Target)))
-            || rows.Streams().Exists(stream => stream.State == ReplicationStreamState.Draining
-                && IsRival(stream.Remote, stream.Target));
+            || draining.Count > 0;
         if (!isTaken)
             return null;
         return $"Another bucket replicates to {wanted.Remote}/{wanted.Target}, or did. A second source could "
