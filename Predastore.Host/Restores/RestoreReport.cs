@@ -36,7 +36,8 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
         if (input is { Data: null, IsCurrent: false })
         {
             output.WriteLine("Only the metadata is restored. Objects that were deleted, overwritten or re-encoded "
-                + "('s3d admin erasure set') after the backup will be listed, but most of them cannot be read.");
+                + "('s3d admin erasure set') after the backup will be listed, but most of them cannot be read. "
+                + "Those that were still in the rewind history can.");
             output.WriteLine($"The nodes need the master key {string.Join(" and ", rows.MasterKeys().Distinct())}.");
         }
 

@@ -42,7 +42,8 @@ public sealed class GoldenRepositorySpecs : IDisposable
             repository, manifest, RowsKey.Derive(masters, manifest.Tables.MasterKey, manifest.Tables.Salt.Span)!);
         using SnapshotFile rows = await snapshot.FetchAsync(new MemoryStream(), default);
         await using IBackupData data = snapshot.Data(Assert.Fail, _ => { }, default);
-        Assert.Empty(await TrialRestore.RunAsync(new BackupRows(rows), data, masters, default));
+        var tables = new BackupRows(rows);
+        Assert.Empty((await TrialRestore.RunAsync(tables, data, masters, default)).Versions(tables));
         using var objects = new SnapshotObjects(snapshot);
         List<VersionRow> found = await objects.FindAsync(new ObjectSelection("gold", null, "", "gold", false), default)
             .Select(head => head.Version).ToListAsync();

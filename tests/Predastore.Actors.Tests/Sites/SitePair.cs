@@ -123,5 +123,5 @@ internal sealed class SitePair : IDisposable
     private static IEnumerable<VersionRow> VersionsOf(TestSite site, string bucket)
         => site.Bench.Ask(new Query { ListVersions = new ListVersions { Bucket = bucket, AllVersions = true, Limit = 99 } })
             .Entries
-            .Select(entry => new VersionRow(entry.Version) { BucketId = 0 });
+            .Select(entry => new VersionRow(entry.Version) { BucketId = 0, Since = 0 });
 }

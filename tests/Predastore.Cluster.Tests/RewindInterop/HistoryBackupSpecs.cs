@@ -1,0 +1,100 @@
+using Amazon.S3;
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Migration;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.RewindInterop;
+
+/// <summary>
+/// A deleted bucket survives a new disk, erasure coding scheme and master key, and a restore on empty machines.
+/// REWIND_BACKUP_OBJECTS is the size of the long test.
+/// </summary>
+public sealed class HistoryBackupSpecs(ITestOutputHelper output)
+{
+    private const string Bucket = "photos";
+
+    [Fact]
+    public Task History_of_one_node_should_read_back_whole() => RunAsync(new ClusterShape(1, 2, 1) { DisksPerNode = 3 }, 0);
+
+    [SkippableFact]
+    public Task History_of_three_nodes_should_read_back_whole()
+    {
+        ChaosOptions.RequireLong();
+        return RunAsync(ClusterShape.Three, TestVariables.Number("REWIND_BACKUP_OBJECTS", 2000));
+    }
+
+    private static async Task MaintainAndBackUpAsync(S3Cluster cluster, string repository)
+    {
+        var admin = new Administrator(cluster);
+        await cluster.WaitExactAsync(Administrator.Limit);
+        await cluster.KillAsync(1);
+        Directory.Delete(cluster.Files.StorageFolder(1), recursive: true);
+        cluster.StartNode(1, "--new-disk", "1");
+        await cluster.WaitReadyAsync();
+        await cluster.WaitExactAsync(Administrator.Limit);
+        await admin.AdminAsync("erasure", "set", "--data", "1", "--parity", "2");
+        await admin.ChangeMasterKeyAsync();
+        await S3Cluster.WaitUntilAsync(
+            async () => (await admin.AdminAsync("erasure", "show")).Contains("All objects use this scheme"),
+            Administrator.Limit, "the history is re-encoded");
+        await admin.AdminAsync("backup", "--repository", repository);
+
+        // A purge does not reach that snapshot, and neither does a prune of the one before.
+        await admin.AdminAsync("rewind", "purge", "--bucket", Bucket, "--yes");
+        await admin.AdminAsync("backup", "--repository", repository);
+        await admin.RunAsync("admin", "backup", "prune", "--repository", repository, "--keep-last", "2");
+        await admin.RunAsync(
+            "admin", "backup", "verify", "--repository", repository, "--at", "2", "--encryption-key-file", cluster.Files.KeyFile);
+        await cluster.KillAsync([.. cluster.Nodes]);
+    }
+
+    private async Task RunAsync(ClusterShape shape, int moreObjects)
+    {
+        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
+        await using S3Cluster empty = await S3Cluster.CreateAsync(shape, output);
+        await cluster.RunAsync(() => empty.RunAsync(async () =>
+        {
+            (AmazonS3Client s3, string repository) = (cluster.Client(), empty.Files["repository"]);
+            var admin = new Administrator(cluster);
+            await admin.AdminAsync("rewind", "set", "--default", "--keep", "2d");
+            await s3.PutBucketAsync(Bucket);
+            await SourceObjects.EachAsync(
+                Enumerable.Range(0, moreObjects), n => s3.WriteAsync(Bucket, $"more/{n}", $"{n}".PadRight(n % 10 * 500)));
+            string[] objects = await MixedObjects.WriteAsync(s3, Bucket);
+            await admin.AdminAsync("backup", "--repository", repository);
+            DateTimeOffset at = await MixedObjects.NextSecondAsync();
+            await MixedObjects.EraseAsync(s3, Bucket);
+            await s3.DeleteBucketAsync(Bucket);
+            await MaintainAndBackUpAsync(cluster, repository);
+
+            admin = new Administrator(empty);
+            File.Copy(cluster.Files.KeyFile, empty.Files.KeyFile, overwrite: true);
+            foreach (int node in empty.Nodes)
+            {
+                await admin.RunAsync(
+                    "restore", "node", "--from", repository, "--at", "2", "--node", $"{node}", "--config", empty.Files.ConfigFile,
+                    "--base-path", empty.Files.Path, "--encryption-key-file", empty.Files.KeyFile, "--yes");
+            }
+
+            await admin.StartRestoredAsync();
+            s3 = empty.Client();
+            string[] restore = ["rewind", "restore", "--bucket", Bucket, "--at", $"{at:s}Z", "--yes"];
+            await admin.AdminAsync(restore);
+            Assert.Equal(objects, await MixedObjects.ReadAsync(s3, Bucket));
+            Assert.Equal(objects, await MixedObjects.ReadAsync(s3, MixedObjects.AliasOf(Bucket, at)));
+
+            await admin.AdminAsync([.. restore, "--to", "clone"]);
+            await MixedObjects.EraseAsync(s3, Bucket);
+            await s3.DeleteBucketAsync(Bucket);
+            await admin.AdminAsync("rewind", "purge", "--bucket", Bucket, "--yes");
+            Assert.Equal(objects, await MixedObjects.ReadAsync(s3, "clone"));
+            await empty.WaitExactAsync(Administrator.Limit);
+
+            await admin.AdminAsync("backup", "--repository", empty.Files["clone"]);
+            await admin.RunAsync(["restore", "object", "--from", empty.Files["clone"], "--bucket", "clone", "--all",
+                "--to", "copy", "--create-bucket", .. admin.Target]);
+            Assert.Equal(objects, await MixedObjects.ReadAsync(s3, "copy"));
+        }));
+    }
+}
