@@ -24,6 +24,9 @@ public sealed class BackupRows(SnapshotFile snapshot)
         .Concat(Cluster().MasterKeys.Where(key => key.State != MasterKeyState.MasterKeyRetired).Select(key => key.Id))
         .Select(MasterKey.NameOf);
 
+    /// <summary>True if the rewind history has any version.</summary>
+    public bool HasHistory() => snapshot.Values(KeySchema.Counters, Counters.Parser).FirstOrDefault()?.Rewind is { Rows: > 0 };
+
     /// <summary>The region of the cluster.</summary>
     public string Region() => Cluster().Region;
 

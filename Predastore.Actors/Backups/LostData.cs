@@ -37,21 +37,10 @@ public sealed class LostData
     {
         Dictionary<ulong, string> buckets = rows.Table(KeySchema.BucketTable, BucketRow.Parser)
             .ToDictionary(bucket => bucket.Id, bucket => bucket.Name);
-        Dictionary<ByteString, LossKind> uploads = [];
-        foreach (PartRow part in _data.Count == 0 ? [] : rows.Table(KeySchema.PartTable, PartRow.Parser))
-        {
-            if (KindOf(part.DataId) > uploads.GetValueOrDefault(part.UploadId))
-                uploads[part.UploadId] = KindOf(part.DataId);
-        }
-
+        Dictionary<ByteString, LossKind> uploads = Uploads(rows);
         foreach (VersionRow version in rows.Table(KeySchema.VersionTable, VersionRow.Parser))
         {
-            LossKind kind = version switch
-            {
-                { Remote: not null } => LossKind.NotMigrated,
-                { UploadId.IsEmpty: true } => KindOf(version.DataId),
-                _ => uploads.GetValueOrDefault(version.UploadId),
-            };
+            LossKind kind = KindOf(version, uploads);
             if (kind != LossKind.None && buckets.TryGetValue(version.BucketId, out string? bucket))
                 yield return new LostVersion(bucket, version.Key, VersionId.Format(version), kind);
         }
@@ -64,7 +53,42 @@ public sealed class LostData
         }
     }
 
+    /// <summary>Every affected version in the rewind history, also of deleted buckets.</summary>
+    public IEnumerable<LostVersion> History(BackupRows rows)
+    {
+        if (_data.Count == 0 || !rows.HasHistory())
+            yield break;
+        Dictionary<ulong, string> buckets = rows.Table(KeySchema.RewindTable, RewindRow.Parser)
+            .ToDictionary(state => state.BucketId, state => state.Name);
+        Dictionary<ByteString, LossKind> uploads = Uploads(rows);
+        foreach (VersionRow version in rows.Table(KeySchema.PastTable, PastRow.Parser).Select(row => row.Version))
+        {
+            LossKind kind = KindOf(version, uploads);
+            if (kind != LossKind.None && buckets.TryGetValue(version.BucketId, out string? bucket))
+                yield return new LostVersion(bucket, version.Key, VersionId.Format(version), kind);
+        }
+    }
+
     internal void Add(DataRow row, LossKind kind) => _data[Digests.ToNumber(row.DataId.Span[..16])] = kind;
+
+    private Dictionary<ByteString, LossKind> Uploads(BackupRows rows)
+    {
+        Dictionary<ByteString, LossKind> uploads = [];
+        foreach (PartRow part in _data.Count == 0 ? [] : rows.Table(KeySchema.PartTable, PartRow.Parser))
+        {
+            if (KindOf(part.DataId) > uploads.GetValueOrDefault(part.UploadId))
+                uploads[part.UploadId] = KindOf(part.DataId);
+        }
+
+        return uploads;
+    }
+
+    private LossKind KindOf(VersionRow version, Dictionary<ByteString, LossKind> uploads) => version switch
+    {
+        { Remote: not null } => LossKind.NotMigrated,
+        { UploadId.IsEmpty: true } => KindOf(version.DataId),
+        _ => uploads.GetValueOrDefault(version.UploadId),
+    };
 
     private LossKind KindOf(ByteString id)
         => id.IsEmpty ? LossKind.None : _data.GetValueOrDefault(Digests.ToNumber(id.Span[..16]));

@@ -6,9 +6,9 @@ namespace Predastore.Actors.Backups;
 /// <summary>Proves that a backup can be restored with the given master keys: decrypts all its data, and writes nothing.</summary>
 public static class TrialRestore
 {
-    /// <returns>The versions that the backup lacks.</returns>
+    /// <returns>What the backup lacks.</returns>
     /// <exception cref="InvalidDataException">A piece cannot be decrypted.</exception>
-    public static async Task<IEnumerable<LostVersion>> RunAsync(
+    public static async Task<LostData> RunAsync(
         BackupRows rows, IBackupData data, MasterKeys masters, CancellationToken cancel)
     {
         using var keys = new KeyCache(masters);
@@ -26,6 +26,6 @@ public static class TrialRestore
             }
         }
 
-        return lost.Versions(rows);
+        return lost;
     }
 }

@@ -43,7 +43,7 @@ internal static class CopyRules
         CopyManifest manifest = copy.Stored.Manifest!;
         return manifest.Origin != cluster.Counters.Origin || manifest.Replica != replica
             || (cluster.MasterKeys.Count > 0 && manifest.NeededKeys.Except(KeysInUse(cluster.MasterKeys)).Any())
-            || IsWorthCompacting(copy.Stored, cluster.Counters.Versions, copy.Disk.TotalBytes);
+            || IsWorthCompacting(copy.Stored, cluster.Counters.StoredVersions, copy.Disk.TotalBytes);
     }
 
     // Each case needs changes in proportion to the snapshot, so the cost follows the rate of change. A log of new objects is as

@@ -101,7 +101,7 @@ internal sealed class SnapshotCopier(CopyServices services, Stream snapshot, Can
         if (row.CompareTo(KeySchema.Counters) == 0)
         {
             Counters counters = Counters.Parser.ParseFrom(row.Value.Span);
-            (_manifest.Origin, _manifest.Versions) = (counters.Origin, counters.Versions);
+            (_manifest.Origin, _manifest.Versions) = (counters.Origin, counters.StoredVersions);
         }
         else if (row.CompareTo(KeySchema.Cluster) == 0)
         {

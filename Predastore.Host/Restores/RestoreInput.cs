@@ -15,6 +15,9 @@ internal sealed record RestoreInput(ISnapshotSource Rows, long UntilMs, string L
     /// <summary>Opens the object data of a backup; null if there is only metadata.</summary>
     public Func<CancellationToken, IBackupData>? Data { get; init; }
 
+    /// <summary>True if the backup could not read some of the data that its metadata refers to.</summary>
+    public bool LacksData { get; init; }
+
     /// <summary>True if it comes from the cluster's own disks or replicas, and not from a backup.</summary>
     public bool IsCurrent { get; init; }
 

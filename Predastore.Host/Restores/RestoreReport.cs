@@ -9,6 +9,7 @@ namespace Predastore.Host.Restores;
 internal sealed class RestoreReport(TextWriter output, RestoreTarget target, RestoreInput input, BackupRows rows)
 {
     private const string Check = "'s3d admin disk scrub' and then 's3d admin fsck'";
+    private const int HistoryListedMax = 100;
 
     /// <summary>Prints a line for each version, and returns their number.</summary>
     public static long List(TextWriter output, IEnumerable<LostVersion> versions)
@@ -27,6 +28,24 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
             count++;
         }
 
+        return count;
+    }
+
+    /// <summary>The same for the first versions of the rewind history. Older metadata may have lost all of them.</summary>
+    public static long ListHistory(TextWriter output, IEnumerable<LostVersion> versions)
+    {
+        long count = 0;
+        foreach (LostVersion lost in versions)
+        {
+            string why = lost.Kind == LossKind.Unconfirmed ? "with shards missing on this node" : "without data";
+            if (++count > HistoryListedMax)
+                continue;
+            output.WriteLine(
+                SafeText.Line($"Rewind history {why}: bucket {lost.Bucket}, version {lost.Version}, key {lost.Key}"));
+        }
+
+        if (count > HistoryListedMax)
+            output.WriteLine($"These are the first {HistoryListedMax} of {Plural.Count(count, "version")}.");
         return count;
     }
 
@@ -57,11 +76,20 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
     public void PrintSetAside(string directory) => output.WriteLine($"The previous metadata is kept in {directory}.");
 
     /// <exception cref="StartupException">Some objects were not recovered.</exception>
-    public ExitCode PrintResult(DiskRestore shards)
+    public ExitCode PrintResult(DiskRestore shards, bool hasHistoryData)
     {
         // If the metadata is current, its migrations still have their sources. The source of a backup may be long gone.
         long count = List(output, shards.Lost.Versions(rows).Where(one => one.Kind > LossKind.NotMigrated || !input.IsCurrent));
+
+        // History that has expired since the backup is no failure of the restore.
+        ListHistory(output, shards.Lost.History(rows));
         PrintShards(shards);
+        if (!hasHistoryData && target.Node == input.Founder && rows.HasHistory())
+        {
+            output.WriteLine("The rewind history is kept, but some of its data may be gone. "
+                + "To restore from it, 's3d admin rewind restore' needs --allow-unverified.");
+        }
+
         if (target.Node == input.Founder)
             output.WriteLine($"{target.MetadataDirectory} is now the metadata directory of node {target.Node}.");
         PrintNext();

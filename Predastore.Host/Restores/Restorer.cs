@@ -31,6 +31,7 @@ internal sealed class Restorer(CommandContext context, bool accepted)
         var input = new RestoreInput(snapshot, backup.Manifest.Began.ToUnixTimeMilliseconds(), Describe(backup))
         {
             Data = backup.Manifest.Data is null ? null : backup.Data,
+            LacksData = backup.Manifest.Unreadable > 0,
             OtherNodes = $"Run this command with the same backup{at} for every other node, on its machine.",
         };
         return await RestoreAsync(target, input, snapshot, cancel);
@@ -44,6 +45,11 @@ internal sealed class Restorer(CommandContext context, bool accepted)
         snapshot.Check();
         return await RestoreAsync(target, input, snapshot, cancel);
     }
+
+    // The disks of other nodes are out of sight, but a complete backup gives each of them its shards.
+    private static bool CoversAllShards(RestoreTarget target, RestoreInput input, DiskRestore shards)
+        => target is { Disks.Count: > 0, Masters: not null } && !shards.SkipsContent
+            && (shards.Elsewhere.Count == 0 || input is { Data: not null, LacksData: false });
 
     private static SnapshotFile Spool(ISnapshotSource rows, FileStream file)
     {
@@ -77,10 +83,12 @@ internal sealed class Restorer(CommandContext context, bool accepted)
             Reached = input.Data is null ? new Progress(context.Out, context.Time, "checked").Tell : null,
             Elsewhere = target.Cluster?.Storages.Select(storage => storage.Id).Except(target.Disks.Keys).ToHashSet() ?? [],
         };
+        bool hasHistoryData;
         try
         {
             await using (IBackupData? data = input.Data?.Invoke(cancel))
                 await shards.RunAsync(rows, data, disks, cancel);
+            hasHistoryData = CoversAllShards(target, input, shards) && !shards.Lost.History(rows).Any();
             target.Swap.Run(target.Node == input.Founder ? Seed : null, context.Time.GetUtcNow(), report.PrintSetAside);
             target.Finish(rows);
         }
@@ -90,11 +98,11 @@ internal sealed class Restorer(CommandContext context, bool accepted)
                 + "Leave the directories as they are, fix the cause, and run the command again");
         }
 
-        return report.PrintResult(shards);
+        return report.PrintResult(shards, hasHistoryData);
 
         void Seed(string folder) => ReplicaSeed.Make(
             new FileDisk(), new RocksKvFactory(), folder, target.Node, snapshot,
-            context.Time.GetUtcNow().ToUnixTimeMilliseconds(), input.UntilMs);
+            context.Time.GetUtcNow().ToUnixTimeMilliseconds(), input.UntilMs, hasHistoryData);
     }
 
     private async Task AskAsync(CancellationToken cancel)

@@ -16,7 +16,7 @@ internal static class LostRows
     private static readonly string[] Topics =
     [
         "the cluster", "buckets", "objects and uploads", "object data", "sessions", "disks", "users and policies", "events",
-        "migrations", "replication", "sites",
+        "migrations", "replication", "sites", "the rewind history",
     ];
 
     /// <summary>One sentence about the rows of a bad block.</summary>
@@ -41,13 +41,7 @@ internal static class LostRows
         List<string> lost = [];
         long count = 0;
         HashSet<ByteString> broken = [];
-        Filter(database, KeySchema.BucketTable, (_, _, value) =>
-        {
-            BucketRow bucket = BucketRow.Parser.ParseFrom(value);
-            Put(KeySchema.BucketById(bucket.Id), Encoding.UTF8.GetBytes(bucket.Name));
-            return true;
-        });
-        Filter(database, KeySchema.BucketIdTable, (rows, _, name) => rows.View.Get([KeySchema.BucketTable, .. name]) is not null);
+        ReconcileBucketNames(database);
         Filter(database, KeySchema.OpenUploadTable,
             (rows, key, _) => rows.Upload(ByteString.CopyFrom(KeySchema.UploadIdOfOpenUpload(key))) is not null);
         Filter(database, KeySchema.PartTable, (rows, key, value) =>
@@ -58,19 +52,22 @@ internal static class LostRows
             return false;
         });
         Filter(database, KeySchema.VersionTable, (rows, _, value) => Keeps(rows, VersionRow.Parser.ParseFrom(value)));
-        return count > NamedMax ? [.. lost, $"{count - NamedMax} more versions are lost."] : lost;
+        if (count > NamedMax)
+            lost.Add($"{count - NamedMax} more versions are lost.");
+        return [.. lost, .. new SalvagedHistory(database).Reconcile(IsWhole)];
+
+        bool IsWhole(MetadataReader rows, VersionRow row) => rows.Bucket(row.BucketId) is not null && row.DataCase switch
+        {
+            VersionRow.DataOneofCase.DataId => rows.Data(row.DataId) is not null,
+            VersionRow.DataOneofCase.UploadId => rows.Upload(row.UploadId) is not null && !broken.Contains(row.UploadId),
+            _ => true,
+        };
 
         bool Keeps(MetadataReader rows, VersionRow row)
         {
-            BucketRow? bucket = rows.Bucket(row.BucketId);
-            bool isWhole = bucket is not null && row.DataCase switch
-            {
-                VersionRow.DataOneofCase.DataId => rows.Data(row.DataId) is not null,
-                VersionRow.DataOneofCase.UploadId => rows.Upload(row.UploadId) is not null && !broken.Contains(row.UploadId),
-                _ => true,
-            };
+            bool isWhole = IsWhole(rows, row);
             if (!isWhole && ++count <= NamedMax)
-                lost.Add($"A version of {bucket?.Name ?? "(a lost bucket)"}/{row.Key} is lost.");
+                lost.Add($"A version of {rows.Bucket(row.BucketId)?.Name ?? "(a lost bucket)"}/{row.Key} is lost.");
             byte[] pointer = KeySchema.NullVersion(row.BucketId, row.Key);
             if (isWhole && row.IsNull && database.Get(pointer) is null)
             {
@@ -85,7 +82,8 @@ internal static class LostRows
         void Put(byte[] key, byte[] value) => database.Write(new KvBatch().Put(key, value), sync: false);
     }
 
-    private static void Filter(IOrderedKv database, byte table, Func<MetadataReader, byte[], byte[], bool> keeps)
+    /// <summary>Visits all rows of a table, and deletes those that are not kept.</summary>
+    public static void Filter(IOrderedKv database, byte table, Func<MetadataReader, byte[], byte[], bool> keeps)
     {
         using IKvView view = database.View();
         using IKvCursor cursor = view.Cursor();
@@ -95,5 +93,24 @@ internal static class LostRows
             if (!keeps(rows, cursor.Key.ToArray(), cursor.Value.ToArray()))
                 database.Write(new KvBatch().Delete(cursor.Key), sync: false);
         }
+    }
+
+    // Deleting and undeleting a bucket moves its row to another name, so outdated rows may have its id too.
+    private static void ReconcileBucketNames(IOrderedKv database)
+    {
+        using IKvView view = database.View();
+        HashSet<ulong> ids = [];
+        var batch = new KvBatch();
+        foreach (BucketRow bucket in new MetadataReader(view).StoredBuckets().OrderByDescending(row => row.Generation))
+        {
+            if (ids.Add(bucket.Id))
+                batch.Put(KeySchema.BucketById(bucket.Id), Encoding.UTF8.GetBytes(bucket.Name));
+            else
+                batch.Delete(KeySchema.Bucket(bucket.Name));
+        }
+
+        database.Write(batch, sync: false);
+        Filter(database, KeySchema.BucketIdTable, (rows, key, _)
+            => BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1)) is var id && rows.Bucket(id)?.Id == id);
     }
 }

@@ -35,15 +35,19 @@ public static class ReplicaSeed
     /// <param name="source">The rows.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
     /// <param name="untilMs">Up to when the rows know all changes; 0 if that is not known.</param>
+    /// <param name="hasHistoryData">True if the disks are known to have the data of the rewind history.</param>
     /// <exception cref="IOException">The folder has something in it, or the disk fails.</exception>
     /// <exception cref="InvalidDataException">The snapshot is damaged or is of a newer program.</exception>
-    public static ReplicaIdentity Make(IDisk disk, IOrderedKvFactory databases, string path, uint node, ISnapshotSource source, long nowMs, long untilMs = 0)
+    public static ReplicaIdentity Make(
+        IDisk disk, IOrderedKvFactory databases, string path, uint node, ISnapshotSource source, long nowMs, long untilMs = 0,
+        bool hasHistoryData = false)
     {
         if (disk.Exists(path) && disk.List(path).Any(name => name != MountPointEntry))
             throw new IOException($"{path} is not empty: move its contents elsewhere first");
         ReplicaFolder folder = ReplicaFolder.Open(disk, databases, path, node);
         string root = ReplicaFolder.StateOf(path), name = Receive(disk, databases, root, source);
-        (Guid cluster, LogPosition begin) = BeginAnew(databases, Path.Combine(root, name), source.Position, nowMs, untilMs);
+        (Guid cluster, LogPosition begin) =
+            BeginAnew(databases, Path.Combine(root, name), source.Position, nowMs, untilMs, hasHistoryData);
         var members = new Membership([folder.Self], []);
         disk.CreateDurableDirectory(folder.JournalPath);
         using (var journal = new JournalStore(databases, folder.JournalPath, disk))
@@ -71,7 +75,8 @@ public static class ReplicaSeed
         return sink.Complete();
     }
 
-    private static (Guid Cluster, LogPosition Begin) BeginAnew(IOrderedKvFactory databases, string state, LogPosition from, long nowMs, long untilMs)
+    private static (Guid Cluster, LogPosition Begin) BeginAnew(
+        IOrderedKvFactory databases, string state, LogPosition from, long nowMs, long untilMs, bool hasHistoryData)
     {
         using IOrderedKv database = databases.Open(state, new OrderedKvOptions(WriteAheadLog: false));
         var begin = new LogPosition(from.Index + IndexLeap, from.Term + 1);
@@ -104,6 +109,8 @@ public static class ReplicaSeed
 
             HistoryFork.RetireSessions(rows, nowMs);
             RestoreJobs.AfterRecovery(rows, begin.Index, nowMs);
+            if (hasHistoryData)
+                rows.Counters().Rewind?.RecoveredIndex = 0;
             HistoryFork.Begin(rows, HoldRows.Restored, nowMs, untilMs);
             database.Write(rows.ToBatch(begin.Index, begin.Term), sync: false);
         }

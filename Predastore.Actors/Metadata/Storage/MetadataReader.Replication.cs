@@ -55,7 +55,14 @@ public partial class MetadataReader
 
     /// <summary>The identity of this cluster and a bucket, as the target of a stream.</summary>
     public PeerMark MarkOf(BucketRow? bucket)
-        => new() { ClusterId = Cluster()!.ClusterId, Origin = Counters().Origin, BucketId = bucket?.Id ?? 0 };
+    {
+        var mark = new PeerMark { ClusterId = Cluster()!.ClusterId, Origin = Counters().Origin, BucketId = bucket?.Id ?? 0 };
+
+        // An undeleted bucket keeps its id. But it may lack what it has acknowledged, like one that was created again.
+        if (Rewind(mark.BucketId) is { UndeletedIndex: > 0 } state)
+            mark.BucketId = state.UndeletedIndex;
+        return mark;
+    }
 
     /// <summary>The log index of the source below which offers of a slot are stale; null if there is none.</summary>
     internal ulong? InboundTombstone(byte[] key)

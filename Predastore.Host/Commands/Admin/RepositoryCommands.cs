@@ -228,7 +228,10 @@ internal static class RepositoryCommands
         await using FileStream file = PrivateFile.CreateTemporary();
         using SnapshotFile rows = await snapshot.FetchAsync(file, cancel);
         await using IBackupData data = snapshot.Data(_ => { }, _ => { }, cancel);
-        long lost = RestoreReport.List(output, await TrialRestore.RunAsync(new BackupRows(rows), data, masters, cancel));
+        var tables = new BackupRows(rows);
+        LostData missing = await TrialRestore.RunAsync(tables, data, masters, cancel);
+        long lost = RestoreReport.List(output, missing.Versions(tables))
+            + RestoreReport.ListHistory(output, missing.History(tables));
         output.WriteLine($"The master key decrypts the metadata and the data of snapshot {snapshot.Manifest.Number}.");
         return lost;
     }

@@ -150,7 +150,8 @@ public sealed class HistoryMaintenanceSpecs
 
     private static async Task<CompleteUpload> UploadAsync(MaintenanceFixture fixture, RewindDriver rewind, string key)
     {
-        ByteString id = rewind.Must(new Command { CreateUpload = new() { Bucket = Name, Upload = new() { Key = key } } }).UploadId;
+        ByteString id =
+            rewind.Must(new Command { CreateUpload = new() { Bucket = Name, Upload = new() { Key = key } } }).UploadId;
         var complete = new CompleteUpload { Bucket = Name, Key = key, UploadId = id };
         foreach (int size in (int[])[Size, InlineSize])
         {

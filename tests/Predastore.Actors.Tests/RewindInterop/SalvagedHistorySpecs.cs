@@ -67,7 +67,7 @@ public sealed class SalvagedHistorySpecs : IDisposable
         DriverOf(store).Undelete("gone");
 
         Assert.Matches(report, string.Concat(losses));
-        Assert.Equal(hasObject, store.Answer(new Query { GetVersion = new() { Bucket = "gone", Key = "key" } }).Version is not null);
+        Assert.Equal(hasObject, Get(store, "gone").Version is not null);
     }
 
     [Fact]
@@ -89,10 +89,13 @@ public sealed class SalvagedHistorySpecs : IDisposable
         }
     }
 
+    private static QueryResult Get(MetadataStore store, string bucket)
+        => store.Answer(new Query { GetVersion = new() { Bucket = bucket, Key = "key", WithData = true } });
+
     private static string[] LiveObjects(MetadataStore store) =>
     [
-        .. store.Answer(new Query { ListBuckets = new() }).Buckets.Select(bucket => bucket.Name
-            + store.Answer(new Query { GetVersion = new() { Bucket = bucket.Name, Key = "key", WithData = true } }).Data?.WriteId),
+        .. store.Answer(new Query { ListBuckets = new() }).Buckets
+            .Select(bucket => bucket.Name + Get(store, bucket.Name).Data?.WriteId),
     ];
 
     private static MetadataStore Salvage(IEnumerable<KeyValuePair<ByteString, byte[]>> rows, out List<string> losses)
