@@ -24,6 +24,10 @@ internal sealed class DroppedBuckets(ApplyContext context, ReplicationApplier re
         replication.OnBucketDeleted(bucket);
         _rows.DeleteBucket(bucket);
 
+        // A running master key rotation may have passed the new name already.
+        if (context.HasFeature(Feature.Rewind))
+            context.Core.AdmitSecrets(bucket.Keys.Select(key => key.Blob));
+
         // No request can name a bucket with a slash.
         _rows.PutBucket(context.Rewind.OnBucketDropped(bucket, new BucketRow
         {
