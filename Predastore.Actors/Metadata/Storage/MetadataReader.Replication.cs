@@ -10,6 +10,10 @@ public partial class MetadataReader
     /// <summary>All streams, by id.</summary>
     public List<ReplicationStreamRow> Streams() => Rows([KeySchema.StreamTable], ReplicationStreamRow.Parser);
 
+    /// <summary>The bucket of a stream; null once it was deleted, even if rewind keeps it or has brought it back.</summary>
+    internal BucketRow? SourceOf(ReplicationStreamRow stream)
+        => stream.State == ReplicationStreamState.Draining ? null : Bucket(stream.BucketId);
+
     public BacklogEntry? Backlog(ulong stream, string key, Position? slot)
         => Row(KeySchema.Slot(KeySchema.BacklogTable, stream, key, slot), BacklogEntry.Parser);
 
@@ -51,7 +55,14 @@ public partial class MetadataReader
 
     /// <summary>The identity of this cluster and a bucket, as the target of a stream.</summary>
     public PeerMark MarkOf(BucketRow? bucket)
-        => new() { ClusterId = Cluster()!.ClusterId, Origin = Counters().Origin, BucketId = bucket?.Id ?? 0 };
+    {
+        var mark = new PeerMark { ClusterId = Cluster()!.ClusterId, Origin = Counters().Origin, BucketId = bucket?.Id ?? 0 };
+
+        // An undeleted bucket keeps its id. But it may lack what it has acknowledged, like one that was created again.
+        if (Rewind(mark.BucketId) is { UndeletedIndex: > 0 } state)
+            mark.BucketId = state.UndeletedIndex;
+        return mark;
+    }
 
     /// <summary>The log index of the source below which offers of a slot are stale; null if there is none.</summary>
     internal ulong? InboundTombstone(byte[] key)
