@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs simulations from many seeds, and names each seed that fails. -s runs and shrinks one.
-# -r: Raft groups. -c: whole clusters. -l: two clusters with links between them. -o: operator actions. By default, all run.
-#   scripts/simulate.sh [-r|-c|-l|-o] [FROM TO]    seeds FROM to TO (default 1 10000)
+# -r: Raft groups. -c: whole clusters. -l: two clusters that replicate. -o: operator actions. -w: rewind. By default, all run.
+#   scripts/simulate.sh [-r|-c|-l|-o|-w] [FROM TO] seeds FROM to TO (default 1 10000)
 #   scripts/simulate.sh [-l] -s SEED               one seed; PREDA_BUG, PREDA_TROUBLES and PREDA_UNTIL change the run
 #   scripts/simulate.sh [-l] --planted [FROM TO]   count the seeds (default 1 200) that find each planted bug
 #   scripts/simulate.sh --crash [WORKLOADS]        cut the power at every I/O step of this many workloads (default 200)
@@ -35,6 +35,7 @@ case ${1:-} in
   -r) what=raft; shift ;;
   -c) what=cluster; shift ;;
   -o) what=recovery; shift ;;
+  -w) what=rewind; shift ;;
   -s) what=one; shift ;;
   --planted) what=planted; shift ;;
   --crash) what=crash; shift ;;
@@ -58,6 +59,7 @@ case $what in
     if [[ $what == all || $what == cluster ]]; then run "$SIMULATION" ClusterSimulationSpecs.Cluster_should || code=1; fi
     if [[ $what == all || $what == links ]]; then run "$SIMULATION" ReplicationSimulationSpecs.Two_clusters_should || code=1; fi
     if [[ $what == all || $what == recovery ]]; then run "$SIMULATION" RecoverySimulationSpecs.Store_should || code=1; fi
+    if [[ $what == all || $what == rewind ]]; then run "$SIMULATION" RewindSimulationSpecs.History_should || code=1; fi
     exit "$code"
     ;;
 esac

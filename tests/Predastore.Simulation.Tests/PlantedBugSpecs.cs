@@ -3,6 +3,7 @@ using Predastore.Actors.Raft.Core;
 using Predastore.Shards;
 using Predastore.Simulation.Tests.Raft;
 using Predastore.Simulation.Tests.Replication;
+using Predastore.Simulation.Tests.Rewind;
 using Predastore.Simulation.Tests.Store;
 using Predastore.Simulation.Tests.Store.Recovery;
 using Xunit;
@@ -62,13 +63,18 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     /// <summary>The floor hides these bugs from nearly all seeds of two clusters. The laws have no floor.</summary>
     private static readonly string[] OfLaws = [nameof(PlantedBug.NoGrave), nameof(PlantedBug.RetentionByLastWrite)];
 
+    private static readonly string[] OfRewind =
+        [nameof(PlantedBug.RewindSinceKept), nameof(PlantedBug.RewindReferenceMissing), nameof(PlantedBug.RewindLockIgnored)];
+
+    public static TheoryData<string> BugsOfRewind => [.. OfRewind];
+
     public static TheoryData<string> BugsOfLaws => [.. OfLaws];
 
     public static TheoryData<string> BugsOfLinks
         => [.. Sample(Names.Where(IsOfLinks).Except(OfLaws).Append(nameof(PlantedBug.ClockNotRaised)))];
 
     private static IEnumerable<string> Names
-        => Enum.GetNames<RaftFault>().Concat(Enum.GetNames<PlantedBug>()).Where(name => name != nameof(PlantedBug.None));
+        => Enum.GetNames<RaftFault>().Concat(Enum.GetNames<PlantedBug>()).Except([nameof(PlantedBug.None), .. OfRewind]);
 
     [Theory]
     [MemberData(nameof(Bugs))]
@@ -92,6 +98,11 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     [MemberData(nameof(BugsOfLaws))]
     public void Planted_bug_of_links_should_break_the_laws_of_merge(string bug) => Hunt(
         bug, 1, (seed, planted) => MergeLaws.Check(ReplicationSettings.Draw(seed, Enum.Parse<PlantedBug>(bug), planted), 30, []));
+
+    [Theory]
+    [MemberData(nameof(BugsOfRewind))]
+    public void Planted_bug_of_rewind_should_be_found(string bug)
+        => Hunt(bug, 1, (seed, planted) => RewindSimulation.Run(seed, planted ? Enum.Parse<PlantedBug>(bug) : PlantedBug.None));
 
     private static IEnumerable<string> Sample(IEnumerable<string> bugs)
         => (SeedRunner.Number("PREDA_ALL_BUGS") ?? SeedRunner.Number("PREDA_HUNT") ?? SeedRunner.Number("CHAOS_LONG")) == 1

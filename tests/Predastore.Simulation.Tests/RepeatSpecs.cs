@@ -1,6 +1,7 @@
 using Predastore.Actors.Objects;
 using Predastore.Simulation.Tests.Raft;
 using Predastore.Simulation.Tests.Replication;
+using Predastore.Simulation.Tests.Rewind;
 using Predastore.Simulation.Tests.Store;
 using Predastore.Simulation.Tests.Store.Recovery;
 using Xunit;
@@ -26,6 +27,9 @@ public sealed class RepeatSpecs
     [Fact]
     public void Seeds_of_two_clusters_should_run_the_same_way_twice()
         => AssertRepeats(3, seed => TwoClusters.Run(ReplicationSettings.Draw(seed)).Digest);
+
+    [Fact]
+    public void Rewind_seeds_should_run_the_same_way_twice() => AssertRepeats(3, seed => RewindSimulation.Run(seed).Digest);
 
     [Fact]
     public void Raft_seeds_should_run_the_same_way_twice() => AssertRepeats(20, seed =>

@@ -8,6 +8,9 @@ internal static class OwnWrites
 {
     public static void Check(Applied applied)
     {
+        // A restore also puts noncurrent versions back.
+        if (applied.Command.ChangeRewind is not null)
+            return;
         foreach ((Slot slot, SlotState? before, SlotState after) in applied.Changes)
         {
             if (applied.Cause == Cause.Link || !after.IsLive || after.Row.Position.Equals(before?.Row.Position))

@@ -72,6 +72,9 @@ internal sealed record ReplicationSettings(
     /// </summary>
     public uint PageRows => Seed % 3 == 0 ? 3 : uint.MaxValue;
 
+    /// <summary>Both clusters have rewind on. The seeds that search for a planted bug do not.</summary>
+    public bool HasRewind => Lean == PlantedBug.None && (Seed % 8 is 2 or 3 || SeedRunner.Number("PREDA_REWIND") == 1);
+
     public static ReplicationSettings Draw(ulong seed)
     {
         var random = new SimRandom(~seed);
@@ -119,5 +122,5 @@ internal sealed record ReplicationSettings(
 
     public override string ToString()
         => $"seed {Seed} of {(Sites ? "sites" : "links")}, {TroubledMs} ms of {string.Join(',', Troubles)}"
-        + (Bug == PlantedBug.None ? "" : $", with {Bug}");
+        + (HasRewind ? ", rewind" : "") + (Bug == PlantedBug.None ? "" : $", with {Bug}");
 }

@@ -17,9 +17,11 @@ internal sealed class SimClient(ReplicationWorld world, SimCluster cluster)
 
     public static Pair Tag(string value) => new() { Name = "t", Value = value };
 
+    public string AnyKey() => $"{"ab"[world.Random.Next(2)]}/{world.Random.Next(world.Settings.Keys / 2)}";
+
     public void Work(BucketRow bucket)
     {
-        string key = $"{"ab"[world.Random.Next(2)]}/{world.Random.Next(world.Settings.Keys / 2)}";
+        string key = AnyKey();
         int draw = world.Random.Next(100);
         if (draw < 28)
             Put(bucket, key);

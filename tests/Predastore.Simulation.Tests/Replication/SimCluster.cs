@@ -219,19 +219,4 @@ internal sealed class SimCluster : IDisposable
         _database.Write(batch, sync: false);
         return new MetadataStore(_database);
     }
-
-    private sealed class WatchedKv(IOrderedKv inner) : IOrderedKv
-    {
-        public KvBatch Last { get; private set; } = new();
-
-        public byte[]? Get(ReadOnlySpan<byte> key) => inner.Get(key);
-
-        public void Write(KvBatch batch, bool sync) => inner.Write(Last = batch, sync);
-
-        public void Flush() => inner.Flush();
-
-        public IKvView View() => inner.View();
-
-        public void Dispose() => inner.Dispose();
-    }
 }

@@ -129,6 +129,8 @@ internal abstract class TwoClusters : IDisposable
     {
         World.Calm = false;
         Start();
+        foreach (SimCluster cluster in World.Settings.HasRewind ? Both : [])
+            new RewindOperator(World, cluster).Start(writes: World.Settings.Sites || cluster == East);
         Disturb();
         World.Run(World.Settings.TroubledMs);
         World.Calm = true;

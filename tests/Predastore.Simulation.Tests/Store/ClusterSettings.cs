@@ -87,6 +87,9 @@ internal sealed partial record ClusterSettings
     /// <summary>A disk that was replaced returns to its node.</summary>
     public bool DisksReturn { get; init; }
 
+    /// <summary>Rewind is turned on as soon as the feature level allows it.</summary>
+    public bool HasRewind { get; init; }
+
     /// <summary>What operators do.</summary>
     public static readonly Trouble[] Changes = [Trouble.NewDisk, Trouble.NewRing];
 
@@ -145,6 +148,8 @@ internal sealed partial record ClusterSettings
             drawn = drawn with { Troubles = [.. drawn.Troubles, .. changes], TroubledMs = 80_000 };
         if (drawn.Seed % 3 == 0 && drawn.SegmentBytes >= 1 << 20)
             drawn = drawn with { HasLargeObjects = true };
+        if (drawn.Seed % 8 == 3 || SeedRunner.Number("PREDA_REWIND") == 1)
+            return drawn with { HasRewind = true, RaisePerMille = random.Next(200) };
         if (drawn.Seed % 8 == 2)
             return Moving(drawn);
         if (drawn.Seed % 4 != 1)
@@ -171,7 +176,7 @@ internal sealed partial record ClusterSettings
         + $"[{string.Join(' ', Troubles)}], {Clients} clients, {Keys} keys, {BytesMax} bytes, segments {SegmentBytes}, compact {CompactMs} ms, "
         + $"log {CompactEntries}+{CompactTail}, maintenance {MaintenanceMs}/{OrphanRounds}, until {TroubledMs}"
         + (RaisePerMille is { } raise ? $", level rises at {raise}" : "") + (DisksReturn ? ", disks return" : "")
-        + (Moves ? ", buckets move in" : "") + (HasLargeObjects ? ", large objects" : "");
+        + (Moves ? ", buckets move in" : "") + (HasLargeObjects ? ", large objects" : "") + (HasRewind ? ", rewind" : "");
 }
 
 /// <summary>Kinds of faults.</summary>

@@ -61,6 +61,8 @@ internal sealed partial class ClusterSimulation
         if (command.WriteId != 0 && !_done.Add(command.WriteId))
             return;
         CheckSessionOpen(command, answer);
+        if (Settings.HasRewind)
+            Rewind.Observe(command, answer);
         if (command.OpCase == Command.OpOneofCase.HealedPartition)
             CheckFilled(command.HealedPartition, replica);
         else if (command.OpCase == Command.OpOneofCase.PlaceShards)
@@ -203,6 +205,12 @@ internal sealed partial class ClusterSimulation
         ReadAll();
         CheckStates(replicas);
         AwaitCensus();
+        if (Settings.HasRewind)
+        {
+            Rewind.CheckEnd();
+            AwaitCensus();
+        }
+
         CheckCanary();
         AddPending();
         string? wrong = History.Judge();

@@ -25,6 +25,9 @@ internal sealed partial class ClusterSimulation
     /// <summary>Operations that got a definite answer, and all of them.</summary>
     public (int Definite, int All) Done { get; private set; }
 
+    private RewindClients Rewind => field ??= new RewindClients(
+        this, Buckets, (reader, etag) => CheckRangeAsync(reader, etag, 0, _bodies.Of(etag).Length));
+
     private void StartWork()
     {
         _working = true;
@@ -40,6 +43,8 @@ internal sealed partial class ClusterSimulation
         _ = CounterAsync();
         if (Settings.Seed % 8 == 5)
             _ = WalkerAsync();
+        if (Settings.HasRewind)
+            _ = Rewind.RunAsync(() => _working);
     }
 
     private async Task ClientAsync()

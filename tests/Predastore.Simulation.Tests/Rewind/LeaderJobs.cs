@@ -1,0 +1,75 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Simulation.Tests.Rewind;
+
+/// <summary>A model of the leader's background jobs. Any of their commands may be applied again much later.</summary>
+internal sealed class LeaderJobs(RewindWorld world)
+{
+    private readonly List<Command> _sent = [];
+    private long _tickMs = world.NowMs;
+
+    /// <summary>A new leader does not know how much time has passed.</summary>
+    public void Restart() => _tickMs = world.NowMs;
+
+    /// <summary>Unlike the real job, it trusts every clock.</summary>
+    public void Expire()
+    {
+        RewindPage page = world.Answer(new QueryRewind { Buckets = new ListRewind() }).Rewind;
+        var tick = new TickRewind { IfAgeMs = page.Counters.Clock.AgeMs, ElapsedMs = world.NowMs - _tickMs + 1 };
+        tick.KeepSeconds = page.Buckets.Select(bucket => bucket.Row.Setting.KeepSeconds).DefaultIfEmpty().Max();
+        if (world.Rows.Counters().Rewind is null)
+            return;
+        RewindCounters counters = Send(new ChangeRewind { Tick = tick }).Rewind.Counters;
+        Restart();
+        foreach (RewindBucket bucket in page.Buckets.Where(bucket => bucket.IsDue(counters, world.ReadClock())))
+        {
+            for (bool hasMore = true; hasMore;)
+                hasMore =
+                    Send(new ChangeRewind { Expire = new ExpireRewind { BucketId = bucket.Row.BucketId } }).Rewind?.More == true;
+        }
+    }
+
+    /// <summary>It also tries this on a locked history.</summary>
+    public void Evict(BucketRow bucket)
+    {
+        if (world.Rows.Rewind(bucket.Id) is { } state)
+            Send(
+                new() { Expire = new() { BucketId = bucket.Id, EvictBytes = 1 + (state.Weight / 3), IfHorizon = state.Horizon } });
+    }
+
+    public void AdvanceRestores()
+    {
+        if (world.Rows.Counters().Rewind is not { RunningRestores: > 0 })
+            return;
+        foreach (RestoreRow job in world.Rows.Restores().Where(job => job.State == RestoreState.Running))
+            Send(world.Random.Chance(100)
+                ? new() { Stop = new() { Id = job.Id, Error = "cancelled" } }
+                : new() { Advance = job.Id });
+    }
+
+    public void CollectGarbage()
+    {
+        var collect = new CollectGarbage();
+        foreach (GarbageRow row in new ReferenceChecker(world.Rows).All(KeySchema.GarbageTable, GarbageRow.Parser))
+        {
+            collect.Rows.Add(new GarbageKey { Index = row.Index, Id = row.Id });
+            if (row.Data is null)
+                world.Apply(new Command { ExpandGarbage = new ExpandGarbage { Row = collect.Rows[^1] } });
+        }
+
+        world.Apply(new Command { CollectGarbage = collect });
+    }
+
+    public void RepeatOldCommand()
+    {
+        if (_sent.Count > 0)
+            world.Apply(world.Random.Pick(_sent));
+    }
+
+    private CommandResult Send(ChangeRewind change)
+    {
+        _sent.Add(new Command { ChangeRewind = change });
+        return world.Apply(_sent[^1]);
+    }
+}

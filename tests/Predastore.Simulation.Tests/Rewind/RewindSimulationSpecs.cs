@@ -1,0 +1,46 @@
+using System.Collections.Concurrent;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace Predastore.Simulation.Tests.Rewind;
+
+/// <summary>Fresh seeds of the rewind simulation.</summary>
+[Collection("seeds")]
+public sealed class RewindSimulationSpecs(ITestOutputHelper output)
+{
+    private const int SeedsInTests = 20, SeedsInCi = 50, SeedsInLongRun = 1_000;
+
+    private static readonly string[] CommonEvents =
+    [
+        "read of history", "read of a deleted bucket", "copy from history", "history expired", "history freed on request",
+        "restore KeepNew", "restore Exact", "restore Undelete", "restore undone", "bucket undeleted",
+    ];
+
+    private static readonly string[] RareEvents =
+    [
+        "clone KeepNew", "clone Exact", "clone Undelete", "restore of many keys", "restore of a long history",
+        "restore skips a key", "delayed unlock", "future marks deleted",
+    ];
+
+    [Fact]
+    public void History_should_equal_the_model_until_it_expires()
+    {
+        SeedRange range = SeedRunner.Number("CHAOS_LONG") == 1
+            ? SeedRange.Choose(SeedsInLongRun, SeedsInLongRun)
+            : SeedRange.Choose(SeedsInTests, SeedsInCi);
+        output.WriteLine($"Seeds of rewind: {range}");
+        var reached = new ConcurrentBag<string>();
+        TimeSpan before = Environment.CpuUsage.TotalTime;
+        (int seeds, ulong digest) = range.Run(seed =>
+        {
+            (ulong Digest, HashSet<string> Reached) run = RewindSimulation.Run(seed);
+            foreach (string kind in run.Reached)
+                reached.Add(kind);
+            return run.Digest;
+        }, seed => $"-w {seed} {seed}", SeedRunner.Until);
+        output.WriteLine($"{seeds} seeds, digest {digest:x16}, CPU {Environment.CpuUsage.TotalTime - before}");
+        output.WriteLine($"Runs by event: {string.Join(' ', reached.Order(StringComparer.Ordinal).CountBy(kind => kind))}");
+        if (seeds >= SeedsInTests)
+            Assert.Empty(CommonEvents.Concat(seeds >= SeedsInLongRun ? RareEvents : []).Except(reached));
+    }
+}
