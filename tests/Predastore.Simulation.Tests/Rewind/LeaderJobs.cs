@@ -33,9 +33,8 @@ internal sealed class LeaderJobs(RewindWorld world)
     /// <summary>It also tries this on a locked history.</summary>
     public void Evict(BucketRow bucket)
     {
-        if (world.Rows.Rewind(bucket.Id) is { } state)
-            Send(
-                new() { Expire = new() { BucketId = bucket.Id, EvictBytes = 1 + (state.Weight / 3), IfHorizon = state.Horizon } });
+        if (world.Rows.Rewind(bucket.Id) is { Rows: > 0 } state)
+            Send(new() { Expire = new() { BucketId = bucket.Id, EvictBytes = state.Weight / 3, IfHorizon = state.Horizon } });
     }
 
     public void AdvanceRestores()
