@@ -97,6 +97,9 @@ internal sealed class BucketReplicationSimulation : TwoClusters
 
         Await(() =>
         {
+            // An undeleted bucket takes no rules until its old stream has drained.
+            foreach (Plan plan in _plans.Where(plan => East.Rows.Bucket(plan.Source)!.Links.Count == 0))
+                Link(plan);
             Resume();
             return Unsent() ?? (Array.Exists(Both, cluster => cluster.IsSecretlyBehind) ? "a rollback is not noticed" : null);
         });

@@ -20,6 +20,9 @@ internal readonly record struct Slot(string Bucket, string Key, string Id)
 /// <param name="Index">Log index of the command.</param>
 internal sealed record SlotState(VersionRow Row, string? Print, Cause Cause, long AckedMs, ulong Index)
 {
+    /// <summary>An undeleted bucket keeps its id, but for replication it is a new bucket.</summary>
+    public Position? BucketUid { get; init; }
+
     public bool IsLive => Print is not null;
 
     /// <summary>The part of the print that never changes.</summary>
@@ -62,7 +65,10 @@ internal sealed class Ledger(SimCluster cluster)
             if (row is null)
                 continue;
             var state = new SlotState(
-                row, value is null ? null : Print(rows, slot, row), cause, cluster.LatestMs, rows.Applied().Index);
+                row, value is null ? null : Print(rows, slot, row), cause, cluster.LatestMs, rows.Applied().Index)
+            {
+                BucketUid = rows.Bucket(row.BucketId)?.Uid,
+            };
             changes.Add(new SlotChange(slot, Last(slot), state));
             Slots[slot] = Slots.GetValueOrDefault(slot, []).Add(state);
         }

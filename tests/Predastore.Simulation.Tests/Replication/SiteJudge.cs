@@ -83,6 +83,9 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
         => site.Ledger.Last(slot) is { IsLive: true } state && state.Row.BucketId == site.Rows.Bucket(slot.Bucket)?.Id
             ? state : null;
 
+    private static bool IsIn(SlotState state, BucketRow? bucket)
+        => state.Row.BucketId == bucket?.Id && Equals(state.BucketUid, bucket.Uid);
+
     // After a rejoin the standby has tags or locks of its own, until the merged version comes back.
     private static bool HasOwnChanges(SimCluster standby, Slot slot)
         => standby.Ledger.Slots.GetValueOrDefault(slot, []).Any(state => state.Cause != Cause.Link);
@@ -183,7 +186,7 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
             Check(
                 last < 0 || states.Skip(last).Any(state => state.Print == copy?.Print) || IsForked(slot)
                     || (last < states.Length - 1 && copy?.Core == states[last].Core && HasOwnChanges(standby, slot))
-                    || (states[last].Row.BucketId != primary.Rows.Bucket(slot.Bucket)?.Id
+                    || (!IsIn(states[last], primary.Rows.Bucket(slot.Bucket))
                         && (copy is null || states[last].AckedMs >= row.UntilMs)),
                 $"{who} says that all before {untilMs} has arrived. But {slot} was {states[last]}, and the standby has {copy}");
         }

@@ -60,7 +60,7 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
                     : _allTerms.FindLast(one => one.Link.BucketId == stream.BucketId);
                 terms = new StreamRules(
                     stream, wanted, rows.Remote(stream.Remote)!.Deletes, rows.Applied().Index, source.LatestMs);
-                _allTerms.Add(terms = terms with { Earlier = earlier });
+                _allTerms.Add(terms = terms with { Earlier = earlier, BucketUid = rows.Bucket(stream.BucketId)!.Uid });
             }
 
             if (!stream.Equals(terms?.Link))

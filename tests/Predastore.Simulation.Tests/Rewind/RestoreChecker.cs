@@ -10,7 +10,16 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
     // Keys of which a client has changed any version since the start, and those whose current version it has changed.
     private readonly HashSet<KeyTimeline> _touched = [], _replaced = [];
 
+    // Keys whose history took more than one step.
+    private readonly HashSet<string> _split = [];
+
     public bool HasEnded { get; private set; }
+
+    /// <summary>
+    /// True if an undelete may meet two deletions of one version in different steps. The earlier state then comes back, and a dry
+    /// run counts both.
+    /// </summary>
+    public bool MayCountTwice => _split.Any(key => DeletedTwice(world.Model.Key(job.BucketId, key)).Any());
 
     private bool IsClone => job.TargetId != job.BucketId;
 
@@ -31,6 +40,8 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
         }
 
         entry.Keys.ForEach(CheckWrite);
+        if (now.Cursor.Open is not null)
+            _split.Add(now.Cursor.Key);
         HasEnded = now.State != RestoreState.Running;
         if (now.State == RestoreState.Done)
             CheckResult(now.Counts);
@@ -47,6 +58,11 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
     private bool Covers(KeyTimeline key) => job.Request.Keys.Count > 0
         ? job.Request.Keys.Contains(key.Key)
         : key.Key.StartsWith(job.Request.Prefix, StringComparison.Ordinal);
+
+    private IEnumerable<(ulong, uint)> DeletedTwice(KeyTimeline key) => !IsUndelete || !_split.Contains(key.Key)
+        ? []
+        : key.Between(job.Index, Start).Where(version => version.End is not (null or PastCause.Updated))
+            .CountBy(version => version.Order).Where(count => count.Value > 1).Select(count => count.Key);
 
     private void CheckWrite(KeyTimeline key)
     {
@@ -72,7 +88,9 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             (VersionState? before, VersionState? now) = (key.ObjectAt(Start), key.ObjectAt(world.Index));
             List<VersionState> wanted = Wanted(source);
             VersionState? expected = Expected(wanted, before, now);
-            Check(now?.Content == expected?.Content, $"{Name} has made '{now}' and not '{expected}' of {source}");
+            Check(
+                now?.Content == expected?.Content || (now?.Order == expected?.Order && DeletedTwice(source).Contains(now!.Order)),
+                $"{Name} has made '{now}' and not '{expected}' of {source}");
             VersionState? missing = wanted.Where(version => version.Row is { IsNull: false, DeleteMarker: false })
                 .ExceptBy(key.Live.Select(version => version.Order), version => version.Order).FirstOrDefault();
             Check(IsClone || missing is null, $"{Name} has not brought back {missing} of {key}");

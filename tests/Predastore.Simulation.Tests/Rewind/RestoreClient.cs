@@ -14,15 +14,16 @@ internal sealed class RestoreClient(RewindWorld world, PointChecker points)
 
     private readonly List<RestoreChecker> _checkers = [];
     private (ulong Index, KeyTimeline? Key) _lastChange;
+    private RestoreChecker? _newest;
 
     public void Observe(LogEntry entry)
     {
         if (entry is { Command.ChangeRewind.Restore: not null, Result.Code: ResultCode.ResultOk })
-            _checkers.Add(new RestoreChecker(world, entry.Result.Rewind.Restores[0]));
+            _checkers.Add(_newest = new RestoreChecker(world, entry.Result.Rewind.Restores[0]));
         _checkers.ForEach(checker => checker.Observe(entry));
         _checkers.RemoveAll(checker => checker.HasEnded);
-        if (entry.Keys.Count > 0)
-            _lastChange = (world.Index, entry.Keys[0]);
+        if (entry.Command.ChangeRewind is not null && entry.Keys.Find(HasChanged) is { } key)
+            _lastChange = (world.Index, key);
     }
 
     public void Restore(BucketRow bucket)
@@ -64,6 +65,15 @@ internal sealed class RestoreClient(RewindWorld world, PointChecker points)
         return job;
     }
 
+    // A restore leaves out a delete marker that could hide the current object. A repeat may add it below the restored one.
+    private bool HasChanged(KeyTimeline key)
+    {
+        return !Significant(key.Live).SequenceEqual(Significant(key.At(world.Index - 1)));
+
+        static IEnumerable<VersionState> Significant(IEnumerable<VersionState> versions)
+            => versions.Where((version, place) => place == 0 || !version.Row.DeleteMarker);
+    }
+
     private RestoreRow? Start(StartRestore request, ResolvedPoint at)
     {
         CommandResult result = world.Apply(new ChangeRewind { Restore = request });
@@ -85,7 +95,7 @@ internal sealed class RestoreClient(RewindWorld world, PointChecker points)
         RestoreRow? planned = Plan(new RestoreRow()) is { } page ? RunToEnd(page, last => Plan(last)!) : null;
         RestoreRow? job = Start(request, at) is { } started ? Finish(started) : null;
         Check(
-            planned?.State == job?.State && Equals(planned?.Counts, job?.Counts),
+            (planned?.State == job?.State && Equals(planned?.Counts, job?.Counts)) || (job is not null && _newest!.MayCountTwice),
             $"The dry run of {Brief.Of(request)} was {planned?.State} {Brief.Of(planned?.Counts)}, "
             + $"and the restore {job?.State} {Brief.Of(job?.Counts)}");
         return job;

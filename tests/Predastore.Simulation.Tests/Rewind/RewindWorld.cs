@@ -79,6 +79,7 @@ internal sealed class RewindWorld : IDisposable
         var entry = new MetadataEntry(Index + 1, 1, command.ToByteArray());
         (MetadataReader before, CommandResult result) = (Rows, _store.Apply([entry])[0]);
         Rows = new MetadataReader(_database.View());
+        _store.Flush();
         Replica.Append(entry, result);
         Digest.Add(entry.Data.Span);
         if (ReplicationWorld.Traces)
