@@ -94,8 +94,9 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             VersionState? missing = wanted.Where(version => version.Row is { IsNull: false, DeleteMarker: false })
                 .ExceptBy(key.Live.Select(version => version.Order), version => version.Order).FirstOrDefault();
             Check(IsClone || missing is null, $"{Name} has not brought back {missing} of {key}");
-            seen.Restored += now is not null && now != before ? 1 : 0;
-            seen.Overwritten += now is not null && before is not null && now != before ? 1 : 0;
+            bool isRestored = now is not null && now != before && ObjectOf(wanted) is not null;
+            seen.Restored += isRestored ? 1 : 0;
+            seen.Overwritten += isRestored && before is not null ? 1 : 0;
             seen.Deleted += now is null && before is not null ? 1 : 0;
             seen.Bytes += key.Live.Sum(version => (long)version.Row.Size) - key.At(Start).Sum(version => (long)version.Row.Size);
         }
@@ -116,11 +117,13 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             .Reverse().DistinctBy(version => version.Order).OrderByDescending(version => version.Order),
     ];
 
+    // An undelete leaves a renamed object alone, unless its key is named.
+    private VersionState? ObjectOf(List<VersionState> wanted) => wanted is [{ Row.DeleteMarker: false } top, ..]
+        && !(IsUndelete && top.End == PastCause.Renamed && job.Request.Keys.Count == 0) ? top : null;
+
     private VersionState? Expected(List<VersionState> wanted, VersionState? before, VersionState? now)
     {
-        VersionState? top = wanted.FirstOrDefault() is { Row.DeleteMarker: false } first ? first : null;
-        if (IsUndelete && top?.End == PastCause.Renamed && job.Request.Keys.Count == 0)
-            top = null;
+        VersionState? top = ObjectOf(wanted);
         if (IsClone || before is null)
             return before ?? top;
         return job.Request.Mode switch
@@ -128,7 +131,7 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             RestoreMode.Exact => top,
             RestoreMode.KeepNew => top ?? before,
             // A deleted version that comes back with its id may lie above the current one.
-            _ => before.End is null ? wanted.Find(version => version.Order == now?.Order) ?? before : before,
+            _ => before.End is null && top is not null ? wanted.Find(version => version.Order == now?.Order) ?? before : before,
         };
     }
 }
