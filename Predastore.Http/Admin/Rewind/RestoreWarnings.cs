@@ -9,18 +9,24 @@ internal static class RestoreWarnings
 {
     private const int RulesMax = 10;
 
-    public static IEnumerable<string> Of(StartRestore start, RewindBucket bucket, BucketRow source, RestoreCounts counts)
+    public static IEnumerable<string> Of(StartRestore start, RewindBucket bucket, BucketRow source, RestoreRow plan)
     {
+        RestoreCounts counts = plan.Counts;
         IEnumerable<string> ofBucket = RestoredSettings.NewName(start, bucket.Row) is { } name
             ? RestoredSettings.Warnings(source, name, isClone: bucket.Row.Deleted is null)
-            : (LifecycleOf.Rules(source)?.Rules ?? []).Where(rule => rule.Enabled && Overlaps(rule, start))
-                .Select(rule => OfRule(rule, counts)).OfType<string>().Take(RulesMax);
+            : InPlace(start, source, counts);
         foreach (string warning in ofBucket)
             yield return warning;
         if (start.Point.WhenCase == RewindPoint.WhenOneofCase.None && bucket.Row.EvictedMs > 0)
         {
             yield return $"History was evicted for space at {TimeText.Format(bucket.Row.EvictedMs)}. "
                 + "Objects that were deleted before that time may be missing.";
+        }
+
+        if (plan.Index < bucket.Row.PurgedIndex && start.Mode != RestoreMode.Undelete)
+        {
+            yield return "The history of some keys was purged since that time, so the restore does not know that they existed."
+                + (counts.Deleted > 0 ? " It may delete their current objects." : "");
         }
 
         if (counts.Restored + counts.Deleted is > 0 and var changed && changed < start.Keys.Count)
@@ -32,6 +38,24 @@ internal static class RestoreWarnings
             yield return $"The data of {Plural.Count(counts.Unverified, "version")} may be gone, because the metadata was "
                 + "restored or rolled back after their deletion. Run 's3d admin fsck' after the restore.";
         }
+    }
+
+    private static IEnumerable<string> InPlace(StartRestore start, BucketRow bucket, RestoreCounts counts)
+    {
+        IEnumerable<LifecycleRule> rules =
+            (LifecycleOf.Rules(bucket)?.Rules ?? []).Where(rule => rule.Enabled && Overlaps(rule, start));
+        foreach (string warning in rules.Select(rule => OfRule(rule, counts)).OfType<string>().Take(RulesMax))
+            yield return warning;
+        if (bucket.DefaultRetention is { } retention)
+        {
+            string period = retention.Years > 0 ? Plural.Count(retention.Years, "year") : Plural.Count(retention.Days, "day");
+            string mode = retention.Mode == LockMode.LockCompliance ? "compliance" : "governance";
+            yield return $"Restored objects get the default retention of the bucket: {period} in {mode} mode.";
+        }
+
+        if (bucket.Documents.GetValueOrDefault(BucketRow.PolicyDocument)?.ToStringUtf8() is { } policy
+            && policy.Contains("ExistingObjectTag", StringComparison.OrdinalIgnoreCase))
+            yield return "The bucket policy depends on object tags. Restoring old tags can give back access that was removed.";
     }
 
     private static bool Overlaps(LifecycleRule rule, StartRestore start) => start.Keys.Count > 0

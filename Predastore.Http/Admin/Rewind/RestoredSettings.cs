@@ -49,7 +49,8 @@ internal static class RestoredSettings
             .. BucketSettings.All.Where(setting => setting != BucketSettings.Policy && !Kept.Contains(setting.Document)
                 && source.Documents.ContainsKey(setting.Document)).Select(setting => setting.Subresource),
             isClone && source.ObjectLock ? "Object Lock" : null,
-            isClone && source.Quota is not null ? "quota" : null,
+            source.DefaultRetention is null ? null : "default retention",
+            source.Quota is null ? null : "quota",
         ];
         if (string.Join(", ", dropped.OfType<string>()) is { Length: > 0 } list)
             yield return $"Bucket {name} will be private, and will not have these settings: {list}.";

@@ -37,7 +37,7 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
             throw Refused($"The restore would fail, so nothing was changed. {RewindViews.Sentence(row.Error)}");
         return new RewindPlan(
             RewindViews.Of(start, source.Id), source.Name, row.Target, row.UndeletesBucket, RewindViews.Of(row.Counts),
-            [.. RestoreWarnings.Of(start, bucket, source, row.Counts)],
+            [.. RestoreWarnings.Of(start, bucket, source, row)],
             row.State == RestoreState.Running ? position.ToByteString().ToBase64() : null);
     }
 

@@ -92,6 +92,20 @@ public sealed class RewindAdminSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Plan_should_warn_of_a_default_retention_a_policy_on_tags_and_purged_keys()
+    {
+        await SendAsync("PUT /one/a other");
+        await Admin.AskAsync(RewindActions.Purge, new("one", Key: "a"));
+        await PutDocumentAsync("policy", ByteString.CopyFromUtf8("s3:ExistingObjectTag/public"));
+        var update = new UpdateBucket { Name = "one", Versioning = Versioning.Enabled, ObjectLock = true };
+        (update.SetDefaultRetention, update.DefaultRetention) = (true, new() { Mode = LockMode.LockCompliance, Years = 99 });
+        await ExecuteAsync(new Command { UpdateBucket = update });
+
+        RewindPlan plan = await Admin.AskAsync(RewindActions.Plan, new(new("one", At: "15s", Exact: true)));
+        Assert.Matches("99 years in compliance.*object tags.*purged.*may delete", string.Join(' ', plan.Warnings));
+    }
+
+    [Fact]
     public async Task Full_metadata_disk_should_be_a_refusal_and_not_an_outage()
     {
         _door.Store.BeforeCommand = () => throw new StoreException(StoreFailure.Full, "no space");

@@ -21,7 +21,7 @@ internal sealed class RewindRestoreCommand(RewindRun run)
             HelpName = "NUMBER",
         };
         Option<bool> deleted = CommonOptions.Switch(
-            "--deleted", "Bring back what was deleted in the whole window, or since --at. No object is overwritten.");
+            "--deleted", "Bring back what was deleted in the whole window, or since --at. It undoes no overwrite.");
         Option<string[]> keys = new("--key")
         {
             Description = "Only this key. Repeat it for up to 100 keys.",
