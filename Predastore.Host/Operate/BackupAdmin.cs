@@ -19,6 +19,7 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
 {
     private readonly RestoreSessions _restores = new(node.Store, node.Masters.Keys, TimeProvider.System);
     private readonly ManualSnapshotProbe _manual = new();
+    private readonly SnapshotCatalog _catalog = new(schedule);
 
     public IEnumerable<AdminAction> Actions() =>
     [
@@ -37,6 +38,8 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
         BackupActions.RestoreData.By((chunk, output, cancel)
             => RespondAsync(_restores.FeedAsync(chunk.Id, chunk.Offset, chunk.Bytes, cancel), output, cancel)),
         BackupActions.Status.By(async cancel => await _manual.AddToAsync(await StatusAsync(cancel), schedule, cancel)),
+        BackupActions.Snapshots.By(async cancel => await _catalog.ListAsync(
+            Convert.ToHexStringLower((await ScheduleState.ClusterAsync(node.Store, cancel)).Cluster.ClusterId.Span), cancel)),
         BackupActions.Resume.By(cancel => ChangeAsync(ScheduleState.ResumeAsync, cancel)),
         BackupActions.Accept.By(AcceptAsync),
     ];

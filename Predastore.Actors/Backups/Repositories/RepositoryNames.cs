@@ -16,6 +16,7 @@ namespace Predastore.Actors.Backups.Repositories;
 /// snapshots/RUN               the SnapshotManifest, written last
 /// pins/RUN                    a prune keeps this snapshot; see SnapshotPins
 /// owners/TOKEN                which copy of the cluster runs the schedule; see RepositoryOwner. A token looks like a RUN
+/// verified-RUN.TIME.RESULT    the last verification of a snapshot; see VerificationRecords
 ///
 /// RUN = the number of the newest snapshot + 1, a hyphen, and 16 random hex digits
 /// </code>
@@ -24,6 +25,7 @@ internal static partial class RepositoryNames
 {
     public const string Marker = "repository", Packs = "packs/", Tables = "tables/", Progress = "progress/";
     public const string Claims = "claims/", Snapshots = "snapshots/", Pins = "pins/", Owners = "owners/";
+    public const string Verified = "verified-";
 
     public static string NewRun(long number) => $"{number:d6}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
 

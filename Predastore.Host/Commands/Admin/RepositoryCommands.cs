@@ -182,21 +182,47 @@ internal static class RepositoryCommands
             if (names.Count == 0)
                 throw Failed($"{repository.Name} has no finished snapshot; run a backup");
             using MasterKeys? masters = flags.GetValue(keys) is [_, ..] files ? MasterKeys.Load(files) : null;
-            if (await CountDamagedAsync(context.Out, repository, names, cancel) is > 0 and var damaged)
+            Dictionary<string, string> results = [];
+            int damaged = await CountDamagedAsync(context.Out, repository, names, results, cancel);
+            await RecordAsync(context, repository, results, cancel);
+            if (damaged > 0)
                 throw Failed($"found damage in {Plural.Count(damaged, "snapshot")}; run 's3d admin backup' once with --copy-all");
             SnapshotManifest last = await repository.ManifestAsync(names[^1], cancel);
             long lostVersions = masters is null ? 0
                 : await TrialRestoreAsync(context.Out, RestoreSource.Open(repository, last, masters), masters, cancel);
-            if (last.IsComplete && lostVersions == 0)
+            bool isGood = last.IsComplete && lostVersions == 0;
+            if (masters is not null)
+            {
+                await RecordAsync(
+                    context, repository, new() { [last.Name] = isGood ? Verification.Decrypted : Verification.Failed }, cancel);
+            }
+
+            if (isGood)
                 return ExitCode.Ok;
             string missing = last.IsComplete ? Plural.Count(lostVersions, "version") : last.MissingData;
             throw Failed($"snapshot {last.Number} lacks {missing}; back up again when the cluster has the data");
         });
     }
 
-    // Prints the state of each snapshot, and returns how many are damaged.
+    // A read-only repository can still be verified.
+    private static async Task RecordAsync(
+        CommandContext context, Repository repository, Dictionary<string, string> results, CancellationToken cancel)
+    {
+        try
+        {
+            await new VerificationRecords(repository).WriteAsync(results, context.Time.GetUtcNow(), cancel);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or RepositoryException
+            or StartupException)
+        {
+            context.Error.WriteLine($"s3d: warning: cannot record the result for the console: {error.Message}");
+        }
+    }
+
+    // Prints the state of each snapshot, adds it to the results, and returns how many are damaged.
     private static async Task<int> CountDamagedAsync(
-        TextWriter output, Repository repository, List<string> names, CancellationToken cancel)
+        TextWriter output, Repository repository, List<string> names, Dictionary<string, string> results,
+        CancellationToken cancel)
     {
         var check = new RepositoryCheck(repository);
         int damaged = 0;
@@ -206,12 +232,14 @@ internal static class RepositoryCommands
             if (faults.Count == 0)
             {
                 SnapshotManifest manifest = await repository.ManifestAsync(name, cancel);
+                results[name] = manifest.IsComplete ? Verification.Intact : Verification.Failed;
                 output.WriteLine(manifest.IsComplete
                     ? $"Snapshot {name} is intact." : $"Snapshot {name} is incomplete: it lacks {manifest.MissingData}.");
                 continue;
             }
 
             damaged++;
+            results[name] = Verification.Failed;
             output.WriteLine($"Snapshot {name} has {Plural.Count(faults.Count, "damaged file")}:");
             foreach (string fault in faults.Take(FaultsShownMax))
                 output.WriteLine($"  {fault}");

@@ -37,6 +37,10 @@ public static class BackupActions
         "backup/status", AdminEffect.Reads, NoArguments.Form, BackupActionJson.Default.BackupSchedule,
         "Show the status of scheduled backups.");
 
+    public static readonly AdminContract<NoArguments, BackupSnapshots> Snapshots = new(
+        "backup/snapshots", AdminEffect.Reads, NoArguments.Form, BackupActionJson.Default.BackupSnapshots,
+        "List the newest snapshots in the repository of the schedule, each with the result of its last verification.");
+
     public static readonly AdminContract<NoArguments, BackupSchedule> Resume = new(
         "backup/resume", AdminEffect.Converges, NoArguments.Form, BackupActionJson.Default.BackupSchedule,
         "Resume scheduled backups on a restored cluster.");
@@ -90,6 +94,23 @@ public sealed record BackupSchedule(string? Repository, string State)
     public string? LastFault { get; init; }
 }
 
+/// <summary>The snapshots in the repository of the schedule. Without a schedule there are none.</summary>
+/// <param name="Snapshots">The newest 50, and the newest one that has a verification; newest first.</param>
+/// <param name="Total">The number of all snapshots.</param>
+/// <param name="Problem">Why the responding node cannot read the repository or one of the snapshots.</param>
+public sealed record BackupSnapshots(IReadOnlyList<BackupSnapshot> Snapshots, int Total, string? Problem);
+
+/// <summary>One snapshot of a backup repository.</summary>
+/// <param name="Began">The snapshot has every write that was acknowledged before this time.</param>
+/// <param name="Complete">False if it lacks the data of some objects.</param>
+/// <param name="Verification">
+/// The last result of <c>s3d admin backup verify</c>: <c>intact</c>, <c>decrypted</c> (with a copy of the master key) or
+/// <c>failed</c>. Null if none is recorded.
+/// </param>
+/// <param name="Verified">The time of that verification.</param>
+public sealed record BackupSnapshot(
+    long Number, DateTimeOffset Began, long DataBytes, bool Complete, string? Verification, DateTimeOffset? Verified);
+
 /// <summary>Starts, renews or releases a backup hold, which keeps deleted data on the disks.</summary>
 public sealed record BackupHold(Guid Id, bool Release);
 
@@ -107,4 +128,5 @@ public sealed record BackupPiece(ReadOnlyMemory<byte> Row, ReadOnlyMemory<byte> 
 [JsonSerializable(typeof(BackupKey))]
 [JsonSerializable(typeof(RestoreChunk))]
 [JsonSerializable(typeof(BackupSchedule))]
+[JsonSerializable(typeof(BackupSnapshots))]
 public sealed partial class BackupActionJson : JsonSerializerContext;

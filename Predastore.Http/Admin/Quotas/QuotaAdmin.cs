@@ -12,6 +12,7 @@ public sealed class QuotaAdmin(Gate gate)
     [
         QuotaActions.Usage.By(ListAsync),
         QuotaActions.Set.By(SetAsync),
+        NoncurrentActions.Count.By(new NoncurrentCounter(gate.Store).CountAsync),
     ];
 
     private async Task<UsageList> ListAsync(UsageRequest asked, CancellationToken cancel)

@@ -1,4 +1,5 @@
 // Shows the view that the address names. A view is an async function that gets a page and the names in the address, and returns elements.
+import { auditView } from './access/audit.js';
 import { checkView } from './access/check.js';
 import { groupsView, groupView } from './access/groups.js';
 import { ownKeysView } from './access/keys.js';
@@ -13,6 +14,11 @@ import { replicationView } from './cluster/replication.js';
 import { trafficView } from './cluster/traffic.js';
 import { usageView } from './cluster/usage.js';
 import { markMenu, showMenu } from './menu.js';
+import { rewindView } from './rewind/browse.js';
+import { deletedView } from './rewind/deleted.js';
+import { undeleteView } from './rewind/undelete.js';
+import { backupsView } from './safety/backups.js';
+import { safetyView } from './safety/safety.js';
 import { settingsView } from './settings/settings.js';
 import { signIn } from './signin.js';
 import { showUnfinished } from './transfers/panel.js';
@@ -25,6 +31,7 @@ const VIEWS = {
   buckets: bucketsView, objects: objectsView, versions: versionsView, settings: settingsView,
   users: usersView, user: userView, groups: groupsView, group: groupView, policies: policiesView, check: checkView, keys: ownKeysView,
   health: healthView, traffic: trafficView, usage: usageView, events: eventsView, replication: replicationView,
+  rewind: rewindView, undelete: undeleteView, deleted: deletedView, safety: safetyView, backups: backupsView, audit: auditView,
 };
 const main = document.getElementById('view');
 let leaving = new AbortController();

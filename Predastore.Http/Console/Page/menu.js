@@ -6,7 +6,10 @@ import { iconButton } from './ui/controls.js';
 import { el, fill, href } from './ui/dom.js';
 import { icon } from './ui/icons.js';
 
-const PARENTS = { objects: 'buckets', versions: 'buckets', settings: 'buckets', user: 'users', group: 'groups' };
+const PARENTS = {
+  objects: 'buckets', versions: 'buckets', rewind: 'buckets', undelete: 'buckets', settings: 'buckets',
+  user: 'users', group: 'groups',
+};
 const bar = document.getElementById('bar');
 const root = document.documentElement;
 const toggle = iconButton('menu', 'Menu', () => { toggle.ariaExpanded = toggle.ariaExpanded !== 'true'; }, { id: 'toggle' });
@@ -23,15 +26,18 @@ export async function showMenu(main) {
     el('a.brand', { href: '#/' }, el('img', { src: './_/console/icon.svg', alt: '', width: 28, height: 28 }), 'Predastore'),
     toggle,
     el('nav', { ariaLabel: 'Main' },
-      part('Storage', item('buckets', 'Buckets', 'bucket'), isAdmin && item('usage', 'Usage', 'bars'), isAdmin && item('events', 'Events', 'bell')),
+      part('Storage', item('buckets', 'Buckets', 'bucket'), isAdmin && item('deleted', 'Recently deleted', 'restore'),
+        isAdmin && item('usage', 'Usage', 'bars'), isAdmin && item('events', 'Events', 'bell')),
       part('Access',
         !no('iam:ListUsers') && item('users', 'Users', 'user'),
         !no('iam:ListGroups') && item('groups', 'Groups', 'group'),
         !no('iam:ListPolicies') && item('policies', 'Policies', 'shield'),
         isAdmin && item('check', 'Check access', 'good'),
+        isAdmin && item('audit', 'Audit log', 'file'),
         user && !(noKeys('iam:ListAccessKeys') && noKeys('iam:CreateAccessKey')) && item('keys', 'My keys', 'key')),
       isAdmin && part('Cluster',
-        item('health', 'Health', 'server'), item('traffic', 'Requests', 'pulse'), item('replication', 'Replication', 'copy'))),
+        item('safety', 'Is my data safe?', 'lock'), item('health', 'Health', 'server'), item('traffic', 'Requests', 'pulse'),
+        item('backups', 'Backups', 'archive'), item('replication', 'Replication', 'copy'))),
     el('div.who', {},
       el('div.grow', { title: arn }, el('strong.cut', {}, name), el('span.hint.cut', {}, account)),
       iconButton('moon', 'Switch between light and dark', switchTheme),

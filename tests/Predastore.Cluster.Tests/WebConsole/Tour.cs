@@ -36,10 +36,12 @@ internal static class Tour
         });
     }
 
+    public static bool IsOnPath(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+        .Any(folder => File.Exists(Path.Combine(folder, program)));
+
     public static void RequireBrowser()
     {
-        string[] folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
-        Skip.IfNot(folders.SelectMany(_ => Browsers, Path.Combine).Any(File.Exists), "Chromium is not on the PATH.");
+        Skip.IfNot(Browsers.Any(IsOnPath), "Chromium is not on the PATH.");
         Skip.IfNot(
             Directory.Exists(Path.Combine(Packages, "node_modules", "playwright-core")),
             "Playwright is not here; scripts/clients.sh fetches it");

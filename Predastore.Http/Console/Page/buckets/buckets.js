@@ -4,6 +4,7 @@ import { refusals, s3Arn } from '../api/rights.js';
 import { listBuckets, pathOf } from '../api/s3.js';
 import { tag } from '../api/xml.js';
 import { readUsage, usedBytes } from '../cluster/quotas.js';
+import { deletedNotice } from '../rewind/deleted.js';
 import { addButton, button, field } from '../ui/controls.js';
 import { formDialog } from '../ui/dialogs.js';
 import { el, go, href } from '../ui/dom.js';
@@ -14,9 +15,11 @@ import { hasSettings } from './access.js';
 import { accessCells } from './exposure.js';
 
 export async function bucketsView() {
-  const [no, list] = await Promise.all([refusals(['s3:CreateBucket'], s3Arn(''), true), guarded('', bucketTable)]);
+  const [no, list, deleted] = await Promise.all([
+    refusals(['s3:CreateBucket'], s3Arn(''), true), guarded('', bucketTable), deletedNotice(),
+  ]);
   const actions = [button('Open by name', openByName), addButton('New bucket', newBucket, no('s3:CreateBucket'))];
-  return [heading('Buckets', { about: 'The buckets of your account that your key may use.', actions }), list];
+  return [heading('Buckets', { about: 'The buckets of your account that your key may use.', actions }), deleted, list];
 }
 
 async function bucketTable() {

@@ -18,7 +18,7 @@ export function askToDelete(bucket, items, ended) {
     for (const { key } of folders) yield* pagesOf(listObjects, bucket, { prefix: key, signal });
   }
   confirmDialog(`Delete ${items.length === 1 ? items[0].key : count(items.length, 'item')}?`,
-    `${folders.length ? 'A folder is deleted with everything in it. ' : ''}You can undo this only if the bucket has versioning enabled.`,
+    `${folders.length ? 'A folder is deleted with everything in it. ' : ''}This can be undone only with versioning or rewind.`,
     { done: () => deletePages(bucket, pages).then(ended) });
 }
 
@@ -33,7 +33,8 @@ export function askToEmpty(bucket) {
     }
   }
   formDialog(`Empty ${bucket}?`, [
-    el('p', {}, 'This permanently deletes all objects, versions and incomplete multipart uploads.'),
+    el('p', {}, 'This deletes all objects, versions and incomplete multipart uploads. ',
+      'If rewind is on, an administrator can restore the objects until its window ends.'),
     field('Type the name of the bucket', 'name', { required: true }),
   ], {
     action: 'Empty bucket', isDanger: true,

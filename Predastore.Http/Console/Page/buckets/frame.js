@@ -1,4 +1,5 @@
 // What the pages of one bucket have in common.
+import { session } from '../api/client.js';
 import { iconButton, searchBox } from '../ui/controls.js';
 import { el, fill, href } from '../ui/dom.js';
 import { badge, heading } from '../ui/layout.js';
@@ -14,12 +15,14 @@ export async function bucketHeading(view, bucket, folder, actions) {
   return [
     heading(bucket, { parent: ['Buckets', href('buckets')], actions, mark: open.has(bucket) && publicBadge() }),
     el('nav.tabs', { ariaLabel: 'Bucket' }, tab('objects', 'Objects', folder), tab('versions', 'Versions', folder),
+      session.isAdmin && [tab('rewind', 'Rewind', folder), tab('undelete', 'Deleted objects', folder)],
       (showsSettings || view === 'settings') && tab('settings', 'Settings')),
   ];
 }
 
-/** A card with the path, a search by prefix, and the list that `optionsOf` describes for a prefix. */
-export async function listCard(view, bucket, folder, text, optionsOf) {
+/** A card with the path, a search by prefix, and the list that `optionsOf` describes for a prefix. Its links end in `more`. */
+export async function listCard(view, bucket, folder, text, optionsOf, ...more) {
+  const linkTo = (...place) => href(view, bucket, ...(more.length > 0 ? [place[0] ?? '', place[1] ?? '', ...more] : place));
   const listOf = typed => new LongList(optionsOf(folder + typed)).start();
   const holder = el('div.holder', { tabIndex: -1 }, (await listOf(text)).element);
   let turn = 0;
@@ -32,13 +35,13 @@ export async function listCard(view, bucket, folder, text, optionsOf) {
   }
   const search = searchBox('Search by prefix', text, typed => {
     text = typed;
-    history.replaceState(null, '', href(view, bucket, folder, text));
+    history.replaceState(null, '', linkTo(folder, text));
     refresh();
   });
   const parts = folder.split('/').slice(0, -1);
-  const path = el('nav.path.grow', { ariaLabel: 'Path' }, el('a', { href: href(view, bucket) }, bucket), parts.map((part, at) => [
+  const path = el('nav.path.grow', { ariaLabel: 'Path' }, el('a', { href: linkTo() }, bucket), parts.map((part, at) => [
     el('span', { ariaHidden: true }, '/'),
-    el('a', { href: href(view, bucket, parts.slice(0, at + 1).join('/') + '/') }, part || '(no name)'),
+    el('a', { href: linkTo(parts.slice(0, at + 1).join('/') + '/') }, part || '(no name)'),
   ]));
   return { element: el('div.card.browser', {}, el('div.top', {}, path, search, iconButton('refresh', 'Refresh', refresh)), holder), refresh };
 }

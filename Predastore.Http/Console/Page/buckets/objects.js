@@ -88,7 +88,7 @@ export async function objectsView(page, bucket, place = '', text = '') {
 }
 
 // The ticked items, and a bar with what can be done to them.
-function selection(actionsOf) {
+export function selection(actionsOf) {
   const items = new Map();
   const bar = el('div.chosen.row');
   let all;

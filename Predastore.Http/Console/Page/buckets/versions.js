@@ -27,7 +27,8 @@ export async function versionsView(page, bucket, folder = '', text = '') {
   const askToRestore = version => confirmDialog(`Restore ${titleOf(version)}?`,
     'A copy of it becomes the current version. The version that is current now is kept if versioning is enabled.',
     { action: 'Restore', isDanger: false, work: () => copyObject(bucket, version), done: ended('The version is restored.') });
-  const askToRemove = version => confirmDialog(`Delete ${titleOf(version)}?`, 'This version is permanently deleted.',
+  const askToRemove = version => confirmDialog(`Delete ${titleOf(version)}?`,
+    'This version is permanently deleted, unless rewind is on and an administrator restores it in time.',
     { work: () => remove(version), done: ended('The version is deleted.') });
 
   function actions(version) {

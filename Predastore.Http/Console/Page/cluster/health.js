@@ -1,5 +1,6 @@
 // Nodes, disks, space and healing.
 import { send } from '../api/client.js';
+import { standbyText } from '../safety/checks.js';
 import { meter } from '../ui/charts.js';
 import { el } from '../ui/dom.js';
 import { count, number, size, sum, time } from '../ui/format.js';
@@ -10,7 +11,7 @@ import { moveCards } from './moves.js';
 const REFRESH_MS = 3000;
 const HEALTH = {
   ok: ['good', 'The cluster is healthy', 'All nodes and disks are online.'],
-  warning: ['warn', 'Something needs attention', 'All data is available.'],
+  warning: ['warn', 'Something needs attention', 'The nodes and disks of this cluster are online.'],
   degraded: ['warn', 'The cluster is degraded', 'A node or disk is offline, or healing is not finished. The cluster can survive another failure.'],
   critical: ['bad', 'The state is critical', 'All requests are served, but one more failure may cause an outage.'],
   down: ['bad', 'The cluster is down', 'Some or all requests fail.'],
@@ -28,9 +29,11 @@ export async function healthView(page) {
   return [heading('Health', { about: `Cluster ${status.cluster}, as node ${status.answeredBy} sees it.`, actions: pause }), content];
 }
 
-function verdict({ health, warnings }) {
+function verdict({ health, warnings, replication }) {
   const [tone, title, about] = HEALTH[health];
+  const standby = standbyText(replication?.site);
   return notice(tone, tone === 'good' ? 'good' : 'bad', el('p', {}, el('strong', {}, title), '. ', about),
+    standby && el('p', {}, el('strong', {}, standby)),
     warnings.length > 0 && el('ul', {}, warnings.map(warning => el('li', {}, warning))));
 }
 

@@ -16,7 +16,7 @@ import { notice, say } from '../ui/messages.js';
 /** @typedef {{ kind: string, bucket: string, key: string, versionId: string, text: string }} Finding */
 /**
  * @typedef {'buckets' | 'paused' | 'lagSeconds' | 'waiting' | 'waitingBytes' | 'failed' | 'sent' | 'sentBytes' | 'kept'
- *   | 'degraded'} Figure
+ *   | 'degraded' | 'disabled'} Figure
  * @typedef {Record<Figure, number> & {
  *   bucket: ?string, remote: string, target: ?string, state: string, completeUntil: ?string, failures: Unsent[],
  *   error: ?Fault, errorSince: ?string, comparing: ?Comparison, compared: ?Comparison }} Outgoing

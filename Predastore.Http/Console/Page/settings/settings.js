@@ -3,6 +3,7 @@ import { admin, session } from '../api/client.js';
 import { refusals, s3Arn } from '../api/rights.js';
 import { askToDeleteBucket, askToEmpty } from '../buckets/deleting.js';
 import { bucketHeading } from '../buckets/frame.js';
+import { rewindCard } from '../rewind/setting.js';
 import { button } from '../ui/controls.js';
 import { el } from '../ui/dom.js';
 import { card, locked } from '../ui/layout.js';
@@ -33,7 +34,7 @@ export async function settingsView(page, bucket) {
   const danger = (title, about, ask, refused) => settingCard({ title, about }, refused, () => el('div.row', {}, button(title, () => ask(bucket), { kind: 'risky' })));
   const parts = await Promise.all([
     bucketHeading('settings', bucket, ''),
-    group('Data', documents(data)),
+    group('Data', [...session.isAdmin ? [rewindCard(bucket)] : [], ...documents(data)]),
     group('Access', [policyCard(bucket, no), ...documents(access)]),
     group('Connections', documents(connections)),
     session.isAdmin && group('Limits', [quotaCard(bucket), rateCard(bucket)]),

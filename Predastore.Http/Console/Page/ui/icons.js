@@ -3,6 +3,7 @@ import { svg } from './dom.js';
 
 const circle = (x, y, r) => `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
 const PATHS = {
+  archive: 'M3 5h18v4H3zM5 9v11h14V9M10 13h4',
   bad: `${circle(12, 12, 9)}M12 7.5v5.5M12 16.5v.01`,
   bars: 'M4 4v16h16M9 16v-5M13.5 16V7M18 16v-3',
   bell: 'M4.5 17h15L18 14v-4a6 6 0 0 0-12 0v4zM10 20.5h4',

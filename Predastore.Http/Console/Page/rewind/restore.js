@@ -1,0 +1,163 @@
+// A restore in three dialogs: the dry run, the progress and the result. Nothing changes before the user has seen the dry run.
+import { admin, retried } from '../api/client.js';
+import { button, field } from '../ui/controls.js';
+import { dialog, formDialog, withProgress } from '../ui/dialogs.js';
+import { el, fill, href } from '../ui/dom.js';
+import { count, moment, number, size } from '../ui/format.js';
+import { facts } from '../ui/layout.js';
+import { fail, notice, problem, say } from '../ui/messages.js';
+
+/** @import { Figure, Outcome, Plan, Restore, RestoreRequest } from '../api/rewind.js' */
+
+const KEYS_PER_RESTORE = 100;
+const SKIPPED_SHOWN = 20;
+const POLL_MS = 500;
+
+/** @type {(outcomes: Outcome[], figure: Figure) => number} */
+const total = (outcomes, figure) => outcomes.reduce((sum, { counts }) => sum + counts[figure], 0);
+
+/**
+ * The requests that restore some objects and folders.
+ * @param {RestoreRequest} common
+ * @param {{ key: string, isFolder?: boolean }[]} items
+ */
+export function requestsFor(common, items) {
+  /** @type {RestoreRequest[]} */
+  const requests = items.filter(item => item.isFolder).map(({ key }) => ({ ...common, prefix: key }));
+  const keys = items.filter(item => !item.isFolder).map(item => item.key);
+  while (keys.length > 0) requests.push({ ...common, keys: keys.splice(0, KEYS_PER_RESTORE) });
+  return requests;
+}
+
+/** @type {(requests: RestoreRequest[], done: () => void) => Promise<void>} */
+export const restore = async (requests, done) => confirm(await dryRun(requests), done);
+
+/**
+ * Asks for options first. The form stays open if the dry run fails, such as for a bucket name that is taken.
+ * @param {string} title
+ * @param {unknown} fields
+ * @param {(values: Record<string, string>) => RestoreRequest} requestOf
+ * @param {() => void} done
+ */
+export function restoreWithOptions(title, fields, requestOf, done) {
+  formDialog(title, fields, {
+    action: 'Preview',
+    work: (/** @type {Record<string, string>} */ values) => dryRun([requestOf(values)]).catch(error => {
+      if (error.name !== 'AbortError') throw error;
+    }),
+    done: (/** @type {Plan[] | undefined} */ plans) => plans && confirm(plans, done),
+  });
+}
+
+/** @type {(requests: RestoreRequest[]) => Promise<Plan[]>} */
+const dryRun = requests => withProgress('Dry run', async (/** @type {Function} */ tell, /** @type {AbortSignal} */ signal) => {
+  const plans = [];
+  for (const request of requests) {
+    // The dry run counts unverified versions. The restore includes them only after the user has agreed.
+    let plan = await admin('rewind/plan', { request: { ...request, allowUnverified: true } }, signal);
+    while (plan.next) {
+      tell(`${count(total([...plans, plan], 'keys'), 'key')} examined`);
+      plan = await admin('rewind/plan', { request: plan.request, after: plan.next }, signal);
+    }
+    plans.push(plan);
+  }
+  return plans;
+});
+
+/** @param {Outcome[]} outcomes */
+function summary(outcomes) {
+  const [{ target, request }] = outcomes;
+  /** @type {(figure: Figure, noun: string, rest: string) => string | false} */
+  const line = (figure, noun, rest) => total(outcomes, figure) > 0 && `${count(total(outcomes, figure), noun)} ${rest}`;
+  const skipped = outcomes.flatMap(({ counts }) => counts.skippedKeys).slice(0, SKIPPED_SHOWN);
+  return facts([
+    ['Bucket', target],
+    ['Prefix', outcomes.length === 1 && request.prefix],
+    [request.deleted ? 'Deleted since' : 'Point in time', moment(request.at)],
+    ['Restored', `${count(total(outcomes, 'restored'), 'object')}, ${size(total(outcomes, 'restoredBytes'))}`],
+    ['Overwritten', line('overwritten', 'object', 'changed since that time')],
+    ['Deleted', line('deleted', 'object', 'created since that time')],
+    ['Versions', line('versions', 'version', 'back with the original ID')],
+    ['Made private', line('madePrivate', 'version', 'that had a public ACL')],
+    ['Skipped', skipped.length > 0 && [
+      line('skipped', 'key', 'changed meanwhile, or refused by the bucket'), skipped.map(key => el('p.hint', {}, key)),
+    ]],
+  ]);
+}
+
+/** @type {(plans: Plan[], done: () => void) => void} */
+function confirm(plans, done) {
+  const [{ bucket, target, undeletesBucket }] = plans;
+  const isClone = target !== bucket && !undeletesBucket;
+  const warnings = [...new Set(plans.flatMap(plan => plan.warnings))].map(warning => notice('warn', 'bad', warning));
+  const changes = total(plans, 'restored') + total(plans, 'versions') + total(plans, 'deleted') + total(plans, 'skipped');
+  if (changes === 0 && !isClone && !undeletesBucket) {
+    dialog('Nothing to restore', [el('p', {}, 'This restore would not change any object.'), warnings]);
+    return;
+  }
+  const unverified = total(plans, 'unverified');
+  formDialog(isClone ? `Clone ${bucket}?` : `Restore into ${target}?`, [
+    el('p.soft', {}, 'This is the result of a dry run. Nothing has changed yet.'),
+    summary(plans),
+    warnings,
+    unverified > 0 && field(`Include ${count(unverified, 'unverified version')}`, 'unverified', {
+      type: 'checkbox', required: true,
+      hint: 'They were deleted before the metadata was restored or rolled back, so their data may be gone.',
+    }),
+  ], {
+    action: isClone ? 'Clone' : 'Restore',
+    isDanger: total(plans, 'overwritten') + total(plans, 'deleted') > 0,
+    done: () => run(plans, unverified > 0).then(done),
+  });
+}
+
+/** @type {(plans: Plan[], allowUnverified: boolean) => Promise<void>} */
+async function run(plans, allowUnverified) {
+  let isStopping = false;
+  const state = el('p', { role: 'status' }, 'Starting…');
+  const bar = el('progress', { ariaLabel: 'Progress', max: total(plans, 'keys') || 1, value: 0 });
+  const progress = dialog('Restoring', [
+    state, bar,
+    el('p.hint', {}, plans.length > 1 ? 'Keep this tab open until it ends.' : 'The restore continues if you close this tab.'),
+    el('div.buttons', {}, button('Stop', () => { isStopping = true; })),
+  ]);
+  /** @type {Restore[]} */
+  const jobs = [];
+  let failure;
+  try {
+    for (const [index, { request }] of plans.entries()) {
+      if (isStopping) throw new Error('The restore was stopped.');
+      jobs.push(await admin('rewind/restore', { ...request, allowUnverified }));
+      for (;;) {
+        bar.value = total(jobs, 'keys');
+        fill(state, `${number(total(jobs, 'restored'))} of ${count(total(plans, 'restored'), 'object')} restored`);
+        if (jobs[index].state !== 'running') break;
+        await new Promise(resolve => setTimeout(resolve, POLL_MS));
+        jobs[index] = await retried(() => admin(isStopping ? 'rewind/cancel' : 'rewind/progress', { id: jobs[index].id }));
+      }
+      if (jobs[index].state !== 'done') throw new Error(`${jobs[index].error}`);
+    }
+  } catch (error) {
+    failure = error;
+  }
+  const isWatched = progress.open;
+  progress.close();
+  if (isWatched || total(jobs, 'skipped') > 0) showResult(jobs, failure);
+  else if (failure) fail(failure);
+  else say(`Restored ${count(total(jobs, 'restored'), 'object')} into ${plans[0].target}.`);
+}
+
+/** @type {(jobs: Restore[], failure: unknown) => void} */
+function showResult(jobs, failure) {
+  const last = jobs.at(-1);
+  const advice = last && last.state !== 'running'
+    ? 'What was restored stays. The rest is still in the rewind history.'
+    : 'The page “Recently deleted” shows whether a restore is running.';
+  const made = dialog(failure ? 'The restore has not finished' : 'The restore is done', [
+    failure && [problem(failure), el('p', {}, advice)],
+    last && summary(jobs),
+    el('div.buttons', {},
+      button('Done', () => made.close()),
+      last && el('a.button.main', { href: href('objects', last.target) }, 'Open the bucket')),
+  ]);
+}

@@ -1,0 +1,75 @@
+// Shows and sets the rewind window of a bucket, and the default.
+import { admin } from '../api/client.js';
+import { readRewindBucket } from '../api/rewind.js';
+import { settingCard } from '../settings/document.js';
+import { button, field } from '../ui/controls.js';
+import { formDialog } from '../ui/dialogs.js';
+import { el } from '../ui/dom.js';
+import { count, moment, size } from '../ui/format.js';
+import { facts } from '../ui/layout.js';
+
+/** @import { RewindBucket, RewindWindow } from '../api/rewind.js' */
+
+/** @type {[number, string][]} */
+const UNITS = [[1, 'second'], [60, 'minute'], [3600, 'hour'], [86_400, 'day']];
+
+/** @param {number} seconds */
+const unitOf = seconds => UNITS.findLast(([length]) => seconds % length === 0) ?? UNITS[0];
+
+/** @param {RewindWindow} window */
+export function windowText({ keepSeconds, locked }) {
+  const [length, noun] = unitOf(keepSeconds);
+  return keepSeconds === 0 ? 'off' : `${count(keepSeconds / length, noun)}${locked ? ', locked' : ''}`;
+}
+
+/** @param {string} name */
+export const rewindCard = name => settingCard(
+  { title: 'Rewind', about: 'Keeps deleted and overwritten objects for a while.' }, '',
+  async (/** @type {() => void} */ done, /** @type {(isOn: boolean) => void} */ mark) => {
+    const { bucket, default: standard } = await readRewindBucket(name);
+    mark(bucket.window.keepSeconds > 0);
+    return [
+      facts([
+        ['Window', `${windowText(bucket.window)}${bucket.inherited ? ' (the default)' : ''}`],
+        ['Pending change', bucket.pending && `${windowText(bucket.pending)}, not before ${moment(bucket.pendingAt)}`],
+        ['Earliest time', moment(bucket.earliest)],
+        ['History', bucket.versions > 0 && `${count(bucket.versions, 'version')}, ${size(bucket.bytes)}`],
+        ['Last evicted for space', moment(bucket.evicted)],
+        ['Suspended', bucket.migrating && 'Nothing is kept until the migration ends.'],
+      ]),
+      el('div.row', {}, button('Edit', () => windowDialog(bucket, standard, done))),
+    ];
+  });
+
+/**
+ * @param {?RewindBucket} bucket Null edits the default.
+ * @param {RewindWindow} standard The default.
+ * @param {() => void} done
+ */
+export function windowDialog(bucket, standard, done) {
+  const { keepSeconds, locked } = bucket?.window ?? standard;
+  const [length] = unitOf(keepSeconds);
+  const own = el('fieldset.stack', { disabled: Boolean(bucket?.inherited) },
+    el('div.pair', {},
+      field('Window', 'amount', { type: 'number', min: 0, required: true, value: keepSeconds / length }),
+      field('Unit', 'unit', { choices: UNITS.map(([seconds, noun]) => [seconds, `${noun}s`]), value: length })),
+    el('p.hint', {}, '0 turns rewind off. A shorter window permanently erases the older history.'),
+    field('Lock the window', 'lock', {
+      type: 'checkbox', checked: locked,
+      hint: 'No key can purge a locked history, and it is never evicted, so full disks refuse writes. '
+        + 'Unlocking or shortening takes effect only after one whole window.',
+    }));
+  formDialog(bucket ? `Rewind window of ${bucket.name}` : 'Default rewind window', [
+    bucket && field('Follow the default', 'inherit', {
+      type: 'checkbox', checked: bucket.inherited, hint: `The default is ${windowText(standard)}.`,
+      onchange: () => { own.disabled = !own.disabled; },
+    }),
+    own,
+  ], {
+    work: (/** @type {Record<string, string>} */ { inherit, amount, unit, lock }) => admin('rewind/set', {
+      ...(bucket ? { bucketId: bucket.id } : { default: true }),
+      ...(inherit ? { inherit: true } : { keepSeconds: Number(amount) * Number(unit), locked: Boolean(lock) }),
+    }),
+    done,
+  });
+}

@@ -1,0 +1,78 @@
+// The deleted objects below a folder that the rewind history still has, newest first.
+import { readChanges, readRewindBucket } from '../api/rewind.js';
+import { listCard } from '../buckets/frame.js';
+import { selection } from '../buckets/objects.js';
+import { button, iconButton } from '../ui/controls.js';
+import { el } from '../ui/dom.js';
+import { number, size, time } from '../ui/format.js';
+import { empty, named } from '../ui/layout.js';
+import { askToRestoreBucket, RESTORE_BUCKET_FIRST, rewindHeading, whyNoHistory } from './frame.js';
+import { requestsFor, restore } from './restore.js';
+
+/** @import { Change } from '../api/rewind.js' */
+
+const SELECTED_MAX = 2000;
+
+/** @param {Change} change */
+const whoDeleted = ({ cause, principal, address }) => el('span.cut', { title: `${principal} ${address}` },
+  cause === 'expired' ? 'a lifecycle rule' : principal.split(/[:/]/).pop(), cause === 'renamed' && ' (renamed)');
+
+/**
+ * @param {{ signal: AbortSignal, reload: () => void }} page
+ * @param {string} name
+ */
+export async function undeleteView(page, name, folder = '', text = '', id = '') {
+  const { bucket } = await readRewindBucket(name, id);
+  const common = { bucketId: bucket.id, deleted: true };
+  const refused = bucket.deleted && RESTORE_BUCKET_FIRST;
+  /** @type {(prefix: string, after: ?string) => Promise<{ items: Change[], next: ?string }>} */
+  async function load(prefix, after) {
+    const { changes, next } = await readChanges({ ...common, prefix, after, limit: 1000 }, page.signal);
+    return { items: changes, next };
+  }
+  /** @param {string} prefix */
+  async function loadAll(prefix) {
+    let part = await load(prefix, null);
+    const { items } = part;
+    while (part.next) {
+      part = await load(prefix, part.next);
+      if (items.push(...part.items) > SELECTED_MAX) {
+        throw new Error(`More than ${number(SELECTED_MAX)} objects are deleted. Use “Restore all”, or search by prefix first.`);
+      }
+    }
+    return items;
+  }
+  /** @param {Change} change */
+  const nameOf = ({ key }) => key.slice(folder.length) || key;
+  /** @param {Change[]} items */
+  const restoreItems = items => restore(requestsFor(common, items), page.reload);
+  const chosen = selection((/** @type {Change[]} */ items) =>
+    button('Restore', () => restoreItems(items), { picture: 'restore', refused }));
+  /** @type {(prefix: string) => [string, (item: Change) => unknown, string, unknown?][]} */
+  const columnsOf = prefix => [
+    ['Choose', item => chosen.box(item, nameOf(item)), 'choose', chosen.boxOfAll(() => loadAll(prefix))],
+    ['Name', item => named('file', [nameOf(item), el('span.brief', {}, time(item.time))]), 'name'],
+    ['Size', item => size(item.size), 'number'],
+    ['Deleted', item => time(item.time), 'when.extra'],
+    ['By', whoDeleted, 'by.extra'],
+    ['Actions', item => iconButton('restore', `Restore ${nameOf(item)}`, () => restoreItems([item]), { refused }),
+      'actions.extra'],
+  ];
+  let shownPrefix = '';
+  const { element } = await listCard('undelete', bucket.name, folder, text, (/** @type {string} */ prefix) => {
+    shownPrefix = prefix;
+    chosen.clear();
+    return {
+      label: 'Deleted objects', noun: 'deleted object', columns: columnsOf(prefix),
+      load: (/** @type {string} */ after) => load(prefix, after),
+      ifEmpty: whyNoHistory(bucket) ?? empty('trash', `No deleted objects${prefix && ' with this prefix'}`,
+        'To undo an overwrite, pick an earlier time under “Rewind”.'),
+    };
+  }, bucket.id);
+  element.append(chosen.bar);
+  const main = { kind: 'main', picture: 'restore' };
+  const action = bucket.deleted
+    ? button('Restore bucket', () => askToRestoreBucket(bucket, page.reload), main)
+    : button('Restore all', () => restore([{ ...common, prefix: shownPrefix || undefined }], page.reload), main);
+  return [await rewindHeading('undelete', bucket, folder, action), element];
+}

@@ -1,0 +1,61 @@
+using System.Text.RegularExpressions;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Server;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.WebConsole;
+
+/// <summary>Chromium uses the console of <c>s3d server</c> to get data back, and to see whether it is safe.</summary>
+public sealed partial class RewindTourSpecs(ITestOutputHelper output) : IDisposable
+{
+    private readonly OneServer _server = new();
+
+    public void Dispose() => _server.Dispose();
+
+    [SkippableFact]
+    public async Task Console_should_undo_deletions_on_a_server_that_nobody_prepared()
+    {
+        Tour.RequireBrowser();
+        Skip.IfNot(Tour.IsOnPath("aws"), "The AWS CLI is not on the PATH.");
+        await _server.StartAsync(_server["data"]);
+
+        await PlayAsync("tour-rewind.mjs");
+    }
+
+    [SkippableFact]
+    public async Task Console_should_tell_the_truth_about_backups_and_a_lost_primary()
+    {
+        Tour.RequireBrowser();
+        using var primary = new OneServer();
+        await File.WriteAllTextAsync(_server["more.toml"], "[backup]\nrepository = 'backups'\nevery = '31d'\n");
+        await Task.WhenAll(
+            primary.StartAsync(primary["data"]), _server.StartAsync(_server["data"], "--config", _server["more.toml"]));
+        Match key = ReplicationKey().Match(await _server.TypeAsync("admin remote accept --name main --site"));
+        await File.WriteAllTextAsync(primary["secret"], key.Groups[2].Value);
+        await primary.TypeAsync($"admin remote set --name dr --address {_server.Url} --plain-http "
+            + $"--key-id {key.Groups[1].Value} --secret-file {primary["secret"]}");
+        await primary.TypeAsync($"admin site join --remote dr --address {primary.Url} --plain-http");
+        _server.Variables["PRIMARY_PID"] = $"{primary.Process.Pid}";
+
+        await PlayAsync("tour-safety.mjs");
+    }
+
+    [GeneratedRegex(@"(LINK-[\w-]+).*?Secret:\s+(\S+)", RegexOptions.Singleline)]
+    private static partial Regex ReplicationKey();
+
+    private Task PlayAsync(string script) => Tour.PlayAsync(script, TimeSpan.FromMinutes(9), output, new(_server.Variables)
+    {
+        ["CONSOLE_URL"] = $"http://{_server.Host}:9001/",
+        ["S3_ENDPOINT"] = _server.Url,
+        ["SERVER_FOLDER"] = _server[""],
+        ["S3D_COMMAND"] = S3dProcess.ShellCommand,
+        ["AWS_ACCESS_KEY_ID"] = OneServer.User,
+        ["AWS_SECRET_ACCESS_KEY"] = OneServer.Password,
+        ["AWS_DEFAULT_REGION"] = "us-east-1",
+        ["AWS_EC2_METADATA_DISABLED"] = "true",
+        ["no_proxy"] = _server.Host,
+
+        // The time picker shows local time, and sends UTC.
+        ["TZ"] = "Asia/Kolkata",
+    });
+}

@@ -1,0 +1,188 @@
+// A new user of "s3d server" deletes and overwrites data, and gets it back in the console.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import {
+  answer, click, dialog, download, enter, file, follow, look, page, role, run, s3, scratch, see, signIn, visit,
+} from './browser.mjs';
+
+const MARKUP = '<img src=x>.txt';
+const exec = promisify(execFile);
+const aws = (...words) => exec('aws', ['--endpoint-url', process.env.S3_ENDPOINT, 's3', ...words]);
+const admin = (action, request) => s3('POST', `/_/admin/${action}`, { body: JSON.stringify(request) });
+
+// Waits for the start of a second, and returns it as the picker takes it.
+async function nextSecond() {
+  const ms = (Math.floor(Date.now() / 1000) + 1) * 1000;
+  await page.waitForFunction(end => Date.now() > end, ms);
+  return new Date(ms).toLocaleString('sv').replace(' ', 'T').replace(/:00$/, '');
+}
+
+// The page is drawn again after a restore, which would discard a selection or a typed time.
+async function confirm(action) {
+  await see('Nothing has changed yet', dialog);
+  const old = await page.locator('h1').elementHandle();
+  await click(action, dialog);
+  await see('The restore is done', dialog);
+  await old.waitForElementState('hidden');
+}
+
+async function pick(time) {
+  await enter({ 'Point in time': time }, page);
+  await click('Show');
+}
+
+await run({
+  async 'get everything back after aws s3 rb --force'() {
+    for (let n = 0; n < 101; n++) file(`photos/notes/${n}.txt`, `note ${n}`);
+    file('photos/2026/cat.jpg', randomBytes(9 << 20));
+    file(`photos/${MARKUP}`, 'markup');
+    await signIn();
+    await s3('PUT', '/photos');
+    await aws('sync', join(scratch, 'photos'), 's3://photos');
+    await aws('rb', '--force', 's3://photos');
+    await visit('buckets');
+    await see('1 deleted bucket can still be restored');
+    await look('rewind-no-buckets');
+    await follow('Show deleted buckets');
+    await role('button', 'Restore photos').waitFor();
+    await look('rewind-deleted');
+    await click('Restore photos');
+    await click('Preview', dialog);
+    await see('103 objects, 9 MiB', dialog);
+    assert.equal(await s3('GET', '/photos'), 'NoSuchBucket');
+    await look('rewind-dry-run');
+    await confirm('Restore');
+    await look('rewind-done');
+    await follow('Open the bucket');
+    await role('link', 'notes/').waitFor();
+    await aws('sync', 's3://photos', join(scratch, 'back'));
+    await exec('diff', ['-r', join(scratch, 'photos'), join(scratch, 'back')]);
+  },
+
+  async 'restore more chosen objects than one request takes, and then the rest'() {
+    await visit('objects/photos');
+    await role('checkbox', 'Choose notes/').check();
+    await click('Delete');
+    await answer('Delete');
+    await see('Deleted 101 objects');
+    await s3('DELETE', `/photos/${encodeURIComponent(MARKUP)}`);
+    await follow('Deleted objects');
+    await see('102 deleted objects');
+    await see(MARKUP);
+    await role('checkbox', 'Select all').check();
+    await see('102 chosen');
+    await role('checkbox', `Choose ${MARKUP}`).uncheck();
+    await look('rewind-deleted-objects');
+    await click('Restore');
+    await confirm('Restore');
+    await see('101 objects', dialog);
+    await answer('Done');
+    await see(/^1 deleted object$/);
+    await admin('quota/set', { bucket: 'photos', objects: 102 });
+    await click('Restore all');
+    await see(/quota/i, page.getByRole('alert'));
+    await admin('quota/set', { bucket: 'photos' });
+    await click('Restore all');
+    await confirm('Restore');
+    await answer('Done');
+    await see('No deleted objects');
+  },
+
+  async 'pick a time, download, clone, and restore only the open folder'() {
+    const before = await nextSecond();
+    await s3('PUT', '/photos/notes/0.txt', { body: 'overwritten' });
+    await s3('PUT', '/photos/notes/new.txt', { body: 'new' });
+    await s3('PUT', '/photos/outside.txt', { body: 'stays' });
+    await visit('rewind/photos');
+    await pick('2020-01-01T00:00');
+    await see(/window/, page.getByRole('alert'));
+    await look('rewind-outside');
+    await pick(before);
+    await follow('notes/');
+    await see('101 items');
+    await look('rewind-browse');
+    assert.equal(readFileSync(await download('Download 0.txt'), 'utf8'), 'note 0');
+    await click('Clone');
+    await enter({ 'Name of the new bucket': 'copy' });
+    await click('Preview', dialog);
+    await confirm('Clone');
+    await answer('Done');
+    assert.equal(await s3('GET', '/copy/notes/0.txt'), 'note 0');
+    await click('Restore folder');
+    await enter({ 'Also delete the objects created since': true });
+    await click('Preview', dialog);
+    await see('1 object created since that time', dialog);
+    await look('rewind-exact');
+    await confirm('Restore');
+    await answer('Done');
+    const keys = ['notes/0.txt', 'notes/new.txt', 'outside.txt'];
+    assert.deepEqual(await Promise.all(keys.map(key => s3('GET', `/photos/${key}`))), ['note 0', 'NoSuchKey', 'stays']);
+  },
+
+  async 'browse a deleted bucket whose name is taken, and restore it under another'() {
+    await s3('PUT', '/docs');
+    await s3('PUT', '/docs/plan.txt', { body: 'the plan' });
+    await nextSecond();
+    await s3('DELETE', '/docs/plan.txt');
+    await s3('DELETE', '/docs');
+    await s3('PUT', '/docs');
+    await visit('deleted');
+    await follow('docs', role('region', 'Deleted buckets'));
+    await follow('Rewind');
+    assert.equal(readFileSync(await download('Download plan.txt'), 'utf8'), 'the plan');
+    await click('Restore bucket');
+    await click('Preview', dialog);
+    await see(/docs/, dialog.getByRole('alert'));
+    await look('rewind-name-taken');
+    await enter({ Name: 'old-docs' });
+    await click('Preview', dialog);
+    await confirm('Restore');
+    assert.equal(await s3('GET', '/old-docs/plan.txt'), 'the plan');
+  },
+
+  async 'split the usage'() {
+    const body = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>';
+    await s3('PUT', '/docs/a', { body: 'x'.repeat(700) });
+    await s3('PUT', '/docs/a', { body: 'x'.repeat(50) });
+    await s3('PUT', '/docs', { query: { versioning: '' }, body });
+    await s3('PUT', '/docs/a', { body: 'xxx' });
+    await visit('usage');
+    await page.getByRole('row', { name: 'docs 2 53 B 3 B 50 B 700 B' }).waitFor();
+    await look('usage-split');
+  },
+
+  async 'change a window, and see it on the safety page and in the audit log'() {
+    await visit('safety');
+    await see('Every bucket keeps deleted and overwritten objects for 1 day.');
+    await see('The failure of one disk loses data.');
+    await see('No backups are scheduled.');
+    await look('safety');
+    await visit('backups');
+    await see('Set up backups');
+    await look('backups-off');
+    await visit('settings/docs');
+    const setting = role('region', 'Rewind');
+    await click('Edit', setting);
+    await role('checkbox', 'Follow the default').uncheck();
+    await look('rewind-setting');
+    await answer('Save', { Window: '36', Unit: ['hours'], 'Lock the window': true });
+    await see('36 hours, locked', setting);
+    await click('Edit', setting);
+    await answer('Save', { 'Follow the default': true });
+    await see('1 day, not before', setting);
+    await visit('deleted');
+    await look('rewind-restores');
+    await click('Set the default window');
+    await answer('Save', { Window: '0' });
+    await see('The default window is off.');
+    await visit('safety');
+    await see('unlocked or shortened for docs. Rewind is off for copy, old-docs, photos.');
+    await visit('audit');
+    await see(/rewind/i, role('table', 'Entries'));
+    await look('audit');
+  },
+});
