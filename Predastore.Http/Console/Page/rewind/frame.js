@@ -1,4 +1,5 @@
 // What the rewind pages of one bucket have in common. The bucket may be deleted.
+import { readRewindBucket } from '../api/rewind.js';
 import { bucketHeading } from '../buckets/frame.js';
 import { field } from '../ui/controls.js';
 import { el, href } from '../ui/dom.js';
@@ -37,5 +38,11 @@ export function askToRestoreBucket({ name, id }, done, at) {
     el('p', {}, at ? 'The bucket comes back with the objects that it had at the chosen time.'
       : 'The bucket comes back with every object that was deleted within its rewind window.'),
     field('Name', 'to', { required: true, value: name, hint: 'Choose another name if this one has been taken since.' }),
-  ], ({ to }) => ({ bucketId: id, at, deleted: !at, to: to === name ? undefined : to }), done);
+  ], async ({ to }) => {
+    // The server refuses this too, but its advice is for the CLI.
+    if (to === name && !(await readRewindBucket(name)).bucket.deleted) {
+      throw new Error(`A bucket named ${name} exists. Choose another name.`);
+    }
+    return { bucketId: id, at, deleted: !at, to: to === name ? undefined : to };
+  }, done);
 }

@@ -36,13 +36,13 @@ export const restore = async (requests, done) => confirm(await dryRun(requests),
  * Asks for options first. The form stays open if the dry run fails, such as for a bucket name that is taken.
  * @param {string} title
  * @param {unknown} fields
- * @param {(values: Record<string, string>) => RestoreRequest} requestOf
+ * @param {(values: Record<string, string>) => RestoreRequest | Promise<RestoreRequest>} requestOf
  * @param {() => void} done
  */
 export function restoreWithOptions(title, fields, requestOf, done) {
   formDialog(title, fields, {
     action: 'Preview',
-    work: (/** @type {Record<string, string>} */ values) => dryRun([requestOf(values)]).catch(error => {
+    work: async (/** @type {Record<string, string>} */ values) => dryRun([await requestOf(values)]).catch(error => {
       if (error.name !== 'AbortError') throw error;
     }),
     done: (/** @type {Plan[] | undefined} */ plans) => plans && confirm(plans, done),
