@@ -26,14 +26,14 @@ internal static class AuditLines
         if (request.Request?.Deletions is not { Count: > 0 } deletions)
             return [line];
 
-        // A request that failed after some deletions also gets a line of its own.
+        // A request that failed after some deletions, or that renamed an object, also gets a line of its own.
         int done = request.Error is null ? line.Status : StatusCodes.Status204NoContent;
         AccessLine[] each = [.. deletions.Select(one => line with
         {
             Kind = one.Error?.Status == StatusCodes.Status403Forbidden ? Denial : Deletion,
             Key = one.Key, VersionId = one.VersionId, Status = one.Error?.Status ?? done, Error = one.Error?.Code,
         })];
-        return request.Error is null ? each : [.. each, line];
+        return request is { Error: null, Operation: not "RenameObject" } ? each : [.. each, line];
     }
 
     /// <summary>True if the request waits until its lines are on the disk. Uploads and denials are too many for that.</summary>

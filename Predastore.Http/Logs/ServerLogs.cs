@@ -25,7 +25,7 @@ internal sealed class ServerLogs(BucketLogs logs, Identities accounts)
     /// <summary>Where the log of the request's bucket goes; null if it has none.</summary>
     public LogSource? SourceOf(RequestRecord request)
     {
-        if (request.Name.Bucket is not { Length: > 0 } name)
+        if (request.Name.Bucket is not { Length: > 0 } name || request.Request?.Row is { Dropped: true })
             return null;
         if (request.Request is not { Row: { } row } known)
             return request.Error != S3Error.NoSuchBucket && _sources.TryGet(name, out LogSource? last) ? last : null;

@@ -46,7 +46,7 @@ internal static class BucketLifecycle
     public static void WriteExpiry(S3Request request, BucketRow bucket, VersionRow version)
     {
         // Expiration is only for the current version. AWS says nothing of it where a request names a version.
-        if (request.Target.Has("versionId"))
+        if (request.Target.Has("versionId") || request.Alias is not null)
             return;
         if (request.Gate.Rules.Of(bucket).Lifecycle is { } rules && LifecycleOf.ExpiryOf(rules, version) is { } expiry)
             request.Response.Headers["x-amz-expiration"] = $"expiry-date=\"{HttpDate.Format(expiry.AtMs)}\", rule-id=\"{Uri.EscapeDataString(expiry.Rule)}\"";

@@ -50,7 +50,7 @@ internal static class CopyObject
             throw S3Error.InvalidRequest.Because("The specified copy source is larger than the maximum allowable size for a copy source: 5368709120");
         if (from.BucketId == bucket.Id && from.Key == request.Key && !replace && algorithm is null && request.Header("x-amz-storage-class") is null
             && request.Header("x-amz-website-redirect-location") is null && !ChangesEncryption(request, bucket, from)
-            && source.Version.IsLatest)
+            && source.Version.IsLatest && request.SourceAlias is null)
         {
             throw S3Error.InvalidRequest.Because(
                 "This copy request is illegal because it is trying to copy an object to itself without changing the object's metadata, storage class, website redirect location or encryption attributes.");

@@ -149,7 +149,8 @@ internal static class ObjectHeaders
     /// <summary>The version id, where the bucket has ever had versions.</summary>
     public static void WriteVersionId(S3Request request, BucketRow bucket, VersionRow version)
     {
-        if (bucket.Versioning != Versioning.Off)
+        // Some clients send the id back with their next read, and a bucket alias takes none.
+        if (bucket.Versioning != Versioning.Off && request.Alias is null)
             request.Response.Headers["x-amz-version-id"] = VersionId.Format(version);
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
+using Predastore.Http.Requests.Aliases;
 using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
@@ -32,6 +33,7 @@ internal static class OperationTable
             [S3Operation.PutObject] = PutObject.RunAsync,
             [S3Operation.PostObject] = PostObject.RunAsync,
             [S3Operation.CopyObject] = CopyObject.RunAsync,
+            [S3Operation.RenameObject] = RenameObject.RunAsync,
             [S3Operation.DeleteObject] = DeleteObject.RunAsync,
             [S3Operation.GetObjectAttributes] = GetObjectAttributes.RunAsync,
             [S3Operation.GetObjectTagging] = ObjectTagging.GetAsync,
@@ -63,6 +65,7 @@ internal static class OperationTable
     /// <exception cref="S3Exception">Also where the action is recognised and not implemented: never another document.</exception>
     public static async Task RunAsync(S3Request request)
     {
+        await AliasRouting.ApplyAsync(request);
         await LeadingSlashes.ApplyAsync(request);
         await Access.RequireExpectedOwnerAsync(request);
         if (request.Key.Length > 0)

@@ -32,7 +32,7 @@ internal static class IdleConditions
             return service.AsSpan().ContainsAny('.', ':', '/') ? null : Unknown;
         if (!S3ConditionKeys.CanHaveValue(key, action: null))
             return Unknown;
-        return service == "aws" || statement.Actions.Not || S3Actions.All.Any(HasIt)
+        return service == "aws" || statement.Actions.Not || S3Actions.All.Concat(RewindAction.Forms).Any(HasIt)
             ? null
             : "no request for these actions has it";
 

@@ -14,7 +14,7 @@ public enum RightOn
     /// <summary>The object of the request; of DeleteObjects each key by itself.</summary>
     Object,
 
-    /// <summary>The object that is copied.</summary>
+    /// <summary>The object that is copied or renamed.</summary>
     Source,
 }
 
@@ -98,6 +98,12 @@ public static class OperationActions
         ["PutObject"] = Put,
         ["PostObject"] = Put,
         ["CopyObject"] = [Source, new("s3:GetObjectTagging", RightOn.Source, RightWhen.Tags, "s3:GetObjectVersionTagging"), .. Put],
+        ["RenameObject"] =
+        [
+            new("s3:GetObject", RightOn.Source), new("s3:DeleteObject", RightOn.Source),
+            new("s3:GetObjectTagging", RightOn.Source, RightWhen.Tags),
+            Object("PutObject"), Object("PutObjectTagging", when: RightWhen.Tags),
+        ],
         ["DeleteObject"] = Delete,
         ["DeleteObjects"] = Delete,
         ["CreateMultipartUpload"] = Put,

@@ -112,7 +112,8 @@ public sealed class Policy
         {
             reach = Reach.None;
             failed = null;
-            if (!Source.Actions.Matches(request.ActionInLowerCase, request))
+            if (!Source.Actions.Matches(request.ActionInLowerCase, request)
+                || (RewindAction.IsRead(request.Action) && !RewindAction.IsDecidedBy(Source)))
                 return StatementOutcome.OtherAction;
             bool oneIsEnough = request.IsPrefix && Source.Effect == PolicyEffect.Deny;
             if (Source.Resources is { } resources && !(request.IsPrefix

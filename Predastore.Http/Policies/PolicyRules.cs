@@ -67,6 +67,12 @@ public static class PolicyRules
             bool isObject = Array.Exists(resources.Items, item => item.Pattern.Has('/') || item.Pattern.HasWildcards || item.Pattern.HasVariables);
             foreach (PatternAt item in statement.Actions.Items)
             {
+                if (RewindAction.IsOfService(item.Text) && !item.Pattern.Matches(RewindAction.Forms[0].InLowerCase, null))
+                {
+                    remarks.Add(new PolicyRemark(document.Text.PlaceOf(item.Offset),
+                        $"{item.Text} has no effect in {statement}: the only rewind action is {RewindAction.Read}"));
+                }
+
                 if (!item.Text.StartsWith("s3:", StringComparison.OrdinalIgnoreCase))
                     continue;
                 S3ResourceType[] types = [.. (all ?? S3Actions.All)
@@ -152,6 +158,12 @@ public static class PolicyRules
         PolicyDocument document, PatternAt item, PolicyStatement statement, S3ResourceType[] types, IReadOnlyList<S3Action> all)
     {
         string name = item.Text;
+        if (RewindAction.IsOfService(name))
+        {
+            all = statement.Actions.Not || RewindAction.IsDecidedBy(statement) ? RewindAction.Forms : throw document.Text.Error(
+                item.Offset, $"A bucket policy can only deny {RewindAction.Read}; allow it in a policy of a user, group or role");
+        }
+
         List<S3Action> known = [.. all
             .Where(action => action.Resource != S3ResourceType.Service && item.Pattern.Matches(action.InLowerCase, null))];
         if (known.Count == 0)

@@ -34,6 +34,7 @@ public enum S3Operation
     HeadObject,
     PutObject,
     CopyObject,
+    RenameObject,
     DeleteObject,
     GetObjectAttributes,
     GetObjectTagging,

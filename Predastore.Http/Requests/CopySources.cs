@@ -65,7 +65,7 @@ internal static class CopySources
         bool isNamed = Of(request).VersionId.Length > 0;
         string versionId = isNamed ? VersionId.Format(source.Version) : "";
         Access.Require(
-            request, new Subject(source.Bucket, source.Version.Key, source.Version, versionId),
+            request, new Subject(source.Bucket, source.Version.Key, source.Version, versionId) { Alias = request.SourceAlias },
             isNamed ? "s3:GetObjectVersionTagging" : "s3:GetObjectTagging");
     }
 
@@ -73,7 +73,20 @@ internal static class CopySources
     public static (string Bucket, string Key, string VersionId) Of(S3Request request)
     {
         (string bucket, string key, string id) = Parse(HeaderText.FromWire(request.Header(Routes.CopySource) ?? throw Wrong()));
-        return (bucket, request.CopySourceKey ?? key, id);
+        return (request.SourceAlias?.Bucket?.Name ?? bucket, request.CopySourceKey ?? key, id);
+    }
+
+    /// <summary>As <see cref="Of"/>; null for an invalid header, which the copy refuses after its permission check.</summary>
+    public static (string Bucket, string Key, string VersionId)? Find(S3Request request)
+    {
+        try
+        {
+            return Of(request);
+        }
+        catch (S3Exception)
+        {
+            return null;
+        }
     }
 
     private static void Require(S3Request request, QueryResult found, string key, string versionId)
@@ -85,7 +98,7 @@ internal static class CopySources
                 "The source of a copy request may not specifically refer to a delete marker by version id.");
         StoreResults.Require(found.Code, found.Message);
         Access.Require(
-            request, new Subject(found.Bucket, key, found.Version, versionId),
+            request, new Subject(found.Bucket, key, found.Version, versionId) { Alias = request.SourceAlias },
             versionId.Length > 0 ? "s3:GetObjectVersion" : "s3:GetObject");
         Access.RequireExpectedSourceOwner(request, found.Bucket);
         var conditions = new ReadConditions(

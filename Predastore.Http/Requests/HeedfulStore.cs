@@ -21,6 +21,8 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
     /// <inheritdoc/>
     public async Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
     {
+        if (request.Alias is { } alias)
+            return await alias.QueryAsync(query);
         QueryResult result = await (_moving?.QueryAsync(query, this, cancel) ?? store.QueryAsync(query, cancel));
         await request.HeedAsync(result);
         return result;
@@ -29,6 +31,9 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
     /// <inheritdoc/>
     public async Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel)
     {
+        // A copy opens only its source.
+        if ((request.Alias ?? request.SourceAlias) is { } alias)
+            return await alias.OpenAsync(query);
         IObjectReader reader = await OpenOrFetchAsync(query, cancel);
         try
         {

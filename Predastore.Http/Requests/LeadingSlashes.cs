@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Protocol;
 using Predastore.Http.Routing;
 
 namespace Predastore.Http.Requests;
@@ -31,27 +30,16 @@ internal static class LeadingSlashes
             RequestRecord.Of(request.Http)?.Name = request.Name;
         }
 
-        if (request.Route.Header == Routes.CopySource && SourceOf(request) is ({ } bucket, ['/', ..] key))
-            request.CopySourceKey = await KeyInAsync(request, bucket, key);
+        if (request.Route.Header == Routes.CopySource && CopySources.Find(request) is ({ } bucket, ['/', ..] key, _))
+            request.CopySourceKey = request.SourceAlias?.Bucket?.KeyOf(key) ?? await KeyInAsync(request, bucket, key);
     }
 
-    private static async Task<string> KeyInAsync(S3Request request, string bucket, string key)
+    /// <summary>The key that a key with a leading slash means in a bucket.</summary>
+    public static async Task<string> KeyInAsync(S3Request request, string bucket, string key)
     {
+        if (request.Alias is { } alias)
+            return (await alias.FindBucketAsync()).KeyOf(key);
         var query = new Query { GetBucket = new GetBucket { Name = bucket } };
         return (await request.Gate.Store.QueryAsync(query, request.Cancel)).Bucket?.KeyOf(key) ?? key;
-    }
-
-    private static (string? Bucket, string? Key) SourceOf(S3Request request)
-    {
-        try
-        {
-            (string bucket, string key, _) = CopySources.Of(request);
-            return (bucket, key);
-        }
-        catch (S3Exception)
-        {
-            // The copy refuses the header itself, after it has checked the permissions.
-            return default;
-        }
     }
 }

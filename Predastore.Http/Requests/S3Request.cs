@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests.Aliases;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Settings;
 
@@ -57,8 +58,14 @@ public sealed class S3Request
     /// <summary>What became of each key, where many were to be deleted.</summary>
     internal IReadOnlyList<Deletion> Deletions { get; set; } = [];
 
-    /// <summary>Takes the place of the key in the copy source header; null for none.</summary>
+    /// <summary>Takes the place of the key in the copy source header, or is the source of a rename.</summary>
     internal string? CopySourceKey { get; set; }
+
+    /// <summary>The bucket alias that the request reads; null for a real bucket.</summary>
+    internal BucketAlias? Alias { get; set; }
+
+    /// <summary>The bucket alias in the copy source; null for none.</summary>
+    internal BucketAlias? SourceAlias { get; set; }
 
     public string Bucket => Name.Bucket;
 
@@ -109,11 +116,14 @@ public sealed class S3Request
     {
         BucketRow bucket = await FindBucketAsync(Bucket);
         await Access.RequireAsync(this, bucket);
+        if (Alias is not null)
+            await Alias.RequireWindowAsync();
         return bucket;
     }
 
     /// <summary>A bucket, whoever may use it.</summary>
-    public async Task<BucketRow> FindBucketAsync(string name) => (await AskForBucketAsync(name)).Bucket;
+    public async Task<BucketRow> FindBucketAsync(string name)
+        => Alias is not null && name == Bucket ? await Alias.FindBucketAsync() : (await AskForBucketAsync(name)).Bucket;
 
     /// <summary>Begins an attempt on a row that may be outdated. Its denials stay out of the log.</summary>
     internal void BeginTrial() => _isTrial = true;
@@ -136,7 +146,7 @@ public sealed class S3Request
     /// <exception cref="S3Exception">InvalidAccessKeyId: his key was revoked. SlowDown: he is over a limit.</exception>
     public async ValueTask HeedAsync(QueryResult answer)
     {
-        BucketRow? bucket = answer.Bucket?.Name == Bucket ? answer.Bucket : null;
+        BucketRow? bucket = IsOwnBucket(answer.Bucket) ? answer.Bucket : null;
         if (bucket is not null && Route.Operation != S3Operation.Preflight)
             CorsHeaders.Write(Http, Gate.CorsOf(bucket));
         if (answer.IdentityIndex > 0)
@@ -164,7 +174,7 @@ public sealed class S3Request
     /// <exception cref="S3Exception">SlowDown.</exception>
     internal void CountFor(BucketRow bucket)
     {
-        if (bucket.Name == Bucket)
+        if (IsOwnBucket(bucket) && !bucket.Dropped)
             Gate.Rates.Require(Http, bucket, Gate.Rules.Of(bucket).Limits);
     }
 
@@ -229,4 +239,7 @@ public sealed class S3Request
             Response.ContentLength = 0;
         return Task.CompletedTask;
     }
+
+    // The source of a copy may be a deleted bucket with the name of the destination.
+    private bool IsOwnBucket(BucketRow? row) => Alias is not null || (row is { Dropped: false } && row.Name == Bucket);
 }

@@ -7,6 +7,7 @@ namespace Predastore.Http.Requests;
 internal static class StoreResults
 {
     private static readonly S3Error ReadOnly = new("ServiceUnavailable", 503, "This site is read-only. Write to the primary site.");
+    private static readonly S3Error OutsideWindow = new("OutsideRewindWindow", 400, "The time is outside the rewind window.");
     private static readonly S3Error Locked =
         S3Error.AccessDenied with { Message = "Access Denied because object protected by object lock." };
 
@@ -46,6 +47,8 @@ internal static class StoreResults
             ResultCode.ResultBadDigest => S3Error.BadDigest,
             ResultCode.ResultMethodNotAllowed => S3Error.MethodNotAllowed,
             ResultCode.ResultConflict => S3Error.ConditionalRequestConflict,
+            ResultCode.ResultOutsideWindow => OutsideWindow,
+            ResultCode.ResultUnmarked => S3Error.SlowDown,
 
             // The source of a copy moved meanwhile, or the ring changed: nothing of the request is wrong, and no SDK repeats a 409.
             ResultCode.ResultRewritten or ResultCode.ResultStalePlacement => S3Error.SlowDown,

@@ -44,7 +44,7 @@ internal static class RequestHeaders
 
         new("x-amz-write-offset-bytes", Everywhere, "Objects cannot be appended to. Upload the whole object."),
         new("Content-Range", On(PutObject), "A part of an object cannot be replaced. Upload the whole object.", IsWhole),
-        new("x-amz-rename-source", Everywhere, "Objects cannot be renamed. Copy the object, and delete the original."),
+        new("x-amz-rename-source", Except(RenameObject), "Only RenameObject accepts it: PUT with ?renameObject."),
         new("x-amz-if-match-size", Except(DeleteObject), NoCondition),
         new("x-amz-if-match-last-modified-time", Except(DeleteObject), NoCondition),
         new("x-amz-if-match-initiated-time", Except(AbortMultipartUpload), NoCondition),
@@ -81,7 +81,8 @@ internal static class RequestHeaders
         && !IsFalse(value)
         && (IsTrue(value) ? true : throw S3Error.InvalidArgument.With("ArgumentName", name, $"{name} must be true or false."));
 
-    private static S3Exception Refusal(string name, string advice) => S3Error.NotImplemented.With(
+    /// <summary>The error for a header that the operation would ignore.</summary>
+    public static S3Exception Refusal(string name, string advice) => S3Error.NotImplemented.With(
         "Header", SafeText.Line(name),
         $"The header {SafeText.Line(name)} is not implemented for this request, so nothing was done. {advice}");
 

@@ -40,7 +40,7 @@ public static class Routes
 
     private static readonly S3Error NoTiering = S3Error.NotImplemented with { Message = StorageClasses.NoTiering };
 
-    private static readonly string[] ObjectSubresources = ["annotation", "encryption", "renameObject", "restore", "select", "torrent"];
+    private static readonly string[] ObjectSubresources = ["annotation", "encryption", "restore", "select", "torrent"];
 
     /// <summary>All routes.</summary>
     public static readonly IReadOnlyList<Route> All = Build();
@@ -166,6 +166,7 @@ public static class Routes
         Object("PUT", "", S3Operation.CopyObject, CopySource);
         all.Add(new Route(RouteScope.Object, "PUT", "", S3Operation.ObjectSubresource, Append, S3Error.NotImplemented));
         Object("DELETE", "", S3Operation.DeleteObject);
+        Object("PUT", "renameObject", S3Operation.RenameObject);
         Object("GET", "attributes", S3Operation.GetObjectAttributes);
         Object("GET", "tagging", S3Operation.GetObjectTagging);
         Object("PUT", "tagging", S3Operation.PutObjectTagging);

@@ -2,6 +2,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests.Aliases;
 using Predastore.Http.Routing;
 
 namespace Predastore.Http.Requests.Rights;
@@ -117,7 +118,7 @@ internal static class Access
     /// <param name="isSource">True for the source of a copy.</param>
     public static void RequireToMiss(S3Request request, BucketRow bucket, string key, string versionId, bool isSource = false)
     {
-        var on = new Subject(bucket, key, VersionId: versionId);
+        var on = new Subject(bucket, key, VersionId: versionId) { Alias = isSource ? request.SourceAlias : null };
         foreach (S3Right right in RouteRights.Of(request.Route))
         {
             // What is denied is denied whether the object is there or not.
@@ -182,7 +183,11 @@ internal static class Access
         => string.Equals(request.Header("x-amz-bucket-object-lock-enabled"), "true", StringComparison.OrdinalIgnoreCase);
 
     private static Decision Decide(S3Request request, Subject on, string action, out AccessRequest asked)
-        => BucketDecision.Decide(request.Auth.Principal, on, request.Gate.Rules.Of(on.Bucket), action, new RequestFacts(request, on, action), out asked);
+        => (on.Alias ?? request.Alias) is { } alias
+            ? AliasRights.Decide(request, alias, on, action, out asked)
+            : BucketDecision.Decide(
+                request.Auth.Principal, on, request.Gate.Rules.Of(on.Bucket), action, new RequestFacts(request, on, action),
+                out asked);
 
     private static bool Occurs(S3Request request, RightWhen when, Written? written) => when switch
     {

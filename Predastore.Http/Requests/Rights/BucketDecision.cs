@@ -40,7 +40,9 @@ internal static class BucketDecision
     private static string OwnerOf(string caller, BucketRules rules, Subject on, string action)
     {
         if (on.Version is { } version)
-            return OfBucketOwner.Contains(action) ? on.Bucket.Owner : rules.OwnerOf(on.Bucket, version);
+            return OfBucketOwner.Contains(action) || RewindAction.IsRead(action)
+                ? on.Bucket.Owner
+                : rules.OwnerOf(on.Bucket, version);
 
         // Who may write an object says whom he lets in: it is his.
         return action == "s3:PutObjectAcl" && caller.Length > 0 ? caller : on.Bucket.Owner;

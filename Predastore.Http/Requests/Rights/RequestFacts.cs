@@ -27,7 +27,8 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
         is S3Operation.PutObject or S3Operation.PostObject or S3Operation.CopyObject or S3Operation.CreateMultipartUpload;
 
     private bool CreatesObject => Operation
-        is S3Operation.PutObject or S3Operation.PostObject or S3Operation.CopyObject or S3Operation.CompleteMultipartUpload;
+        is S3Operation.PutObject or S3Operation.PostObject or S3Operation.CopyObject or S3Operation.CompleteMultipartUpload
+        || (Operation == S3Operation.RenameObject && On.Key == request.Key);
 
     protected override KeyValues OfRequest(ConditionKey key) => key.Name switch
     {
@@ -144,6 +145,8 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
     // Clients write it with and without a slash before the bucket, and percent-encoded.
     private string? CopySource()
     {
+        if (Operation == S3Operation.RenameObject)
+            return $"{request.Bucket}/{request.CopySourceKey}";
         if (request.Route.Header != Routes.CopySource || request.Header(Routes.CopySource) is null)
             return null;
         (string bucket, string key, _) = CopySources.Of(request);

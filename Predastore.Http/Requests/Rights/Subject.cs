@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Http.Requests.Aliases;
 
 namespace Predastore.Http.Requests.Rights;
 
@@ -13,6 +14,9 @@ internal sealed record Subject(
 {
     /// <summary>True if the right is asked for on every key that begins with <see cref="Key"/>.</summary>
     public bool IsPrefix { get; init; }
+
+    /// <summary>The bucket alias through which a copy source is read; null for none.</summary>
+    public BucketAlias? Alias { get; init; }
 }
 
 /// <summary>

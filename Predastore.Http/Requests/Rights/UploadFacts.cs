@@ -26,6 +26,14 @@ internal static class UploadFacts
             AtMs = upload.CreatedMs,
         };
 
+    /// <summary>What a rename will set: as if the object were uploaded as it is stored, without its ACL and locks.</summary>
+    public static Written Of(VersionRow renamed) => Of(new UploadRow
+    {
+        Tags = { renamed.Tags },
+        InnerSeal = renamed.InnerSeal,
+        Attributes = renamed.Attributes is { } stored ? new Attributes(stored) { Acl = "" } : null,
+    });
+
     // An upload from before feature level 3 tells how it is stored, and not whether the client asked for that.
     private static (string, string?)[] Guess(UploadRow upload) =>
     [

@@ -127,6 +127,7 @@ public sealed class ModelStore : IObjectStore, IDisposable
     {
         VersionRow from = source.Version.Version;
         put.Source = new CopySource { BucketId = from.BucketId, Key = from.Key, Position = from.Position };
+        put.Source.Until = source.Version.Rewind?.Until ?? 0;
         foreach (DataRow row in Rows(source.Version))
             put.Source.Keys.Add(new RewrappedKey { DataId = row.DataId, Key = new WrappedKey { BucketId = target.Id, Blob = row.DataId } });
         return ExecuteAsync(new Command { PutVersion = put }, cancel);

@@ -33,6 +33,17 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Fact]
+    public async Task Renamed_object_should_open_only_with_its_key()
+    {
+        await PutAsync("old", Key);
+        await _s3.RenameObjectAsync(new() { BucketName = _bucket, Key = "new", RenameSource = "old" });
+
+        using GetObjectResponse renamed = await _s3.GetObjectAsync(Get("new", Key));
+        Assert.Equal(Body, await BytesAsync(renamed));
+        await WireDoor.RefusedAsync(() => _s3.GetObjectAsync(_bucket, "new"));
+    }
+
+    [Fact]
     public async Task Object_should_open_with_its_key()
     {
         PutObjectResponse put = await PutAsync("k", Key);

@@ -36,6 +36,18 @@ public sealed class NotificationSpecs : EventDoor
     }
 
     [Fact]
+    public async Task Rename_should_make_the_events_of_a_copy_and_a_deletion()
+    {
+        await OkAsync(Call("PUT", "old", "1"));
+        await OkAsync(Configure(Rule(more: "<Event>s3:ObjectRemoved:*</Event>")));
+        await OkAsync(Call("PUT", "new", "", "renameObject") with { Headers = [("x-amz-rename-source", "old")] });
+        await DispatchAsync();
+        Assert.Equal(
+            ["new ObjectCreated:Copy", "old ObjectRemoved:Delete"],
+            Keys.Zip(Records, (key, record) => $"{key} {record["eventName"]}").Order());
+    }
+
+    [Fact]
     public async Task Each_operation_should_make_its_event()
     {
         await OkAsync(Configure(Rule(more: "<Event>s3:ObjectRemoved:*</Event><Event>s3:ObjectTagging:*</Event><Event>s3:ObjectAcl:Put</Event>")));

@@ -150,6 +150,17 @@ public sealed partial class FuzzSpecs(ITestOutputHelper output)
         });
 
     [Fact]
+    public void Rename_source_should_be_refused_or_survive_encoding() => Fuzz(
+        Inputs("/bucket/a%20b/c", ["/", "bucket/", "%2F", "%", "%00", "?versionId="]),
+        input => input.Length,
+        input =>
+        {
+            string key = RenameSource.Parse(input, "bucket").Key;
+            Assert.NotEmpty(key);
+            Assert.Equal(key, RenameSource.Parse("/bucket/" + Uri.EscapeDataString(key), "bucket").Key);
+        });
+
+    [Fact]
     public void Conditions_and_dates_should_never_throw() => Fuzz(
         Inputs("Thu, 01 Jan 2026 00:00:00 GMT", ["Thu, 01 Jan 2026 00:00:00 GMT", "2026-01-01T00:00:00.000000000Z", "2026-01-01", ".", "\"etag\"", "GMT", "Z"]),
         input => input.Length,

@@ -23,6 +23,7 @@ public sealed class AuditLogSpecs : IDisposable
             await door.AsMain().PutBucketAsync("bucket");
             await door.AsMain().PutObjectAsync(new PutObjectRequest { BucketName = "bucket", Key = "a", ContentBody = "1" });
             await door.AsMain().GetObjectMetadataAsync("bucket", "a");
+            await door.AsMain().RenameObjectAsync(new() { BucketName = "bucket", Key = "r", RenameSource = "bucket/a" });
             await door.AsMain().DeleteObjectAsync("bucket", "a");
             await door.AsMain().DeleteObjectsAsync(new DeleteObjectsRequest { BucketName = "bucket", Objects = [new() { Key = "b" }, new() { Key = "c" }] });
             await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => door.AsNobody().GetObjectAsync("bucket", "d"));
@@ -31,8 +32,10 @@ public sealed class AuditLogSpecs : IDisposable
 
         Assert.Equal(
             [
-                "change,CreateBucket,,AKIAMAIN", "change,PutObject,a,AKIAMAIN", "deletion,DeleteObject,a,AKIAMAIN", "deletion,DeleteObjects,b,AKIAMAIN",
-                "deletion,DeleteObjects,c,AKIAMAIN", "denial,GetObject,d,", "denial,admin node/remove,,",
+                "change,CreateBucket,,AKIAMAIN", "change,PutObject,a,AKIAMAIN", "change,RenameObject,r,AKIAMAIN",
+                "deletion,DeleteObject,a,AKIAMAIN", "deletion,DeleteObjects,b,AKIAMAIN",
+                "deletion,DeleteObjects,c,AKIAMAIN",
+                "deletion,RenameObject,a,AKIAMAIN", "denial,GetObject,d,", "denial,admin node/remove,,",
             ],
             File.ReadLines(_file).Select(line => JsonNode.Parse(line)!).Select(line => $"{line["kind"]},{line["operation"]},{line["key"]},{line["accessKey"]}")
                 .Order(StringComparer.Ordinal));

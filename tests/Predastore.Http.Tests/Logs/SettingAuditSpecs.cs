@@ -21,7 +21,7 @@ public sealed class SettingAuditSpecs
     [
         PutObject, PostObject, CopyObject, DeleteObject, DeleteObjects, PutObjectTagging, DeleteObjectTagging, PutObjectRetention,
         PutObjectLegalHold, CreateMultipartUpload, UploadPart, UploadPartCopy, CompleteMultipartUpload, AbortMultipartUpload,
-        BucketSubresource, ObjectSubresource,
+        BucketSubresource, ObjectSubresource, RenameObject,
     ];
 
     private static readonly (string Operation, string Body)[] Changes =

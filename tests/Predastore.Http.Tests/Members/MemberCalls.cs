@@ -137,6 +137,7 @@ public sealed class MemberCalls : IAsyncLifetime
             "HeadObject" => Call("HEAD", Rich),
             "PutObject" => Call("PUT", Target, body: "content"u8.ToArray()),
             "CopyObject" => Call("PUT", Target).With("x-amz-copy-source:", Rich).With("x-amz-metadata-directive:", "REPLACE"),
+            "RenameObject" => await RenameAsync(await MadeBucketAsync()),
             "DeleteObject" => Call("DELETE", Target),
             "GetObjectAttributes" => Call("GET", Rich, "attributes")
                 .With("x-amz-object-attributes:", "ETag,Checksum,ObjectParts,StorageClass,ObjectSize"),
@@ -220,6 +221,12 @@ public sealed class MemberCalls : IAsyncLifetime
         string bucket = NewBucket();
         await DoneAsync(Call("PUT", bucket));
         return bucket;
+    }
+
+    private async Task<MemberCall> RenameAsync(string bucket)
+    {
+        await DoneAsync(Call("PUT", bucket + "/old"));
+        return Call("PUT", bucket + "/new", "renameObject").With("x-amz-rename-source:", "old");
     }
 
     // Has a policy and all other rules.

@@ -38,6 +38,28 @@ public sealed class MigrationClientSpecs
     }
 
     [Fact]
+    public async Task Rename_should_wait_for_the_cutover_and_fetch_the_data_of_its_source()
+    {
+        await using MigratingGateway gateway = await MigratingGateway.StartAsync();
+        gateway.PutInSource("old", isNull: true, "moved");
+        gateway.PutInSource("a", isNull: true, "stays");
+        Assert.Equal(503, (await RenameAsync("new")).Status);
+
+        await gateway.CutAsync();
+        Assert.Equal((412, 200), ((await RenameAsync("a")).Status, (await RenameAsync("new")).Status));
+        await gateway.WalkAsync();
+        Assert.Equal(["a", "new"], (await gateway.VersionsAsync()).Select(version => version.Key));
+        gateway.IsAway = true;
+        Assert.Equal("moved", await gateway.GetAsync("new"));
+
+        Task<RawAnswer> RenameAsync(string key) => (gateway.Door.Call("PUT", $"/{gateway.Bucket}/{key}") with
+        {
+            Query = ["renameObject"],
+            Headers = [("x-amz-rename-source", "old"), ("If-None-Match", "*")],
+        }).SendAsync();
+    }
+
+    [Fact]
     public async Task Unauthorized_caller_should_be_refused_before_the_source_is_contacted()
     {
         await using MigratingGateway gateway = await MigratingGateway.StartAsync();

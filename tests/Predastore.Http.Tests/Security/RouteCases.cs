@@ -64,6 +64,8 @@ internal static class RouteCases
             headers.Add((route.Header, route.Header == Routes.CopySource ? $"/{DoorFixture.Bucket}/{DoorFixture.Key}" : "0"));
         if (route.Scope == RouteScope.Control)
             headers.Add((ControlCalls.AccountHeader, WireDoor.Main.Account.Id));
+        if (route.Operation == S3Operation.RenameObject)
+            headers.Add((RenameSource.Header, DoorFixture.Key));
         if (route.Operation == S3Operation.GetObjectAttributes)
             headers.Add(("x-amz-object-attributes", "ETag"));
         byte[] body = route.Operation == S3Operation.PostObject ? Form : route.Method is "PUT" or "POST" ? "overwritten"u8.ToArray() : [];

@@ -56,6 +56,22 @@ public sealed class StandbyGatewaySpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Site_in_a_switchover_should_refuse_a_rename()
+    {
+        await FollowAsync();
+        await RunAsync(new Command { ChangeSite = new ChangeSite { Era = 1, Promote = true } });
+        await Put.SendAsync();
+        await RunAsync(new Command { ChangeSite = new ChangeSite { Era = 2, DrainSeconds = 60 } });
+
+        RawAnswer answer = await (_door.Call("PUT", $"/{_bucket}/new") with
+        {
+            Query = ["renameObject"],
+            Headers = [("x-amz-rename-source", "k")],
+        }).SendAsync();
+        Assert.Equal("503 ServiceUnavailable", answer.ToString());
+    }
+
+    [Fact]
     public async Task Standby_should_refuse_a_form_before_its_file()
     {
         const string Form = "--b\r\nContent-Disposition: form-data; name=\"key\"\r\n\r\nk\r\n"

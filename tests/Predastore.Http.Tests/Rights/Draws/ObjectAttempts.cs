@@ -41,6 +41,7 @@ internal sealed class ObjectAttempts(Scene scene, DrawnCaller caller, DrawnPolic
         S3Operation.PutObjectRetention => SetRetention(route, Retention()),
         S3Operation.PutObjectLegalHold => await SetHoldAsync(route, draw.Of("ON", "OFF")),
         S3Operation.DeleteObject => await DeleteAsync(),
+        S3Operation.RenameObject => Rename(),
         S3Operation.DeleteObjects => DeleteBatch(),
         S3Operation.PutObject or S3Operation.PostObject or S3Operation.CopyObject or S3Operation.CreateMultipartUpload
             => Write(route.Operation),
@@ -136,6 +137,20 @@ internal sealed class ObjectAttempts(Scene scene, DrawnCaller caller, DrawnPolic
         return new Attempt(
             scene.Call("DELETE", _stored.Key, Version, "", [("x-amz-bypass-governance-retention", "true"), .. Decoys]),
             new Effect([OnStored("Delete", ""), new Need("s3:BypassGovernanceRetention", Arn(_stored.Key))], _stored.Key));
+    }
+
+    private Attempt Rename()
+    {
+        Fact[] tags = TagFacts(_stored.Class);
+        Need[] needs =
+        [
+            new("s3:PutObject", Arn(_new),
+                [.. tags, ("s3:x-amz-copy-source", Source), ("s3:x-amz-server-side-encryption", "AES256")]),
+            new("s3:PutObjectTagging", Arn(_new), tags),
+            On(_stored, false, "Get", ""), On(_stored, false, "Get", "Tagging"), On(_stored, false, "Delete", ""),
+        ];
+        return new Attempt(
+            scene.Call("PUT", _new, "renameObject", "", (RenameSource.Header, Source)), new Effect(needs, _stored.Key, _new));
     }
 
     private Attempt DeleteBatch()
