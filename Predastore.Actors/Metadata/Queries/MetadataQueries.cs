@@ -43,6 +43,8 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.WalkData => Answer(query.WalkData),
             Query.OpOneofCase.WalkHeals => Answer(query.WalkHeals),
             Query.OpOneofCase.WalkGarbage => Answer(query.WalkGarbage),
+            Query.OpOneofCase.MeasureGarbage
+                => new() { GarbageSize = GarbageSample.Measure(_view, _rows.Counters().GarbageRows) },
             Query.OpOneofCase.GetCluster => Answer(query.GetCluster),
             Query.OpOneofCase.WalkUploads => Answer(query.WalkUploads),
             Query.OpOneofCase.CheckExtents => Answer(query.CheckExtents),
@@ -53,6 +55,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.WalkWrapped => Answer(query.WalkWrapped),
             Query.OpOneofCase.ListUsage => Answer(query.ListUsage),
             Query.OpOneofCase.CheckQuota => Answer(query.CheckQuota),
+            Query.OpOneofCase.FindRename => RenameTokens.Find(_rows, query.FindRename),
             Query.OpOneofCase.ListEvents => Answer(query.ListEvents),
             Query.OpOneofCase.ListOutboxes => AllOutboxes(),
             Query.OpOneofCase.GetDefinition => new QueryResult { Definition = _rows.Definition() },
