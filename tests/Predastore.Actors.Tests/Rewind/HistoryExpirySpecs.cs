@@ -55,6 +55,18 @@ public sealed class HistoryExpirySpecs : HistoryBench
     }
 
     [Fact]
+    public void Time_whose_mark_a_slow_clock_has_erased_should_be_refused_and_its_change_number_still_work()
+    {
+        Bench.NowMs -= 480_000;
+        Wait(1);
+        Bench.NowMs += 480_000;
+        Change(new() { Mark = true });
+        Assert.Contains("--before-change", Ask(new() { Resolve = _before }).Message);
+        ulong change = Ask(new() { Log = new() { BucketId = _bucket.Id } }).Rewind.Log[^1].Until;
+        Assert.Equal("a=1 ab=1", Objects(new RewindPoint { Bucket = "b", BeforeChange = change }));
+    }
+
+    [Fact]
     public void Eviction_should_free_the_oldest_row_and_refuse_the_times_that_need_it()
     {
         Assert.Equal(StateOf(_bucket).Weight, StateOf(_bucket).PeakBytes);

@@ -26,6 +26,19 @@ public sealed class RestoreRuleSpecs : HistoryBench
         Assert.Equal(Bench.NowMs + (2 * Day), Bench.Get("b", "a").Version.Retention.UntilMs);
     }
 
+    [Fact]
+    public void Version_should_come_back_with_the_retention_that_it_got_after_the_restored_time()
+    {
+        BucketRow bucket = Bench.Bucket(objectLock: true);
+        Put(bucket, "a=1");
+        RewindPoint point = Now(bucket);
+        var retention = new Retention { Mode = LockMode.LockGovernance, UntilMs = Bench.NowMs + Day };
+        Run(new() { UpdateVersion = new() { Bucket = "b", Key = "a", SetRetention = retention } });
+        DeleteAllVersions();
+        Restore(new() { Point = point });
+        Assert.Equal(retention, Bench.Get("b", "a").Version.Retention);
+    }
+
     [Theory]
     [InlineData(300, 0)]
     [InlineData(0, 3)]

@@ -1,8 +1,9 @@
 using Predastore.Actors.Metadata.Storage;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Metadata.Apply.Rewind;
 
-/// <summary>Decides with which ACL an old version comes back, and whether the quotas and the state of its data allow it.</summary>
+/// <summary>Decides with which ACL and retention an old version comes back, and whether it may come back.</summary>
 internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bool isDryRun)
 {
     private readonly RestoreRow _job = plan.Job;
@@ -32,6 +33,23 @@ internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bo
             ObjectAcl.Close(row);
         _rules.AdmitAcl(row);
         return row;
+    }
+
+    /// <summary>Gives old states of one key the retention that their version got later, which a replica may still have.</summary>
+    public void ExtendRetentions(List<PastRow> states)
+    {
+        if (!plan.Target.ObjectLock || states.Find(state => state.Cause == PastCause.Updated) is not { } first)
+            return;
+        ILookup<Position, VersionRow> versions = states.ToLookup(state => state.Version.Position, state => state.Version);
+        byte[] prefix = KeySchema.PastOf(first.Version.BucketId, first.Version.Key);
+        using IKvCursor cursor = rows.View.CursorBefore(KeySchema.After(prefix));
+        for (cursor.Seek(KeySchema.Past(first)); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        {
+            if (PastRow.Parser.ParseFrom(cursor.Value) is not { Cause: not PastCause.Updated, Version: var last })
+                continue;
+            foreach (VersionRow row in versions[last.Position].Where(row => last.Retention?.UntilMs > (row.Retention?.UntilMs ?? 0)))
+                row.Retention = last.Retention;
+        }
     }
 
     /// <summary>Counts a version that is about to be written. False if the restore has failed instead.</summary>

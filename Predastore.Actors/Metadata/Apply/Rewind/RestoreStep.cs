@@ -82,6 +82,7 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         _rowsLeft -= page.Count;
         List<PastRow> wanted = [.. page.Select(row => PastRow.Parser.ParseFrom(row.Value))
             .Where(row => IsWanted(row.Version) && !(IsUndelete && row.Cause == PastCause.Updated))];
+        _admission.ExtendRetentions(wanted);
         progress.Best = wanted.Aggregate((PastRow?)progress.Best, BucketSnapshot.Higher);
 
         // Highest first, so that a restore that fails halfway has not made an outdated version current.

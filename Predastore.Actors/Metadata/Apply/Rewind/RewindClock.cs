@@ -74,6 +74,7 @@ internal sealed class RewindClock(ApplyContext context)
         Counters.ExpiredSecond = Math.Min(Counters.ExpiredSecond, Second - 1);
         if (marks.Count == MarksPerCommandMax)
             return true;
+        Counters.ErasedSecond = Counters.NewestSecond;
         Counters.NewestSecond = marks.Count > 0 ? Second : Second - 1;
         return false;
     }

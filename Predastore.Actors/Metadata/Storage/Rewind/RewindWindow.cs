@@ -40,6 +40,15 @@ internal sealed class RewindWindow(MetadataReader rows, ulong newestIndex)
             return null;
         }
 
+        // The marks that seemed to lie in the future may have been right, and the clock has since skipped their seconds.
+        long erasedSecond = _counters.Rewind.ErasedSecond;
+        if (point.HasSecond && point.Second <= erasedSecond && next.Second > erasedSecond)
+        {
+            refusal.Message = "The clock was set back around that time, so the time is ambiguous. "
+                + "Find the change in 's3d admin rewind log', and restore with --before-change.";
+            return null;
+        }
+
         if (WhyOutside(state, next.Index) is not { } why)
             return point.HasSecond ? new BucketSnapshot(bucket, next.Index - 1, next.Stamp) : At(bucket, next.Index - 1);
         refusal.Message = why;
