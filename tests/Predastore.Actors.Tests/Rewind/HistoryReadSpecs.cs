@@ -66,6 +66,7 @@ public sealed class HistoryReadSpecs : HistoryBench
         BucketRow bucket = Bench.Bucket();
         Put(bucket, "a=1 a=2 c=1");
         Tag("c", "x");
+        Tag("c", "x");
         Bench.Versions("b", Versioning.Enabled);
         var delete = new DeleteVersions { Bucket = "b", Items = { new DeleteItem { Key = "a" } } };
         Run(new() { DeleteVersions = new(delete) { Origin = new() { Principal = "deploy" } } });

@@ -33,7 +33,13 @@ internal sealed class Backlog(ApplyContext context)
 
     /// <summary>Enqueues the permanent deletion of a version.</summary>
     public void EnqueueDeletion(ReplicationStreamRow stream, VersionRow tombstone)
-        => Update(stream, tombstone, entry => (entry.Live, entry.Size, entry.Removed) = (false, 0, tombstone));
+        => Update(stream, tombstone, entry =>
+        {
+            // A restore can put an older null version back. Its tombstone would not delete the newer one at the target.
+            bool isOlder = entry.Removed is not null && Stamp.IsBelow(tombstone.Position, entry.Removed.Position)
+                && context.HasFeature(Feature.Rewind);
+            (entry.Live, entry.Size, entry.Removed) = (false, 0, isOlder ? entry.Removed : tombstone);
+        });
 
     /// <summary>Enqueues an existing version that the target may lack, for a scan, a comparison or a rejoin.</summary>
     public void Requeue(ReplicationStreamRow stream, VersionRow row)

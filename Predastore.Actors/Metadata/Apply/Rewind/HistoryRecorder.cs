@@ -70,8 +70,13 @@ internal sealed class HistoryRecorder(ApplyContext context)
         if (BeginState(bucket, row) is not { IsRecording: true } state)
             return;
         VersionRow before = _rows.Version(bucket.Id, row.Key, row.Position)!;
-        if (before.Since == context.Index)
+        bool isRepeat = before.Equals(new VersionRow(row) { Since = before.Since, Stamps = before.Stamps });
+        if (before.Since == context.Index || isRepeat)
+        {
+            row.Since = before.Since;
             return;
+        }
+
         if (Planted.Has(PlantedBug.RewindSinceKept))
             row.Since = before.Since;
         if (!Planted.Has(PlantedBug.RewindReferenceMissing))
