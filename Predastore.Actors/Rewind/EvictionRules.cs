@@ -22,6 +22,14 @@ internal static class EvictionRules
     public static long AboveCap(RewindRow row)
         => Math.Max(0, row.Weight - Math.Max(CapBytesMin, 2 * Math.Max(row.PeakBytes, row.PreviousPeakBytes)));
 
+    /// <summary>
+    /// True while a history reaches back to a restore. A restore and its undo count shared data again, so the cap would evict
+    /// the good versions just while an administrator is searching for them.
+    /// </summary>
+    public static bool IsExemptFromCap(RewindBucket bucket, IEnumerable<RestoreRow> restores)
+        => restores.Any(restore => restore.TargetId == bucket.Row.BucketId
+            && (bucket.OldestUntil <= restore.Id || bucket.Oldest?.WallMs <= restore.EndedMs));
+
     /// <summary>What can be written to a file system before it is short of space; negative if it is already.</summary>
     public static double Slack(Volume volume) => volume.FreeBytes - (WantedFree * volume.TotalBytes);
 
@@ -44,13 +52,16 @@ internal static class EvictionRules
 
     /// <summary>The evictions, largest first.</summary>
     /// <param name="buckets">All buckets.</param>
+    /// <param name="restores">The running and recent restores.</param>
     /// <param name="volumes">All file systems.</param>
     /// <param name="stored">The result of <see cref="Footprint.Stored"/>.</param>
     /// <param name="expected">As for <see cref="Shortfall"/>.</param>
-    public static Eviction[] Plan(IEnumerable<RewindRow> buckets, Volume[] volumes, Footprint stored, Footprint expected)
+    public static Eviction[] Plan(
+        IEnumerable<RewindBucket> buckets, IList<RestoreRow> restores, Volume[] volumes, Footprint stored, Footprint expected)
     {
-        RewindRow[] rows = [.. buckets.Where(IsEvictable)];
-        long[] weights = [.. rows.Select(AboveCap)];
+        RewindBucket[] evictable = [.. buckets.Where(bucket => IsEvictable(bucket.Row))];
+        RewindRow[] rows = [.. evictable.Select(bucket => bucket.Row)];
+        long[] weights = [.. evictable.Select(bucket => IsExemptFromCap(bucket, restores) ? 0 : AboveCap(bucket.Row))];
         foreach (Volume volume in volumes)
         {
             double[] sizes = [.. rows.Select(row => volume.BytesOf(Footprint.Of(row, stored)))];

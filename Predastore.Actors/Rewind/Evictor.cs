@@ -92,7 +92,8 @@ internal sealed class Evictor(ExpiryParts parts, BucketCache cache)
         }
 
         return cache.Refresh(parts.UptimeMs, isUrgent: isShort)
-            ? EvictionRules.Plan(cache.Buckets.Select(bucket => bucket.Row), isShort ? volumes : [], stored, expected)
+            && parts.Rows.Ask(new Query { Rewind = new QueryRewind { Restores = true } })?.Rewind is { } page
+            ? EvictionRules.Plan(cache.Buckets, page.Restores, isShort ? volumes : [], stored, expected)
             : [];
     }
 

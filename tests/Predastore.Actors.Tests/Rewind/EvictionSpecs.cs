@@ -11,7 +11,7 @@ public sealed class EvictionSpecs : IDisposable
 
     public void Dispose() => _leader.Dispose();
 
-    // Without rewind, the disk and its garbage collection take up to 28 objects a second.
+    // Without rewind, the disk and its garbage collection take up to 25 objects a second.
     [Theory]
     [InlineData(5, 1000, 280)]
     [InlineData(20, 5000, 0)]
@@ -101,6 +101,21 @@ public sealed class EvictionSpecs : IDisposable
             _leader.Put(bucket, 0);
         await _leader.PassAsync(1);
         Assert.InRange(_leader.RowOf(bucket).Weight, (1L << 30) - (3 * Megabyte), 1L << 30);
+    }
+
+    [Fact]
+    public async Task Restore_and_its_undo_should_not_evict_the_originals()
+    {
+        BucketRow bucket = _leader.Bench.Bucket();
+        foreach (string etag in (string[])["original", "damaged"])
+            _leader.Run(_leader.Bench.PutCommand(bucket, "0", etag, size: 600 * Megabyte));
+        _leader.Delete(bucket, 1);
+        Restore(new() { Point = new() { Bucket = "b" }, Mode = RestoreMode.Undelete });
+        Restore(new() { Point = new() { Bucket = "b", BeforeChange = _leader.Bench.Index }, Mode = RestoreMode.Exact });
+        await _leader.PassAsync(10);
+        Assert.Equal(3, _leader.HistoryRows);
+
+        void Restore(StartRestore restore) => _leader.Run(new() { ChangeRewind = new() { Restore = restore } });
     }
 
     [Fact]

@@ -153,6 +153,8 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
 
     private void CollectGarbage()
     {
+        if (_second % 3 != 1)
+            return;
         _uncollected.Enqueue((_second, Bench.Index));
         ulong index = 0;
         while (_second - _uncollected.Peek().Second >= GarbageLagSeconds)
