@@ -134,7 +134,7 @@ public sealed class AliasRightsSpecs : HistoryGateway
         (string, string) source = (Routes.CopySource, $"{Snapshot(byId: true)}/k");
 
         Assert.Equal("200", await AskAsync(user, "PUT photos/open", source));
-        Assert.Equal(Denied, await AskAsync(user, "PUT photos/closed", source));
+        Assert.Equal(Denied, await AskAsync(user, "PUT photos/closed", source, ("x-amz-tagging-directive", "REPLACE")));
     }
 
     [Fact]
