@@ -8,7 +8,7 @@ namespace Predastore.Http.Requests.Aliases;
 /// <summary>Recognizes a bucket alias in a request or its copy source, and refuses what an alias does not serve.</summary>
 internal static class AliasRouting
 {
-    /// <exception cref="S3Exception">MethodNotAllowed, NoSuchBucket, InvalidArgument, NotImplemented.</exception>
+    /// <exception cref="S3Exception">The alias does not serve the request, or the cluster is being upgraded.</exception>
     public static async ValueTask ApplyAsync(S3Request request)
     {
         // CreateBucket refuses the reserved suffix itself.
@@ -17,7 +17,8 @@ internal static class AliasRouting
             request.Alias = Open(request, point, request.VersionId);
             if (!Serves(request.Route.Operation))
             {
-                throw S3Error.MethodNotAllowed.Because(
+                // mc reports MethodNotAllowed for an upload as "already exists".
+                throw (request.Route.Method == "GET" ? S3Error.MethodNotAllowed : S3Error.InvalidRequest).Because(
                     "A bucket alias is read-only, and serves only objects, their tags and attributes, and lists of objects. "
                     + "Send this request to the bucket itself.");
             }

@@ -96,7 +96,7 @@ public sealed class BucketAliasSpecs : HistoryGateway
             string target = (route.Scope == RouteScope.Object ? "/k" : "")
                 + (route.Subresource is "" ? "" : $"?{route.Subresource}=2");
             RawAnswer answer = await Call($"{route.Method} {alias}{target}", "", (route.Header ?? "x-any", "a/k")).SendAsync();
-            if (answer.Code is not ("MethodNotAllowed" or "InvalidBucketName"))
+            if (answer.Code != "InvalidBucketName" && !answer.Body.Contains("alias is read-only", StringComparison.Ordinal))
                 served.Add(route.Name);
         }
 
