@@ -17,7 +17,10 @@ internal static class BucketChoice
         RewindBucket[] candidates = [.. buckets.Where(bucket => !WasDeletedBefore(bucket, start.Point))];
         if (start.Mode != RestoreMode.Undelete)
         {
-            return candidates.Where(bucket => WasCreatedBefore(bucket, start.Point)).MaxBy(bucket => bucket.CreatedMs)
+            // A standby gets an undeleted bucket as a second one with the same creation time, and a shorter history.
+            return candidates.Where(bucket => WasCreatedBefore(bucket, start.Point))
+                .OrderBy(bucket => bucket.CreatedMs).ThenBy(bucket => bucket.Row.Deleted is not null)
+                .ThenByDescending(bucket => bucket.Row.DeletedIndex).LastOrDefault()
                 ?? buckets.FirstOrDefault(bucket => bucket.Row.Rows > 0, buckets[0]);
         }
 

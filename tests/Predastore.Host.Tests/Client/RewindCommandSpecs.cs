@@ -52,13 +52,15 @@ public sealed class RewindCommandSpecs : IDisposable
     [Fact]
     public async Task Restore_should_fail_if_it_is_incomplete_or_nothing_matches()
     {
+        _planned = OneKey with { Restored = 2 };
+        await RunAsync(Restore + " --yes", ExitCode.Refused, "fewer objects than planned");
         _result = _result with { Counts = OneKey with { Skipped = 1, SkippedKeys = ["busy.txt"] } };
         await RunAsync(Restore + " --yes", ExitCode.Refused, "busy.txt");
         _result = Running with { State = RewindRestore.Failed, Error = "Full." };
         await RunAsync(Restore + " --yes", ExitCode.Refused, "To continue it, run: s3d admin rewind restore --bucket-id 2a --at");
         _planned = OneKey with { Restored = 0 };
         await RunAsync(Restore + " --yes", ExitCode.Refused, "nothing to restore");
-        Assert.Equal(2, _changes.Count);
+        Assert.Equal(3, _changes.Count);
     }
 
     private async Task RunAsync(string line, ExitCode exit, string text)

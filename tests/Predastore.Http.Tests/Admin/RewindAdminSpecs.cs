@@ -82,6 +82,14 @@ public sealed class RewindAdminSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public void Copies_of_one_bucket_at_a_former_standby_should_be_told_apart_by_their_deletion()
+    {
+        RewindBucket live = new() { Row = new() }, deleted = new() { Row = new() { Deleted = new() { WallMs = 9000 } } };
+        Assert.Same(deleted, BucketChoice.ForRestore([live, deleted], new() { Point = new() { Second = 9 } }));
+        Assert.Same(live, BucketChoice.ForRestore([live, deleted], new() { Point = new() { Second = 10 } }));
+    }
+
+    [Fact]
     public async Task Plan_should_refuse_what_exceeds_a_quota_and_usage_should_show_the_history()
     {
         await SendAsync("DELETE /one/a", "DELETE /one/b");

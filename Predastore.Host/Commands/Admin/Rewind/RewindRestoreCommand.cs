@@ -59,7 +59,7 @@ internal sealed class RewindRestoreCommand(RewindRun run)
                 => context.Out.WriteLine(string.Join('\n', RestoreLines.Plan(plan).Append("Dry run: nothing was changed."))));
         }
 
-        RequireChanges(plan, plan.Counts);
+        RequireChanges(plan);
         if (isDryRun)
             return;
         await run.ConfirmAsync(RestoreLines.Plan(plan), isConfirmed);
@@ -69,14 +69,22 @@ internal sealed class RewindRestoreCommand(RewindRun run)
             throw Refused($"restore {restore.Id} is incomplete. {restore.Error}");
         if (restore.Counts.Skipped > 0)
             throw Refused($"restore {restore.Id} skipped {Plural.Count(restore.Counts.Skipped, "key")}");
-        RequireChanges(plan, restore.Counts);
+        if (ChangesOf(restore.Counts) < ChangesOf(plan.Counts))
+        {
+            throw Refused($"restore {restore.Id} changed fewer objects than planned: since the plan, history has expired, "
+                + "was evicted or purged, or clients have changed the keys");
+        }
     }
 
-    private static void RequireChanges(RewindPlan plan, RewindCounts counts)
+    // Without the noncurrent versions, which a plan can count twice.
+    private static long ChangesOf(RewindCounts counts) => counts.Restored + counts.Deleted;
+
+    private static void RequireChanges(RewindPlan plan)
     {
+        RewindCounts counts = plan.Counts;
         bool undeletesEmptyBucket = plan is { UndeletesBucket: true, Request: { Prefix: null, Keys: null } }
             && (counts.Keys == 0 || plan.Request.Deleted);
-        if (counts.Restored + counts.Versions + counts.Deleted > 0 || undeletesEmptyBucket)
+        if (ChangesOf(counts) + counts.Versions > 0 || undeletesEmptyBucket)
             return;
         if (counts.Skipped > 0)
             throw Refused($"nothing can be restored. {RestoreLines.Skipped(counts)}");

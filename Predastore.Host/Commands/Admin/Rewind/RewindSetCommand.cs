@@ -64,7 +64,7 @@ internal static class RewindSetCommand
             throw new StartupException(wrong.Message, ExitCode.Usage);
         }
 
-        if (Risks(current, next, change.OverrideLock).ToList() is { Count: > 0 } risks)
+        if (Risks(current, next, change).ToList() is { Count: > 0 } risks)
         {
             string subject = bucket is null ? "all buckets that follow the default" : $"bucket {bucket.Name}";
             await run.ConfirmAsync([$"The window of {subject} changes from {current} to {next}.", .. risks], isConfirmed);
@@ -74,15 +74,16 @@ internal static class RewindSetCommand
         run.Print(RewindActions.Set, await run.AllPagesAsync(after, new RewindStatusRequest()), RewindLines.Status);
     }
 
-    private static IEnumerable<string> Risks(RewindWindow current, RewindWindow next, bool overridesLock)
+    private static IEnumerable<string> Risks(RewindWindow current, RewindWindow next, RewindChange change)
     {
         bool shortens = next.KeepSeconds < current.KeepSeconds;
         if (shortens)
             yield return $"{(next.KeepSeconds == 0 ? "All" : "Older")} history is permanently erased, including deleted buckets.";
-        if (overridesLock)
+        if (change.OverrideLock)
             yield return "The lock is overridden, so the change takes effect at once.";
         else if (current.Locked && (shortens || !next.Locked))
-            yield return "Because of the lock, the change takes effect only after one whole window.";
+            yield return "Because of the lock, the change takes effect only after one whole window."
+                + (change.Default ? " New buckets get the new default at once." : "");
         if (next.Locked && (!current.Locked || next.KeepSeconds > current.KeepSeconds))
         {
             yield return "A locked history cannot be purged and is never evicted, so uploads fail if it fills the disks. "
