@@ -23,7 +23,7 @@ internal sealed class BucketModel
     public List<KeyTimeline> Record(Command command, CommandResult result, KvBatch batch)
     {
         if (command.ChangeRewind?.Purge is { } purge && result.Code == ResultCode.ResultOk)
-            Purge(purge);
+            Purge(purge, result.Index);
         List<KeyTimeline> changed = [];
         foreach (var writes in batch.Operations.Where(write => write.Key[0] == KeySchema.VersionTable)
             .GroupBy(write => Key(write.Key)))
@@ -55,14 +55,13 @@ internal sealed class BucketModel
         return command.RenameKey is null ? PastCause.Deleted : PastCause.Renamed;
     }
 
-    private void Purge(PurgeRewind purge)
+    private void Purge(PurgeRewind purge, ulong index)
     {
-        IEnumerable<KeyTimeline> keys = KeysOf(purge.BucketId)
-            .Where(key => purge.Key.Length > 0
-                ? key.Key == purge.Key
-                : key.Key.StartsWith(purge.Prefix, StringComparison.Ordinal));
-        foreach (VersionState version in keys.SelectMany(key => key.Between(0, ulong.MaxValue)))
-            version.IsPurged = version.End is not null;
+        foreach (KeyTimeline key in KeysOf(purge.BucketId))
+        {
+            if (purge.Key.Length > 0 ? key.Key == purge.Key : key.Key.StartsWith(purge.Prefix, StringComparison.Ordinal))
+                key.Purge(index);
+        }
     }
 
     private KeyTimeline Key(byte[] stored)

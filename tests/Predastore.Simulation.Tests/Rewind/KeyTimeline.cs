@@ -37,6 +37,15 @@ internal sealed class KeyTimeline(ulong bucketId, string key)
 
     public IEnumerable<ulong> Changes => _snapshots.Skip(1).Select(snapshot => snapshot.Index);
 
+    public ulong PurgedAt { get; private set; }
+
+    public void Purge(ulong index)
+    {
+        PurgedAt = index;
+        foreach (VersionState version in Between(0, index))
+            version.IsPurged = version.End is not null;
+    }
+
     public void Add(ulong index, IEnumerable<VersionState> versions)
         => _snapshots.Add((index, [.. versions.OrderByDescending(version => version.Order)]));
 

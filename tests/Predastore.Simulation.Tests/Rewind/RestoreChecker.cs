@@ -87,7 +87,9 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
                 continue;
             (VersionState? before, VersionState? now) = (key.ObjectAt(Start), key.ObjectAt(world.Index));
             List<VersionState> wanted = Wanted(source);
-            VersionState? expected = Expected(wanted, before, now);
+            // A clone that is continued leaves the keys alone that it has already.
+            bool stays = IsClone ? key.At(Start).Any() : now is null && IsUndelete && HasNoDeletion(key, wanted);
+            VersionState? expected = stays ? before : Expected(wanted, before, now);
             Check(
                 now?.Content == expected?.Content || (now?.Order == expected?.Order && DeletedTwice(source).Contains(now!.Order)),
                 $"{Name} has made '{now}' and not '{expected}' of {source}");
@@ -117,6 +119,14 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             .Reverse().DistinctBy(version => version.Order).OrderByDescending(version => version.Order),
     ];
 
+    // The object has arrived below its delete marker, or the record of its deletion was purged. An undelete need not find it.
+    private bool HasNoDeletion(KeyTimeline key, List<VersionState> wanted)
+    {
+        ulong from = Math.Max(job.Index, key.PurgedAt);
+        return wanted.TrueForAll(version => version.End is null)
+            && key.Changes.Where(index => index > from).Append(from).All(index => key.ObjectAt(index) is null);
+    }
+
     // An undelete leaves a renamed object alone, unless its key is named.
     private VersionState? ObjectOf(List<VersionState> wanted) => wanted is [{ Row.DeleteMarker: false } top, ..]
         && !(IsUndelete && top.End == PastCause.Renamed && job.Request.Keys.Count == 0) ? top : null;
@@ -124,8 +134,8 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
     private VersionState? Expected(List<VersionState> wanted, VersionState? before, VersionState? now)
     {
         VersionState? top = ObjectOf(wanted);
-        if (IsClone || before is null)
-            return before ?? top;
+        if (before is null)
+            return top;
         return job.Request.Mode switch
         {
             RestoreMode.Exact => top,

@@ -13,7 +13,7 @@ internal sealed class WindowChecker(RewindWorld world)
 {
     private static readonly RewindSetting Off = new();
 
-    // For each log index: its true time, and that of the last tick before it.
+    // For each log index: when its command was proposed, and the true time of the last tick before it.
     private readonly List<(long Ms, long TickMs)> _times = [(world.NowMs, world.NowMs)];
     private readonly Dictionary<ulong, RewindSetting?> _ownSettings = [];
     private readonly Dictionary<ulong, (RewindSetting Setting, ulong Since)> _wanted = [];
@@ -22,7 +22,7 @@ internal sealed class WindowChecker(RewindWorld world)
     public void Observe(LogEntry entry)
     {
         ChangeRewind? change = entry.Result.Code == ResultCode.ResultOk ? entry.Command.ChangeRewind : null;
-        _times.Add((world.NowMs, change?.Tick is null ? _times[^1].TickMs : world.NowMs));
+        _times.Add((Math.Min(world.NowMs, entry.Command.TimeMs), change?.Tick is null ? _times[^1].TickMs : world.NowMs));
         if (entry.Command.RaiseLevel is { } raise)
             _default = new RewindSetting { KeepSeconds = raise.RewindSeconds };
         else if (change?.Set is { BucketId: 0 })
