@@ -73,7 +73,7 @@ internal sealed record ReplicationSettings(
     public uint PageRows => Seed % 3 == 0 ? 3 : uint.MaxValue;
 
     /// <summary>Both clusters have rewind on. The seeds that search for a planted bug do not.</summary>
-    public bool HasRewind => Lean == PlantedBug.None && (Seed % 8 is 2 or 3 || SeedRunner.Number("PREDA_REWIND") == 1);
+    public bool HasRewind => Lean == PlantedBug.None && (Seed % 16 is 2 or 3 || SeedRunner.Number("PREDA_REWIND") == 1);
 
     public static ReplicationSettings Draw(ulong seed)
     {

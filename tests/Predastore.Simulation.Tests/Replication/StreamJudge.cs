@@ -125,12 +125,18 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
         {
             if (states[at].Print == copy?.Print || !terms.MustReplicate(states, at))
                 return true;
+            if (copy is { IsLive: true } && IsBelowKeptVersion(states, at, copy))
+                return true;
             if (!states[at].IsLive && (MayKeep(At(terms, slot), states[at]) || !Removes(terms, states, at, copy!)))
                 return true;
         }
 
         return IsTouched(At(terms, slot)) || source.Ledger.Forked.Contains(slot);
     }
+
+    // Rewind has put an older null version back. It does not replace a newer one that the target still has.
+    private static bool IsBelowKeptVersion(ImmutableArray<SlotState> states, int at, SlotState copy)
+        => Stamp.IsBelow(states[at].Row.Position, copy.Row.Position) && states.Take(at).Any(state => state.Core == copy.Core);
 
     // A stream promises nothing for what the target has changed itself.
     private bool IsTouched(Slot slot) => target.Rows.Bucket(slot.Bucket) is { } bucket

@@ -13,6 +13,9 @@ internal sealed class BucketModel
 {
     private readonly Dictionary<ulong, SortedList<string, KeyTimeline>> _buckets = [];
 
+    /// <summary>A copy of a row without the fields that no client sees.</summary>
+    public static VersionRow? Visible(VersionRow? row) => row is null ? null : new VersionRow(row) { Since = 0, Stamps = null };
+
     /// <summary>All keys that the bucket ever had, in listing order.</summary>
     public IList<KeyTimeline> KeysOf(ulong bucketId) => Of(bucketId).Values;
 
@@ -31,7 +34,9 @@ internal sealed class BucketModel
             KeyTimeline key = writes.Key;
             VersionState[] written =
                 [.. writes.Where(write => write.Value is not null)
-                    .Select(write => new VersionState(VersionRow.Parser.ParseFrom(write.Value)))];
+                    .Select(write => new VersionState(Visible(VersionRow.Parser.ParseFrom(write.Value))!))];
+            if (command.UpdateVersion is not null && key.Live.Any(old => old.Row.Equals(written[0].Row)))
+                continue;
             foreach (VersionState old in key.Live)
             {
                 byte[] stored = KeySchema.VersionAt(key.BucketId, key.Key, old.Row.Position);

@@ -18,6 +18,7 @@ internal sealed class PointChecker(RewindWorld world)
     private readonly List<long> _seconds = [0], _changeSeconds = [0];
     private readonly Dictionary<long, ulong> _meanings = [];
     private readonly Dictionary<ulong, ulong> _deletedAt = [];
+    private long _erasedSecond;
 
     public void Observe(LogEntry entry)
     {
@@ -32,6 +33,7 @@ internal sealed class PointChecker(RewindWorld world)
 
         // The leader has deleted the marks of a clock that was far ahead. Those seconds get a new meaning when they come.
         Check(newest > second + AheadSecondsMax, $"A tick at {second} has deleted the time mark of {newest}");
+        _erasedSecond = newest;
         world.Reached.Add("future marks deleted");
         for (int i = 0; i < _seconds.Count; i++)
             (_seconds[i], _changeSeconds[i]) = (Math.Min(_seconds[i], second), Math.Min(_changeSeconds[i], second - 1));
@@ -76,12 +78,15 @@ internal sealed class PointChecker(RewindWorld world)
         return isInside ? new ResolvedPoint(point, bucket.Id, next - 1) : null;
     }
 
-    // 0 if the mark has expired.
+    // 0 if the mark has expired, or if the clock was set back before the second and has then skipped it.
     private ulong FirstChangeFrom(long second)
     {
         if (second <= world.Rows.Counters().Rewind.ExpiredSecond)
             return 0;
-        ulong next = world.Rows.TimeMarkFrom(second)?.Index ?? 0;
+        TimeMark? mark = world.Rows.TimeMarkFrom(second);
+        if (second <= _erasedSecond && mark?.Second > _erasedSecond)
+            return 0;
+        ulong next = mark?.Index ?? 0;
         (int earliest, int latest) = (_seconds.FindIndex(one => one >= second), _changeSeconds.FindIndex(one => one >= second));
         Check(
             earliest > 0 && (int)next >= earliest && (latest < 0 || (int)next <= latest),

@@ -14,7 +14,7 @@ internal sealed class ReadChecker(RewindWorld world)
         QueryResult found =
             world.Answer(new Query { GetVersion = new GetVersion { At = at.Point, Key = name, WithData = true } });
         Check(
-            expected is null ? found.Code == ResultCode.ResultNoSuchKey : expected.Equals(found.Version),
+            expected is null ? found.Code == ResultCode.ResultNoSuchKey : expected.Equals(BucketModel.Visible(found.Version)),
             $"A read after #{at.Index} got {found.Code} {Brief.Of(found.Version)} for {key}");
         Check(
             expected is null || (found.Parts.Count == expected.Parts && (expected.DataId.IsEmpty || found.Data is not null)),
@@ -42,7 +42,7 @@ internal sealed class ReadChecker(RewindWorld world)
                 page.Code == ResultCode.ResultOk && page.Entries.Count <= next.Limit
                     && !(page.Truncated && page.NextAfter == next.After),
                 $"{next} got {page}");
-            listed.AddRange(page.Entries);
+            listed.AddRange(page.Entries.Select(entry => new ListEntry(entry) { Version = BucketModel.Visible(entry.Version) }));
             next.After = page.NextAfter;
             if (!page.Truncated)
                 break;
