@@ -13,6 +13,9 @@ internal sealed class BucketModel
 {
     private readonly Dictionary<ulong, SortedList<string, KeyTimeline>> _buckets = [];
 
+    /// <summary>A copy of a row without the fields that no client sees.</summary>
+    public static VersionRow? Visible(VersionRow? row) => row is null ? null : new VersionRow(row) { Since = 0, Stamps = null };
+
     /// <summary>All keys that the bucket ever had, in listing order.</summary>
     public IList<KeyTimeline> KeysOf(ulong bucketId) => Of(bucketId).Values;
 
@@ -23,7 +26,7 @@ internal sealed class BucketModel
     public List<KeyTimeline> Record(Command command, CommandResult result, KvBatch batch)
     {
         if (command.ChangeRewind?.Purge is { } purge && result.Code == ResultCode.ResultOk)
-            Purge(purge);
+            Purge(purge, result.Index);
         List<KeyTimeline> changed = [];
         foreach (var writes in batch.Operations.Where(write => write.Key[0] == KeySchema.VersionTable)
             .GroupBy(write => Key(write.Key)))
@@ -31,7 +34,9 @@ internal sealed class BucketModel
             KeyTimeline key = writes.Key;
             VersionState[] written =
                 [.. writes.Where(write => write.Value is not null)
-                    .Select(write => new VersionState(VersionRow.Parser.ParseFrom(write.Value)))];
+                    .Select(write => new VersionState(Visible(VersionRow.Parser.ParseFrom(write.Value))!))];
+            if (command.UpdateVersion is not null && key.Live.Any(old => old.Row.Equals(written[0].Row)))
+                continue;
             foreach (VersionState old in key.Live)
             {
                 byte[] stored = KeySchema.VersionAt(key.BucketId, key.Key, old.Row.Position);
@@ -55,14 +60,13 @@ internal sealed class BucketModel
         return command.RenameKey is null ? PastCause.Deleted : PastCause.Renamed;
     }
 
-    private void Purge(PurgeRewind purge)
+    private void Purge(PurgeRewind purge, ulong index)
     {
-        IEnumerable<KeyTimeline> keys = KeysOf(purge.BucketId)
-            .Where(key => purge.Key.Length > 0
-                ? key.Key == purge.Key
-                : key.Key.StartsWith(purge.Prefix, StringComparison.Ordinal));
-        foreach (VersionState version in keys.SelectMany(key => key.Between(0, ulong.MaxValue)))
-            version.IsPurged = version.End is not null;
+        foreach (KeyTimeline key in KeysOf(purge.BucketId))
+        {
+            if (purge.Key.Length > 0 ? key.Key == purge.Key : key.Key.StartsWith(purge.Prefix, StringComparison.Ordinal))
+                key.Purge(index);
+        }
     }
 
     private KeyTimeline Key(byte[] stored)
