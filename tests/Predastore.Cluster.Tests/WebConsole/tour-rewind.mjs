@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import {
-  answer, click, dialog, download, enter, file, follow, look, page, role, run, s3, scratch, see, signIn, visit,
+  answer, click, dialog, download, enter, file, follow, gone, look, page, role, run, s3, scratch, see, signIn, visit,
 } from './browser.mjs';
 
 const MARKUP = '<img src=x>.txt';
@@ -37,7 +37,8 @@ async function pick(time) {
 
 await run({
   async 'get everything back after aws s3 rb --force'() {
-    for (let n = 0; n < 101; n++) file(`photos/notes/${n}.txt`, `note ${n}`);
+    // More keys than one step of a restore takes, so that the console must follow its progress.
+    for (let n = 0; n < 201; n++) file(`photos/notes/${n}.txt`, `note ${n}`);
     file('photos/2026/cat.jpg', randomBytes(9 << 20));
     file(`photos/${MARKUP}`, 'markup');
     await signIn();
@@ -52,7 +53,7 @@ await run({
     await look('rewind-deleted');
     await click('Restore photos');
     await click('Preview', dialog);
-    await see('103 objects, 9 MiB', dialog);
+    await see('203 objects, 9 MiB', dialog);
     assert.equal(await s3('GET', '/photos'), 'NoSuchBucket');
     await look('rewind-dry-run');
     await confirm('Restore');
@@ -68,21 +69,21 @@ await run({
     await role('checkbox', 'Choose notes/').check();
     await click('Delete');
     await answer('Delete');
-    await see('Deleted 101 objects');
+    await gone(role('checkbox', 'Choose notes/'));
     await s3('DELETE', `/photos/${encodeURIComponent(MARKUP)}`);
     await follow('Deleted objects');
-    await see('102 deleted objects');
+    await see('202 deleted objects');
     await see(MARKUP);
     await role('checkbox', 'Select all').check();
-    await see('102 chosen');
+    await see('202 chosen');
     await role('checkbox', `Choose ${MARKUP}`).uncheck();
     await look('rewind-deleted-objects');
     await click('Restore');
     await confirm('Restore');
-    await see('101 objects', dialog);
+    await see('201 objects', dialog);
     await answer('Done');
     await see(/^1 deleted object$/);
-    await admin('quota/set', { bucket: 'photos', objects: 102 });
+    await admin('quota/set', { bucket: 'photos', objects: 202 });
     await click('Restore all');
     await see(/quota/i, page.getByRole('alert'));
     await admin('quota/set', { bucket: 'photos' });
@@ -103,7 +104,7 @@ await run({
     await look('rewind-outside');
     await pick(before);
     await follow('notes/');
-    await see('101 items');
+    await see('201 items');
     await look('rewind-browse');
     assert.equal(readFileSync(await download('Download 0.txt'), 'utf8'), 'note 0');
     await click('Clone');

@@ -13,7 +13,7 @@ const COLUMNS = [
   ['Action', ({ action, target, time }) => [
     el('strong', {}, action), el('p.hint', {}, target), el('span.brief', {}, moment(time)),
   ]],
-  ['Who', ({ who, from }) => [who, el('p.hint', {}, from)]],
+  ['Who', ({ who, from, account }) => [who.replace(`arn:aws:iam::${account}:`, ''), el('p.hint', {}, from)]],
   ['Account', entry => entry.account, 'extra.soft.number'],
   ['Request ID', entry => el('code', {}, entry.requestId), 'extra.soft.number'],
 ];

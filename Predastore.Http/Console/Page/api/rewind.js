@@ -7,7 +7,9 @@ import { admin } from './client.js';
  *   pending: ?RewindWindow, pendingAt: ?string, earliest: ?string, versions: number, bytes: number, evicted: ?string,
  *   migrating: boolean, alias: ?string }} RewindBucket
  */
-/** @typedef {{ now: string, default: RewindWindow, buckets: RewindBucket[], restores: Restore[], next: ?string }} RewindStatus */
+/**
+ * @typedef {{ now: string, default: RewindWindow, buckets: RewindBucket[], restores: Restore[], notes: string[] }} RewindStatus
+ */
 /** @typedef {{ time: string, cause: string, key: string, size: number, principal: string, address: string }} Change */
 /**
  * @typedef {{ bucketId: string, at?: string, deleted?: boolean, exact?: boolean, prefix?: string, keys?: string[], to?: string,

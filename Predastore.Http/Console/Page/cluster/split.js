@@ -42,7 +42,7 @@ export function usageSplit(buckets, deletedBytes, signal) {
     fill(element,
       el('div.tiles', { role: 'group', ariaLabel: 'Totals' },
         tile('Current', [isOpen && '≤ ', size(total(currentOf))], 'The latest version of each object'),
-        tile('Noncurrent', [isOpen && '≥ ', size(total(scan => scan.bytes))], 'Older versions, kept by versioning'),
+        tile('Noncurrent', [isOpen && '≥ ', size(total(scan => scan.bytes))], 'Kept by versioning'),
         tile('Rewind', size(total(scan => scan.row.rewindBytes) + deletedBytes),
           deletedBytes > 0 ? `With ${size(deletedBytes)} of deleted buckets` : 'Not counted in size or quotas'),
         tile('Incomplete uploads', size(total(scan => scan.row.used.uploadBytes)), 'Parts of multipart uploads')),

@@ -39,7 +39,7 @@ export async function deletedView(page) {
       ['Actions', bucket => button('Restore', () => askToRestoreBucket(bucket, page.reload),
         { picture: 'restore', ariaLabel: `Restore ${bucket.name}` }), 'actions'],
     ]),
-    bucketCard('Buckets with deleted or overwritten objects', changed, empty('trash', 'No bucket has a history'), [
+    bucketCard('Buckets with deleted or overwritten objects', changed, empty('trash', 'No existing bucket has a history'), [
       ['Earliest time', bucket => time(bucket.earliest), 'number.soft'],
     ]),
     restores.length > 0 && restoreCard(restores, page.reload),

@@ -65,7 +65,7 @@ const dryRun = requests => withProgress('Dry run', async (/** @type {Function} *
 });
 
 /** @param {Outcome[]} outcomes */
-function summary(outcomes) {
+function summary(outcomes, isPlan = false) {
   const [{ target, request }] = outcomes;
   /** @type {(figure: Figure, noun: string, rest: string) => string | false} */
   const line = (figure, noun, rest) => total(outcomes, figure) > 0 && `${count(total(outcomes, figure), noun)} ${rest}`;
@@ -74,12 +74,13 @@ function summary(outcomes) {
     ['Bucket', target],
     ['Prefix', outcomes.length === 1 && request.prefix],
     [request.deleted ? 'Deleted since' : 'Point in time', moment(request.at)],
-    ['Restored', `${count(total(outcomes, 'restored'), 'object')}, ${size(total(outcomes, 'restoredBytes'))}`],
-    ['Overwritten', line('overwritten', 'object', 'changed since that time')],
-    ['Deleted', line('deleted', 'object', 'created since that time')],
+    [isPlan ? 'Will restore' : 'Restored',
+      `${count(total(outcomes, 'restored'), 'object')}, ${size(total(outcomes, 'restoredBytes'))}`],
+    [isPlan ? 'Will overwrite' : 'Overwritten', line('overwritten', 'object', 'changed since that time')],
+    [isPlan ? 'Will delete' : 'Deleted', line('deleted', 'object', 'created since that time')],
     ['Versions', line('versions', 'version', 'back with the original ID')],
-    ['Made private', line('madePrivate', 'version', 'that had a public ACL')],
-    ['Skipped', skipped.length > 0 && [
+    [isPlan ? 'Will make private' : 'Made private', line('madePrivate', 'version', 'that had a public ACL')],
+    [isPlan ? 'Will skip' : 'Skipped', skipped.length > 0 && [
       line('skipped', 'key', 'changed meanwhile, or refused by the bucket'), skipped.map(key => el('p.hint', {}, key)),
     ]],
   ]);
@@ -98,7 +99,7 @@ function confirm(plans, done) {
   const unverified = total(plans, 'unverified');
   formDialog(isClone ? `Clone ${bucket}?` : `Restore into ${target}?`, [
     el('p.soft', {}, 'This is the result of a dry run. Nothing has changed yet.'),
-    summary(plans),
+    summary(plans, true),
     warnings,
     unverified > 0 && field(`Include ${count(unverified, 'unverified version')}`, 'unverified', {
       type: 'checkbox', required: true,

@@ -64,7 +64,7 @@ export function redundancyCheck({ health, ring, raft, redundancy, storages }) {
  * @param {RewindStatus} status
  * @param {{ name: string }[]} all The existing buckets. The status leaves out those that never had a window.
  */
-export function rewindCheck({ now, default: standard, buckets }, all) {
+export function rewindCheck({ now, default: standard, buckets, notes }, all) {
   const kept = buckets.filter(bucket => !bucket.deleted && bucket.window.keepSeconds > 0);
   if (kept.length === 0 && standard.keepSeconds === 0) {
     return check('bad', 'off', 'Without versioning, a deletion or an overwrite is final.',
@@ -94,8 +94,9 @@ export function rewindCheck({ now, default: standard, buckets }, all) {
   const text = `Every bucket keeps deleted and overwritten objects for ${windowText({ ...shortest, locked: false })}`
     + `${windows.some(window => window.keepSeconds > shortest.keepSeconds) ? ' or more' : ''}.`;
   return windows.every(window => window.locked)
-    ? check('good', 'locked', text, 'Nothing to do.')
-    : check('good', 'on', text, 'Lock the window if it must also hold against a stolen administrator key, or when space is low.');
+    ? check('good', 'locked', text, notes.join(' ') || 'Nothing to do.')
+    : check('good', 'on', `${text} Unlocked history is evicted early if space runs low.`,
+      'Lock the window if it must also hold against a stolen administrator key.');
 }
 
 /** @type {(backups: Backups, nowMs: number) => Check} */

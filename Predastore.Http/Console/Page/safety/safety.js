@@ -43,6 +43,6 @@ export async function safetyView({ signal, reload }) {
       : notice(checks.some(({ tone }) => tone === 'bad') ? 'bad' : 'warn', 'bad',
         el('strong', {}, 'Not fully protected.'), ` See the next step for ${new Intl.ListFormat('en-GB').format(weak)}.`),
     el('div.halves', {}, protections.map(({ title, against, view, link }, index) => checkCard(title, checks[index],
-      el('p.hint', {}, `Protects against ${against}. `, el('a.link', { href: href(view) }, link))))),
+      el('p.hint', {}, `Needed to survive ${against}. `, el('a.link', { href: href(view) }, link))))),
   ];
 }
