@@ -38,7 +38,7 @@ public sealed class VerificationRecords(Repository repository)
         HashSet<string> files = [.. results.Select(result => FormattableString.Invariant(
             $"{RepositoryNames.Verified}{result.Key}.{now.ToUnixTimeSeconds()}.{result.Value}"))];
         List<StoredRecord> earlier = await ListAsync(cancel).ConfigureAwait(false);
-        foreach (string file in files)
+        foreach (string file in files.Except(earlier.Select(record => record.File)))
             await repository.MarkAsync(file, cancel).ConfigureAwait(false);
         HashSet<string> others = [.. (await repository.NamesAsync(cancel).ConfigureAwait(false)).Except(results.Keys)];
         foreach (StoredRecord record in earlier.Where(old => !others.Contains(old.Snapshot) && !files.Contains(old.File)))

@@ -145,6 +145,17 @@ await run({
     assert.equal(await s3('GET', '/old-docs/plan.txt'), 'the plan');
   },
 
+  async 'be told if less comes back than the dry run found'() {
+    await s3('DELETE', '/copy/notes/0.txt');
+    await visit('undelete/copy');
+    await click('Restore all');
+    await see('Nothing has changed yet', dialog);
+    await admin('rewind/purge', { bucket: 'copy', key: 'notes/0.txt' });
+    await click('Restore', dialog);
+    await see('The restore is incomplete', dialog);
+    await see('No deleted objects');
+  },
+
   async 'split the usage'() {
     const body = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>';
     await s3('PUT', '/docs/a', { body: 'x'.repeat(700) });

@@ -138,6 +138,11 @@ async function run(plans, allowUnverified) {
       }
       if (jobs[index].state !== 'done') throw new Error(`${jobs[index].error}`);
     }
+    const missing = total(plans, 'restored') - total(jobs, 'restored') - total(jobs, 'skipped');
+    if (missing > 0) {
+      throw new Error(`${count(missing, 'object')} of the dry run did not come back. `
+        + 'Since the dry run, history has expired or was erased, or those keys were written again.');
+    }
   } catch (error) {
     failure = error;
   }
@@ -152,9 +157,9 @@ async function run(plans, allowUnverified) {
 function showResult(jobs, failure) {
   const last = jobs.at(-1);
   const advice = last && last.state !== 'running'
-    ? 'What was restored stays. The rest is still in the rewind history.'
+    ? 'What was restored stays. Repeat the restore to see what is left in the rewind history.'
     : 'The page “Recently deleted” shows whether a restore is running.';
-  const made = dialog(failure ? 'The restore has not finished' : 'The restore is done', [
+  const made = dialog(failure ? 'The restore is incomplete' : 'The restore is done', [
     failure && [problem(failure), el('p', {}, advice)],
     last && summary(jobs),
     el('div.buttons', {},
