@@ -38,7 +38,8 @@ public abstract class HistoryBench : IDisposable
 
     protected QueryResult Ask(QueryRewind query) => Bench.Ask(new() { Rewind = query });
 
-    protected RewindRow StateOf(BucketRow bucket) => Ask(new() { Buckets = new() { BucketId = bucket.Id } }).Rewind.Buckets[0].Row;
+    protected RewindRow StateOf(BucketRow bucket)
+        => Ask(new() { Buckets = new() { BucketId = bucket.Id } }).Rewind.Buckets[0].Row;
 
     protected void SetWindow(ulong bucketId, uint seconds, bool locked = false)
         => Change(new() { Set = new() { BucketId = bucketId, Setting = new() { KeepSeconds = seconds, Locked = locked } } });
@@ -61,7 +62,8 @@ public abstract class HistoryBench : IDisposable
         => Put(bucket, string.Join(' ', Enumerable.Range(0, count).Select(number => $"k{number:0000}={etag}")));
 
     protected void Tag(string key, string value)
-        => Run(new() { UpdateVersion = new() { Bucket = "b", Key = key, SetTags = true, Tags = { new Pair { Value = value } } } });
+        => Run(
+            new() { UpdateVersion = new() { Bucket = "b", Key = key, SetTags = true, Tags = { new Pair { Value = value } } } });
 
     protected string Objects(string bucket = "b") => Show(new() { Bucket = bucket, Limit = 1000 });
 
@@ -87,7 +89,8 @@ public abstract class HistoryBench : IDisposable
         var planned = new RestoreRow();
         while (planned.State == RestoreState.Running)
         {
-            QueryResult page = Ask(new() { Plan = new() { Request = request, Cursor = planned.Cursor, Counts = planned.Counts } });
+            QueryResult page = Ask(
+                new() { Plan = new() { Request = request, Cursor = planned.Cursor, Counts = planned.Counts } });
             Assert.True(page.Code == ResultCode.ResultOk, page.Message);
             planned = page.Rewind.Restores[0];
         }

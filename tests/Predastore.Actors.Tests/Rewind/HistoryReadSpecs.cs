@@ -57,7 +57,8 @@ public sealed class HistoryReadSpecs : HistoryBench
         Assert.EndsWith("The earliest time is 2023-11-14T22:13:22Z.", refused.Message);
         Assert.Equal(["b", "e"], Bench.Ask(new() { ListBuckets = new() }).Buckets.Select(row => row.Name));
         Assert.Equal(ResultCode.ResultNoSuchBucket, Bench.Get($"deleted/b/{old.Id}", "a").Code);
-        Assert.Equal([next.Id, old.Id], Ask(new() { Buckets = new() { Name = "b" } }).Rewind.Buckets.Select(one => one.Row.BucketId));
+        Assert.Equal(
+            [next.Id, old.Id], Ask(new() { Buckets = new() { Name = "b" } }).Rewind.Buckets.Select(one => one.Row.BucketId));
     }
 
     [Fact]
@@ -74,7 +75,8 @@ public sealed class HistoryReadSpecs : HistoryBench
         RewindPage page = Ask(new() { Log = new() { BucketId = bucket.Id, Limit = 2 } }).Rewind;
         RewindPage rest = Ask(new() { Log = new() { BucketId = bucket.Id, After = page.Next } }).Rewind;
         Assert.Equal(
-            [PastCause.DeleteMarker, PastCause.Updated, PastCause.Overwritten], page.Log.Concat(rest.Log).Select(row => row.Cause));
+            [PastCause.DeleteMarker, PastCause.Updated, PastCause.Overwritten],
+                page.Log.Concat(rest.Log).Select(row => row.Cause));
         PastRow deleted = Assert.Single(Ask(new() { Log = new() { BucketId = bucket.Id, StillDeleted = true } }).Rewind.Log);
         Assert.Equal(("a", "deploy", 100ul), (deleted.Version.Key, deleted.Principal, deleted.Version.Size));
         Assert.Equal("a=1", Objects(new RewindPoint { Bucket = "b", BeforeChange = rest.Log[0].Until }));

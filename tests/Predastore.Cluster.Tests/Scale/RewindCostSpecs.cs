@@ -68,7 +68,8 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
         for (int round = 0; await HistoryRowsAsync(on) < 1_000_000; round++)
         {
             await new Administrator(on).AdminAsync(
-                "rewind", "restore", "--bucket", Bucket, "--prefix", "k", "--at", $"{(round % 2 == 0 ? first : second):s}Z", "--yes");
+                "rewind", "restore", "--bucket", Bucket, "--prefix", "k", "--at", $"{(round % 2 == 0 ? first : second):s}Z",
+                    "--yes");
         }
 
         double[] idle = await Task.WhenAll(ClusterCpu.IdlePercentAsync(on, Rounds), ClusterCpu.IdlePercentAsync(off, Rounds));
@@ -90,7 +91,8 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
     private static async Task<DateTimeOffset> NextSecondAsync()
     {
         var next = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1);
-        await S3Cluster.WaitUntilAsync(() => Task.FromResult(DateTimeOffset.UtcNow > next), Administrator.Limit, "the next second");
+        await S3Cluster.WaitUntilAsync(
+            () => Task.FromResult(DateTimeOffset.UtcNow > next), Administrator.Limit, "the next second");
         return next;
     }
 
@@ -102,7 +104,8 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
         foreach (S3Cluster cluster in new[] { on, off })
         {
             await new Events.ClusterAdmin(cluster).FinishUpgradeAsync();
-            await new Administrator(cluster).AdminAsync("rewind", "set", "--default", "--keep", cluster == on ? window : "0", "--yes");
+            await new Administrator(cluster)
+                .AdminAsync("rewind", "set", "--default", "--keep", cluster == on ? window : "0", "--yes");
             await cluster.Client().PutBucketAsync(Bucket);
         }
 

@@ -4,7 +4,9 @@ using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata.Apply.Rewind;
 
-/// <summary>Writes what a restore has decided, through the same paths as a client, so that replication and usage follow.</summary>
+/// <summary>
+/// Writes what a restore has decided, through the same paths as a client, so that replication and usage follow.
+/// </summary>
 internal sealed class RestoreWriter(ApplyContext context, ReplicationApplier replication, BucketRow target, EventOrigin origin)
 {
     private readonly MetadataWriter _rows = context.Rows;
