@@ -86,6 +86,26 @@ public sealed class StandbyHistorySpecs : IDisposable
     }
 
     [Fact]
+    public async Task Older_null_version_should_replace_a_newer_one_after_two_unsent_restores()
+    {
+        await JoinAsync();
+        East.Must(new Command { UpdateBucket = new() { Name = Bucket, Versioning = Versioning.Suspended } });
+        RewindPoint before = East.Now(Bucket);
+        _pair.East.Put(Bucket, "key", "new");
+        await _pair.RunAsync();
+
+        for (int round = 0; round < 2; round++)
+        {
+            _pair.East.Delete(Bucket, "key", "null");
+            East.Restore(before);
+        }
+
+        await _pair.RunAsync();
+        Assert.Equal("old", _pair.West.Text(Bucket, "key"));
+        _pair.AssertEqual();
+    }
+
+    [Fact]
     public async Task Standby_of_the_last_release_should_follow_a_restore()
     {
         _pair.Carries = request =>
