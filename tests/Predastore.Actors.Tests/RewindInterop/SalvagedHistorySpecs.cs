@@ -23,12 +23,13 @@ public sealed class SalvagedHistorySpecs : IDisposable
             rewind.Must(new Command { RaiseLevel = new() { Level = level, Origin = level == Feature.Stamps ? 1u : 0 } });
         rewind.Enable();
         Array.ForEach(["live", "gone"], name => _bench.Put(_bench.Bucket(name), "key"));
+        var retag = new UpdateVersion { Bucket = "live", Key = "key", SetTags = true, Tags = { RulePair.Tag("new") } };
         Action[] steps =
         [
             () => rewind.DeleteBucket("live"),
             () => rewind.Undelete("live"),
             () => rewind.Purge("live"),
-            () => rewind.Must(new Command { UpdateVersion = new() { Bucket = "live", Key = "key", SetTags = true } }),
+            () => rewind.Must(new Command { UpdateVersion = retag }),
             () => rewind.DeleteBucket("gone"),
         ];
         foreach (Action step in steps)
