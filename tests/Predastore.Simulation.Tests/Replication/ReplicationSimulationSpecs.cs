@@ -40,6 +40,10 @@ public sealed class ReplicationSimulationSpecs(ITestOutputHelper output)
     [Fact]
     public void Promoted_site_should_send_again_what_a_restore_has_lost() => SeedRunner.Run(() => RunOne(Draw(1204)));
 
+    // In this seed lifecycle removes a replicated version, rewind puts it back, and a client deletes it before it is sent again.
+    [Fact]
+    public void Deletion_of_a_restored_version_should_reach_the_target() => SeedRunner.Run(() => RunOne(Draw(163)));
+
     private static ReplicationSettings Draw(ulong seed)
     {
         string? bug = Environment.GetEnvironmentVariable("PREDA_BUG"), lean = Environment.GetEnvironmentVariable("PREDA_LEAN");

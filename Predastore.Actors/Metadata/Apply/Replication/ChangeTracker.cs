@@ -21,13 +21,15 @@ internal sealed class ChangeTracker(ApplyContext context, StreamCache streams, B
         if (Planted.Has(PlantedBug.ReplacedNullForgotten))
             slotWasEmpty = true;
 
+        // Only a standby gets every deletion, so another target may still have a version that rewind puts back.
+        bool isRestored = context.Command.ChangeRewind is not null;
         foreach (BucketLink link in LinksFor(bucket, row))
         {
             // The new version may be deleted before a rule matches again, and nothing else would then point to the replica.
             if (replaced is not null)
                 HoldDeletion(link, replaced);
             if (link.Fits(row))
-                backlog.EnqueueVersion(streams.Get(link.Id), row, slotWasEmpty);
+                backlog.EnqueueVersion(streams.Get(link.Id), row, slotWasEmpty && (link.Site || !isRestored));
             else if (replaced is not null)
                 backlog.Withdraw(streams.Get(link.Id), row);
         }
