@@ -76,7 +76,7 @@ public sealed class HistoryReadSpecs : HistoryBench
         RewindPage rest = Ask(new() { Log = new() { BucketId = bucket.Id, After = page.Next } }).Rewind;
         Assert.Equal(
             [PastCause.DeleteMarker, PastCause.Updated, PastCause.Overwritten],
-                page.Log.Concat(rest.Log).Select(row => row.Cause));
+            page.Log.Concat(rest.Log).Select(row => row.Cause));
         PastRow deleted = Assert.Single(Ask(new() { Log = new() { BucketId = bucket.Id, StillDeleted = true } }).Rewind.Log);
         Assert.Equal(("a", "deploy", 100ul), (deleted.Version.Key, deleted.Principal, deleted.Version.Size));
         Assert.Equal("a=1", Objects(new RewindPoint { Bucket = "b", BeforeChange = rest.Log[0].Until }));

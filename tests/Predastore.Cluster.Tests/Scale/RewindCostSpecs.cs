@@ -69,7 +69,7 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
         {
             await new Administrator(on).AdminAsync(
                 "rewind", "restore", "--bucket", Bucket, "--prefix", "k", "--at", $"{(round % 2 == 0 ? first : second):s}Z",
-                    "--yes");
+                "--yes");
         }
 
         double[] idle = await Task.WhenAll(ClusterCpu.IdlePercentAsync(on, Rounds), ClusterCpu.IdlePercentAsync(off, Rounds));

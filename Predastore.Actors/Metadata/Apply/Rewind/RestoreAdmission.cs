@@ -47,9 +47,11 @@ internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bo
         {
             if (PastRow.Parser.ParseFrom(cursor.Value) is not { Cause: not PastCause.Updated, Version: var last })
                 continue;
-            foreach (VersionRow row in versions[last.Position].Where(
-                row => last.Retention?.UntilMs > (row.Retention?.UntilMs ?? 0)))
-                row.Retention = last.Retention;
+            foreach (VersionRow row in versions[last.Position])
+            {
+                if (last.Retention?.UntilMs > (row.Retention?.UntilMs ?? 0))
+                    row.Retention = last.Retention;
+            }
         }
     }
 

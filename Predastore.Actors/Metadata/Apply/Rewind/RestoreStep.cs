@@ -86,8 +86,8 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         progress.Best = wanted.Aggregate((PastRow?)progress.Best, BucketSnapshot.Higher);
 
         // Highest first, so that a restore that fails halfway has not made an outdated version current.
-        foreach (PastRow row in wanted.OrderByDescending(
-            row => (row.Version.Position.Index, row.Version.Position.Place, row.Until))
+        foreach (PastRow row in wanted
+            .OrderByDescending(row => (row.Version.Position.Index, row.Version.Position.Place, row.Until))
             .DistinctBy(row => row.Version.Slot))
         {
             if (CanReinsert(row, progress) && !Reinsert(row, progress))
