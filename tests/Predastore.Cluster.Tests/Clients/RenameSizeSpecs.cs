@@ -32,7 +32,7 @@ public sealed class RenameSizeSpecs(SharedCluster shared, ITestOutputHelper outp
 
         timesMs.Sort();
         output.WriteLine($"{parts} parts: best {timesMs[0]:F1} ms, median {timesMs[Renames / 2]:F1} ms");
-        Assert.True(!ChaosOptions.IsLong || timesMs[0] < 50, $"the fastest rename took {timesMs[0]:F1} ms");
+        Assert.True(!ChaosOptions.IsLong || timesMs[Renames / 2] < 50, "the median is 50 ms or more");
     }
 
     // Copied parts share their data, so the object takes the disk space of one part.
