@@ -40,11 +40,17 @@ public sealed class RenameSizeSpecs(SharedCluster shared, ITestOutputHelper outp
     {
         await s3.PutObjectAsync(new()
         {
-            BucketName = Bucket, Key = "part", InputStream = new PatternStream(PartBytes), ChecksumAlgorithm = "CRC32",
+            BucketName = Bucket,
+            Key = "part",
+            InputStream = new PatternStream(PartBytes),
+            ChecksumAlgorithm = "CRC32",
         });
         var create = new InitiateMultipartUploadRequest
         {
-            BucketName = Bucket, Key = key, ChecksumAlgorithm = "CRC32", ChecksumType = "FULL_OBJECT",
+            BucketName = Bucket,
+            Key = key,
+            ChecksumAlgorithm = "CRC32",
+            ChecksumType = "FULL_OBJECT",
         };
         string upload = (await s3.InitiateMultipartUploadAsync(create)).UploadId;
         List<PartETag> etags = [];

@@ -2,9 +2,9 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Actors.Metadata;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.RewindInterop;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Scale;
@@ -55,12 +55,12 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
         AmazonS3Client s3 = on.Client();
         using HttpClient http = on.Http();
         await RepeatAsync(Keys, number => PutAsync(s3, $"k{number}", [1]));
-        DateTimeOffset first = await NextSecondAsync();
+        DateTimeOffset first = await MixedObjects.NextSecondAsync();
         await RepeatAsync(Keys, number => PutAsync(s3, $"k{number}", [2]));
         await CompareAsync("a listing", first, 3, 20, name => http.GetStringAsync(Url(name, null)));
 
         await RepeatAsync(50_000, _ => PutAsync(s3, "hot", [1]));
-        DateTimeOffset second = await NextSecondAsync();
+        DateTimeOffset second = await MixedObjects.NextSecondAsync();
         await RepeatAsync(50_000, _ => PutAsync(s3, "hot", [2]));
         await CompareAsync("a key with 100,000 overwrites", second, 2, 300, name => http.GetStringAsync(Url(name, "hot")));
 
@@ -88,14 +88,6 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
     private static async Task<long> HistoryRowsAsync(S3Cluster cluster)
         => (long)JsonNode.Parse(await new Administrator(cluster).AdminAsync("rewind", "status", "--json"))!["versions"]!;
 
-    private static async Task<DateTimeOffset> NextSecondAsync()
-    {
-        var next = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1);
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(DateTimeOffset.UtcNow > next), Administrator.Limit, "the next second");
-        return next;
-    }
-
     private async Task WithTwoClustersAsync(string window, Func<S3Cluster, S3Cluster, Task> measure)
     {
         Skip.If(TestVariables.Number("PREDASTORE_REWIND_COST", 0) == 0, "scripts/bench.sh rewind runs it");
@@ -115,7 +107,7 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
 
     private async Task CompareAsync(string what, DateTimeOffset time, double limit, int count, Func<string, Task> read)
     {
-        string[] names = [RewindAlias.Format(Bucket, 0, isDeleted: false, time.ToUnixTimeSeconds()), Bucket];
+        string[] names = [MixedObjects.AliasOf(Bucket, time), Bucket];
         List<double> ratios = [];
         while (ratios.Count < Rounds)
         {
