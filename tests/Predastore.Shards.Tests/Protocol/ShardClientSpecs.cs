@@ -202,10 +202,12 @@ public sealed class ShardClientSpecs
     {
         await using ShardCluster cluster = new(kind);
         var seen = new TaskCompletionSource<Exception?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var flushed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         cluster.Service.OnMessage = async (_, input, output) =>
         {
             await output.WriteAsync("begin"u8.ToArray());
             await output.FlushAsync();
+            flushed.SetResult();
             try
             {
                 await input.CopyToAsync(Stream.Null);
@@ -225,6 +227,8 @@ public sealed class ShardClientSpecs
             byte[] begin = new byte[5];
             await (await message.ReplyAsync()).ReadExactlyAsync(begin);
             Assert.Equal("begin"u8.ToArray(), begin);
+            // An earlier abort would fail the handler's flush instead of its read.
+            await flushed.Task.WaitAsync(Patience);
         }
         Assert.IsType<IOException>(await seen.Task.WaitAsync(Patience), exactMatch: false);
     }
