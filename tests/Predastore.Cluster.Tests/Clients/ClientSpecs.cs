@@ -30,7 +30,7 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
         string folder = Directory.CreateTempSubdirectory("predastore-client-").FullName;
         try
         {
-            Dictionary<string, string> environment = Environment(client, folder);
+            Dictionary<string, string> environment = Environment(cluster.Cluster, client, folder);
             (int missing, string why) = await RunAsync("bash", ["-c", probe], folder, environment);
             Skip.If(missing != 0, $"{client} is not here; scripts/clients.sh fetches it where a registry has it: {why.Trim()}");
             long started = Stopwatch.GetTimestamp();
@@ -46,10 +46,10 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
         }
     }
 
-    private Dictionary<string, string> Environment(string client, string folder)
+    internal static Dictionary<string, string> Environment(S3Cluster cluster, string client, string folder)
     {
         string fetched = TestVariables.Clients;
-        Uri endpoint = cluster.Cluster.Endpoint(1);
+        Uri endpoint = cluster.Endpoint(1);
         return new Dictionary<string, string>
         {
             ["PATH"] = $"{System.Environment.GetEnvironmentVariable("PATH")}:{fetched}/bin:{fetched}/python/bin",
@@ -61,10 +61,10 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
             ["AWS_CONFIG_FILE"] = Path.Combine(folder, "config"),
             ["AWS_SHARED_CREDENTIALS_FILE"] = Path.Combine(folder, "credentials"),
             ["JS_PACKAGES"] = Path.Combine(fetched, "js"),
-            ["NODE_EXTRA_CA_CERTS"] = cluster.Cluster.Files.CaFile,
+            ["NODE_EXTRA_CA_CERTS"] = cluster.Files.CaFile,
             ["S3_ENDPOINT"] = endpoint.GetLeftPart(UriPartial.Authority),
             ["S3_HOST"] = endpoint.Authority,
-            ["S3_CA"] = cluster.Cluster.Files.CaFile,
+            ["S3_CA"] = cluster.Files.CaFile,
             ["S3_BUCKET"] = $"round-{client}",
             ["AWS_ACCESS_KEY_ID"] = ClusterFolder.AccessKeyId,
             ["AWS_SECRET_ACCESS_KEY"] = ClusterFolder.SecretAccessKey,
@@ -73,7 +73,7 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
     }
 
     internal static async Task<(int Code, string Said)> RunAsync(
-        string file, IEnumerable<string> args, string folder, Dictionary<string, string> environment)
+        string file, IEnumerable<string> args, string folder, Dictionary<string, string> environment, TimeSpan? timeout = null)
     {
         var start = new ProcessStartInfo(file, args)
         {
@@ -94,7 +94,7 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
         using (process)
         {
             Task<string> said = process.StandardOutput.ReadToEndAsync(), complained = process.StandardError.ReadToEndAsync();
-            using var limit = new CancellationTokenSource(Limit);
+            using var limit = new CancellationTokenSource(timeout ?? Limit);
             try
             {
                 await process.WaitForExitAsync(limit.Token);
@@ -102,7 +102,7 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
             catch (OperationCanceledException)
             {
                 process.Kill(entireProcessTree: true);
-                return (-1, $"not done within {Limit.TotalMinutes} minutes:{System.Environment.NewLine}{await said}{await complained}");
+                return (-1, $"not done within {timeout ?? Limit}:{System.Environment.NewLine}{await said}{await complained}");
             }
 
             return (process.ExitCode, $"{await said}{await complained}");

@@ -1,38 +1,36 @@
 using System.Diagnostics;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Clients;
 
 /// <summary>A rename works for inline objects, and for objects that are too large for CopyObject.</summary>
 [Collection(SharedCluster.Name)]
-public sealed class RenameSizeSpecs(SharedCluster shared, ITestOutputHelper output)
+public sealed class RenameSizeSpecs(SharedCluster shared)
 {
     private const string Bucket = "renames";
     private const int PartBytes = 16 << 20, Renames = 9;
 
     [Fact]
-    public async Task Rename_should_keep_the_bytes_at_any_size()
+    public Task Rename_should_keep_the_bytes_at_any_size() => RunAsync(shared.Cluster, 2 * PartBytes);
+
+    /// <summary>Returns the median time of a rename in milliseconds.</summary>
+    internal static async Task<double> RunAsync(S3Cluster cluster, long bytes)
     {
-        AmazonS3Client s3 = shared.Cluster.Client();
+        AmazonS3Client s3 = cluster.KeepAliveClient();
         await s3.PutBucketAsync(Bucket);
         await s3.PutObjectAsync(new() { BucketName = Bucket, Key = "inline", InputStream = new PatternStream(100) });
         await RenameAsync(s3, "inline", "small");
         await ExpectAsync(s3, "small", 1, 100);
 
-        int parts = ChaosOptions.IsLong ? (int)((6L << 30) / PartBytes) : 2;
+        int parts = (int)(bytes / PartBytes);
         await AssembleAsync(s3, "0", parts);
         List<double> timesMs = [];
         for (int key = 0; key < Renames; key++)
             timesMs.Add(await RenameAsync(s3, $"{key}", $"{key + 1}"));
         await ExpectAsync(s3, $"{Renames}", parts, PartBytes);
-
-        timesMs.Sort();
-        output.WriteLine($"{parts} parts: best {timesMs[0]:F1} ms, median {timesMs[Renames / 2]:F1} ms");
-        Assert.True(!ChaosOptions.IsLong || timesMs[Renames / 2] < 50, "the median is 50 ms or more");
+        return timesMs.Order().ElementAt(Renames / 2);
     }
 
     // Copied parts share their data, so the object takes the disk space of one part.

@@ -222,6 +222,10 @@ public sealed class S3Cluster : IAsyncDisposable
         return client;
     }
 
+    /// <summary>A client for measurements and large loads. A TLS handshake costs several times as much as a request.</summary>
+    public AmazonS3Client KeepAliveClient(int node = 1)
+        => Client(node, config => config.HttpClientFactory = new TrustedHttp(Files.CaFile) { KeepsAlive = true });
+
     /// <summary>A plain HTTPS client of a node, for requests that no SDK would send.</summary>
     public HttpClient Http(int node = 1)
     {

@@ -9,11 +9,14 @@ namespace Predastore.Cluster.Tests.Harness;
 /// <param name="sent">Gets the Authorization header of every request.</param>
 internal sealed class TrustedHttp(string caFile, Action<string>? sent = null) : HttpClientFactory
 {
+    /// <summary>Without it, the SDK opens a connection for each request.</summary>
+    public bool KeepsAlive { get; init; }
+
     public override HttpClient CreateHttpClient(IClientConfig clientConfig) =>
         new(new Overheard(CreateHandler(), sent)) { Timeout = clientConfig.Timeout ?? TimeSpan.FromSeconds(100) };
 
-    // One client for each configuration: a test that kills nodes must not share its connections with another.
-    public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => false;
+    // The cache belongs to one S3 client, so a test that kills nodes shares no connection with another.
+    public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => KeepsAlive;
 
     public override bool DisposeHttpClientsAfterUse(IClientConfig clientConfig) => false;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Amazon.S3;
-using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Host.Commands;
@@ -37,29 +37,22 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
     [Fact]
     public Task Restore_should_survive_its_leader_and_a_clone_its_source() => RunAsync(610, Administrator.Limit);
 
-    [SkippableFact]
-    public Task Hundred_thousand_objects_should_be_restored_and_cloned_within_a_minute_each()
-    {
-        ChaosOptions.RequireLong();
-        return RunAsync(100_000, TimeSpan.FromMinutes(1));
-    }
-
-    private async Task RunAsync(int objects, TimeSpan limit)
+    internal async Task RunAsync(int objects, TimeSpan limit)
     {
         await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
         await cluster.RunAsync(async () =>
         {
             var admin = new Administrator(cluster);
             var bucket = new SampleBucket(objects);
-            await bucket.CreateAsync(cluster.Client());
+            await bucket.CreateAsync(cluster.KeepAliveClient());
             await cluster.WaitExactAsync(Administrator.Limit);
             int extents = CountExtents();
 
-            await bucket.DeleteAsync(cluster.Client());
+            await RemoveWithAwsCliAsync(cluster);
             await TimeAsync("--deleted");
             await TimeAsync("--at 0s --to clone");
 
-            await bucket.DeleteAsync(cluster.Client());
+            await bucket.DeleteAsync(cluster.KeepAliveClient());
             int leader = 0;
             await S3Cluster.WaitUntilAsync(
                 async () => (leader = (int)((await cluster.TryStatusAsync())?.Raft.Leader ?? 0)) > 0, limit, "a leader");
@@ -70,15 +63,15 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
             await said.Triggered;
             cluster.StartNode(leader);
             await cluster.WaitReadyAsync();
-            await bucket.VerifyAsync(cluster.Client());
+            await bucket.VerifyAsync(cluster.KeepAliveClient());
             Assert.InRange(CountExtents(), 1, extents);
 
-            await bucket.DeleteAsync(cluster.Client());
+            await bucket.DeleteAsync(cluster.KeepAliveClient());
             await admin.AdminAsync("rewind", "set", "--bucket", "clone", "--keep", "0", "--yes");
             string purge = await admin.AdminAsync("rewind", "purge", "--bucket", SampleBucket.Name, "--yes");
             Assert.Contains($"Erased {3 * objects:N0} versions", purge);
             await cluster.WaitExactAsync(Administrator.Limit);
-            await bucket.VerifyAsync(cluster.Client(), "clone");
+            await bucket.VerifyAsync(cluster.KeepAliveClient(), "clone");
 
             // A slow purge takes several requests, each with its own entry.
             Assert.Matches("^(PurgeRewind )+SetRewind( RestoreRewind){3}$", await AuditedAsync(admin));
@@ -93,6 +86,15 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
                 Assert.InRange(watch.Elapsed, TimeSpan.Zero, limit);
             }
         });
+    }
+
+    private static async Task RemoveWithAwsCliAsync(S3Cluster cluster)
+    {
+        const string Line = "aws --endpoint-url $S3_ENDPOINT --ca-bundle \"$S3_CA\" s3 rb --force s3://photos > /dev/null";
+        string folder = cluster.Files.Path;
+        (int code, string said) = await ClientSpecs.RunAsync(
+            "bash", ["-c", Line], folder, ClientSpecs.Environment(cluster, "aws", folder), TimeSpan.FromMinutes(30));
+        Assert.True(code == 0, said);
     }
 
     private static async Task<string> AuditedAsync(Administrator admin) => string.Join(

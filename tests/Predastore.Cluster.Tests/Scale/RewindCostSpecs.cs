@@ -14,7 +14,7 @@ namespace Predastore.Cluster.Tests.Scale;
 public sealed class RewindCostSpecs(ITestOutputHelper output)
 {
     private const string Bucket = "cost";
-    private const int Rounds = 5, Requests = 4000, Keys = 20_000;
+    private const int Rounds = 5, Turns = 20, Requests = 4000, Keys = 20_000;
 
     private static readonly byte[] Body = new byte[4096];
     private readonly List<string> _missed = [];
@@ -30,14 +30,22 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
             ("list", 1.05, Requests / 40, (s3, _) => s3.ListObjectsV2Async(new() { BucketName = Bucket })),
             ("delete", 1.2, Requests, (s3, key) => s3.DeleteObjectAsync(Bucket, key)),
         ];
+
+        // A request costs less at the leader, which is a different node in each cluster. So all nodes get the same share.
+        AmazonS3Client[][] clients = [[.. on.Nodes.Select(on.KeepAliveClient)], [.. off.Nodes.Select(off.KeepAliveClient)]];
         foreach ((string name, double limit, int count, Func<AmazonS3Client, string, Task> send) in loads)
         {
             List<double> ratios = [];
             for (int round = 0; round < Rounds; round++)
             {
                 (double withRewind, double without) = (ClusterCpu.Seconds(on), ClusterCpu.Seconds(off));
-                foreach (AmazonS3Client s3 in (round % 2 == 0 ? [on, off] : new[] { off, on }).Select(one => one.Client()))
-                    await RepeatAsync(count, number => send(s3, $"{round}/{number}"));
+
+                // The speed of a shared machine changes within seconds, so the clusters take short turns.
+                for (int turn = 0; turn < 2 * Turns; turn++)
+                {
+                    AmazonS3Client[] nodes = clients[(round + turn) % 2];
+                    await RepeatAsync(count / Turns, at => send(nodes[(at + turn) % nodes.Length], $"{round}/{turn / 2}/{at}"));
+                }
 
                 // The expiry counts. Both clusters are asked, so that both pay for the requests.
                 await S3Cluster.WaitUntilAsync(
@@ -52,7 +60,7 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
     [SkippableFact]
     public Task Long_history_should_cost_little_to_read_and_to_keep() => WithTwoClustersAsync("24h", async (on, off) =>
     {
-        AmazonS3Client s3 = on.Client();
+        AmazonS3Client s3 = on.KeepAliveClient();
         using HttpClient http = on.Http();
         await RepeatAsync(Keys, number => PutAsync(s3, $"k{number}", [1]));
         DateTimeOffset first = await MixedObjects.NextSecondAsync();

@@ -1,0 +1,32 @@
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Clients;
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Rewind;
+
+/// <summary>Restores, clones and renames at full size. They have time limits, so no other test runs beside them.</summary>
+[Collection(Alone.Name)]
+public sealed class RewindSpeedSpecs(ITestOutputHelper output)
+{
+    [SkippableFact]
+    public Task Hundred_thousand_objects_should_be_restored_and_cloned_within_a_minute_each()
+    {
+        ChaosOptions.RequireLong();
+        return new RewindRestoreSpecs(output).RunAsync(100_000, TimeSpan.FromMinutes(1));
+    }
+
+    [SkippableFact]
+    public async Task Six_gibibytes_should_be_renamed_within_50_ms()
+    {
+        ChaosOptions.RequireLong();
+        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        await cluster.RunAsync(async () =>
+        {
+            await new Events.ClusterAdmin(cluster).FinishUpgradeAsync();
+            double medianMs = await RenameSizeSpecs.RunAsync(cluster, 6L << 30);
+            output.WriteLine($"rename of 6 GiB: median {medianMs:F1} ms");
+            Assert.InRange(medianMs, 0, 50);
+        });
+    }
+}
