@@ -33,7 +33,7 @@ public sealed class HistoryBackupSpecs(ITestOutputHelper output)
         cluster.StartNode(1, "--new-disk", "1");
         await cluster.WaitReadyAsync();
         await cluster.WaitExactAsync(Administrator.Limit);
-        await admin.AdminAsync("erasure", "set", "--data", "1", "--parity", "2");
+        await admin.AdminAsync("erasure", "set", "--data", "1", "--parity", "2", "--allow-reduced-redundancy");
         await admin.ChangeMasterKeyAsync();
         await S3Cluster.WaitUntilAsync(
             async () => (await admin.AdminAsync("erasure", "show")).Contains("All objects use this scheme"),
@@ -55,7 +55,7 @@ public sealed class HistoryBackupSpecs(ITestOutputHelper output)
         await using S3Cluster empty = await S3Cluster.CreateAsync(shape, output);
         await cluster.RunAsync(() => empty.RunAsync(async () =>
         {
-            (AmazonS3Client s3, string repository) = (cluster.Client(), empty.Files["repository"]);
+            (AmazonS3Client s3, string repository) = (cluster.KeepAliveClient(), empty.Files["repository"]);
             var admin = new Administrator(cluster);
             await admin.AdminAsync("rewind", "set", "--default", "--keep", "2d");
             await s3.PutBucketAsync(Bucket);
@@ -78,7 +78,7 @@ public sealed class HistoryBackupSpecs(ITestOutputHelper output)
             }
 
             await admin.StartRestoredAsync();
-            s3 = empty.Client();
+            s3 = empty.KeepAliveClient();
             string[] restore = ["rewind", "restore", "--bucket", Bucket, "--at", $"{at:s}Z", "--yes"];
             await admin.AdminAsync(restore);
             Assert.Equal(objects, await MixedObjects.ReadAsync(s3, Bucket));
