@@ -23,6 +23,9 @@ internal sealed class CursorFile<TState>(IDisk disk, string folder, string name)
 
     private readonly string _path = Path.Combine(folder, name);
 
+    /// <summary>True to write only beside an identity file, and so never into the mount point of a disk that is gone.</summary>
+    public bool NeedsIdentity { get; init; }
+
     /// <summary>The state, or a new one.</summary>
     public TState Read()
     {
@@ -45,6 +48,8 @@ internal sealed class CursorFile<TState>(IDisk disk, string folder, string name)
     /// <exception cref="IOException">The disk failed.</exception>
     public void Write(TState state)
     {
+        if (NeedsIdentity && !disk.Exists(Path.Combine(folder, IdentityFile.Name)))
+            throw new IOException($"{folder} has disappeared");
         byte[] bytes = new byte[CrcBytes + state.CalculateSize()];
         state.WriteTo(bytes.AsSpan(CrcBytes));
         BinaryPrimitives.WriteUInt32BigEndian(bytes, Crc32C.Of(bytes.AsSpan(CrcBytes)));

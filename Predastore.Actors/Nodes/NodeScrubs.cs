@@ -45,8 +45,8 @@ public sealed class NodeScrubs
     internal ExtentCheck CheckOf(uint storageId) => new(_maintenance, storageId, _log);
 
     /// <summary>The search of a disk for orphans. It goes on from its file.</summary>
-    internal OrphanSearch OrphansOf(uint storageId, SegmentStore store, string folder)
-        => new(_maintenance, storageId, () => store.Shards, new(_disk, folder, OrphanSearch.FileName), _log);
+    internal OrphanSearch OrphansOf(uint storageId, SegmentStore store, string folder) => new(
+        _maintenance, storageId, () => store.Shards, new(_disk, folder, OrphanSearch.FileName) { NeedsIdentity = true }, _log);
 
     internal void IndexRebuilt(uint storageId)
     {
@@ -68,7 +68,7 @@ public sealed class NodeScrubs
             if (_scrubs.TryGetValue(storageId, out ScrubWork? scrub))
                 return scrub;
             scrub = new ScrubWork(
-                _maintenance, storageId, store, new(_disk, folder, ScrubWork.FileName), _log);
+                _maintenance, storageId, store, new(_disk, folder, ScrubWork.FileName) { NeedsIdentity = true }, _log);
 
             // A rebuilt index trusts the extent headers, so verify every fragment now.
             if (_rebuilt.Contains(storageId))

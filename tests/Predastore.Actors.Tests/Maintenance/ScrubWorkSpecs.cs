@@ -3,6 +3,7 @@ using Predastore.Actors.Maintenance;
 using Predastore.Actors.Maintenance.Scrub;
 using Predastore.Actors.Maintenance.Wire;
 using Predastore.Actors.Metadata;
+using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Maintenance;
@@ -188,6 +189,18 @@ public sealed class ScrubWorkSpecs
         Assert.Equal(1ul, scrub.State.LastFaults);
         await fixture.RoundAsync();
         fixture.AssertCensus();
+    }
+
+    [Fact]
+    public void Position_should_not_be_written_into_a_bare_mount_point()
+    {
+        var cursor = new CursorFile<ScrubState>(_disk, "/scrub", ScrubWork.FileName) { NeedsIdentity = true };
+        Assert.Throws<IOException>(() => cursor.Write(new ScrubState { Shards = 1 }));
+        Assert.Empty(_disk.List("/scrub"));
+
+        _disk.ReplaceFile($"/scrub/{IdentityFile.Name}", []);
+        cursor.Write(new ScrubState { Shards = 2 });
+        Assert.Equal(2ul, cursor.Read().Shards);
     }
 
     private CursorFile<ScrubState> Cursor => new(_disk, "/scrub", ScrubWork.FileName);
