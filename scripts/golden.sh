@@ -3,6 +3,7 @@
 #   scripts/golden.sh COMMIT
 # Makes tests/Predastore.Cluster.Tests/golden/COMMIT.tar.br, the folders of a small cluster that the program of COMMIT filled, and
 # tests/Predastore.Actors.Tests/golden/COMMIT/*.log.gz, committed metadata commands with the hash of the rows that this program made of them.
+# From 0.4.0 on, it also makes golden/formed/COMMIT.tar.br, a cluster without a cluster file, and its formed.log.gz.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -29,6 +30,13 @@ S3D_PROGRAM=$OLD_PROGRAM GOLDEN_CLUSTER=$folders GOLDEN_REPLICA=$work/replica \
 if [[ ! -d $OLD_SOURCE/$actors/Golden ]]; then
   mkdir "$OLD_SOURCE/$actors/Golden"
   cp "$ROOT/$actors/Golden/"{EveryCommand,GoldenLog,GoldenLogWriter}.cs "$OLD_SOURCE/$actors/Golden/"
+fi
+if [[ -d $OLD_SOURCE/Predastore.Host/Formation ]]; then
+  S3D_PROGRAM=$OLD_PROGRAM GOLDEN_CLUSTER=${folders%/*}/formed/$1.tar.br GOLDEN_REPLICA=$work/formed \
+    run_specs Predastore.Cluster.Tests GoldenFormedClusterSpecs.Directories_of_a_release normal
+  ROOT=$OLD_SOURCE GOLDEN_LOGS=$work/logs GOLDEN_REPLICA=$work/formed \
+    run_specs Predastore.Actors.Tests GoldenLogWriter.Journal_of_a_replica normal
+  mv "$work/logs/cluster.log.gz" "$work/logs/formed.log.gz"
 fi
 (
   ROOT=$OLD_SOURCE

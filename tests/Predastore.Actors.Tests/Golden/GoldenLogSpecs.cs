@@ -2,6 +2,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Tests.Metadata;
 using Predastore.Testing.Disk;
 using Xunit;
+using Op = Predastore.Actors.Metadata.Command.OpOneofCase;
 
 namespace Predastore.Actors.Tests.Golden;
 
@@ -35,28 +36,42 @@ public sealed class GoldenLogSpecs
     /// <summary>A command without a golden log could change its meaning unnoticed.</summary>
     [Fact]
     public void Logs_of_the_first_release_should_have_every_command_that_it_knew()
-    {
-        HashSet<int> applied = [];
-        foreach (string file in Directory.EnumerateFiles(Path.Combine(Folder, "efac825"), "*.log.gz"))
-        {
-            using MetadataStore store = Bench.Open(new MemoryKvFactory(), "/state");
-            foreach (MetadataEntry entry in GoldenLog.Read(file).Entries)
-                if (store.Apply([entry])[0].Code == ResultCode.ResultOk && !entry.Data.IsEmpty)
-                    applied.Add((int)Command.Parser.ParseFrom(entry.Data.Span).OpCase);
-        }
+        => Assert.Equal(FirstCommands, Applied("efac825", "*.log.gz").Select(op => (int)op).Order());
 
-        Assert.Equal(FirstCommands, applied.Order());
+    [Fact]
+    public void Log_of_a_real_cluster_should_have_every_command_of_level_4()
+    {
+        Op[] added =
+        [
+            Op.VerifyMove, Op.ShareTarget, Op.ChangeHistory, Op.MarkRollback, Op.RecordClock, Op.SetDefinition, Op.ChangeRewind,
+            Op.RenameKey,
+        ];
+        Assert.Empty(added.Except(Applied("", "formed.log.gz")));
     }
 
     [Fact]
     public void Logs_should_have_every_command_that_this_program_knows()
     {
-        HashSet<Command.OpOneofCase> applied = [Command.OpOneofCase.None];
+        HashSet<Op> applied = [Op.None];
         foreach (string file in Directory.EnumerateFiles(Folder, "*.log.gz", SearchOption.AllDirectories))
         {
             applied.UnionWith(GoldenLog.Read(file).Entries.Select(entry => Command.Parser.ParseFrom(entry.Data.Span).OpCase));
         }
 
-        Assert.Empty(Enum.GetValues<Command.OpOneofCase>().Except(applied));
+        Assert.Empty(Enum.GetValues<Op>().Except(applied));
+    }
+
+    private static HashSet<Op> Applied(string release, string pattern)
+    {
+        HashSet<Op> applied = [];
+        foreach (string file in Directory.EnumerateFiles(Path.Combine(Folder, release), pattern, SearchOption.AllDirectories))
+        {
+            using MetadataStore store = Bench.Open(new MemoryKvFactory(), "/state");
+            foreach (MetadataEntry entry in GoldenLog.Read(file).Entries)
+                if (store.Apply([entry])[0].Code == ResultCode.ResultOk && !entry.Data.IsEmpty)
+                    applied.Add(Command.Parser.ParseFrom(entry.Data.Span).OpCase);
+        }
+
+        return applied;
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
@@ -99,6 +100,18 @@ internal sealed class ServerHosts : IDisposable
     }
 
     public Task<string> AdminAsync(int host, params string[] words) => RunAsync(["admin", .. words, "--endpoint", Url(host)]);
+
+    /// <summary>Issues a replication key at the target, and enters it at the source as the remote "dr".</summary>
+    public async Task ConnectAsync(int source, int target, string[] acceptOptions, params string[] setOptions)
+    {
+        string key = await AdminAsync(target, ["remote", "accept", "--name", "main", .. acceptOptions]);
+        await File.WriteAllTextAsync(PathOf("secret"), Regex.Match(key, @"Secret: (\S+)").Groups[1].Value);
+        await AdminAsync(source,
+        [
+            "remote", "set", "--name", "dr", "--address", Url(target), "--plain-http",
+            "--key-id", Regex.Match(key, @"LINK-\w+").Value, "--secret-file", PathOf("secret"), .. setOptions,
+        ]);
+    }
 
     /// <summary>Waits until the cluster is healthy, has so many nodes, and has nothing left to do.</summary>
     public Task<ClusterStatus> SettledAsync(int host, int nodes) => StatusAsync(host, status

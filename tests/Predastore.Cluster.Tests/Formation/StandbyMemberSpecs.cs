@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Predastore.Cluster.Tests.Growing;
 using Xunit.Abstractions;
 
@@ -53,11 +52,7 @@ public sealed class StandbyMemberSpecs(ITestOutputHelper output) : IDisposable
 
     private async Task JoinSitesAsync()
     {
-        string key = await _hosts.AdminAsync(Standby, "remote", "accept", "--name", "main", "--site");
-        File.WriteAllText(_hosts.PathOf("secret"), Regex.Match(key, @"Secret: (\S+)").Groups[1].Value);
-        await _hosts.AdminAsync(
-            Primary, "remote", "set", "--name", "dr", "--address", _hosts.Url(Standby), "--plain-http",
-            "--key-id", Regex.Match(key, @"LINK-\w+").Value, "--secret-file", _hosts.PathOf("secret"));
+        await _hosts.ConnectAsync(Primary, Standby, ["--site"]);
         await _hosts.AdminAsync(Primary, "site", "join", "--remote", "dr", "--address", _hosts.Url(Primary), "--plain-http");
     }
 }
