@@ -121,6 +121,9 @@ internal static class RewindCommands
         }
         while (total.Next is not null);
 
+        // The first request expires the whole history, so the expiry job frees part of it, which no response counts.
+        if (request is { Key: null, Prefix: null } && total.Versions < bucket.Versions)
+            total = new RewindPurged(bucket.Versions, bucket.Bytes, null);
         run.Print(RewindActions.Purge, total, (context, erased)
             => context.Out.WriteLine($"Erased {Plural.Count(erased.Versions, "version")} ({StatusTable.Bytes(erased.Bytes)})."));
         if (total.Versions == 0 && (request.Key ?? request.Prefix) is not null)
