@@ -1,5 +1,5 @@
-using Predastore.Actors.Raft.Repair;
 using Predastore.Host.Config;
+using Predastore.Shards;
 
 namespace Predastore.Host.Nodes;
 
@@ -13,7 +13,7 @@ internal static class RestoreOptions
             : ["--config", Path.GetFullPath(node.Cluster.Source), "--node", $"{node.Node}",
                 "--base-path", Parent(node.NodeFolder)];
         IEnumerable<string> keys = node.MasterKeyFiles.SelectMany(file => new[] { "--encryption-key-file", file });
-        return string.Join(' ', target.Concat(keys).Select(RecoveryAdvice.Quote));
+        return string.Join(' ', target.Concat(keys).Select(ShellText.Word));
     }
 
     private static string Parent(string path) => Path.GetDirectoryName(path)!;

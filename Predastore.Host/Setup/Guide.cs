@@ -1,6 +1,7 @@
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Shards;
 
 namespace Predastore.Host.Setup;
 
@@ -12,7 +13,7 @@ internal static class Guide
         Uri[] endpoints = [.. file.Nodes.Select(node => StatusTarget.EndpointOf(file, node))];
         string first = endpoints[0].GetLeftPart(UriPartial.Authority);
         AuthEntry auth = file.Auths[0];
-        string pages = string.Join(' ', metrics);
+        string pages = string.Join(' ', metrics), ca = ShellText.Word(caFile);
         output.WriteLine(
             $"""
 
@@ -27,16 +28,16 @@ internal static class Guide
 
             To try it, in a shell:
 
-              export AWS_ENDPOINT_URL={first} AWS_CA_BUNDLE={caFile} AWS_DEFAULT_REGION={file.Region}
-              export AWS_ACCESS_KEY_ID={auth.AccessKeyId} AWS_SECRET_ACCESS_KEY={auth.SecretAccessKey}
+              export AWS_ENDPOINT_URL={first} AWS_CA_BUNDLE={ca} AWS_DEFAULT_REGION={file.Region}
+              export AWS_ACCESS_KEY_ID={ShellText.Word(auth.AccessKeyId)} AWS_SECRET_ACCESS_KEY={ShellText.Word(auth.SecretAccessKey)}
 
             Go programs on the older AWS SDK stop with LoadCustomCABundleError where AWS_CA_BUNDLE is set.
-            Run "unset AWS_CA_BUNDLE" for them and pass the CA with their own option, like: rclone --ca-cert {caFile}
+            Run "unset AWS_CA_BUNDLE" for them and pass the CA with their own option, like: rclone --ca-cert {ca}
 
               aws s3 mb s3://demo
-              aws s3 cp {caFile} s3://demo/hello.pem
+              aws s3 cp {ca} s3://demo/hello.pem
               aws s3 ls s3://demo
-              {ThisProgram.Name} status --config {configFile} --tls-ca {caFile}
+              {ThisProgram.Name} status --config {ShellText.Word(configFile)} --tls-ca {ca}
 
             """);
     }

@@ -1,8 +1,8 @@
-using Predastore.Actors.Raft.Repair;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
+using Predastore.Shards;
 
 namespace Predastore.Host.Standalone;
 
@@ -41,7 +41,7 @@ internal sealed record ServerStart(
         if (found.LacksMetadata)
         {
             IEnumerable<string> keyFlags = settings.MasterKeyFiles.SelectMany(key => new[] { "--encryption-key-file", key });
-            string target = string.Join(' ', settings.Folders.Concat(keyFlags).Select(RecoveryAdvice.Quote));
+            string target = string.Join(' ', settings.Folders.Concat(keyFlags).Select(ShellText.Word));
             throw new StartupException("these directories contain objects, but none has the metadata; "
                 + $"mount and specify the other directories, or run 's3d restore --from-disks --server {target}'. "
                 + "To use a backup instead, run 's3d restore --from BACKUP --server' with these directories");

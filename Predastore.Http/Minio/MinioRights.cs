@@ -35,6 +35,10 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
         if (Allows && !HasNotResources)
             resources = [.. resources.Select(resource => resource == "*" ? S3Arn.Everything : resource)];
         MinioRights placed = this with { Resources = resources };
+
+        // In an identity policy, a star would also allow reading the rewind history.
+        if (Allows && !HasNotActions && !IsOfBucket)
+            placed = placed with { Actions = [.. Actions.Select(action => action == "*" ? "s3:*" : action).Distinct()] };
         return ListsPermitted ? placed.WithPermitted() : placed.WithForbidden();
     }
 

@@ -24,6 +24,7 @@ internal static class Arns
         IdentityType.IdentityPolicy => "policy",
         IdentityType.IdentityKey => "access-key",
         IdentityType.IdentityAccount => "account",
+        IdentityType.IdentityEncryptionKey => "encryption key",
         _ => "oidc-provider",
     };
 

@@ -1,3 +1,5 @@
+using Predastore.Shards;
+
 namespace Predastore.Actors.Raft.Repair;
 
 /// <summary>Tells the operator what to run when a replica cannot repair itself. It never advises deleting anything.</summary>
@@ -22,18 +24,13 @@ public sealed record RecoveryAdvice(uint Node)
         get
         {
             string target = Target ?? $"--config FILE --node {Node}";
-            string sources = string.Join(' ', Directories().Select(Quote).DefaultIfEmpty("DIRECTORY"));
+            string sources = string.Join(' ', Directories().Select(ShellText.Word).DefaultIfEmpty("DIRECTORY"));
             return "run "
                 + (HasCopyOnDisks() ? $"'s3d restore --from-disks {target}' to rebuild it from the data disks, or " : "")
                 + $"'s3d restore --from {sources} {target} --replace-metadata' to salvage what is readable. "
                 + "To restore a backup instead, specify it with --from";
         }
     }
-
-    /// <summary>A path as one word of a shell command.</summary>
-    public static string Quote(string path) => path.All(letter => char.IsLetterOrDigit(letter) || "/._-+:@=,".Contains(letter))
-        ? path
-        : $"\"{string.Concat(path.Select(letter => "\"$`\\".Contains(letter) ? $"\\{letter}" : $"{letter}"))}\"";
 
     /// <summary>The damage, and what to do about it.</summary>
     public string For(string damage, bool isSoleVoter) => $"{damage.TrimEnd('.')}. " + (isSoleVoter

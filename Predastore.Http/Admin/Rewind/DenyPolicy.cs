@@ -5,12 +5,15 @@ using Predastore.Http.Policies;
 
 namespace Predastore.Http.Admin.Rewind;
 
-/// <summary>The Deny statements of a bucket policy, rewritten for another bucket name. They never deny less.</summary>
+/// <summary>The Deny statements of a bucket policy, with their resources rewritten for another bucket name.</summary>
 /// <param name="Text">Null if there are none.</param>
 /// <param name="DropsAllows">True if the policy has other statements too.</param>
 /// <param name="IsWidened">True if a resource could not be renamed, so that its statement covers the whole bucket.</param>
 internal sealed record DenyPolicy(ByteString? Text, bool DropsAllows = false, bool IsWidened = false)
 {
+    /// <summary>True if a condition seems to name the old bucket. Conditions are not rewritten.</summary>
+    public bool HasOldCondition { get; private init; }
+
     public static DenyPolicy Of(BucketRow source, string name)
     {
         if (!source.Documents.TryGetValue(BucketRow.PolicyDocument, out ByteString? stored))
@@ -45,7 +48,11 @@ internal sealed record DenyPolicy(ByteString? Text, bool DropsAllows = false, bo
         root["Statement"] = new JsonArray([.. denials]);
         return new DenyPolicy(
             denials.Count == 0 ? null : ByteString.CopyFromUtf8(root.ToJsonString()),
-            denials.Count < policy.Statements.Count, isWidened);
+            denials.Count < policy.Statements.Count, isWidened)
+        {
+            HasOldCondition = name != source.Name && denials.Exists(
+                denial => denial!["Condition"]?.ToJsonString().Contains(source.Name, StringComparison.Ordinal) == true),
+        };
     }
 
     private static bool TryRename(JsonObject statement, PatternList resources, string from, string to)

@@ -17,6 +17,9 @@ internal static class RestoreWarnings
             : InPlace(start, source, counts);
         foreach (string warning in ofBucket)
             yield return warning;
+        if (source.Documents.GetValueOrDefault(BucketRow.PolicyDocument)?.ToStringUtf8() is { } policy
+            && policy.Contains("ExistingObjectTag", StringComparison.OrdinalIgnoreCase))
+            yield return "The bucket policy depends on object tags. Restoring old tags can give back access that was removed.";
         if (start.Point.WhenCase == RewindPoint.WhenOneofCase.None && bucket.Row.EvictedMs > 0)
         {
             yield return $"History was evicted for space at {TimeText.Format(bucket.Row.EvictedMs)}. "
@@ -52,10 +55,6 @@ internal static class RestoreWarnings
             string mode = retention.Mode == LockMode.LockCompliance ? "compliance" : "governance";
             yield return $"Restored objects get the default retention of the bucket: {period} in {mode} mode.";
         }
-
-        if (bucket.Documents.GetValueOrDefault(BucketRow.PolicyDocument)?.ToStringUtf8() is { } policy
-            && policy.Contains("ExistingObjectTag", StringComparison.OrdinalIgnoreCase))
-            yield return "The bucket policy depends on object tags. Restoring old tags can give back access that was removed.";
     }
 
     private static bool Overlaps(LifecycleRule rule, StartRestore start) => start.Keys.Count > 0

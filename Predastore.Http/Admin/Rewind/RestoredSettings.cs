@@ -59,7 +59,8 @@ internal static class RestoredSettings
         if (policy.Text is not null)
         {
             yield return "The Deny statements of the bucket policy are kept."
-                + (policy.IsWidened ? " Those with a wildcard in the bucket name will apply to the whole bucket." : "");
+                + (policy.IsWidened ? " Those with a wildcard in the bucket name will apply to the whole bucket." : "")
+                + (policy.HasOldCondition ? $" Their conditions still name {source.Name}, so they may deny less." : "");
         }
 
         if (name != source.Name)

@@ -1,4 +1,4 @@
-using Predastore.Actors.Raft.Repair;
+using Predastore.Shards;
 
 namespace Predastore.Http.Admin.Rewind;
 
@@ -21,5 +21,5 @@ public static class RewindCommandText
     ]);
 
     private static string Flag(string name, string? value)
-        => string.IsNullOrEmpty(value) ? "" : $" {name}{(value[0] is '-' or '@' ? '=' : ' ')}{RecoveryAdvice.Quote(value)}";
+        => string.IsNullOrEmpty(value) ? "" : $" {name}{(value[0] is '-' or '@' ? '=' : ' ')}{ShellText.Word(value)}";
 }

@@ -18,7 +18,7 @@ internal sealed class BucketAlias(S3Request request, RewindPoint point)
     /// <summary>The real bucket as it is today; null until it has been read.</summary>
     public BucketRow? Bucket { get; private set; }
 
-    /// <summary>See <see cref="LaterStates"/>. Null unless one object was read, and a policy tests its tags.</summary>
+    /// <summary>See <see cref="LaterStates"/>. Null unless one object was read, and a decision needs them.</summary>
     public IReadOnlyList<VersionRow>? Later { get; private set; }
 
     private RewindPoint Point => Bucket is null ? point : new RewindPoint { BucketId = Bucket.Id, Second = point.Second };
@@ -97,7 +97,7 @@ internal sealed class BucketAlias(S3Request request, RewindPoint point)
             return false;
         }
 
-        if (found.Code == ResultCode.ResultOk && Access.AsksFor(request, found.Bucket, CostlyFacts.StoredTags))
+        if (found.Code == ResultCode.ResultOk && AliasRights.NeedsLaterStates(request, found.Bucket, found.Version))
             Later = await LaterStates.FindAsync(request.Gate.Store, found, request.Cancel);
         return true;
     }

@@ -4,8 +4,8 @@ using Predastore.Actors.Objects;
 namespace Predastore.Http.Requests.Aliases;
 
 /// <summary>
-/// Finds what became of an old object: the last state of its version, and the current object of its key. A tag that has closed
-/// the object since must also close its history, even after the object was deleted.
+/// Finds what became of an old object: first the last state of its version, then the current object of its key. A tag or an ACL
+/// that has closed the version since must also close its history, even after the version was deleted.
 /// </summary>
 internal static class LaterStates
 {

@@ -76,6 +76,27 @@ public sealed class RestoreRuleSpecs : HistoryBench
         Assert.Equal(["deleted"], keys.Where(key => ObjectAcl.IsPublic(Bench.Get("b", key).Version)));
     }
 
+    [Theory]
+    [InlineData(Versioning.Off, false)]
+    [InlineData(Versioning.Enabled, false)]
+    [InlineData(Versioning.Enabled, true)]
+    public void Restore_should_not_publish_a_deleted_key_whose_last_object_was_private(Versioning versioning, bool isPermanent)
+    {
+        BucketRow bucket = Bench.Bucket(versioning: versioning);
+        string[] keys = ["deleted", "copied-private", "uploaded-again"];
+        Array.ForEach(keys, key => Put(bucket, key + "=1"));
+        Array.ForEach(keys, key => SetAcl(key, "public-read"));
+        RewindPoint point = Now(bucket);
+        Bench.Delete("b", "uploaded-again");
+        Put(bucket, "copied-private=1 uploaded-again=2");
+        Array.ForEach(keys, key => Bench.Delete("b", key));
+        if (isPermanent)
+            DeleteAllVersions();
+
+        Restore(new() { Point = point });
+        Assert.Equal(["deleted"], keys.Where(key => ObjectAcl.IsPublic(Bench.Get("b", key).Version)));
+    }
+
     [Fact]
     public void Deleted_bucket_should_come_back_private_also_in_a_second_restore()
     {

@@ -147,6 +147,26 @@ public sealed class RewindAdminSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Plan_of_a_clone_should_warn_of_conditions_that_deny_less_in_it()
+    {
+        await PutDocumentAsync("policy", ByteString.CopyFromUtf8("""
+            {"Statement": [
+              {"Effect": "Deny", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::one/*",
+                "Condition": {"StringEquals": {"s3:ExistingObjectTag/class": "secret"}}},
+              {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::one/*",
+                "Condition": {"StringLike": {"s3:x-amz-copy-source": "one/secret/*"}}}]}
+            """));
+
+        RewindPlan plan = await Admin.AskAsync(RewindActions.Plan, new(new("one", At: "5s", To: "two")));
+        Assert.Matches("conditions still name one.*depends on object tags", string.Join(' ', plan.Warnings));
+    }
+
+    [Fact]
+    public void Suggested_command_should_not_let_a_shell_expand_a_key() => Assert.Equal(
+        "s3d admin rewind restore --bucket one --deleted --key 'a!#;b' --key=$'-\\012'",
+        (Undelete with { Keys = ["a!#;b", "-\n"] }).ToCommand());
+
+    [Fact]
     public async Task Plan_should_warn_of_the_lifecycle_rules_that_cover_its_keys()
     {
         var rule = new LifecycleRule { Id = "tidy", Enabled = true, Prefix = "a", ExpireDays = 3 };

@@ -96,6 +96,44 @@ public sealed class AliasRightsSpecs : HistoryGateway
         Assert.Equal(Denied, await AskAsync(user, $"GET {alias}/k"));
     }
 
+    [Fact]
+    public async Task Acl_that_another_account_has_revoked_should_close_the_history()
+    {
+        await OkAsync("PUT photos?ownershipControls",
+            "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></OwnershipControls>");
+        await OkAsync("PUT photos?acl", "", ("x-amz-acl", "public-read-write"));
+        AccessKey user = await UserAsync(Statement("Allow", Both));
+        string[] keys = ["granted", "revoked", "revoked-deleted"];
+        foreach (string key in keys)
+            Assert.Equal("200", await AskAsync(WireDoor.Other, $"PUT photos/{key}", ("x-amz-acl", "bucket-owner-read")));
+        string alias = Snapshot();
+
+        foreach (string key in keys[1..])
+            Assert.Equal("200", await AskAsync(WireDoor.Other, $"PUT photos/{key}?acl", ("x-amz-acl", "private")));
+        await OkAsync("DELETE photos/revoked-deleted");
+
+        Assert.Equal(["200", Denied, Denied], await Task.WhenAll(keys.Select(key => AskAsync(user, $"GET {alias}/{key}"))));
+    }
+
+    [Theory]
+    [InlineData("s3:GetObjectVersion", "")]
+    [InlineData("s3:GetObjectVersionTagging", "?tagging")]
+    [InlineData("s3:GetObjectVersionAttributes", "?attributes")]
+    public async Task Deny_of_a_version_should_close_it_in_an_alias(string action, string query)
+    {
+        await EnableVersioningAsync();
+        string closed = (await OkAsync("PUT photos/k", "1")).Headers["x-amz-version-id"];
+        (AccessKey user, string first) = (await UserAsync(Statement("Allow", Both)), Snapshot());
+        await OkAsync("PUT photos/k", "2");
+        string second = Snapshot();
+
+        await OkAsync("PUT photos?policy", Policy(Statement("Deny", action, "photos/*", ForAll + If("s3:VersionId", closed))));
+
+        (string, string) wanted = ("x-amz-object-attributes", "ETag");
+        Assert.Equal(Denied, await AskAsync(user, $"GET {first}/k{query}", wanted));
+        Assert.Equal("200", await AskAsync(user, $"GET {second}/k{query}", wanted));
+    }
+
     [Theory]
     [InlineData(false, false)]
     [InlineData(false, true)]

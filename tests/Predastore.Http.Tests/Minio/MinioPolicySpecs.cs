@@ -56,6 +56,15 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Wildcard_should_not_allow_reading_the_rewind_history()
+    {
+        string text = new MinioPolicy().Convert(
+            JsonElement.Parse("""{"Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]}"""))!;
+
+        Assert.Equal("s3:*", (string?)Assert.Single(JsonNode.Parse(text)!["Statement"]![0]!["Action"]!.AsArray()));
+    }
+
+    [Fact]
     public void Condition_on_a_key_that_never_has_a_value_should_be_told()
     {
         var conversion = new MinioPolicy();

@@ -6,11 +6,16 @@ namespace Predastore.Actors.Metadata.Apply.Rewind;
 /// <summary>Decides with which ACL and retention an old version comes back, and whether it may come back.</summary>
 internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bool isDryRun)
 {
+    private const int LaterRowsMax = 1000;
+
     private readonly RestoreRow _job = plan.Job;
     private readonly Admission _rules = new(plan.Target, rows.AccessOf(plan.Target), WriteRoute.Restore);
     private readonly ulong _recoveredIndex = rows.Counters().Rewind.RecoveredIndex;
     private readonly ulong _privateBelow =
         plan.IsClone || plan.Job.UndeletesBucket ? ulong.MaxValue : rows.Rewind(plan.Target.Id)!.UndeletedIndex;
+
+    // The versions of one key are prepared one after the other.
+    private (string? Key, List<Position>? Positions) _privateObjects;
 
     /// <summary>True if a client would see no difference, apart from the version id, the time and the locks.</summary>
     public static bool IsSameObject(VersionRow? current, VersionRow row)
@@ -29,7 +34,7 @@ internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bo
             row.Owner = plan.Target.Owner;
         }
 
-        if (MayHaveBeenMadePrivate(past, current))
+        if (ObjectAcl.IsPublic(row) && MayHaveBeenMadePrivate(past, current))
             ObjectAcl.Close(row);
         _rules.AdmitAcl(row);
         return row;
@@ -82,16 +87,37 @@ internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bo
         _job.Counts.AddedObjects += growth.Objects;
     }
 
-    // By another ACL, or by a private copy, and also if the object was replaced or deleted afterwards.
-    private static bool MayHaveBeenMadePrivate(PastRow past, VersionRow? current) => current is null
-        ? past.Cause is PastCause.Updated or PastCause.Overwritten
-        : !ObjectAcl.IsPublic(current) || (past.Cause == PastCause.Updated && current.Etag != past.Version.Etag);
-
     private static Usage Growth(VersionRow? added, VersionRow? erased) => new()
     {
         Bytes = (long)(added?.Size ?? 0) - (long)(erased?.Size ?? 0),
         Objects = (added is { DeleteMarker: false } ? 1 : 0) - (erased is { DeleteMarker: false } ? 1 : 0),
     };
+
+    // By another ACL, a private copy or a rename, and also if the object was replaced or deleted afterwards.
+    private bool MayHaveBeenMadePrivate(PastRow past, VersionRow? current) => current is null
+        ? past.Cause is PastCause.Updated or PastCause.Overwritten or PastCause.Renamed || HasPrivateSuccessor(past.Version)
+        : !ObjectAcl.IsPublic(current) || (past.Cause == PastCause.Updated && current.Etag != past.Version.Etag);
+
+    private bool HasPrivateSuccessor(VersionRow version)
+    {
+        if (_privateObjects.Key != version.Key)
+            _privateObjects = (version.Key, FindPrivateObjects(version.BucketId, version.Key));
+        return _privateObjects.Positions?.Exists(position => Stamp.IsBelow(version.Position, position)) ?? true;
+    }
+
+    // Null if the key has too many rows for one command. Versions that the restore itself has put back do not count.
+    private List<Position>? FindPrivateObjects(ulong bucketId, string key)
+    {
+        List<VersionRow> ended = rows
+            .Page(KeySchema.PastOf(bucketId, key), KeySchema.PastAfter(bucketId, key, _job.Index), LaterRowsMax)
+            .ConvertAll(row => PastRow.Parser.ParseFrom(row.Value).Version);
+        List<VersionRow> live = rows.Page(KeySchema.VersionsOf(bucketId, key), [], LaterRowsMax)
+            .ConvertAll(row => VersionRow.Parser.ParseFrom(row.Value));
+        if (ended.Count == LaterRowsMax || live.Count == LaterRowsMax)
+            return null;
+        return [.. ended.Concat(live.Where(row => isDryRun || row.Since < _job.Id))
+            .Where(row => !row.DeleteMarker && !ObjectAcl.IsPublic(row)).Select(row => row.Position)];
+    }
 
     private bool Fail(VersionRow row, string why)
     {

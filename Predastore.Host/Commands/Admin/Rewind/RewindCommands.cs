@@ -110,7 +110,11 @@ internal static class RewindCommands
                 + $"({Plural.Count(bucket.Versions, "version")}, {StatusTable.Bytes(bucket.Bytes)})",
         };
         await run.ConfirmAsync(
-            [$"This permanently erases {what}. Existing objects, clones and backups are not changed.", .. status.Notes],
+            [
+                $"This permanently erases {what}. Existing objects, clones and backups are not changed.",
+                "If an object was copied, moved or renamed, its other keys have their own history. Purge those too.",
+                .. status.Notes,
+            ],
             isConfirmed);
         var total = new RewindPurged(0, 0, null);
         do
