@@ -64,8 +64,8 @@ public sealed partial class RewindBucket
 /// <content>What a history row costs.</content>
 public sealed partial class PastRow
 {
-    /// <summary>After an update or a rename, a live version has the same shards.</summary>
-    internal long CountedBytes => (long)(Cause is PastCause.Updated or PastCause.Renamed or PastCause.DeleteMarker
+    /// <summary>After an update, a rename or a copy onto itself, a later version has the same shards.</summary>
+    internal long CountedBytes => (long)(SharesData || Cause is PastCause.Updated or PastCause.Renamed or PastCause.DeleteMarker
         ? Version.Inline?.Size ?? 0
         : Version.Size);
 }

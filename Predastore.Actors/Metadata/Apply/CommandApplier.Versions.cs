@@ -156,7 +156,7 @@ internal sealed partial class CommandApplier
         if (replaced is not null)
         {
             _migration.OnVersionRemoved(bucket, replaced);
-            EraseVersion(bucket, replaced, isOverwritten: !row.DeleteMarker);
+            EraseVersion(bucket, replaced, overwrittenBy: row.DeleteMarker ? null : row);
         }
 
         _context.Rewind.OnVersionInserting(bucket, row, replaced);
@@ -175,13 +175,13 @@ internal sealed partial class CommandApplier
         _replication.OnVersionRemoved(bucket, row);
     }
 
-    private void EraseVersion(BucketRow bucket, VersionRow row, bool isOverwritten = false)
+    private void EraseVersion(BucketRow bucket, VersionRow row, VersionRow? overwrittenBy = null)
     {
         _migration.OnVersionErased(bucket, row);
         _rows.DeleteVersion(row);
         _context.Changes?.Erased(bucket.Dropped ? _rows.Dropped(bucket.Id)!.Name : bucket.Name, row);
         _rows.Counters().Versions--;
-        if (!_context.Rewind.TryKeep(bucket, row, isOverwritten)) DropReference(row);
+        if (!_context.Rewind.TryKeep(bucket, row, overwrittenBy)) DropReference(row);
         CountVersion(bucket, row, -1);
     }
 

@@ -17,9 +17,13 @@ internal static class BucketChoice
         RewindBucket[] candidates = [.. buckets.Where(bucket => !WasDeletedBefore(bucket, start.Point))];
         if (start.Mode != RestoreMode.Undelete)
         {
+            // An undeleted bucket may have had another name at that time, or have been deleted.
+            RewindBucket[] existing = [.. candidates.Where(bucket => WasCreatedBefore(bucket, start.Point))];
+            if (existing.DistinctBy(bucket => bucket.CreatedMs).Count() > 1)
+                throw RewindInput.Invalid(Ambiguity(existing));
+
             // A standby gets an undeleted bucket as a second one with the same creation time, and a shorter history.
-            return candidates.Where(bucket => WasCreatedBefore(bucket, start.Point))
-                .OrderBy(bucket => bucket.CreatedMs).ThenBy(bucket => bucket.Row.Deleted is not null)
+            return existing.OrderBy(bucket => bucket.Row.Deleted is not null)
                 .ThenByDescending(bucket => bucket.Row.DeletedIndex).LastOrDefault()
                 ?? buckets.FirstOrDefault(bucket => bucket.Row.Rows > 0, buckets[0]);
         }

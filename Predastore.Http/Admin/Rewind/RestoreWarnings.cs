@@ -9,7 +9,8 @@ internal static class RestoreWarnings
 {
     private const int RulesMax = 10;
 
-    public static IEnumerable<string> Of(StartRestore start, RewindBucket bucket, BucketRow source, RestoreRow plan)
+    public static IEnumerable<string> Of(
+        StartRestore start, RewindBucket bucket, BucketRow source, RestoreRow plan, IEnumerable<RestoreRow> earlier)
     {
         RestoreCounts counts = plan.Counts;
         IEnumerable<string> ofBucket = RestoredSettings.NewName(start, bucket.Row) is { } name
@@ -24,6 +25,13 @@ internal static class RestoreWarnings
         {
             yield return $"History was evicted for space at {TimeText.Format(bucket.Row.EvictedMs)}. "
                 + "Objects that were deleted before that time may be missing.";
+        }
+
+        if (start.Mode == RestoreMode.Undelete && counts.Restored > 0
+            && earlier.FirstOrDefault(job => job.Id > plan.Index && HasPutBackOlderObjects(job, source)) is { } older)
+        {
+            yield return $"Restore {older.Id} has put older objects into this bucket, and each key comes back as it last was. "
+                + "To get the objects from before that restore, use --at or --before-change without --deleted.";
         }
 
         if (plan.Index < bucket.Row.PurgedIndex && start.Mode != RestoreMode.Undelete)
@@ -42,6 +50,10 @@ internal static class RestoreWarnings
                 + "restored or rolled back after their deletion. Run 's3d admin fsck' after the restore.";
         }
     }
+
+    private static bool HasPutBackOlderObjects(RestoreRow job, BucketRow bucket)
+        => job.BucketId == bucket.Id && job.TargetId == bucket.Id
+            && job is { Request.Mode: not RestoreMode.Undelete, Counts.Restored: > 0 };
 
     private static IEnumerable<string> InPlace(StartRestore start, BucketRow bucket, RestoreCounts counts)
     {

@@ -13,6 +13,8 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
     /// <summary>The most changes in one page of the log.</summary>
     public const int LogPageMax = 1000;
 
+    private const int NamesakesMax = 5;
+
     private readonly RewindMetadata _metadata = new(gate);
 
     /// <summary>After this long, a plan or a purge returns a cursor, so that the client does not time out.</summary>
@@ -74,7 +76,8 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
         await _metadata.ChangeAsync(new ChangeRewind { Set = set }, "SetRewind", target, cancel);
         try
         {
-            return await StatusAsync(new(BucketId: row is null ? null : RewindViews.Id(row.BucketId)), cancel);
+            RewindStatus status = await StatusAsync(new(BucketId: row is null ? null : RewindViews.Id(row.BucketId)), cancel);
+            return row is null ? status : status with { Notes = [.. status.Notes, .. await NamesakeNotesAsync(row, cancel)] };
         }
         catch (AdminException gone) when (gone.Fault == AdminFault.NotFound)
         {
@@ -82,6 +85,13 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
             return await StatusAsync(new RewindStatusRequest(), cancel);
         }
     }
+
+    // Applications recreate a deleted bucket at once, so a longer window that was meant for the deleted one goes to the new one.
+    private async Task<IEnumerable<string>> NamesakeNotesAsync(RewindRow changed, CancellationToken cancel)
+        => (await _metadata.FindAsync(changed.Name, id: null, cancel)).Buckets.Select(bucket => bucket.Row)
+            .Where(row => row is { Deleted: not null, Rows: > 0 } && row.BucketId != changed.BucketId).Take(NamesakesMax)
+            .Select(row => $"The deleted {RewindViews.Name(row)} keeps its window of {RewindViews.Of(row.Setting)}. "
+                + $"To change that too, repeat the command with --bucket-id {RewindViews.Id(row.BucketId)}.");
 
     private async Task<RewindLog> LogAsync(RewindLogRequest request, CancellationToken cancel)
     {
@@ -140,6 +150,17 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
             (versions, bytes) = (versions + page.FreedRows, bytes + page.FreedBytes);
         }
 
-        return new RewindPurged(versions, bytes, RewindViews.Cursor(page.Next));
+        bool hasVersionsLeft = row.Deleted is null && await HasVersionsAsync(row.Name, purge, cancel);
+        return new RewindPurged(versions, bytes, RewindViews.Cursor(page.Next), hasVersionsLeft);
+    }
+
+    // With versioning, a deletion only hides the object, so "delete, then purge" erases none of its data.
+    private async Task<bool> HasVersionsAsync(string bucket, PurgeRewind purge, CancellationToken cancel)
+    {
+        if (purge is { Key: "", Prefix: "" })
+            return false;
+        var first = new ListVersions { Bucket = bucket, Prefix = purge.Key + purge.Prefix, AllVersions = true, Limit = 1 };
+        QueryResult found = await gate.Store.QueryAsync(new Query { ListVersions = first }, cancel);
+        return found.Entries is [{ Version.Key: var key }] && (purge.Key.Length == 0 || key == purge.Key);
     }
 }

@@ -52,6 +52,7 @@ public static class RewindInput
             Keys = { (request.Keys ?? []).Distinct().Select(Prefix) },
             To = request.To ?? "",
             AllowUnverified = request.AllowUnverified,
+            PlannedIndex = request.PlannedChange ?? 0,
         };
         if (request.At is not null)
             start.Point.Second = await SecondAsync(request.At, time, cancel);

@@ -41,11 +41,12 @@ public sealed record RewindLogRequest(
 /// <param name="Keys">Instead of the prefix; at most 100.</param>
 /// <param name="To">The name of a clone, or the new name of a deleted bucket.</param>
 /// <param name="AllowUnverified">Includes versions that were deleted before the metadata was restored or rolled back.</param>
+/// <param name="PlannedChange">Set by a dry run. Objects written after this change are skipped, not replaced or deleted.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RewindRestoreRequest(
     string? Bucket = null, string? BucketId = null, string? At = null, ulong? BeforeChange = null, bool Deleted = false,
     bool Exact = false, string? Prefix = null, IReadOnlyList<string>? Keys = null, string? To = null,
-    bool AllowUnverified = false);
+    bool AllowUnverified = false, ulong? PlannedChange = null);
 
 /// <summary>Requests a dry run. To continue one, send the <c>request</c> and <c>next</c> of the previous response.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]

@@ -88,7 +88,7 @@ public sealed record RewindRestore(
 /// <param name="Overwritten">Those of the restored keys that had another current object.</param>
 /// <param name="Versions">Permanently deleted versions and delete markers that came back with their IDs.</param>
 /// <param name="Deleted">Keys that did not exist at the given time.</param>
-/// <param name="Skipped">Keys that a client changed after the restore began, or that the bucket refuses.</param>
+/// <param name="Skipped">Keys that a client changed after the dry run or the start, or that the bucket refuses.</param>
 /// <param name="SkippedKeys">The first 20 of them.</param>
 /// <param name="MadePrivate">Versions that lost a public ACL.</param>
 /// <param name="Unverified">Versions that were deleted before the metadata was restored or rolled back.</param>
@@ -98,4 +98,5 @@ public sealed record RewindCounts(
 
 /// <summary>What one purge request erased.</summary>
 /// <param name="Next">Null when the purge is complete. Otherwise repeat the request with this as <c>after</c>.</param>
-public sealed record RewindPurged(long Versions, long Bytes, string? Next);
+/// <param name="HasVersionsLeft">True if the key or prefix still has objects or versions, which a purge does not erase.</param>
+public sealed record RewindPurged(long Versions, long Bytes, string? Next, bool HasVersionsLeft = false);

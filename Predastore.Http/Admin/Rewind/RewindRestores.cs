@@ -30,14 +30,16 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
         {
             row = (await _metadata.QueryAsync(new QueryRewind { Plan = new(position) { Request = start } }, cancel)).Restores[0];
             position = new PlanRestore { Cursor = row.Cursor, Counts = row.Counts };
+            start.PlannedIndex = start.PlannedIndex == 0 ? row.Id : start.PlannedIndex;
         }
         while (row.State == RestoreState.Running && Stopwatch.GetElapsedTime(started) < timeBudget);
 
         if (row.State == RestoreState.Failed)
             throw Refused($"The restore would fail, so nothing was changed. {RewindViews.Sentence(row.Error)}");
         return new RewindPlan(
-            RewindViews.Of(start, source.Id), source.Name, row.Target, row.UndeletesBucket, RewindViews.Of(row.Counts),
-            [.. RestoreWarnings.Of(start, bucket, source, row)],
+            RewindViews.Of(start, source.Id) with { PlannedChange = start.PlannedIndex }, source.Name, row.Target,
+            row.UndeletesBucket, RewindViews.Of(row.Counts),
+            [.. RestoreWarnings.Of(start, bucket, source, row, await _metadata.RestoresAsync(cancel))],
             row.State == RestoreState.Running ? position.ToByteString().ToBase64() : null);
     }
 

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Tests.Golden;
 using Predastore.Actors.Tests.Metadata;
 
 namespace Predastore.Actors.Tests.Rewind;
@@ -125,6 +126,13 @@ public abstract class HistoryBench : IDisposable
 
     protected void Evict(BucketRow bucket, long bytes)
         => Change(new() { Expire = new() { BucketId = bucket.Id, EvictBytes = bytes, IfHorizon = StateOf(bucket).Horizon } });
+
+    /// <summary>Writes the commands so far into the directory <c>GOLDEN_LOGS</c>, if that is set.</summary>
+    protected void WriteGoldenLog(string name)
+    {
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } directory)
+            new GoldenLog(GoldenLog.HashOf(Bench.Store), Bench.Log).Write(Path.Combine(directory, $"{name}.log.gz"));
+    }
 
     private List<ListEntry> Entries(ListVersions query)
     {

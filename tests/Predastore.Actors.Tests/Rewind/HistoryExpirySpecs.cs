@@ -28,6 +28,22 @@ public sealed class HistoryExpirySpecs : HistoryBench
         Assert.Null(Ask(new()).Rewind.OldestMark);
     }
 
+    [Fact]
+    public void Copy_onto_itself_should_not_count_towards_an_eviction()
+    {
+        Put(_bucket, "copied=1");
+        long bytes = StateOf(_bucket).Bytes;
+        Command copy = Bench.PutCommand(_bucket, "copied", "1");
+        copy.PutVersion.Source =
+            new() { BucketId = _bucket.Id, Key = "copied", Position = Bench.Get("b", "copied").Version.Position };
+        Run(copy);
+        Assert.Equal(bytes, StateOf(_bucket).Bytes);
+
+        Put(_bucket, "copied=2");
+        Assert.Equal(bytes + 100, StateOf(_bucket).Bytes);
+        WriteGoldenLog("rewind-shared-data");
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(365)]

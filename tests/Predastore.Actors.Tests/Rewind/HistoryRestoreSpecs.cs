@@ -68,6 +68,52 @@ public sealed class HistoryRestoreSpecs : HistoryBench
         Assert.Equal(ids, VersionIds());
     }
 
+    [Theory]
+    [InlineData(RestoreMode.KeepNew, false)]
+    [InlineData(RestoreMode.Exact, false)]
+    [InlineData(RestoreMode.Undelete, false)]
+    [InlineData(RestoreMode.KeepNew, true)]
+    public void Restore_in_a_suspended_bucket_should_keep_a_noncurrent_null_version(RestoreMode mode, bool isNullDeleted)
+    {
+        BucketRow bucket = Bench.Bucket();
+        Put(bucket, "a=null hidden=null");
+        Bench.Versions("b", Versioning.Enabled);
+        Put(bucket, "a=1");
+        Bench.Delete("b", "hidden");
+        RewindPoint point = Now(bucket);
+        Bench.Delete("b", "a");
+        Put(bucket, "hidden=2");
+        Bench.Versions("b", Versioning.Suspended);
+        if (isNullDeleted)
+            Bench.Delete("b", "a", "null");
+
+        Restore(new() { Point = point, Mode = mode });
+        Assert.Equal(mode == RestoreMode.Exact ? "a=1" : "a=1 hidden=2", Objects());
+        Assert.All(["a", "hidden"], key => Assert.Equal("null", Bench.Get("b", key, "null").Version?.Etag));
+        if (mode == RestoreMode.Exact)
+            WriteGoldenLog("rewind-suspended");
+    }
+
+    [Theory]
+    [InlineData(Versioning.Off)]
+    [InlineData(Versioning.Enabled)]
+    public void Restore_should_skip_objects_that_were_written_after_its_plan(Versioning versioning)
+    {
+        BucketRow bucket = Bench.Bucket(versioning: versioning);
+        Put(bucket, "changed=1 changed-later=1 deleted-later=1");
+        RewindPoint point = Now(bucket);
+        Put(bucket, "changed=2 new=1");
+        ulong planned = Ask(new() { Plan = new() { Request = new() { Point = point } } }).Rewind.Restores[0].Id;
+        Put(bucket, "changed-later=2 new-later=1");
+        Bench.Delete("b", "deleted-later");
+
+        RestoreRow job = Restore(new() { Point = point, Mode = RestoreMode.Exact, PlannedIndex = planned });
+        Assert.Equal("changed=1 changed-later=2 deleted-later=1 new-later=1", Objects());
+        Assert.Equal(["changed-later", "new-later"], job.Counts.SkippedKeys);
+        if (versioning == Versioning.Enabled)
+            WriteGoldenLog("rewind-planned");
+    }
+
     [Fact]
     public void Restore_should_touch_only_its_prefix_or_its_keys()
     {

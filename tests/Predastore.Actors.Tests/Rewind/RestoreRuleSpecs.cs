@@ -1,5 +1,4 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Tests.Golden;
 
 namespace Predastore.Actors.Tests.Rewind;
 
@@ -95,6 +94,8 @@ public sealed class RestoreRuleSpecs : HistoryBench
 
         Restore(new() { Point = point });
         Assert.Equal(["deleted"], keys.Where(key => ObjectAcl.IsPublic(Bench.Get("b", key).Version)));
+        if (isPermanent)
+            WriteGoldenLog("rewind-private-successor");
     }
 
     [Fact]
@@ -165,7 +166,6 @@ public sealed class RestoreRuleSpecs : HistoryBench
                 .Select(row => (row.Name, row.Key, row.Origin.Principal)));
     }
 
-    /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of rewind.</summary>
     [Fact]
     public void Rollback_should_stop_a_restore_and_require_consent_for_the_history_before_it()
     {
@@ -188,8 +188,7 @@ public sealed class RestoreRuleSpecs : HistoryBench
         SetWindow(0, 30);
         Wait(1);
         Bench.Delete("b", "k0000");
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } directory)
-            new GoldenLog(GoldenLog.HashOf(Bench.Store), Bench.Log).Write(Path.Combine(directory, "rewind.log.gz"));
+        WriteGoldenLog("rewind");
     }
 
     private void SetAcl(string key, string acl) => Run(new() { UpdateVersion = new() { Bucket = "b", Key = key, Acl = acl } });

@@ -65,6 +65,21 @@ public sealed class StandbyHistorySpecs : IDisposable
         Assert.Equal("old", _pair.East.Text("saved", "key"));
     }
 
+    // An object that arrives after its delete marker leaves no history row. A purge of that row gives the same state.
+    [Fact]
+    public async Task Hidden_object_without_a_history_row_should_be_undeleted_after_a_failover()
+    {
+        await JoinAsync(versioned: true);
+        _pair.East.Delete(Bucket, "key");
+        await _pair.RunAsync();
+        West.Must(new ChangeRewind { Purge = new() { BucketId = West.State(Bucket).BucketId, Key = "key" } });
+        Assert.Empty(West.Log(Bucket));
+
+        await FailOverAsync();
+        West.Undelete(Bucket);
+        Assert.Equal("old", _pair.West.Text(Bucket, "key"));
+    }
+
     [Theory]
     [InlineData(Bucket, false, 0)]
     [InlineData(Bucket, true, 0)]

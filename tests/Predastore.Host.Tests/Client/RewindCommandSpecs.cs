@@ -50,17 +50,24 @@ public sealed class RewindCommandSpecs : IDisposable
     }
 
     [Fact]
+    public Task Purge_should_warn_of_versions_that_are_left()
+        => RunAsync("purge --bucket one --key a --yes", ExitCode.Ok, "still has");
+
+    [Fact]
     public async Task Restore_should_fail_if_it_is_incomplete_or_nothing_matches()
     {
         _planned = OneKey with { Restored = 2 };
         await RunAsync(Restore + " --yes", ExitCode.Refused, "fewer objects than planned");
+        _planned = OneKey with { Versions = 3 };
+        await RunAsync(Restore + " --yes", ExitCode.Refused, "none of the planned versions");
         _result = _result with { Counts = OneKey with { Skipped = 1, SkippedKeys = ["busy.txt"] } };
         await RunAsync(Restore + " --yes", ExitCode.Refused, "busy.txt");
         _result = Running with { State = RewindRestore.Failed, Error = "Full." };
         await RunAsync(Restore + " --yes", ExitCode.Refused, "To continue it, run: s3d admin rewind restore --bucket-id 2a --at");
         _planned = OneKey with { Restored = 0 };
-        await RunAsync(Restore + " --yes", ExitCode.Refused, "nothing to restore");
-        Assert.Equal(3, _changes.Count);
+        await RunAsync(Restore + " --yes", ExitCode.Refused, "Warning: History was evicted.");
+        Assert.Contains("nothing to restore", Output, StringComparison.Ordinal);
+        Assert.Equal(4, _changes.Count);
     }
 
     private async Task RunAsync(string line, ExitCode exit, string text)
@@ -69,8 +76,9 @@ public sealed class RewindCommandSpecs : IDisposable
         await using RealDoor door = await RealDoor.StartAsync(
             RewindActions.Status.By(_ => Task.FromResult(Status())),
             RewindActions.Set.By((request, _) => ChangeAsync(request, Status())),
-            RewindActions.Purge.By((request, _) => ChangeAsync(request, new RewindPurged(1, 5, null))),
-            RewindActions.Plan.By(_ => Task.FromResult(new RewindPlan(Pinned, "one", "one", false, _planned, [], null))),
+            RewindActions.Purge.By((request, _) => ChangeAsync(request, new RewindPurged(1, 5, null, true))),
+            RewindActions.Plan.By(_ => Task.FromResult(
+                new RewindPlan(Pinned, "one", "one", false, _planned, ["History was evicted."], null))),
             RewindActions.Restore.By((request, _) => ChangeAsync(request, Running)),
             RewindActions.Progress.By(_ => _isLeaderLost && polls++ == 0
                 ? throw new AdminException(AdminFault.Unavailable, "No leader.")

@@ -45,9 +45,11 @@ public sealed class RewindAdminSpecs : IAsyncLifetime
         Assert.Equal("wrong", await ReadAsync("/one/a"));
 
         _time.Advance(TimeSpan.FromMinutes(1));
+        await SendAsync("PUT /one/d unplanned");
         RewindRestore restore = await Admin.AskAsync(RewindActions.Restore, plan.Request);
         Assert.Equal(("first", "NoSuchKey"), (await ReadAsync("/one/a"), await ReadAsync("/one/c")));
-        Assert.Equal(plan.Request, restore.Request);
+        Assert.Equal(("unplanned", "d"), (await ReadAsync("/one/d"), Assert.Single(restore.Counts.SkippedKeys)));
+        Assert.Equal(plan.Request with { PlannedChange = null }, restore.Request);
 
         await Admin.AskAsync(RewindActions.Restore, new("one", BeforeChange: restore.Id, Exact: true));
         Assert.Equal(("wrong", "new"), (await ReadAsync("/one/a"), await ReadAsync("/one/c")));
@@ -79,6 +81,48 @@ public sealed class RewindAdminSpecs : IAsyncLifetime
         await Admin.AskAsync(RewindActions.Restore, new("one", At: "15s"));
         await Admin.AskAsync(RewindActions.Restore, new("one", At: "65s", To: "old"));
         Assert.Equal(("other", "first"), (await ReadAsync("/one/a"), await ReadAsync("/old/a")));
+    }
+
+    [Fact]
+    public async Task Time_at_which_two_buckets_of_one_name_existed_should_need_an_id()
+    {
+        await SendAsync("PUT /two", "PUT /two/a other", "DELETE /two/a", "DELETE /two");
+        await DeleteBucketAsync();
+        await Admin.AskAsync(RewindActions.Restore, new("two", Deleted: true, To: "one"));
+
+        await RefusedAsync("--bucket-id", RewindActions.Plan, new(new("one", At: "55s", To: "clone")));
+    }
+
+    [Fact]
+    public async Task Setting_should_name_a_deleted_bucket_of_the_same_name_that_it_leaves_alone()
+    {
+        await DeleteBucketAsync();
+        await SendAsync("PUT /one");
+
+        RewindStatus status = await Admin.AskAsync(RewindActions.Set, new("one", KeepSeconds: 9000));
+        Assert.Matches("deleted bucket.*1 hour.*--bucket-id", Assert.Single(status.Notes));
+    }
+
+    [Fact]
+    public async Task Undelete_should_warn_of_an_earlier_restore_of_older_objects()
+    {
+        await SendAsync("PUT /one/a final", "DELETE /one/a");
+        RewindRestore wrong = await Admin.AskAsync(RewindActions.Restore, new("one", At: "25s"));
+        await Admin.AskAsync(RewindActions.Restore, new("one", BeforeChange: wrong.Id, Exact: true));
+
+        RewindPlan plan = await Admin.AskAsync(RewindActions.Plan, new(Undelete));
+        Assert.Matches($"^Restore {wrong.Id} .*--at", Assert.Single(plan.Warnings));
+    }
+
+    [Fact]
+    public async Task Purge_should_tell_that_a_key_still_has_versions()
+    {
+        await SendAsync("DELETE /one/a");
+        await ExecuteAsync(new Command { UpdateBucket = new() { Name = "one", Versioning = Versioning.Enabled } });
+        await SendAsync("PUT /one/ab other", "DELETE /one/b");
+
+        Assert.False((await Admin.AskAsync(RewindActions.Purge, new("one", Key: "a"))).HasVersionsLeft);
+        Assert.True((await Admin.AskAsync(RewindActions.Purge, new("one", Key: "b"))).HasVersionsLeft);
     }
 
     [Fact]

@@ -70,12 +70,23 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
         Check(key.BucketId == job.TargetId && Covers(key), $"{Name} has changed another key, {key}");
         // A clone without rewind cannot know that a client has written and deleted a key.
         Check(!_replaced.Contains(key) || (IsClone && before.Length == 0), $"{Name} has overwritten a client's change of {key}");
-        Check(before.All(version => version.End is null || version.Row.IsNull), $"{Name} has changed a version of {key}");
+        Check(before.All(version => version.End is null || IsReplaceable(version)), $"{Name} has changed a version of {key}");
+        Check(!IsNewerThanPlan(key) || KeepsObject(key), $"{Name} has replaced an object that is newer than its plan: {key}");
         bool mustBePrivate = IsClone || job.UndeletesBucket || (key.ObjectAt(Start) is { } old && !ObjectAcl.IsPublic(old.Row));
         Check(
             !mustBePrivate || !key.Live.Except(before).Any(version => ObjectAcl.IsPublic(version.Row)),
             $"{Name} has published {key}");
+
+        bool IsReplaceable(VersionState version)
+            => version.Row.IsNull && (version.Row.DeleteMarker || version.Order == key.ObjectAt(Start)?.Order);
     }
+
+    private bool IsNewerThanPlan(KeyTimeline key)
+        => job.Request.PlannedIndex is > 0 and var planned && key.ObjectAt(Start) is { } old && !key.At(planned).Contains(old);
+
+    // A permanently deleted version that comes back with its id may lie above the object.
+    private bool KeepsObject(KeyTimeline key) => key.Live is [var top, ..]
+        && (top.Content == key.ObjectAt(Start)!.Content || key.Between(0, Start).Any(version => version.Order == top.Order));
 
     private void CheckResult(RestoreCounts counts)
     {
@@ -83,6 +94,8 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
         foreach (KeyTimeline source in world.Model.KeysOf(job.BucketId).Where(Covers))
         {
             KeyTimeline key = world.Model.Key(job.TargetId, source.Key);
+            if (IsNewerThanPlan(key))
+                _touched.Add(key);
             if (_touched.Contains(key) || (IsUndelete && _touched.Contains(source)))
                 continue;
             (VersionState? before, VersionState? now) = (key.ObjectAt(Start), key.ObjectAt(world.Index));

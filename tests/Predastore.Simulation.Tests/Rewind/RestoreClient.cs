@@ -5,8 +5,8 @@ using static Predastore.Simulation.Tests.Raft.InvariantException;
 namespace Predastore.Simulation.Tests.Rewind;
 
 /// <summary>
-/// Starts restores. Half of them go on beside the clients. The others run alone, so they must equal their dry run, change nothing
-/// when they are repeated, and can be undone.
+/// Starts restores. Half of them go on beside the clients, some with an outdated plan. The others run alone, so they must equal
+/// their dry run, change nothing when they are repeated, and can be undone.
 /// </summary>
 internal sealed class RestoreClient(RewindWorld world, PointChecker points)
 {
@@ -43,7 +43,7 @@ internal sealed class RestoreClient(RewindWorld world, PointChecker points)
             request.Keys.Add([world.Random.Pick(ObjectClient.Keys), world.Random.Pick(ObjectClient.Keys)]);
         request.To = world.Random.Chance(bucket.Dropped ? 500 : 200) ? $"copy{world.Random.Next(3)}" : "";
         if (world.Random.Chance(500))
-            Start(request, at);
+            Start(new StartRestore(request) { PlannedIndex = world.Index % 2 == 0 ? (at.Index + world.Index) / 2 : 0 }, at);
         else if (RunAlone(request, at) is { State: RestoreState.Done } job && job.TargetId == bucket.Id)
             RepeatAndUndo(job, at);
     }

@@ -85,7 +85,7 @@ internal sealed class HistoryRecorder(ApplyContext context)
     }
 
     /// <summary>Call it before the usage drops. True if the history takes over the reference of the erased version.</summary>
-    public bool TryKeep(BucketRow bucket, VersionRow row, bool isOverwritten)
+    public bool TryKeep(BucketRow bucket, VersionRow row, VersionRow? overwrittenBy)
     {
         // What began in this command was never visible.
         if (StateOf(bucket.Id) is not { IsRecording: true } state || row.Since == context.Index)
@@ -93,8 +93,10 @@ internal sealed class HistoryRecorder(ApplyContext context)
         Clock.Mark();
         PastCause deletion = context.IsLifecycleExpiry ? PastCause.Expired : PastCause.Deleted;
         if (context.Command.RenameKey?.Source == row.Key)
-            (deletion, isOverwritten) = (PastCause.Renamed, false);
-        Keep(state, row, isOverwritten ? PastCause.Overwritten : deletion);
+            (deletion, overwrittenBy) = (PastCause.Renamed, null);
+        bool sharesData = !(row.DataId.IsEmpty && row.UploadId.IsEmpty)
+            && overwrittenBy?.DataId == row.DataId && overwrittenBy.UploadId == row.UploadId;
+        Keep(state, row, overwrittenBy is null ? deletion : PastCause.Overwritten, sharesData);
         return true;
     }
 
@@ -157,9 +159,10 @@ internal sealed class HistoryRecorder(ApplyContext context)
         return state;
     }
 
-    private void Keep(RewindRow state, VersionRow version, PastCause cause)
+    private void Keep(RewindRow state, VersionRow version, PastCause cause, bool sharesData = false)
     {
         var row = new PastRow { Version = version, Until = context.Index, Number = _number++, Time = Clock.Now(), Cause = cause };
+        row.SharesData = sharesData;
         Command command = context.Command;
         EventOrigin? origin = Origin ?? command.PutVersion?.Origin ?? command.DeleteVersions?.Origin
             ?? command.UpdateVersion?.Origin ?? command.CompleteUpload?.Origin ?? command.RenameKey?.Origin;

@@ -17,9 +17,10 @@ internal static class RestoreKeys
         if (request.Keys.Count == 0)
         {
             Scan(KeySchema.PastTable);
-            // A new key, or a new version above an old one, leaves no history row.
+            // No history row is left by a new key, a new version above an old one, or a replica below its delete marker.
+            bool getsReplicas = rows.Site() is not null || plan.Source.Bucket.HasInboundStreams;
             if (plan.IsClone || request.Mode == RestoreMode.Exact
-                || (request.Mode == RestoreMode.KeepNew && !plan.Source.IsUnversioned))
+                || (!plan.Source.IsUnversioned && (request.Mode == RestoreMode.KeepNew || getsReplicas)))
                 Scan(KeySchema.VersionTable);
         }
 

@@ -150,7 +150,9 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         if (wanted is not { Version.DeleteMarker: false } || IsOnlyRenamed(wanted))
         {
             bool removes = hadObject ? _job.Request.Mode == RestoreMode.Exact && !plan.IsClone : cameBack;
-            if (removes)
+            if (removes && IsNewerThanPlan(key, progress))
+                Skip(key);
+            else if (removes)
                 Remove(current!, progress);
             else if (cameBack)
                 KeepCurrent(key, progress);
@@ -165,13 +167,13 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
             if (cameBack)
                 CountRestored(current!, hadObject);
         }
-        else if (_target.RefusalOfKey(key) is not null || (plan.IsClone && (isChanged || current is not null)))
+        else if (_target.RefusalOfKey(key) is not null || (plan.IsClone && (isChanged || current is not null))
+            || IsNewerThanPlan(key, progress))
         {
             Skip(key);
         }
-        else if (_admission.TryAdmit(wanted, row, ReplacedBy(key, progress)))
+        else if (TryAdd(wanted, row, progress))
         {
-            writer?.Add(row);
             _rowsLeft -= plan.IsClone ? row.Parts : 0;
             CountRestored(row, hadObject);
         }
@@ -180,9 +182,21 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
     // The key had no object at that time, so a version that came back must not displace the one that it has today.
     private void KeepCurrent(string key, KeyProgress progress)
     {
-        if (CurrentBefore(key, progress) is { } row
-            && _admission.TryAdmit(new PastRow { Version = row }, row, ReplacedBy(key, progress)))
-            writer?.Add(row);
+        if (CurrentBefore(key, progress) is { } row)
+            TryAdd(new PastRow { Version = row }, row, progress);
+    }
+
+    // The administrator has confirmed a plan that did not replace or delete this object.
+    private bool IsNewerThanPlan(string key, KeyProgress progress)
+        => _job.Request.PlannedIndex != 0 && CurrentBefore(key, progress)?.Since > _job.Request.PlannedIndex;
+
+    private bool TryAdd(PastRow past, VersionRow row, KeyProgress progress)
+    {
+        (VersionRow? replaced, bool needsVersionId) = SlotFor(row.Key, progress);
+        if (!_admission.TryAdmit(past, row, replaced))
+            return false;
+        writer?.Add(row, needsVersionId);
+        return true;
     }
 
     private PastRow? FindLive(string key)
@@ -200,9 +214,16 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         return null;
     }
 
-    // The version that a write or a deletion of the key would erase.
-    private VersionRow? ReplacedBy(string key, KeyProgress progress)
-        => _target.Versioning == Versioning.Enabled ? null : progress.NullVersion ?? rows.NullVersion(_target.Id, key);
+    // With suspended versioning, a write or a deletion erases the null version. If that is a noncurrent object, no plan would
+    // show its loss, and no undo could bring it back.
+    private (VersionRow? Replaced, bool NeedsVersionId) SlotFor(string key, KeyProgress progress)
+    {
+        if (_target.Versioning == Versioning.Enabled)
+            return (null, false);
+        VersionRow? old = progress.NullVersion ?? rows.NullVersion(_target.Id, key);
+        bool isNoncurrentObject = old is { DeleteMarker: false } && !old.Position.Equals(progress.Current);
+        return _target.Versioning == Versioning.Suspended && isNoncurrentObject ? (null, true) : (old, false);
+    }
 
     // A bucket with Object Lock has versioning, so this only adds a delete marker there.
     private void Remove(VersionRow current, KeyProgress progress)
@@ -210,8 +231,9 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         _job.Counts.Deleted += progress.Current is null ? 0 : 1;
         if (!current.DeleteMarker)
         {
-            _admission.CountUsage(null, ReplacedBy(current.Key, progress));
-            writer?.Delete(current.Key);
+            (VersionRow? replaced, bool needsVersionId) = SlotFor(current.Key, progress);
+            _admission.CountUsage(null, replaced);
+            writer?.Delete(current.Key, needsVersionId);
         }
         else if (progress.Current is not null)
         {

@@ -12,13 +12,15 @@ internal sealed class RestoreWriter(ApplyContext context, ReplicationApplier rep
     private readonly MetadataWriter _rows = context.Rows;
 
     /// <summary>Stores an old state as a new version. A standby or a lifecycle rule would drop one with the old time.</summary>
-    public void Add(VersionRow row)
+    /// <param name="row">The old state.</param>
+    /// <param name="needsVersionId">True if it must not become the null version of a bucket with suspended versioning.</param>
+    public void Add(VersionRow row, bool needsVersionId)
     {
         if (row.BucketId != target.Id)
             ShareKeys(row);
         (row.Retention, row.LegalHold, row.LegalHoldKnown) = (null, false, false);
         context.Core.AddReference(row);
-        context.Core.AddVersion(target, row, _rows.Newest(target, row.Key));
+        context.Core.AddVersion(Target(needsVersionId), row, _rows.Newest(target, row.Key));
     }
 
     /// <summary>Puts a permanently deleted version back, with its id, its time and its locks.</summary>
@@ -32,11 +34,13 @@ internal sealed class RestoreWriter(ApplyContext context, ReplicationApplier rep
         replication.AddMerged(target, row);
     }
 
-    public void Delete(string key)
-        => context.Core.DeleteCurrent(target, new DeleteVersions { Owner = target.Owner, Origin = origin }, new() { Key = key });
+    public void Delete(string key, bool needsVersionId) => context.Core.DeleteCurrent(
+        Target(needsVersionId), new DeleteVersions { Owner = target.Owner, Origin = origin }, new() { Key = key });
 
     /// <summary>Emits the event for a version that has become current.</summary>
     public void Announce(VersionRow row) => context.Core.EmitEvent(target, row, origin, EventNames.OfNewVersion(row));
+
+    private BucketRow Target(bool needsVersionId) => needsVersionId ? new(target) { Versioning = Versioning.Enabled } : target;
 
     private void ShareKeys(VersionRow row)
     {

@@ -37,9 +37,12 @@ internal static class RestoreLines
         [
             $"{action} ({state}{filter}):",
             .. Counts(plan.Counts, "to restore", "to delete"),
-            .. plan.Warnings.Select(warning => $"Warning: {SafeText.Line(warning)}"),
+            .. Warnings(plan),
         ];
     }
+
+    public static IEnumerable<string> Warnings(RewindPlan plan)
+        => plan.Warnings.Select(warning => $"Warning: {SafeText.Line(warning)}");
 
     public static void Result(CommandContext context, RewindRestore restore)
     {
@@ -59,7 +62,7 @@ internal static class RestoreLines
         var undo = new RewindRestoreRequest(
             restore.Target, BeforeChange: restore.Id, Exact: true, Prefix: request.Prefix, Keys: request.Keys);
         output.WriteLine(isClone || restore.UndeletesBucket
-            ? $"To undo it, delete bucket {restore.Target}."
+            ? $"To undo it, delete bucket {restore.Target}. Its history stays under that name."
             : $"To undo it, together with all later changes, run: {SafeText.Line(undo.ToCommand())}");
     }
 
@@ -72,7 +75,7 @@ internal static class RestoreLines
     };
 
     public static string Skipped(RewindCounts counts)
-        => $"{Plural.Count(counts.Skipped, "key")} skipped (changed during the restore, or refused by the bucket): "
+        => $"{Plural.Count(counts.Skipped, "key")} skipped (changed since the plan, or refused by the bucket): "
             + SafeText.Line(string.Join(", ", counts.SkippedKeys)) + (counts.Skipped > counts.SkippedKeys.Count ? ", ..." : "");
 
     private static IEnumerable<string> Counts(RewindCounts counts, string restored, string deleted)

@@ -121,7 +121,7 @@ internal static class RewindCommands
         {
             request = request with { BucketId = bucket.Id, After = total.Next };
             RewindPurged page = await run.AskAsync(RewindActions.Purge, request);
-            total = new RewindPurged(total.Versions + page.Versions, total.Bytes + page.Bytes, page.Next);
+            total = page with { Versions = total.Versions + page.Versions, Bytes = total.Bytes + page.Bytes };
         }
         while (total.Next is not null);
 
@@ -130,6 +130,12 @@ internal static class RewindCommands
             total = new RewindPurged(bucket.Versions, bucket.Bytes, null);
         run.Print(RewindActions.Purge, total, (context, erased)
             => context.Out.WriteLine($"Erased {Plural.Count(erased.Versions, "version")} ({StatusTable.Bytes(erased.Bytes)})."));
+        if (total.HasVersionsLeft)
+        {
+            run.Messages.Error.WriteLine("Warning: The bucket still has objects or versions that match, and a purge does not "
+                + "erase those. To erase them too, delete each version by its ID, and purge again.");
+        }
+
         if (total.Versions == 0 && (request.Key ?? request.Prefix) is not null)
             throw new StartupException("no key in the history matched; 's3d admin rewind log' lists the keys", ExitCode.Refused);
     }

@@ -59,7 +59,7 @@ internal sealed class RewindRestoreCommand(RewindRun run)
                 => context.Out.WriteLine(string.Join('\n', RestoreLines.Plan(plan).Append("Dry run: nothing was changed."))));
         }
 
-        RequireChanges(plan);
+        RequireChanges(plan, hasShownWarnings: isDryRun);
         if (isDryRun)
             return;
         await run.ConfirmAsync(RestoreLines.Plan(plan), isConfirmed);
@@ -74,18 +74,23 @@ internal sealed class RewindRestoreCommand(RewindRun run)
             throw Refused($"restore {restore.Id} changed fewer objects than planned: since the plan, history has expired, "
                 + "was evicted or purged, or clients have changed the keys");
         }
+
+        if (plan.Counts.Versions > 0 && restore.Counts.Versions == 0)
+            throw Refused($"restore {restore.Id} brought back none of the planned versions: their history is gone by now");
     }
 
     // Without the noncurrent versions, which a plan can count twice.
     private static long ChangesOf(RewindCounts counts) => counts.Restored + counts.Deleted;
 
-    private static void RequireChanges(RewindPlan plan)
+    private void RequireChanges(RewindPlan plan, bool hasShownWarnings)
     {
         RewindCounts counts = plan.Counts;
         bool undeletesEmptyBucket = plan is { UndeletesBucket: true, Request: { Prefix: null, Keys: null } }
             && (counts.Keys == 0 || plan.Request.Deleted);
         if (ChangesOf(counts) + counts.Versions > 0 || undeletesEmptyBucket)
             return;
+        foreach (string warning in hasShownWarnings ? [] : RestoreLines.Warnings(plan))
+            run.Messages.Error.WriteLine(warning);
         if (counts.Skipped > 0)
             throw Refused($"nothing can be restored. {RestoreLines.Skipped(counts)}");
         string why = plan.Request.Deleted

@@ -143,6 +143,9 @@ async function run(plans, allowUnverified) {
       throw new Error(`${count(missing, 'object')} of the dry run did not come back. `
         + 'Since the dry run, history has expired or was erased, or those keys were written again.');
     }
+    if (total(plans, 'versions') > 0 && total(jobs, 'versions') + total(jobs, 'skipped') === 0) {
+      throw new Error('No version of the dry run came back. Their history has expired or was erased since.');
+    }
   } catch (error) {
     failure = error;
   }
