@@ -11,6 +11,7 @@ namespace Predastore.Cluster.Tests.Replication;
 
 /// <summary>
 /// What replication costs. SITES_SECONDS is the time of a measurement, and SITES_WRITES and SITES_KEYS are the sizes.
+/// SITES_RATE sets the PUTs per second of the lag test, to compare two programs.
 /// </summary>
 [Collection(Alone.Name)]
 public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
@@ -22,8 +23,9 @@ public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
     private static readonly TimeSpan Time = TimeSpan.FromSeconds(TestVariables.Number("SITES_SECONDS", 45));
     private long _written;
 
+    // One cluster reaches the top rate with all cores. At half of it, two clusters on the same cores would be saturated.
     [SkippableFact]
-    public Task Lag_should_stay_under_two_seconds_at_half_the_top_rate() => TwoSites.RunAsync(output, async sites =>
+    public Task Lag_should_stay_under_two_seconds_at_a_quarter_of_the_top_rate() => TwoSites.RunAsync(output, async sites =>
     {
         (Site here, Site there) = (sites.Here, sites.There);
         await sites.LinkAsync(Linked);
@@ -36,19 +38,20 @@ public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
         double top = await Writers.RateAsync(Time / 3, Clients, _ => PutAsync(here, Plain));
 
         ConcurrentQueue<Task<double>> probes = [];
-        long every = Math.Max(1, (long)(top / 2 / ProbesPerSecond));
+        double wanted = TestVariables.Number("SITES_RATE", (int)(top / 4));
+        long every = Math.Max(1, (long)(wanted / ProbesPerSecond));
         double rate = await Writers.RateAsync(Time, Clients * 4, async number =>
         {
             string key = await PutAsync(here, Linked);
             if (number % every == 0)
                 probes.Enqueue(LagAsync(there, key));
-        }, top / 2);
+        }, wanted);
         double[] lags = [.. (await Task.WhenAll(probes)).Order()];
         double p99 = lags[(int)Math.Ceiling(lags.Length * 0.99) - 1];
         sites.Say(
             $"lag: the top rate is {top:0} PUTs of 4 KiB a second. At {rate:0}, {lags.Length} writes could be read at the target "
             + $"after {lags[lags.Length / 2]:0.00} s (median), {p99:0.00} s (p99) and {lags[^1]:0.00} s (longest)");
-        Assert.True(rate >= top / 2 * 0.95, "the source has not taken half the top rate");
+        Assert.True(rate >= wanted * 0.95, "the source has not kept up with the writes");
         Assert.True(p99 < 2, "the p99 is 2 s or more");
     });
 
