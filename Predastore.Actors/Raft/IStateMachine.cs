@@ -26,6 +26,9 @@ public interface IStateMachine : IDisposable
     /// <summary>True if <see cref="Apply"/> would have to wait for the disk now.</summary>
     bool IsStalled => false;
 
+    /// <summary>True for a short command that takes long to apply. See <see cref="RaftSettings.BulkEntriesMax"/>.</summary>
+    bool IsBulk(ReadOnlyMemory<byte> command) => false;
+
     /// <summary>A large state takes so many times as much between two flushes as a small one.</summary>
     int Scale => 1;
 

@@ -31,8 +31,13 @@ internal sealed partial class ReplicaLoop
         if (_unapplied is not { } ready)
             return;
         _unapplied = null;
-        if (TryApply(ready.Committed))
-            _book.Confirm(ready.Reads);
+        if (!TryApply(ready.Committed))
+            return;
+        _book.Confirm(ready.Reads);
+
+        // The backlog can take minutes, and other replicas can serve these reads now.
+        if (_node is { HasBulkBacklog: true, Role: not RaftRole.Leader })
+            _book.RefuseWaitingReads("this replica is still catching up");
     }
 
     private bool TryApply(IReadOnlyList<Entry> entries)

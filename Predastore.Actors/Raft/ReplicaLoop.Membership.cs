@@ -16,7 +16,7 @@ internal sealed partial class ReplicaLoop
     private bool IsOutside => !_node.Log.Membership.Contains(_settings.Self) || _dismissed;
 
     // A replica that waits for a snapshot or for much of the log would delay reads that others can answer.
-    private bool IsBehind => _node.Role != RaftRole.Leader && (_late
+    private bool IsBehind => _node.Role != RaftRole.Leader && (_late || _node.HasBulkBacklog
         || (!_node.Log.Membership.IsVoter(_settings.Self) && _node.Commit - Math.Min(Applied, _node.Commit) > RaftNode.CaughtUpEntries));
 
     // True if this replica has not applied what the group had committed an election's time ago.

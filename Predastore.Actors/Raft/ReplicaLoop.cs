@@ -47,7 +47,7 @@ internal sealed partial class ReplicaLoop
         var writer = new RaftMessage { ClusterId = settings.ClusterId, From = settings.Self.ToWire() };
         _history = settings.History is { } history ? new RaftHistory(history, writer, settings.Time, log) : null;
         _cut = new CutTransfers<Outgoing>(settings.Time);
-        RaftSettings core = settings.Core with { HasHistory = _history is not null };
+        RaftSettings core = settings.Core with { HasHistory = _history is not null, IsBulk = _state.IsBulk };
         _node = new RaftNode(settings.Self, settings.ClusterId, recovered, Applied, core, settings.Seed);
         _book = new RequestBook(_node, settings.Self, SendOfBook, settings.PendingMax, () => Applied, settings.HasRoom);
         group.Attach(host.Offer, settings.PendingMax);

@@ -225,6 +225,15 @@ internal sealed partial class RequestBook(
         }
     }
 
+    /// <summary>Fails the reads whose index is not applied yet.</summary>
+    public void RefuseWaitingReads(string why)
+    {
+        foreach (TaskCompletionSource<ulong> answer in _waitingForApply.Values.SelectMany(list => list))
+            answer.TrySetException(Refused(why));
+        _waitingForApply.Clear();
+        _waitingReads = 0;
+    }
+
     private ulong NextForward()
     {
         _forwards.Enqueue((++_nextId, _ticks, node.Term));

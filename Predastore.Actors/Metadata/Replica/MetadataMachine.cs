@@ -78,6 +78,9 @@ public sealed class MetadataMachine : IStateMachine
     public uint ClusterFeatureLevel { get; private set; }
 
     /// <inheritdoc/>
+    public bool IsBulk(ReadOnlyMemory<byte> command) => BulkCommands.IsBulk(command.Span);
+
+    /// <inheritdoc/>
     public void Open(string folder) => Open(folder, 0);
 
     /// <inheritdoc/>

@@ -174,10 +174,27 @@ public sealed partial class RaftNode
     public bool HasSigns => !(_readyOut && _voteOut) && Term == _durableTerm && _writeTicks <= _settings.WriteTicksMax
         && (_signs > 0 || _reads.Count > 0);
 
+    /// <summary>True if the last Ready has left committed entries for later, because it had many bulk entries.</summary>
+    public bool HasBulkBacklog { get; private set; }
+
     // With many short writes one is under way at every tick. Only a write that lasts from one tick to the next is slow.
     private bool WritesLong => _writeTicks > 1;
 
     private ulong Applicable => AwaitsState || HoldsCommitted ? 0 : Math.Min(Commit, Log.Persisted);
+
+    private int CountWithinBulkLimit(IReadOnlyList<Entry> entries)
+    {
+        if (entries.Count <= _settings.BulkEntriesMax)
+            return entries.Count;
+        for (int count = 0, bulk = 0; count < entries.Count; count++)
+        {
+            if (entries[count] is { Kind: EntryKind.EntryCommand } entry && _settings.IsBulk(entry.Data.Memory)
+                && ++bulk > _settings.BulkEntriesMax)
+                return count;
+        }
+
+        return entries.Count;
+    }
 
     /// <summary>Takes everything that is to be done. <see cref="Persisted"/> must follow before the next one.</summary>
     public Ready TakeReady()
@@ -200,6 +217,8 @@ public sealed partial class RaftNode
         // Apply at least twice as many bytes as are written meanwhile. A replica that applies less than it receives would fall behind for ever.
         long bytes = Math.Max(_settings.AppliedBytesMax, persist?.Entries.Sum(entry => 2L * entry.Data.Length) ?? 0);
         IReadOnlyList<Entry> committed = Applicable > _handedOut ? Log.Slice(_handedOut + 1, Applicable, bytes) : [];
+        int fitting = CountWithinBulkLimit(committed);
+        HasBulkBacklog = fitting < committed.Count;
         var ready = new Ready
         {
             Persist = persist,
@@ -207,14 +226,14 @@ public sealed partial class RaftNode
             // term.
             SendNow = Has(RaftFault.AckBeforePersist) ? [.. _appends, .. _replies] : voteChanged ? [] : [.. _appends],
             SendAfterPersist = Has(RaftFault.AckBeforePersist) ? [] : voteChanged ? [.. _appends, .. _replies] : [.. _replies],
-            Committed = committed,
+            Committed = HasBulkBacklog ? [.. committed.Take(fitting)] : committed,
             Reads = [.. _reads],
             SnapshotsWanted = [.. _snapshotsWanted],
             Install = _install,
             LastIndex = _firstUnsaved != 0 ? Log.LastIndex : 0,
             LastTerm = Log.LastTerm,
         };
-        _handedOut += (ulong)committed.Count;
+        _handedOut += (ulong)fitting;
         (_durableTerm, _durableVote) = (Term, VotedFor);
         _firstUnsaved = 0;
         _install = null;

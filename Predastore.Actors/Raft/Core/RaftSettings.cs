@@ -24,6 +24,12 @@ public sealed record RaftSettings
     /// <summary>Entry bytes handed out at once to be applied. The replica handles no messages while it applies these, so keep it small.</summary>
     public int AppliedBytesMax { get; init; } = 128 << 10;
 
+    /// <summary>Entries handed out at once for which <see cref="IsBulk"/> holds, however short they are.</summary>
+    public int BulkEntriesMax { get; init; } = 8;
+
+    /// <summary>True for a short command that takes long to apply.</summary>
+    public Func<ReadOnlyMemory<byte>, bool> IsBulk { get; init; } = static _ => false;
+
     /// <summary>Bytes of one entry.</summary>
     public int EntryBytesMax { get; init; } = 256 << 10;
 

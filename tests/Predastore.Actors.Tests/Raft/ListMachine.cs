@@ -48,6 +48,8 @@ internal sealed class ListMachine(string root) : IStateMachine
         }
     }
 
+    public bool IsBulk(ReadOnlyMemory<byte> command) => command.Span.SequenceEqual("bulk"u8);
+
     public ReadOnlyMemory<byte>[] Apply(ReadOnlySpan<CommittedEntry> entries)
     {
         lock (_gate)

@@ -88,9 +88,9 @@ internal sealed class LoopGroup : IDisposable
 
         public int LinkMs { get; set; } = 1;
 
-        public Task<ProposeResult> Propose()
+        public Task<ProposeResult> Propose(string command = "x")
         {
-            var request = new RaftRequests.Propose(ByteString.CopyFromUtf8("x"), Grows: false);
+            var request = new RaftRequests.Propose(ByteString.CopyFromUtf8(command), Grows: false);
             Post(request);
             return request.Answer.Task;
         }

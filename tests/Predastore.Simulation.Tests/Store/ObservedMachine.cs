@@ -9,6 +9,8 @@ internal sealed class ObservedMachine(IStateMachine inner, Action<CommittedEntry
 
     public string? Damage => inner.Damage;
 
+    public bool IsBulk(ReadOnlyMemory<byte> command) => inner.IsBulk(command);
+
     public ReadOnlyMemory<byte>[] Apply(ReadOnlySpan<CommittedEntry> entries)
     {
         ReadOnlyMemory<byte>[] results = inner.Apply(entries);

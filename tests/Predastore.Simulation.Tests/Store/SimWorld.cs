@@ -48,6 +48,7 @@ internal abstract class SimWorld : IDisposable
         {
             MessageBytesMax = settings.MessageBytesMax,
             AppliedBytesMax = settings.MessageBytesMax,
+            BulkEntriesMax = 1,
             InflightMax = settings.InflightMax,
             Fault = RaftBug,
         };

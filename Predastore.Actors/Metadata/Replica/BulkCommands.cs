@@ -1,0 +1,31 @@
+using Google.Protobuf;
+
+namespace Predastore.Actors.Metadata.Replica;
+
+/// <summary>
+/// Recognizes the steps of background jobs: commands of a few bytes that change hundreds of rows. The size of a log says nothing
+/// about their work, so a replica that catches up would apply a whole restore in one batch, and stop responding meanwhile.
+/// </summary>
+internal static class BulkCommands
+{
+    // Larger commands are limited by their size.
+    private const int BytesMax = 1024;
+
+    public static bool IsBulk(ReadOnlySpan<byte> entry)
+    {
+        try
+        {
+            return entry.Length <= BytesMax && IsBulk(Command.Parser.ParseFrom(entry));
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            // Applying the entry reports this.
+            return false;
+        }
+    }
+
+    private static bool IsBulk(Command command) => command
+        is { ChangeRewind: { HasAdvance: true } or { Restore: not null } or { Purge: not null } or { Expire: not null } }
+        or { ChangeLink: { ScanLimit: > 0 } or { Sweep: > 0 } } or { ChangeMove.Sweep: > 0 } or { ChangeSite.HasSweep: true }
+        or { ExpandGarbage: not null } or { CountUsage: not null } or { CountShapes: not null };
+}
