@@ -3,11 +3,14 @@ using Predastore.Shards.Disk;
 namespace Predastore.Shards.Segments;
 
 /// <summary>
-/// One open segment file. The fields of allocation are guarded by the store's lock; readers are counted here, because dead
-/// ranges are punched out, and a retired file is closed, only when no reader is left.
+/// One open segment file. The fields of allocation are guarded by the store's lock; readers are counted here. A dead
+/// range is punched out only when nobody reads that range, and a retired file is closed only when no reader is left.
 /// </summary>
 internal sealed class Segment
 {
+    /// <summary>In place of the offset of an extent: the reader may read any extent of the file.</summary>
+    public const long AllExtents = -1;
+
     // Keep at most this many dead ranges in memory. Compaction frees the others.
     private const int PendingPunchesMax = 1 << 16;
 
@@ -19,6 +22,9 @@ internal sealed class Segment
     private readonly Lock _sync = new();
     private readonly List<(long Offset, long Length)> _pendingPunches = [];
     private readonly List<(long Offset, long Length)> _postponed = [];
+
+    // The number of readers by the offset of their extent.
+    private readonly Dictionary<long, int> _readers = [];
     private long _freedBytes;
     private int _users;
     private bool _retired;
@@ -88,43 +94,39 @@ internal sealed class Segment
             throw new SegmentFencedException($"segment {Number:x8} accepts no more writes: {cause}");
     }
 
-    /// <summary>Begins a use of the file; false once it is retired.</summary>
-    public bool TryAcquire()
+    /// <summary>Begins a read of the extent at this offset; false once the file is retired.</summary>
+    public bool TryAcquire(long extent)
     {
         lock (_sync)
         {
             if (_retired)
                 return false;
             _users++;
+            _readers[extent] = _readers.GetValueOrDefault(extent) + 1;
             return true;
         }
     }
 
-    public void Release()
+    /// <summary>Ends a read, and punches the holes that waited only for it.</summary>
+    public void Release(long extent)
     {
-        List<(long, long)>? punches = null;
+        (long, long)[] punches = [];
         lock (_sync)
         {
-            if (--_users > 0)
-                return;
-            if (!_retired && _pendingPunches.Count > 0)
+            if (--_readers[extent] == 0)
+                _readers.Remove(extent);
+            if (_pendingPunches.Count > 0 && !_readers.ContainsKey(extent) && !_readers.ContainsKey(AllExtents))
             {
-                punches = [.. _pendingPunches];
-                _pendingPunches.Clear();
-                _users++;
+                punches = [.. _pendingPunches.Where(range => !HasReader(range.Offset, range.Length))];
+                _pendingPunches.RemoveAll(range => !HasReader(range.Offset, range.Length));
             }
         }
-        if (punches is not null)
-        {
-            foreach (var (offset, length) in punches)
-                TryPunch(offset, length);
-            Release();
-            return;
-        }
-        CloseIfUnused();
+        foreach (var (offset, length) in punches)
+            TryPunch(offset, length);
+        EndUse();
     }
 
-    /// <summary>Gives a dead range back to the file system, once the readers under way have closed.</summary>
+    /// <summary>Gives a dead range back to the file system, once the readers of its extents have closed.</summary>
     /// <param name="offset">Its start.</param>
     /// <param name="length">Its bytes.</param>
     /// <param name="later">True to leave it to <see cref="PunchPostponed"/>.</param>
@@ -139,7 +141,7 @@ internal sealed class Segment
                 _postponed.Add((offset, length));
                 return;
             }
-            if (_users > 0)
+            if (HasReader(offset, length))
             {
                 if (_pendingPunches.Count < PendingPunchesMax)
                     _pendingPunches.Add((offset, length));
@@ -148,7 +150,7 @@ internal sealed class Segment
             _users++;
         }
         TryPunch(offset, length);
-        Release();
+        EndUse();
     }
 
     /// <summary>Punches the ranges that were left for later, neighbours together.</summary>
@@ -192,6 +194,17 @@ internal sealed class Segment
                 joined.Add((offset, length));
         }
         return joined;
+    }
+
+    // Extents die as a whole, so a dead range contains the start of every extent that it overlaps.
+    private bool HasReader(long offset, long length)
+        => _readers.Keys.Any(extent => extent == AllExtents || (extent >= offset && extent < offset + length));
+
+    private void EndUse()
+    {
+        lock (_sync)
+            _users--;
+        CloseIfUnused();
     }
 
     private void TryUnlink()

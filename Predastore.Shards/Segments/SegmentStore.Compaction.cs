@@ -53,7 +53,7 @@ public sealed partial class SegmentStore
             if (_source is not { } source)
                 return new CompactionStep(0, false, noRoom, damaged);
             // All its extents may be deleted at any moment, and the file with them.
-            if (!source.TryAcquire())
+            if (!source.TryAcquire(Segment.AllExtents))
             {
                 _source = null;
                 return new CompactionStep(0, true, false, damaged);
@@ -83,7 +83,7 @@ public sealed partial class SegmentStore
             {
                 foreach (var move in moves)
                     EndMove(move);
-                source.Release();
+                source.Release(Segment.AllExtents);
             }
         }
     }

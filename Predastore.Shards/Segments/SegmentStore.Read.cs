@@ -30,7 +30,7 @@ public sealed partial class SegmentStore
                 // The shard may have been deleted or moved since the look-up, and its range may already be a hole. So read the row again.
                 if (!Changed(row, segments))
                     return new ShardReader(row, segments);
-                Release(segments);
+                ShardReader.Release(row, segments);
                 moved = true;
             }
             if (!moved)
@@ -125,7 +125,7 @@ public sealed partial class SegmentStore
         }
         catch
         {
-            Release(held);
+            ShardReader.Release(row, held);
             throw;
         }
     }
@@ -138,20 +138,14 @@ public sealed partial class SegmentStore
         var segments = new Segment[row.Extents.Count];
         for (var i = 0; i < segments.Length; i++)
         {
-            if (_segments.TryGetValue(row.Extents[i].Segment, out var segment) && segment.TryAcquire())
+            if (_segments.TryGetValue(row.Extents[i].Segment, out var segment) && segment.TryAcquire(row.Extents[i].Offset))
             {
                 segments[i] = segment;
                 continue;
             }
-            Release(segments.AsSpan(0, i));
+            ShardReader.Release(row, segments.AsSpan(0, i));
             return null;
         }
         return segments;
-    }
-
-    private static void Release(ReadOnlySpan<Segment> segments)
-    {
-        foreach (var segment in segments)
-            segment.Release();
     }
 }

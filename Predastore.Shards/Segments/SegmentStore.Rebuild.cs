@@ -173,8 +173,8 @@ public sealed partial class SegmentStore
     private static bool Verifies(IndexRow row, Dictionary<uint, Segment> segments, IExtentVerifier verifier)
     {
         var used = row.Extents.Select(e => segments[e.Segment]).ToArray();
-        foreach (var segment in used)
-            segment.TryAcquire();
+        foreach (var extent in row.Extents)
+            segments[extent.Segment].TryAcquire(extent.Offset);
         using var reader = new ShardReader(row, used);
         try
         {

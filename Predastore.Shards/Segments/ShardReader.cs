@@ -118,8 +118,14 @@ public sealed class ShardReader : IDisposable
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
             return;
-        foreach (var segment in _segments)
-            segment.Release();
+        Release(Row, _segments);
+    }
+
+    /// <summary>Ends the reads of the first extents of a row, one for each segment given.</summary>
+    internal static void Release(IndexRow row, ReadOnlySpan<Segment> segments)
+    {
+        for (var part = 0; part < segments.Length; part++)
+            segments[part].Release(row.Extents[part].Offset);
     }
 
     /// <summary>Reads the header and the bytes of a shard of one extent together. False if either is damaged.</summary>

@@ -56,6 +56,47 @@ public sealed class SegmentHoleSpecs
         Assert.All([0, 4, 5, 7], number => Assert.Equal(Content(number, Bytes), store.Read(Key(number))));
     }
 
+    // A scrub keeps a reader open nearly all the time.
+    [Fact]
+    public async Task Reader_of_another_shard_should_neither_delay_holes_nor_cause_a_compaction()
+    {
+        using SegmentStore store = await OpenWithAsync(Options, PerSegment + 1);
+        using ShardReader before = store.TryOpenRead(Key(0))!, after = store.TryOpenRead(Key(PerSegment - 1))!;
+        foreach (int number in Enumerable.Range(1, PerSegment - 2))
+            store.Delete(Key(number));
+
+        Assert.Equal(0, store.CompactStep(1 << 20).CopiedBytes);
+        Assert.InRange(store.Stats().DeadBytes, 0, 8 << 10);
+        Assert.Equal(Content(0, Bytes), ReadAll(before));
+        Assert.Equal(Content(PerSegment - 1, Bytes), ReadAll(after));
+    }
+
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 3)]
+    public async Task Hole_should_wait_for_the_last_reader_of_its_own_shard(bool joined, int waitingExtents)
+    {
+        const int TwoExtents = 100 << 10;
+        using SegmentStore store = await OpenWithAsync(Options with { PunchesWait = joined }, 2);
+        await store.PutAsync(Key(2), Content(2, TwoExtents));
+        await store.PutAsync(Key(3), Content(3, Bytes));
+        using ExtentWriter? preventsCompaction = store.TryReserveAtOnce(Request(Key(4), Bytes));
+        using ShardReader other = store.TryOpenRead(Key(0))!, last = store.TryOpenRead(Key(2))!;
+        using (store.TryOpenRead(Key(2)))
+        {
+            store.Delete(Key(1));
+            store.Delete(Key(2));
+            store.CompactStep(1 << 20);
+        }
+
+        Assert.Equal(Content(3, Bytes), store.Read(Key(3)));
+        Assert.Equal(Content(2, TwoExtents), ReadAll(last));
+        Assert.InRange(store.Stats().ReclaimableBytes, (waitingExtents - 1) * (64 << 10), waitingExtents * (64 << 10));
+        last.Dispose();
+        Assert.Equal(0, store.Stats().ReclaimableBytes);
+        Assert.InRange(store.Stats().DeadBytes, 0, Bytes + (16 << 10));
+    }
+
     [Theory]
     [InlineData(1, true, 1)]
     [InlineData(1, false, 0)]
@@ -82,6 +123,12 @@ public sealed class SegmentHoleSpecs
         Assert.NotNull(last);
         Assert.Null(store.TryReserveAtOnce(Request(Key(21), Bytes)));
         Assert.Empty(_calls);
+    }
+
+    private static byte[] ReadAll(ShardReader reader)
+    {
+        var bytes = new byte[reader.Length];
+        return bytes[..reader.Read(0, bytes)];
     }
 
     private void Watch() => _disk.Fault = call =>
