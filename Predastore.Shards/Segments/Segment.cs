@@ -156,13 +156,14 @@ internal sealed class Segment
     /// <summary>Punches the ranges that were left for later, neighbours together.</summary>
     public void PunchPostponed()
     {
-        List<(long, long)> ranges;
+        ILookup<bool, (long, long)> byHasReader;
         lock (_sync)
         {
-            ranges = [.. _postponed];
+            byHasReader = _postponed.ToLookup(range => HasReader(range.Offset, range.Length));
             _postponed.Clear();
         }
-        foreach (var (offset, length) in Joined(ranges))
+        // A range with a reader would delay the neighbours that it is joined with.
+        foreach (var (offset, length) in Joined([.. byHasReader[false]]).Concat(byHasReader[true]))
             Punch(offset, length);
     }
 

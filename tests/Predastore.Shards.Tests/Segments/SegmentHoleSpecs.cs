@@ -72,12 +72,12 @@ public sealed class SegmentHoleSpecs
     }
 
     [Theory]
-    [InlineData(false, 2)]
-    [InlineData(true, 3)]
-    public async Task Hole_should_wait_for_the_last_reader_of_its_own_shard(bool joined, int waitingExtents)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Hole_should_wait_for_the_last_reader_of_its_own_shard(bool postponed)
     {
         const int TwoExtents = 100 << 10;
-        using SegmentStore store = await OpenWithAsync(Options with { PunchesWait = joined }, 2);
+        using SegmentStore store = await OpenWithAsync(Options with { PunchesWait = postponed }, 2);
         await store.PutAsync(Key(2), Content(2, TwoExtents));
         await store.PutAsync(Key(3), Content(3, Bytes));
         using ExtentWriter? preventsCompaction = store.TryReserveAtOnce(Request(Key(4), Bytes));
@@ -91,7 +91,7 @@ public sealed class SegmentHoleSpecs
 
         Assert.Equal(Content(3, Bytes), store.Read(Key(3)));
         Assert.Equal(Content(2, TwoExtents), ReadAll(last));
-        Assert.InRange(store.Stats().ReclaimableBytes, (waitingExtents - 1) * (64 << 10), waitingExtents * (64 << 10));
+        Assert.InRange(store.Stats().ReclaimableBytes, TwoExtents, TwoExtents + (8 << 10));
         last.Dispose();
         Assert.Equal(0, store.Stats().ReclaimableBytes);
         Assert.InRange(store.Stats().DeadBytes, 0, Bytes + (16 << 10));
