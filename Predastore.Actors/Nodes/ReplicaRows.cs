@@ -22,7 +22,9 @@ internal sealed class ReplicaRows(IRaftGroup group, MetadataMachine machine, IMe
     {
         try
         {
-            return group.Status is { Role: RaftRole.Leader, Readable: true } && machine.ClusterFeatureLevel >= Feature.LeaderJobs ? machine.Answer(query) : null;
+            // A new leader's outdated rows could name an event target that was removed, or history that was freed already.
+            bool isCurrent = group.Status is { Role: RaftRole.Leader, IsCaughtUpLeader: true, Readable: true };
+            return isCurrent && machine.ClusterFeatureLevel >= Feature.LeaderJobs ? machine.Answer(query) : null;
         }
         catch (Exception error) when (error is KvException or InvalidOperationException)
         {

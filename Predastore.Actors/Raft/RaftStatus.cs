@@ -66,6 +66,9 @@ public sealed record RaftStatus
     /// <summary>True if the state machine can be read once <see cref="IRaftGroup.ReadIndex"/> has answered.</summary>
     public bool Readable { get; init; }
 
+    /// <summary>True if this replica leads, and has applied everything that earlier leaders committed.</summary>
+    public bool IsCaughtUpLeader { get; init; }
+
     /// <summary>
     /// True if the group goes on without this replica: it waits to be added, or was removed. Only advice: it decides who is asked, never
     /// who votes.

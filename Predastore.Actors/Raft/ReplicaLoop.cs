@@ -294,6 +294,7 @@ internal sealed partial class ReplicaLoop
             LastIndex = _node.Log.LastIndex,
             Reason = _node.AwaitsState ? _whyStateless : "",
             Readable = !IsOutside && !IsBehind && !_node.AwaitsState,
+            IsCaughtUpLeader = _node.Role == RaftRole.Leader && _state.Applied.Term == _node.Term,
             Outside = IsOutside,
             Members = _node.Log.Membership,
             Matches = _node.Matches,

@@ -113,6 +113,9 @@ public sealed partial class RaftNode
     // be a voter in any configuration since then.
     private bool MayCampaign => !AwaitsState && Log.MembershipsFrom(Commit).Any(members => members.IsVoter(Id));
 
+    // A leader serves nothing before it has applied its backlog, so the other replicas get the first chance.
+    private int BacklogTicks => HasBulkBacklog ? 2 * _settings.ElectionTicks : 0;
+
     /// <summary>Time passes.</summary>
     public void Tick()
     {
@@ -121,7 +124,7 @@ public sealed partial class RaftNode
             _writeTicks++;
         if (Role == RaftRole.Leader)
             TickLeader();
-        else if (_electionElapsed >= _electionTimeout && MayCampaign)
+        else if (_electionElapsed >= _electionTimeout + BacklogTicks && MayCampaign)
             Campaign(preVote: true, transfer: false);
     }
 
@@ -156,7 +159,7 @@ public sealed partial class RaftNode
             case MessageType.MessageAppendReply or MessageType.MessageHeartbeatReply when Role == RaftRole.Leader:
                 StepFromFollower(message, from);
                 break;
-            case MessageType.MessageTimeoutNow when MayCampaign && Role == RaftRole.Follower:
+            case MessageType.MessageTimeoutNow when MayCampaign && Role == RaftRole.Follower && !HasBulkBacklog:
                 Campaign(preVote: false, transfer: true);
                 break;
             default:

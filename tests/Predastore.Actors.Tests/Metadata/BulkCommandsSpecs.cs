@@ -18,7 +18,7 @@ public sealed class BulkCommandsSpecs
         Command[] others =
         [
             new() { ChangeRewind = new() { Mark = true } }, new() { ChangeLink = new() { Take = true } },
-            new() { PutVersion = new() },
+            new() { PutVersion = new() }, new() { ExpandGarbage = new() },
         ];
 
         Assert.All(steps, step => Assert.True(BulkCommands.IsBulk(step.ToByteArray())));

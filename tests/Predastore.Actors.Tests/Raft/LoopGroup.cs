@@ -88,6 +88,9 @@ internal sealed class LoopGroup : IDisposable
 
         public int LinkMs { get; set; } = 1;
 
+        /// <summary>Delays the steps of the loop, as a slow apply does.</summary>
+        public int PostMs { get; set; }
+
         public Task<ProposeResult> Propose(string command = "x")
         {
             var request = new RaftRequests.Propose(ByteString.CopyFromUtf8(command), Grows: false);
@@ -95,7 +98,7 @@ internal sealed class LoopGroup : IDisposable
             return request.Answer.Task;
         }
 
-        public void Post(object message) => _all.After(0, () => _loop.Receive(message));
+        public void Post(object message) => _all.After(PostMs, () => _loop.Receive(message));
 
         void IReplicaHost.Persist(JournalEvent saved, Action durable) => _all.After(WriteMs, () =>
         {

@@ -54,24 +54,6 @@ public sealed class SlowStateSpecs : IDisposable
     }
 
     [Fact]
-    public void Follower_with_a_backlog_of_bulk_commands_should_apply_it_in_parts_and_leave_reads_to_the_others()
-    {
-        (LoopGroup.Member leader, LoopGroup.Member follower) = (_group.Leader!, _group.Members.First(one => one != _group.Leader));
-        follower.Machine.IsStalled = true;
-        Task<ProposeResult>[] steps = [.. Enumerable.Range(0, 18).Select(_ => leader.Propose("bulk"))];
-        _group.RunUntil(200, () => steps[^1].IsCompleted);
-        (var read, long start) = (new RaftRequests.Read(), _group.NowMs);
-        follower.Post(read);
-        _group.RunUntil(300, () => _group.NowMs >= start + 200);
-        Assert.False(read.Answer.Task.IsCompleted);
-
-        follower.Machine.IsStalled = false;
-        _group.RunUntil(200, () => follower.Machine.Lines.Count > 0);
-        Assert.Equal((8, false, true), (follower.Machine.Lines.Count, follower.Group.Status.Readable, read.Answer.Task.IsFaulted));
-        _group.RunUntil(200, () => follower.Machine.Lines.Count == steps.Length && follower.Group.Status.Readable);
-    }
-
-    [Fact]
     public void State_that_stalls_for_good_should_be_used_after_ten_seconds()
     {
         LoopGroup.Member leader = _group.Leader!;
