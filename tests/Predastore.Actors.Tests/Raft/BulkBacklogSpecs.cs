@@ -15,7 +15,8 @@ public sealed class BulkBacklogSpecs : IDisposable
     [Fact]
     public void Follower_with_a_backlog_of_bulk_commands_should_apply_it_in_parts_and_leave_reads_to_the_others()
     {
-        (LoopGroup.Member leader, LoopGroup.Member follower) = (_group.Leader!, _group.Members.First(one => one != _group.Leader));
+        LoopGroup.Member leader = _group.Leader!;
+        LoopGroup.Member follower = _group.Members.First(one => one != leader);
         follower.Machine.IsStalled = true;
         Task<ProposeResult>[] steps = [.. Enumerable.Range(0, 18).Select(_ => leader.Propose("bulk"))];
         _group.RunUntil(200, () => steps[^1].IsCompleted);
@@ -26,7 +27,9 @@ public sealed class BulkBacklogSpecs : IDisposable
 
         follower.Machine.IsStalled = false;
         _group.RunUntil(200, () => follower.Machine.Lines.Count > 0);
-        Assert.Equal((8, false, true), (follower.Machine.Lines.Count, follower.Group.Status.Readable, read.Answer.Task.IsFaulted));
+        Assert.Equal(8, follower.Machine.Lines.Count);
+        Assert.False(follower.Group.Status.Readable);
+        Assert.True(read.Answer.Task.IsFaulted);
         _group.RunUntil(200, () => follower.Machine.Lines.Count == steps.Length && follower.Group.Status.Readable);
     }
 
