@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Predastore.Actors.Backups;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
@@ -13,7 +14,7 @@ namespace Predastore.Actors.Nodes;
 public sealed class NodeBackups
 {
     private const int BackupBufferBytes = 256 << 10;
-    private static readonly TimeSpan BackupReadTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BackupReadTimeout = TimeSpan.FromSeconds(10), RetryPause = TimeSpan.FromMilliseconds(100);
 
     private readonly BackupHolds _holds;
     private readonly uint _node;
@@ -93,12 +94,39 @@ public sealed class NodeBackups
         }
     }
 
+    /// <summary>
+    /// A follower that lags refuses reads, but a backup cannot use another replica, so it tries again. False if the replica
+    /// still cannot be read.
+    /// </summary>
+    internal static async Task<bool> WaitUntilCurrentAsync(IRaftGroup group, CancellationToken cancel)
+    {
+        long started = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                await group.ReadIndex(BackupReadTimeout).WaitAsync(cancel).ConfigureAwait(false);
+                bool isReadable = group.Status.Readable;
+                if (isReadable || !MayRetry())
+                    return isReadable;
+            }
+            catch (TimeoutException) when (MayRetry())
+            {
+                // It is tried again after the pause.
+            }
+
+            await Task.Delay(RetryPause, cancel).ConfigureAwait(false);
+        }
+
+        bool MayRetry()
+            => group.Status is { Leader: not null, Outside: false } && Stopwatch.GetElapsedTime(started) < BackupReadTimeout;
+    }
+
     private async Task<ISnapshotSource> TakeRowsAsync(NodeReplica replica, CancellationToken cancel)
     {
         try
         {
-            await replica.Raft.Group.ReadIndex(BackupReadTimeout).WaitAsync(cancel).ConfigureAwait(false);
-            if (replica.Status.Readable)
+            if (await WaitUntilCurrentAsync(replica.Raft.Group, cancel).ConfigureAwait(false))
                 return replica.Machine.TakeSnapshot();
         }
         catch (Exception error) when (error is TimeoutException or InvalidOperationException or KvException)

@@ -17,6 +17,7 @@ internal sealed class LoopTurns(IRaftPeers peers, Action<object> post)
 
     // Offered messages in the mailbox. None may overtake them, or a follower would refuse the appends of its leader.
     private int _waiting;
+    private int _ticksSinceTurn;
 
     /// <summary>Names what takes the messages; null once it has stopped.</summary>
     public void Serve(Func<object, bool>? loop)
@@ -24,6 +25,9 @@ internal sealed class LoopTurns(IRaftPeers peers, Action<object> post)
         lock (_lock)
             _loop = loop;
     }
+
+    /// <summary>Call it before each tick is offered. Returns how many ticks have passed since a turn last ended.</summary>
+    public int CountTick() => Interlocked.Increment(ref _ticksSinceTurn);
 
     /// <summary>Handles a message now, or posts it. Never waits for the loop.</summary>
     public void Offer(object message)
@@ -56,6 +60,7 @@ internal sealed class LoopTurns(IRaftPeers peers, Action<object> post)
             {
                 _failure?.Throw();
                 turn();
+                Volatile.Write(ref _ticksSinceTurn, 0);
             }
             catch
             {
@@ -80,6 +85,7 @@ internal sealed class LoopTurns(IRaftPeers peers, Action<object> post)
             if (_loop is null)
                 return false;
             _loop(message);
+            Volatile.Write(ref _ticksSinceTurn, 0);
         }
         catch (Exception error)
         {

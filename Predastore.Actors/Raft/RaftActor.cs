@@ -147,6 +147,14 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
 
         // A timer of the actor would wake its thread for every tick.
         _ticks = Context.System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(
-            settings.TickInterval, settings.TickInterval, () => _turns.Offer(ReplicaLoop.Tick));
+            settings.TickInterval, settings.TickInterval, OnTimer);
+    }
+
+    // A loop that is blocked in a long apply cannot report that itself. It publishes its status again after this tick.
+    private void OnTimer()
+    {
+        if (_turns.CountTick() > _settings.Core.ElectionTicks)
+            _group.LeaveReadsToOthers();
+        _turns.Offer(ReplicaLoop.Tick);
     }
 }

@@ -17,6 +17,7 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     private volatile Action<object> _post = static _ => { };
     private volatile RaftStatus _status = RaftStatus.Initial;
     private CancellationTokenSource _actorStopped = new();
+    private CancellationTokenSource _readsAbandoned = new();
     private uint? _leader;
     private int _readers;
     private int _readersMax = int.MaxValue;
@@ -55,7 +56,27 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// Ends the reads and proposals that were still in the mailbox when the actor stopped, so that they are retried at once and
     /// not after their timeout. Publish the new phase first.
     /// </summary>
-    internal void AbandonRequests() => _ = Interlocked.Exchange(ref _actorStopped, new()).CancelAsync();
+    internal void AbandonRequests()
+    {
+        Abandon(ref _actorStopped);
+        Abandon(ref _readsAbandoned);
+    }
+
+    /// <summary>
+    /// Ends the waiting reads of a follower whose loop is blocked, so that they go to other replicas. The follower is not
+    /// readable until the loop publishes again.
+    /// </summary>
+    internal void LeaveReadsToOthers()
+    {
+        lock (_lock)
+        {
+            if (_status.Role == RaftRole.Leader)
+                return;
+            _status = _status with { Readable = false };
+        }
+
+        Abandon(ref _readsAbandoned);
+    }
 
     /// <summary>Says for good that the replica may not take part.</summary>
     public void Refuse(string reason)
@@ -118,7 +139,7 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <inheritdoc/>
     public async Task<ulong> ReadIndex(TimeSpan timeout)
     {
-        CancellationToken stopped = Volatile.Read(ref _actorStopped).Token;
+        CancellationToken stopped = Volatile.Read(ref _actorStopped).Token, abandoned = Volatile.Read(ref _readsAbandoned).Token;
         if (_status.Phase != RaftPhase.Running)
             throw new TimeoutException($"The read failed because the metadata replica is not running ({_status.Phase}).");
         try
@@ -128,11 +149,11 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
             RaftRequests.Read message = Reads.Join(out bool send);
             if (send)
                 _post(message);
-            return await message.Answer.Task.WaitAsync(timeout, _time, stopped).ConfigureAwait(false);
+            return await message.Answer.Task.WaitAsync(timeout, _time, abandoned).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
-            throw RequestBook.Refused(RequestBook.Stopped);
+            throw RequestBook.Refused(stopped.IsCancellationRequested ? RequestBook.Stopped : RequestBook.CatchingUp);
         }
         finally
         {
@@ -164,6 +185,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
         _post(message);
         return await message.Answer.Task.WaitAsync(timeout, _time).ConfigureAwait(false);
     }
+
+    private static void Abandon(ref CancellationTokenSource waiting)
+        => _ = Interlocked.Exchange(ref waiting, new()).CancelAsync();
 }
 
 /// <summary>What the door asks its actor, inside one process; answers come through the task.</summary>

@@ -34,10 +34,14 @@ internal sealed partial class ReplicaLoop
         if (!TryApply(ready.Committed))
             return;
         _book.Confirm(ready.Reads);
+        RefuseReadsIfBehind();
+    }
 
-        // The backlog can take minutes, and other replicas can serve these reads now.
-        if (_node is { HasBulkBacklog: true, Role: not RaftRole.Leader })
-            _book.RefuseWaitingReads("this replica is still catching up");
+    // A backlog can take minutes, and other replicas can serve these reads now.
+    private void RefuseReadsIfBehind()
+    {
+        if (IsBehind)
+            _book.RefuseWaitingReads(RequestBook.CatchingUp);
     }
 
     private bool TryApply(IReadOnlyList<Entry> entries)

@@ -201,6 +201,7 @@ internal sealed partial class ReplicaLoop
         AskGatheredReads(overdue: true);
         WatchMembership();
         WatchLag();
+        RefuseReadsIfBehind();
         PingVoters();
         FetchState();
         WatchStall(ticked: true);

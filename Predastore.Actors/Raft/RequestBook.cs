@@ -17,6 +17,9 @@ internal sealed partial class RequestBook(
     /// <summary>Why the requests that wait at a shutdown fail.</summary>
     public const string Stopped = "the replica has stopped";
 
+    /// <summary>Why a follower that lags refuses reads.</summary>
+    public const string CatchingUp = "this replica is still catching up";
+
     private const int ForwardTicksMax = 50;
     private const string NoRoom = "the metadata disk has less than 5 % free space";
 

@@ -24,6 +24,9 @@ internal sealed class ListMachine(string root) : IStateMachine
     /// <summary>While it is not set, snapshots are read no further.</summary>
     public ManualResetEventSlim SnapshotsFlow { get; } = new(true);
 
+    /// <summary>While it is not set, an apply blocks its thread.</summary>
+    public ManualResetEventSlim AppliesFlow { get; } = new(true);
+
     public bool IsStalled { get; set; }
 
     public LogPosition Applied
@@ -52,6 +55,7 @@ internal sealed class ListMachine(string root) : IStateMachine
 
     public ReadOnlyMemory<byte>[] Apply(ReadOnlySpan<CommittedEntry> entries)
     {
+        Assert(AppliesFlow.Wait(TimeSpan.FromMinutes(1)));
         lock (_gate)
         {
             var results = new ReadOnlyMemory<byte>[entries.Length];

@@ -54,6 +54,20 @@ public sealed class SlowStateSpecs : IDisposable
     }
 
     [Fact]
+    public void Follower_that_falls_behind_should_leave_its_waiting_reads_to_the_others()
+    {
+        LoopGroup.Member leader = _group.Leader!, follower = _group.Members.First(one => one != leader);
+        follower.Machine.IsStalled = true;
+        Task<ProposeResult> proposed = leader.Propose();
+        _group.RunUntil(200, () => proposed.IsCompleted);
+        var read = new RaftRequests.Read();
+        follower.Post(read);
+
+        _group.RunUntil(2_200, () => read.Answer.Task.IsCompleted);
+        Assert.Equal((true, false), (read.Answer.Task.IsFaulted, follower.Group.Status.Readable));
+    }
+
+    [Fact]
     public void State_that_stalls_for_good_should_be_used_after_ten_seconds()
     {
         LoopGroup.Member leader = _group.Leader!;

@@ -1,0 +1,56 @@
+using Predastore.Actors.Nodes;
+using Predastore.Actors.Raft;
+
+namespace Predastore.Actors.Tests.Raft;
+
+/// <summary>One apply takes long, as a batch of large deletions does, so the loop handles no message meanwhile.</summary>
+[Trait("Tier", "CI")]
+public sealed class BlockedReplicaSpecs
+{
+    private static readonly TimeSpan Long = TimeSpan.FromMinutes(2);
+
+    [Fact]
+    public Task Blocked_follower_should_leave_reads_to_the_others_until_it_continues() => WithBlockedAsync(async follower =>
+    {
+        // The second read begins after the first was refused, as one from another node can.
+        for (int read = 0; read < 2; read++)
+        {
+            Task<ulong> waiting = follower.Group.ReadIndex(Long);
+            await ShellBench.UntilAsync(() => waiting.IsCompleted);
+            Assert.Equal((true, false), (waiting.IsFaulted, follower.Group.Status.Readable));
+        }
+
+        follower.Machine.AppliesFlow.Set();
+        await ShellBench.UntilAsync(() => follower.Group.Status.Readable);
+        Assert.Contains("slow", await ShellCluster.ReadAsync(follower));
+    });
+
+    [Fact]
+    public Task Backup_should_wait_for_a_blocked_follower() => WithBlockedAsync(async follower =>
+    {
+        Task<bool> backup = NodeBackups.WaitUntilCurrentAsync(follower.Group, CancellationToken.None);
+        await Assert.ThrowsAsync<TimeoutException>(() => follower.Group.ReadIndex(ShellBench.Patience));
+
+        follower.Machine.AppliesFlow.Set();
+        Assert.True(await backup);
+        Assert.Contains("slow", follower.Machine.Lines);
+    });
+
+    private static async Task WithBlockedAsync(Func<ShellNode, Task> check)
+    {
+        await using var cluster = new ShellCluster(3);
+        cluster.StartAll();
+        ShellNode leader = await cluster.LeaderAsync(), follower = cluster.Running.First(node => node != leader);
+        await ShellCluster.ReadAsync(follower);
+        follower.Machine.AppliesFlow.Reset();
+        try
+        {
+            await ShellCluster.ProposeAsync(leader, "slow");
+            await check(follower);
+        }
+        finally
+        {
+            follower.Machine.AppliesFlow.Set();
+        }
+    }
+}
