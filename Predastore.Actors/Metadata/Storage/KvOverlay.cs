@@ -39,10 +39,10 @@ internal sealed class KvOverlay(IKvView below) : IKvView
     }
 
     /// <inheritdoc/>
-    public IKvCursor Cursor() => new MergingCursor(this, below.Cursor());
+    public IKvCursor Cursor() => new MergingCursor(this, below.Cursor(), s_end);
 
     /// <inheritdoc/>
-    public IKvCursor CursorBefore(byte[] end) => new MergingCursor(this, below.CursorBefore(end));
+    public IKvCursor CursorBefore(byte[] end) => new MergingCursor(this, below.CursorBefore(end), end);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -50,7 +50,7 @@ internal sealed class KvOverlay(IKvView below) : IKvView
     }
 
     // Re-seeks on every move, because writes may come between two moves. Forward only: no command walks backwards.
-    private sealed class MergingCursor(KvOverlay overlay, IKvCursor cursor) : IKvCursor
+    private sealed class MergingCursor(KvOverlay overlay, IKvCursor cursor, byte[] end) : IKvCursor
     {
         private byte[]? _key;
         private byte[]? _value;
@@ -67,7 +67,7 @@ internal sealed class KvOverlay(IKvView below) : IKvView
             while (true)
             {
                 cursor.Seek(from);
-                byte[]? pending = overlay.Ceiling(from);
+                byte[]? pending = overlay.Ceiling(from, end);
                 if (pending is null || (cursor.Valid && cursor.Key.SequenceCompareTo(pending) < 0))
                 {
                     _key = cursor.Valid ? cursor.Key.ToArray() : null;
@@ -99,6 +99,7 @@ internal sealed class KvOverlay(IKvView below) : IKvView
         public void Dispose() => cursor.Dispose();
     }
 
-    private byte[]? Ceiling(byte[] key) =>
-        _keys.Count == 0 || ByteOrder.Instance.Compare(key, s_end) >= 0 ? null : _keys.GetViewBetween(key, s_end).Min;
+    // Without the end, each seek in an empty range would step over all deletions of the batch that follow the range.
+    private byte[]? Ceiling(byte[] key, byte[] end) =>
+        _keys.Count == 0 || ByteOrder.Instance.Compare(key, end) >= 0 ? null : _keys.GetViewBetween(key, end).Min;
 }
