@@ -101,11 +101,11 @@ public sealed class NodeBackups
     internal static async Task<bool> WaitUntilCurrentAsync(IRaftGroup group, CancellationToken cancel)
     {
         long started = Stopwatch.GetTimestamp();
-        while (true)
+        for (TimeSpan left = BackupReadTimeout; ; left = TimeSpan.FromTicks(Math.Max(Left().Ticks, RetryPause.Ticks)))
         {
             try
             {
-                await group.ReadIndex(BackupReadTimeout).WaitAsync(cancel).ConfigureAwait(false);
+                await group.ReadIndex(left).WaitAsync(cancel).ConfigureAwait(false);
                 bool isReadable = group.Status.Readable;
                 if (isReadable || !MayRetry())
                     return isReadable;
@@ -118,8 +118,9 @@ public sealed class NodeBackups
             await Task.Delay(RetryPause, cancel).ConfigureAwait(false);
         }
 
-        bool MayRetry()
-            => group.Status is { Leader: not null, Outside: false } && Stopwatch.GetElapsedTime(started) < BackupReadTimeout;
+        TimeSpan Left() => BackupReadTimeout - Stopwatch.GetElapsedTime(started);
+
+        bool MayRetry() => group.Status is { Leader: not null, Outside: false } && Left() > TimeSpan.Zero;
     }
 
     private async Task<ISnapshotSource> TakeRowsAsync(NodeReplica replica, CancellationToken cancel)

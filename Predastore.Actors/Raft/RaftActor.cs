@@ -153,7 +153,10 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
     // A loop that is blocked in a long apply cannot report that itself. It publishes its status again after this tick.
     private void OnTimer()
     {
-        if (_turns.CountTick() > _settings.Core.ElectionTicks)
+        // A leader waits until the others have had the time to replace it. A sole voter is never replaced.
+        RaftStatus status = _group.Status;
+        int ticksMax = (status.Role == RaftRole.Leader ? 3 : 1) * _settings.Core.ElectionTicks;
+        if (_turns.CountTick() > ticksMax && status is not { Role: RaftRole.Leader, Members.Voters.Length: 1 })
             _group.LeaveReadsToOthers();
         _turns.Offer(ReplicaLoop.Tick);
     }

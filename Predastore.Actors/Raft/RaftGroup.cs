@@ -63,18 +63,13 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     }
 
     /// <summary>
-    /// Ends the waiting reads of a follower whose loop is blocked, so that they go to other replicas. The follower is not
-    /// readable until the loop publishes again.
+    /// Ends the waiting reads of a replica whose loop is blocked, so that they go to other replicas. It is not readable
+    /// until the loop publishes again.
     /// </summary>
     internal void LeaveReadsToOthers()
     {
         lock (_lock)
-        {
-            if (_status.Role == RaftRole.Leader)
-                return;
             _status = _status with { Readable = false };
-        }
-
         Abandon(ref _readsAbandoned);
     }
 

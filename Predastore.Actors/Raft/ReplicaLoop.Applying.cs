@@ -40,8 +40,13 @@ internal sealed partial class ReplicaLoop
     // A backlog can take minutes, and other replicas can serve these reads now.
     private void RefuseReadsIfBehind()
     {
-        if (IsBehind)
-            _book.RefuseWaitingReads(RequestBook.CatchingUp);
+        if (!IsBehind)
+            return;
+
+        // The next status is published after the journal write, which may hang.
+        if (_group.Status.Readable)
+            _group.Publish(_group.Status with { Readable = false });
+        _book.RefuseWaitingReads(RequestBook.CatchingUp);
     }
 
     private bool TryApply(IReadOnlyList<Entry> entries)

@@ -36,6 +36,28 @@ public sealed class BlockedReplicaSpecs
         Assert.Contains("slow", follower.Machine.Lines);
     });
 
+    [Fact]
+    public async Task Blocked_leader_should_leave_reads_to_the_others()
+    {
+        await using var cluster = new ShellCluster(3);
+        cluster.StartAll();
+        ShellNode leader = await cluster.LeaderAsync();
+        await ShellCluster.ReadAsync(leader);
+        leader.Machine.AppliesFlow.Reset();
+        try
+        {
+            Task<ProposeResult> slow = leader.Group.Propose("slow"u8.ToArray(), Long);
+            await ShellBench.UntilAsync(() => !leader.Group.Status.Readable);
+            Task<ulong> waiting = leader.Group.ReadIndex(Long);
+            await ShellBench.UntilAsync(() => waiting.IsFaulted);
+            Assert.False(slow.IsCompleted);
+        }
+        finally
+        {
+            leader.Machine.AppliesFlow.Set();
+        }
+    }
+
     private static async Task WithBlockedAsync(Func<ShellNode, Task> check)
     {
         await using var cluster = new ShellCluster(3);

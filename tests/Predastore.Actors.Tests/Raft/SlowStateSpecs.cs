@@ -53,11 +53,13 @@ public sealed class SlowStateSpecs : IDisposable
         Assert.Single(leader.Machine.Lines);
     }
 
-    [Fact]
-    public void Follower_that_falls_behind_should_leave_its_waiting_reads_to_the_others()
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 60_000)]
+    public void Follower_that_falls_behind_should_leave_its_waiting_reads_to_the_others(bool isStalled, int journalWriteMs)
     {
         LoopGroup.Member leader = _group.Leader!, follower = _group.Members.First(one => one != leader);
-        follower.Machine.IsStalled = true;
+        (follower.Machine.IsStalled, follower.WriteMs) = (isStalled, journalWriteMs);
         Task<ProposeResult> proposed = leader.Propose();
         _group.RunUntil(200, () => proposed.IsCompleted);
         var read = new RaftRequests.Read();
