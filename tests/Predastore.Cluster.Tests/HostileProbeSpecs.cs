@@ -59,7 +59,7 @@ public sealed class HostileProbeSpecs(SharedCluster shared)
         long before = Cluster.Process(Target).ResidentBytes;
 
         // The probe itself is sound: the same certificate and a true request are answered.
-        Assert.True(await IsLetInAsync(Ports[1].At, member, Ping(), AlpnVersions.Shard.Names[0]));
+        Assert.True(await IsLetInAsync(Ports[1].At, member, Ping(), AlpnVersions.Shard.Names[0], ProbeTimeout));
         Assert.False(await IsLetInAsync(Ports[1].At, member, Ping(), new SslApplicationProtocol("h2")));
         foreach ((IPEndPoint port, SslApplicationProtocol protocol) in Ports)
         {
@@ -133,7 +133,8 @@ public sealed class HostileProbeSpecs(SharedCluster shared)
     }
 
     // True if the peer took our certificate and answered the bytes with something.
-    private async Task<bool> IsLetInAsync(IPEndPoint port, X509Certificate2? shown, byte[] bytes, SslApplicationProtocol protocol)
+    private async Task<bool> IsLetInAsync(
+        IPEndPoint port, X509Certificate2? shown, byte[] bytes, SslApplicationProtocol protocol, TimeSpan? timeout = null)
     {
         using var client = new TcpClient();
         await client.ConnectAsync(port);
@@ -149,7 +150,7 @@ public sealed class HostileProbeSpecs(SharedCluster shared)
             });
             await tls.WriteAsync(bytes);
             // With TLS 1.3 a refusal of the certificate comes after the client's handshake has ended. Garbage may be waited out.
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(bytes.Length == 0 ? 10 : 1));
+            using var limit = new CancellationTokenSource(timeout ?? TimeSpan.FromSeconds(bytes.Length == 0 ? 10 : 1));
             return await tls.ReadAsync(new byte[64], limit.Token) > 0;
         }
         catch (Exception e) when (e is IOException or AuthenticationException or OperationCanceledException)
