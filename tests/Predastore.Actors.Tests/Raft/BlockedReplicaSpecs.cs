@@ -10,7 +10,7 @@ public sealed class BlockedReplicaSpecs
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(2);
 
     [Fact]
-    public Task Blocked_follower_should_leave_reads_to_the_others_until_it_continues() => WithBlockedAsync(async follower =>
+    public Task Blocked_follower_should_leave_reads_to_others_until_it_continues() => WithBlockedFollowerAsync(async follower =>
     {
         // The second read begins after the first was refused, as one from another node can.
         for (int read = 0; read < 2; read++)
@@ -26,7 +26,7 @@ public sealed class BlockedReplicaSpecs
     });
 
     [Fact]
-    public Task Backup_should_wait_for_a_blocked_follower() => WithBlockedAsync(async follower =>
+    public Task Backup_should_wait_for_a_blocked_follower() => WithBlockedFollowerAsync(async follower =>
     {
         Task<bool> backup = NodeBackups.WaitUntilCurrentAsync(follower.Group, CancellationToken.None);
         await Assert.ThrowsAsync<TimeoutException>(() => follower.Group.ReadIndex(ShellBench.Patience));
@@ -37,42 +37,37 @@ public sealed class BlockedReplicaSpecs
     });
 
     [Fact]
-    public async Task Blocked_leader_should_leave_reads_to_the_others()
+    public Task Blocked_leader_should_leave_reads_to_the_others() => WithBlockedAsync(blockLeader: true, async (leader, _) =>
     {
-        await using var cluster = new ShellCluster(3);
-        cluster.StartAll();
-        ShellNode leader = await cluster.LeaderAsync();
-        await ShellCluster.ReadAsync(leader);
-        leader.Machine.AppliesFlow.Reset();
-        try
-        {
-            Task<ProposeResult> slow = leader.Group.Propose("slow"u8.ToArray(), Long);
-            await ShellBench.UntilAsync(() => !leader.Group.Status.Readable);
-            Task<ulong> waiting = leader.Group.ReadIndex(Long);
-            await ShellBench.UntilAsync(() => waiting.IsFaulted);
-            Assert.False(slow.IsCompleted);
-        }
-        finally
-        {
-            leader.Machine.AppliesFlow.Set();
-        }
-    }
+        Task<ProposeResult> slow = leader.Group.Propose("slow"u8.ToArray(), Long);
+        await ShellBench.UntilAsync(() => !leader.Group.Status.Readable);
+        Task<ulong> waiting = leader.Group.ReadIndex(Long);
+        await ShellBench.UntilAsync(() => waiting.IsFaulted);
+        Assert.False(slow.IsCompleted);
+    });
 
-    private static async Task WithBlockedAsync(Func<ShellNode, Task> check)
+    private static Task WithBlockedFollowerAsync(Func<ShellNode, Task> check)
+        => WithBlockedAsync(blockLeader: false, async (leader, follower) =>
+        {
+            await ShellCluster.ProposeAsync(leader, "slow");
+            await check(follower);
+        });
+
+    private static async Task WithBlockedAsync(bool blockLeader, Func<ShellNode, ShellNode, Task> check)
     {
         await using var cluster = new ShellCluster(3);
         cluster.StartAll();
         ShellNode leader = await cluster.LeaderAsync(), follower = cluster.Running.First(node => node != leader);
-        await ShellCluster.ReadAsync(follower);
-        follower.Machine.AppliesFlow.Reset();
+        ShellNode blocked = blockLeader ? leader : follower;
+        await ShellCluster.ReadAsync(blocked);
+        blocked.Machine.AppliesFlow.Reset();
         try
         {
-            await ShellCluster.ProposeAsync(leader, "slow");
-            await check(follower);
+            await check(leader, follower);
         }
         finally
         {
-            follower.Machine.AppliesFlow.Set();
+            blocked.Machine.AppliesFlow.Set();
         }
     }
 }
