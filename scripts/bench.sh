@@ -10,6 +10,7 @@
 #   scripts/bench.sh other URL PID,PID...      another store on this machine beside the bare server; set its key and region in AWS_*
 #   scripts/bench.sh features                  what metrics with the access log cost, and what 10,000 users with a bucket policy cost
 #   scripts/bench.sh rewind                    what the rewind history costs; fails if a goal is missed
+#   scripts/bench.sh memory                    a node's memory under large transfers, slow readers and idle connections
 #   scripts/bench.sh disk                      raw writes with fsync
 #   scripts/bench.sh listing                   pages of buckets with 10,000 and with 1,000,000 keys; fails if the large one costs over 1.5 times as much
 #   scripts/bench.sh scale [--share P] [N...]  the limits of scale of docs/cluster-reference.md, or some of them, at a part of their size; fails if one is missed
@@ -33,7 +34,7 @@ S3D=${S3D_PROGRAM:-$ROOT/artifacts/s3d-packaged/s3d}
 cells=. seconds=3 rounds=3 warm=30 idle=20 pids=() args=() net=20
 
 usage() {
-  sed -n '3,17s/^# *//p' "${BASH_SOURCE[0]}" >&2
+  sed -n '3,18s/^# *//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 }
 
@@ -169,6 +170,16 @@ if [[ $1 == rewind ]]; then
   precompile_s3d
   PREDASTORE_REWIND_COST=1 run_specs Predastore.Cluster.Tests RewindCostSpecs
   exit
+fi
+if [[ $1 == memory ]]; then
+  precompile_s3d
+  export MEMORY_MEBIBYTES=${MEMORY_MEBIBYTES:-1024} SLOW_READERS=${SLOW_READERS:-1000} IDLE_CONNECTIONS=${IDLE_CONNECTIONS:-10000}
+  # The classes would share one cluster, and one load would hide the memory of the next.
+  status=0
+  for class in MemorySpecs SlowReaderSpecs IdleConnectionSpecs; do
+    run_specs Predastore.Cluster.Tests ".$class" || status=1
+  done
+  exit "$status"
 fi
 if [[ $1 == real ]]; then
   [[ $2 =~ ^[1-9][0-9]{3,8}$ ]] || usage

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Predastore.Host.Tests;
 
-/// <summary>Links between Markdown files, and the pages that code and deployment files name, must exist.</summary>
+/// <summary>What Markdown files link to or name, and the pages that code and deployment files name, must exist.</summary>
 public sealed partial class DocumentLinkSpecs
 {
     private static readonly string[] GeneratedFolders = ["bin", "obj", "artifacts", "node_modules", "TestResults", ".git"];
@@ -37,6 +37,24 @@ public sealed partial class DocumentLinkSpecs
         ];
 
         AssertResolved(links, _ => Repository.Root);
+    }
+
+    [Fact]
+    public void Long_tests_named_in_markdown_should_be_listed()
+    {
+        string listed = string.Concat(LongTests().Matches(File.ReadAllText(Path.Combine(Repository.Root, ".ci", "skips.txt")))
+            .Select(match => match.Groups[1].Value));
+        string[] words =
+        [
+            .. from file in Files(Repository.Root)
+               where Path.GetExtension(file) == ".md"
+               from match in LongTestWords().Matches(File.ReadAllText(file))
+               from word in match.Groups[1].Captures
+               select word.Value,
+        ];
+
+        Assert.NotEmpty(words);
+        Assert.DoesNotContain(words, word => !listed.Contains(word, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -104,4 +122,10 @@ public sealed partial class DocumentLinkSpecs
 
     [GeneratedRegex(@"(?:\bdocs|/usr/share/doc/predastore)/([\w-]+\.md(?:#[\w-]+)?)")]
     private static partial Regex PagePath();
+
+    [GeneratedRegex("^long: .*\n((?: .*\n)+)", RegexOptions.Multiline)]
+    private static partial Regex LongTests();
+
+    [GeneratedRegex(@"test\.sh --long(?: ([\w.]+))+")]
+    private static partial Regex LongTestWords();
 }
