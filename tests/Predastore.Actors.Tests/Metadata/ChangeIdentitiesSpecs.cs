@@ -76,6 +76,7 @@ public sealed class ChangeIdentitiesSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "CI")]
     public void Audit_should_keep_the_newest_rows()
     {
         int written = (int)KeySchema.AuditRowsMax + 5;

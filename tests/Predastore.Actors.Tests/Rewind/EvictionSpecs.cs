@@ -15,6 +15,7 @@ public sealed class EvictionSpecs : IDisposable
     [Theory]
     [InlineData(5, 1000, 280)]
     [InlineData(20, 5000, 0)]
+    [Trait("Tier", "CI")]
     public async Task Overwrites_of_a_half_full_disk_should_never_fill_it(int perSecond, int overwrites, int keptMin)
     {
         BucketRow bucket = _leader.Fill("b", 500);

@@ -235,6 +235,7 @@ public sealed class RewindAdminSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "CI")]
     public async Task Large_history_should_be_planned_and_purged_in_pages_and_its_restore_be_cancelled()
     {
         const int Keys = 5100;

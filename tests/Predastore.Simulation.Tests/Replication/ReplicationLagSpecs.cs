@@ -10,6 +10,7 @@ namespace Predastore.Simulation.Tests.Replication;
 public sealed class ReplicationLagSpecs(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Tier", "CI")]
     public void Slow_heartbeat_should_not_delay_the_writes_of_a_busy_stream()
     {
         long[] usual = LagsMs(heartbeatDelayMs: 0), slow = LagsMs(heartbeatDelayMs: 3_000);

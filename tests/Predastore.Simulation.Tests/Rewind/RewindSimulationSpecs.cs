@@ -8,7 +8,7 @@ namespace Predastore.Simulation.Tests.Rewind;
 [Collection("seeds")]
 public sealed class RewindSimulationSpecs(ITestOutputHelper output)
 {
-    private const int SeedsInTests = 20, SeedsInCi = 50, SeedsInLongRun = 1_000;
+    private const int SeedsInTests = 5, SeedsForCommonEvents = 20, SeedsInCi = 50, SeedsInLongRun = 1_000;
 
     private static readonly string[] CommonEvents =
     [
@@ -40,7 +40,7 @@ public sealed class RewindSimulationSpecs(ITestOutputHelper output)
         }, seed => $"-w {seed} {seed}", SeedRunner.Until);
         output.WriteLine($"{seeds} seeds, digest {digest:x16}, CPU {Environment.CpuUsage.TotalTime - before}");
         output.WriteLine($"Runs by event: {string.Join(' ', reached.Order(StringComparer.Ordinal).CountBy(kind => kind))}");
-        if (seeds >= SeedsInTests)
+        if (seeds >= SeedsForCommonEvents)
             Assert.Empty(CommonEvents.Concat(seeds >= SeedsInLongRun ? RareEvents : []).Except(reached));
     }
 }
