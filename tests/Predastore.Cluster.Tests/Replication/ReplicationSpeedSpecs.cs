@@ -58,7 +58,8 @@ public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
     [SkippableFact]
     public Task Puts_should_keep_their_rate_while_the_target_is_away() => TwoSites.RunAsync(output, async sites =>
     {
-        const int Rounds = 12;
+        // The rate of a cluster dips for seconds at a time. Rounds must be much shorter, or a dip counts against one bucket.
+        const int Rounds = 76;
         await sites.LinkAsync(Linked);
         await sites.Here.BucketAsync(Plain);
         await sites.There.KillAsync();
