@@ -6,6 +6,7 @@ using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Encryption;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Server;
 
 namespace Predastore.Http.Operations;
 
@@ -55,7 +56,7 @@ internal static class GetObject
 
         // Kestrel copies a second time what is written before the response has started.
         await response.StartAsync(request.Cancel);
-        await reader.CopyToAsync(response.BodyWriter, request.Cancel);
+        await reader.CopyToAsync(AverageRateWriter.Of(response), request.Cancel);
     }
 
     /// <summary>Throws the error of a version that cannot be read, with the headers that go with it.</summary>

@@ -188,6 +188,27 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Reader_that_pauses_should_get_all_while_its_average_rate_is_above_the_minimum()
+    {
+        await using WireDoor lenient = await WireDoor.StartAsync(new S3Limits { RateGrace = Limits.RateGrace });
+        byte[] large = new byte[8 << 20];
+        Assert.Equal(200, (await lenient.Call("PUT", "/bucket").SendAsync()).Status);
+        Assert.Equal(200, (await lenient.Call("PUT", "/bucket/large", large).SendAsync()).Status);
+        using TcpClient paused = await SendAsync(Encoding.Latin1.GetBytes(lenient.Call("GET", "/bucket/large").Head), lenient);
+
+        // The pause lasts until the server with the high minimum rate has ended two readers, one after the other.
+        Assert.Equal(200, (await Door.Call("PUT", "/bucket/large", large).SendAsync()).Status);
+        for (int i = 0; i < 2; i++)
+        {
+            using TcpClient stopped = await SendAsync(Encoding.Latin1.GetBytes(Door.Call("GET", "/bucket/large").Head));
+            await Waiting.UntilAsync(() => !TrySend(stopped), "the connection is ended");
+        }
+
+        Assert.InRange(lenient.Store.Answered, 1, large.Length - 1);
+        Assert.Equal(large.Length, (await AnswerAsync(paused)).Body.Length);
+    }
+
+    [Fact]
     public async Task S17_slow_body_should_be_cut_and_the_old_object_stay()
     {
         using TcpClient client = await SendAsync(Encoding.Latin1.GetBytes((Put with { Length = 100_000 }).Head));
