@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Security.Cryptography;
@@ -270,7 +271,10 @@ public sealed class ModelStore : IObjectStore, IDisposable
             for (int at = 0; at < _range.Length; at += SliceBytes)
             {
                 ReadOnlyMemory<byte> slice = _range[at..Math.Min(_range.Length, at + SliceBytes)];
-                if ((await output.WriteAsync(slice, cancel)).IsCompleted)
+
+                // The real reader also writes into the buffer and then flushes. Kestrel times WriteAsync differently.
+                output.Write(slice.Span);
+                if ((await output.FlushAsync(cancel)).IsCompleted)
                     return;
                 Interlocked.Add(ref store._answered, slice.Length);
             }
