@@ -6,7 +6,6 @@ using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Encryption;
 using Predastore.Http.Requests.Rights;
-using Predastore.Http.Server;
 
 namespace Predastore.Http.Operations;
 

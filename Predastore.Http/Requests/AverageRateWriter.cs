@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
-namespace Predastore.Http.Server;
+namespace Predastore.Http.Requests;
 
 /// <summary>
 /// Applies the minimum transfer rate to the average of a download. With HTTP/1.1 and a Content-Length, Kestrel does not count
