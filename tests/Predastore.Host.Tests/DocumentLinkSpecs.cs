@@ -16,8 +16,7 @@ public sealed partial class DocumentLinkSpecs
     {
         (string File, string Target)[] links =
         [
-            .. from file in Files(Repository.Root)
-               where Path.GetExtension(file) == ".md"
+            .. from file in MarkdownFiles()
                from target in LinksIn(File.ReadAllText(file))
                select (file, target),
         ];
@@ -46,8 +45,7 @@ public sealed partial class DocumentLinkSpecs
             .Select(match => match.Groups[1].Value));
         string[] words =
         [
-            .. from file in Files(Repository.Root)
-               where Path.GetExtension(file) == ".md"
+            .. from file in MarkdownFiles()
                from match in LongTestWords().Matches(File.ReadAllText(file))
                from word in match.Groups[1].Captures
                select word.Value,
@@ -97,6 +95,8 @@ public sealed partial class DocumentLinkSpecs
         .Select(title => title.ToLowerInvariant().Replace(' ', '-'))
         .GroupBy(anchor => anchor)
         .SelectMany(same => same.Select((anchor, index) => index == 0 ? anchor : $"{anchor}-{index}"));
+
+    private static IEnumerable<string> MarkdownFiles() => Files(Repository.Root).Where(file => Path.GetExtension(file) == ".md");
 
     // A directory with _predastore in it holds the data of a server that was started in the clone.
     private static IEnumerable<string> Files(string folder) => Directory.EnumerateFiles(folder).Concat(
