@@ -154,7 +154,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.MoveOutbox => Move(_command.MoveOutbox),
             Command.OpOneofCase.SetJobCursor => JobCursorCommands.Set(_rows, _command.SetJobCursor),
             Command.OpOneofCase.SetDefinition => DefinitionCommands.Set(_rows, _command.SetDefinition),
-            Command.OpOneofCase.PutRemote => RemoteCommands.Put(_context, _command.PutRemote),
+            Command.OpOneofCase.PutRemote => RemoteCommands.Put(_context, _replication.Streams, _command.PutRemote),
             Command.OpOneofCase.RemoveRemote => RemoteCommands.Remove(_rows, _command.RemoveRemote),
             Command.OpOneofCase.ChangeMove => _migration.Apply(_command.ChangeMove),
             Command.OpOneofCase.MergeListing => _migration.Apply(_command.MergeListing),

@@ -1,3 +1,4 @@
+using Predastore.Actors.Metadata.Apply.Replication;
 using Predastore.Actors.Metadata.Apply.Rewind;
 using Predastore.Actors.Metadata.Storage;
 
@@ -63,6 +64,7 @@ internal static class HistoryFork
         foreach (ReplicationStreamRow stream in rows.Streams())
         {
             (stream.Paused, stream.Taken) = (true, stream.Changes);
+            NewChainRescan.AfterNewOrigin(rows, stream);
             rows.Put(KeySchema.Stream(stream.Id), stream);
         }
 

@@ -1,3 +1,4 @@
+using Predastore.Actors.Metadata.Apply.Replication;
 using Predastore.Actors.Metadata.Storage;
 using static Predastore.Actors.Metadata.Apply.CommandResults;
 
@@ -8,16 +9,19 @@ internal static class RemoteCommands
 {
     private const int RemotesMax = 64;
 
-    public static CommandResult Put(ApplyContext context, RemoteRow remote)
+    public static CommandResult Put(ApplyContext context, StreamCache streams, RemoteRow remote)
     {
         MetadataWriter rows = context.Rows;
         if (remote.Name.Length == 0)
             return Refuse(ResultCode.ResultInvalidArgument, "A remote needs a name.");
-        if (rows.Remote(remote.Name) is null && rows.Remotes().Count >= RemotesMax)
+        RemoteRow? previous = rows.Remote(remote.Name);
+        if (previous is null && rows.Remotes().Count >= RemotesMax)
             return InvalidState($"A cluster has at most {RemotesMax} remotes. Remove one first.");
         if (context.Core.AdmitSecrets(remote.Wrapped) is { } refusal)
             return refusal;
         rows.Put(KeySchema.Remote(remote.Name), remote);
+        if (previous is not null && previous.KeyId != remote.KeyId)
+            NewChainRescan.AfterNewKey(rows, streams, remote.Name);
         return Ok();
     }
 

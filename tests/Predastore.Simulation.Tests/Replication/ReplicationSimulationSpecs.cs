@@ -44,6 +44,11 @@ public sealed class ReplicationSimulationSpecs(ITestOutputHelper output)
     [Fact]
     public void Deletion_of_a_restored_version_should_reach_the_target() => SeedRunner.Run(() => RunOne(Draw(163)));
 
+    // In this seed the source is restored, and the target is rolled back before it gets a token of the new chain.
+    [Fact]
+    public void Restored_source_should_send_again_what_a_rollback_of_its_target_has_lost()
+        => SeedRunner.Run(() => RunOne(Draw(1073899711837)));
+
     private static ReplicationSettings Draw(ulong seed)
     {
         string? bug = Environment.GetEnvironmentVariable("PREDA_BUG"), lean = Environment.GetEnvironmentVariable("PREDA_LEAN");
