@@ -38,7 +38,15 @@ public sealed record ReplicationView(
 
     /// <summary>Records that a backlog entry was replicated, or why it failed.</summary>
     public AcknowledgedEntry Acknowledge(BacklogVersion row, ReplicationError? error = null)
-        => new() { Key = row.Backlog.Key, Slot = row.Backlog.Slot, Last = row.Backlog.Last, ReadMs = ReadMs, Error = error };
+    {
+        // An entry that changes on its way sends its tombstone again. If rewind has put a null version back, that deletes its
+        // replica before the data of the next version arrives. So the recovery point must not pass the deletion yet.
+        BacklogEntry entry = row.Backlog;
+        bool mayBeDeletedAgain = entry.Removed is { } tombstone && row.Version is { } version
+            && !Stamp.IsBelow(tombstone.Position, version.Position);
+        long untilMs = mayBeDeletedAgain ? Math.Min(entry.SinceMs, ReadMs) : ReadMs;
+        return new() { Key = entry.Key, Slot = entry.Slot, Last = entry.Last, ReadMs = untilMs, Error = error };
+    }
 
     internal static ReplicationView Of(QueryResult page, ReplicationStreamRow stream, BucketRow? bucket, long readMs)
     {

@@ -95,6 +95,38 @@ public sealed class ReplicatedHistorySpecs
         Assert.Empty((await pair.VerifyAsync()).Findings);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Recovery_point_should_not_cover_a_restored_object_while_its_deletion_may_be_sent_again(bool wasOverwritten)
+    {
+        using var streams = new StreamBench(Versioning.Suspended);
+        Bench source = streams.Source;
+        source.Execute(new Command { RaiseLevel = new() { Level = Feature.Rewind } });
+        var rewind = new RewindDriver(command => source.Execute(command), source.Ask);
+        rewind.Enable();
+        StreamBench.Put(source, "k");
+        streams.Send();
+        RewindPoint before = rewind.Now("b");
+        if (wasOverwritten)
+            StreamBench.Put(source, "k");
+        long deletedMs = source.NowMs;
+        source.Delete("b", "k", VersionId.Null);
+        rewind.Restore(before);
+
+        source.NowMs += 10;
+        StreamBench.Read restored = streams.Take();
+        StreamBench.Put(source, "k");
+        streams.Acknowledge(restored, streams.Offer(restored));
+        Assert.Equal(deletedMs, streams.Link.CompleteUntilMs(source.NowMs));
+
+        // The tombstone cannot delete the newer object, so a key that keeps changing does not hold the recovery point back.
+        StreamBench.Read newer = streams.Take();
+        StreamBench.Put(source, "k");
+        streams.Acknowledge(newer, streams.Offer(newer));
+        Assert.Equal(source.NowMs, streams.Link.CompleteUntilMs(source.NowMs));
+    }
+
     private static RewindDriver Enable(RulePair pair, Bench bench)
     {
         var driver = new RewindDriver(command => pair.Run(bench, command), bench.Ask);

@@ -49,6 +49,11 @@ public sealed class ReplicationSimulationSpecs(ITestOutputHelper output)
     public void Restored_source_should_send_again_what_a_rollback_of_its_target_has_lost()
         => SeedRunner.Run(() => RunOne(Draw(1073899711837)));
 
+    // In this seed rewind puts a deleted object back, and a multipart upload replaces it while it is being sent.
+    [Fact]
+    public void Standby_should_keep_a_restored_object_that_its_recovery_point_covers()
+        => SeedRunner.Run(() => RunOne(Draw(703730)));
+
     private static ReplicationSettings Draw(ulong seed)
     {
         string? bug = Environment.GetEnvironmentVariable("PREDA_BUG"), lean = Environment.GetEnvironmentVariable("PREDA_LEAN");
