@@ -104,8 +104,9 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
             HistoryToken sent = row.Token;
             if (sent.Origin != origin)
                 break;
-            if (await CallAsync(CallOf(page, sent)).ConfigureAwait(false) is not { } atTarget)
+            if (await CallAsync(CallOf(page, sent)).ConfigureAwait(false) is not { History: { } atTarget } response)
                 return await HandleUnsupportedAsync(sent).ConfigureAwait(false);
+            await RequireReceivedAsync(response.HistorySent, page).ConfigureAwait(false);
 
             bool hasTargetChanged = (atTarget.TargetOrigin, atTarget.TargetBehindMs) != (sent.TargetOrigin, sent.TargetBehindMs);
             if (!sent.Matches(atTarget))
@@ -149,6 +150,25 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
         },
     };
 
+    // A primary that was rolled back to before a rejoin may have lost no token of its own, and its standby sends no more.
+    private async Task RequireReceivedAsync(HistoryToken? sentByTarget, QueryResult earlier)
+    {
+        if (sentByTarget is null || !IsMissingIn(earlier))
+            return;
+
+        // The token may have arrived during the request.
+        (QueryResult page, HistoryRow row) = await ReadAsync().ConfigureAwait(false);
+        if (IsMissingIn(page))
+            throw await HandleForkAsync(row.Token, page).ConfigureAwait(false);
+
+        bool IsMissingIn(QueryResult read)
+        {
+            HistoryToken held = HistoryRows.Find(read.Site.History, sentByTarget.KeyId, sentByTarget.Origin, inbound: true).Token;
+            return read.Site.Row?.Remote == remote.Name && read.Site.SiteKeys.Contains(sentByTarget.KeyId)
+                && sentByTarget.ProvesTargetBehind(held, read.Counters.Origin);
+        }
+    }
+
     // The target does not support the check. If it has confirmed tokens before, it was rolled back to before its upgrade.
     private async Task<HistoryRow?> HandleUnsupportedAsync(HistoryToken sent)
     {
@@ -190,16 +210,15 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
         ReplicationFaultKind.Unreachable, $"The remote {remote.Name} was rolled back, so all versions are sent to it again.");
 
     // A release without this feature treats the request as a test of the replication key.
-    private async Task<HistoryToken?> CallAsync(HistoryCall call)
+    private async Task<ReplicationResponse> CallAsync(HistoryCall call)
     {
         using var timeout = new CancellationTokenSource(CallTimeout, time);
         try
         {
             var request = new ReplicationRequest { Test = new ReplicationHeader(), History = call };
-            HistoryToken? atTarget =
-                (await PeerTarget.CallAsync(peer, request, null, timeout.Token).ConfigureAwait(false)).History;
-            atTarget?.KeyId = remote.KeyId;
-            return atTarget;
+            ReplicationResponse response = await PeerTarget.CallAsync(peer, request, null, timeout.Token).ConfigureAwait(false);
+            response.History?.KeyId = remote.KeyId;
+            return response;
         }
         catch (OperationCanceledException error)
         {

@@ -11,32 +11,53 @@ internal sealed class HistoryTarget(IObjectStore store, ReplicationKeyRow key, C
 {
     private const string Reason = "the other site has seen a later state of this site, which was rolled back or cloned";
 
-    /// <returns>The token that this cluster holds afterwards; null if it lacks the feature level.</returns>
-    public async Task<HistoryToken?> HandleAsync(HistoryCall call)
+    /// <returns>The tokens that this cluster holds afterwards; none if it lacks the feature level.</returns>
+    public async Task<ReplicationResponse> HandleAsync(HistoryCall call)
     {
         HistoryToken token = call.Token ?? throw ReplicationReceiver.Malformed("it has no token");
         token.KeyId = key.Id;
         (QueryResult page, HistoryToken held) = await ReadAsync(token).ConfigureAwait(false);
         (uint level, uint origin) = (page.Cluster.FeatureLevel, page.Counters.Origin);
         if (level < Feature.RollbackDetection)
-            return null;
+            return new ReplicationResponse();
 
         // A replication key for some buckets must not be able to pause the whole cluster.
         List<Command> commands = [];
         if (key.Site && (token.ProvesTargetBehind(held, origin) || call.Received.Any(one => IsForgotten(page, one))))
+        {
+            await RequireKeyAsync().ConfigureAwait(false);
             commands.AddRange(SafetyHolds.AfterRollback(Reason, level, origin, withDisks: true));
+        }
+
         if (call.Forked || token.Replaces(held))
             commands.Add(new Command { ChangeHistory = call.Forked ? new() { Fork = token } : new() { Accept = token } });
 
         foreach (Command command in commands)
             await store.ExecuteAsync(command, cancel).ConfigureAwait(false);
 
-        return commands.Count == 0 ? held : (await ReadAsync(token).ConfigureAwait(false)).Held;
+        if (commands.Count > 0)
+            (page, held) = await ReadAsync(token).ConfigureAwait(false);
+        return new ReplicationResponse { History = held, HistorySent = key.Site ? SentToOtherSite(page) : null };
     }
 
+    private static HistoryToken? SentToOtherSite(QueryResult page) => page.Site.Remote is { } remote
+        ? HistoryRows.Find(page.Site.History, remote.KeyId, page.Counters.Origin, inbound: false).Token
+        : null;
+
     // A site that was rolled back to before it was the primary sends no token, so the other site's record must reveal it.
-    private static bool IsForgotten(QueryResult page, HistoryToken sent) => sent.KeyId == page.Site.Remote?.KeyId
-        && HistoryRows.Find(page.Site.History, sent.KeyId, page.Counters.Origin, inbound: false).Token.ProvesSourceForked(sent);
+    private static bool IsForgotten(QueryResult page, HistoryToken sent)
+        => SentToOtherSite(page) is { } own && own.KeyId == sent.KeyId && own.ProvesSourceForked(sent);
+
+    // Revoking a key deletes its tokens. To a request in progress, that would look like a rollback.
+    private async Task RequireKeyAsync()
+    {
+        var query = new Query { ListLinkKeys = new ListLinkKeys { Id = key.Id } };
+        if ((await store.QueryAsync(query, cancel).ConfigureAwait(false)).Links is not { Keys.Count: > 0 })
+        {
+            throw new ReplicationException(
+                ReplicationFaultKind.Denied, "The target has revoked the key. Issue a new one with 's3d admin remote accept'.");
+        }
+    }
 
     private async Task<(QueryResult Page, HistoryToken Held)> ReadAsync(HistoryToken token)
     {

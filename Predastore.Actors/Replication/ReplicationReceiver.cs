@@ -20,7 +20,7 @@ public sealed class ReplicationReceiver(IReplicationStore store, IReplicationKey
         try
         {
             if (request.History is { } call)
-                return new() { History = await new HistoryTarget(store, key, cancel).HandleAsync(call).ConfigureAwait(false) };
+                return await new HistoryTarget(store, key, cancel).HandleAsync(call).ConfigureAwait(false);
             ReplicationHeader head = request.Test ?? request.Offer?.Head ?? request.Bytes?.Head ?? request.Compare?.Head
                 ?? request.Repair?.Head ?? throw Malformed("it has no call that this version knows");
             head.KeyId = key.Id;

@@ -36,7 +36,7 @@ internal sealed class RejoinBatch(
     /// <returns>A report entry for each write that is done.</returns>
     public async Task<IReadOnlyList<SiteNote>> TransferAsync()
     {
-        (SiteResponse response, List<Write> writes) = await ClassifyAsync(page.Links.Versions).ConfigureAwait(false);
+        (SiteResponse response, List<Write> writes) = await ClassifyAsync(page.Links.Versions, page.Bucket).ConfigureAwait(false);
         ILookup<SiteNoteKind, Write> kinds = writes.ToLookup(write => write.Note.Kind);
         _notes.AddRange(writes.Where(write => write.Note.Kind is SiteNoteKind.SiteNoteUndone or SiteNoteKind.SiteNoteDeletedSince
             || write is { Note.Kind: SiteNoteKind.SiteNoteArrived, IsDeletion: true }).Select(write => write.Note));
@@ -48,21 +48,10 @@ internal sealed class RejoinBatch(
 
         // A client of the primary may have overwritten a null version in the meantime. The next pass then copies this site's
         // version to lost and found.
-        BacklogVersion[] nullVersions = [.. merged.Select(write => write.Row).Where(row => row.Backlog.Slot is null)];
-        (_, List<Write> rechecked) = await ClassifyAsync(nullVersions).ConfigureAwait(false);
-        foreach (Write write in merged)
-        {
-            if (!rechecked.Exists(slot => slot.Row == write.Row && slot.Note.Kind != SiteNoteKind.SiteNoteArrived))
-                _notes.Add(new SiteNote(write.Note) { Kind = SiteNoteKind.SiteNoteMerged });
-        }
+        (_, Write[] missing) = await FindMissingAsync(merged, page.Bucket).ConfigureAwait(false);
+        _notes.AddRange(merged.Except(missing).Select(write => new SiteNote(write.Note) { Kind = SiteNoteKind.SiteNoteMerged }));
 
-        Write[] lost = [.. kinds[SiteNoteKind.SiteNoteLostAndFound]];
-        foreach (Write write in await SendAsync(lost, response.LostAndFound, toLostAndFound: true).ConfigureAwait(false))
-        {
-            string text = $"{write.Note.Text} It is in the bucket {response.LostAndFound.Name}.";
-            _notes.Add(new SiteNote(write.Note) { Text = text });
-        }
-
+        await CopyToLostAndFoundAsync([.. kinds[SiteNoteKind.SiteNoteLostAndFound]], response.LostAndFound).ConfigureAwait(false);
         Unchanged.UnionWith(
             from write in kinds[SiteNoteKind.SiteNoteArrived]
             where write is { Row.Backlog.IsRequeued: true, Note.Again: false }
@@ -70,12 +59,40 @@ internal sealed class RejoinBatch(
         return _notes;
     }
 
-    private async Task<(SiteResponse, List<Write>)> ClassifyAsync(IReadOnlyList<BacklogVersion> rows)
+    // A lost-and-found bucket may have a newer null version too. It then gets a lost-and-found bucket of its own.
+    private async Task CopyToLostAndFoundAsync(Write[] writes, BucketRow? bucket)
+    {
+        if (Planted.Has(PlantedBug.LostWriteNotCopied))
+        {
+            _notes.AddRange(writes.Select(write => write.Note));
+            return;
+        }
+
+        while (writes.Length > 0 && bucket is not null)
+        {
+            List<Write> sent = await SendAsync(writes, bucket, toLostAndFound: true).ConfigureAwait(false);
+            (BucketRow? next, writes) = await FindMissingAsync(sent, bucket).ConfigureAwait(false);
+            foreach (Write write in sent.Except(writes))
+                _notes.Add(new SiteNote(write.Note) { Text = $"{write.Note.Text} It is in the bucket {bucket.Name}." });
+            bucket = next;
+        }
+    }
+
+    // The primary also acknowledges a null version that it has not stored because the bucket has a newer one.
+    private async Task<(BucketRow? LostAndFound, Write[] Missing)> FindMissingAsync(List<Write> sent, BucketRow bucket)
+    {
+        BacklogVersion[] nullVersions = [.. sent.Select(write => write.Row).Where(row => row.Backlog.Slot is null)];
+        (SiteResponse response, List<Write> rechecked) = await ClassifyAsync(nullVersions, bucket).ConfigureAwait(false);
+        rechecked.RemoveAll(write => write.Note.Kind == SiteNoteKind.SiteNoteArrived);
+        return (response.LostAndFound, [.. sent.Where(write => rechecked.Exists(one => one.Row == write.Row))]);
+    }
+
+    private async Task<(SiteResponse, List<Write>)> ClassifyAsync(IReadOnlyList<BacklogVersion> rows, BucketRow bucket)
     {
         if (rows.Count == 0)
             return (new SiteResponse(), []);
 
-        var request = new JudgeWrites { Bucket = RejoinPass.SummaryOf(page.Bucket) };
+        var request = new JudgeWrites { Bucket = RejoinPass.SummaryOf(bucket) };
         request.Items.AddRange(rows.Select(row => new RejoinedWrite
         {
             Key = row.Backlog.Key,
@@ -103,8 +120,6 @@ internal sealed class RejoinBatch(
     // Returns the writes that the primary has stored.
     private async Task<List<Write>> SendAsync(Write[] writes, BucketRow? target, bool toLostAndFound)
     {
-        if (toLostAndFound && Planted.Has(PlantedBug.LostWriteNotCopied))
-            return [.. writes];
         if (writes.Length == 0 || target is null)
             return [];
 

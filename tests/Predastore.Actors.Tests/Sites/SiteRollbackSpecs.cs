@@ -164,6 +164,19 @@ public sealed class SiteRollbackSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Key_that_is_revoked_during_a_request_should_raise_no_alarm()
+    {
+        await JoinAsync();
+        ReplicationKeyRow key = West.Bench.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys.Single();
+        var request = new ReplicationRequest { History = new() { Token = East.View.Page.History.Single().Token } };
+        West.Must(new Command { RemoveLinkKey = new() { Id = key.Id } });
+
+        ReplicationResponse response =
+            await new ReplicationReceiver(West.Store, West.Store).HandleAsync(key, request, Stream.Null, default);
+        Assert.Equal((ReplicationFaultKind.Denied, false), (response.Error?.Fault, West.View.IsOnSafetyHold));
+    }
+
+    [Fact]
     public async Task Clone_of_an_idle_primary_should_change_nothing_at_the_standby()
     {
         await JoinAsync();
@@ -313,7 +326,7 @@ public sealed class SiteRollbackSpecs : IDisposable
         West.Must(new Command { PutLinkKey = key });
         var call = new HistoryCall { Token = new() { Origin = 9, Number = 9, TargetOrigin = West.View.Origin } };
 
-        HistoryToken? held = await new HistoryTarget(West.Store, key, default).HandleAsync(call);
+        HistoryToken? held = (await new HistoryTarget(West.Store, key, default).HandleAsync(call)).History;
         Assert.Equal((_pair.NowMs, false), (held?.TargetBehindMs, West.View.IsOnSafetyHold));
         AssertWarns(West, "This cluster was found to be rolled back");
     }
