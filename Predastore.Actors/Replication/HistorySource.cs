@@ -106,7 +106,7 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
                 break;
             if (await CallAsync(CallOf(page, sent)).ConfigureAwait(false) is not { History: { } atTarget } response)
                 return await HandleUnsupportedAsync(sent).ConfigureAwait(false);
-            await RequireReceivedAsync(response.HistorySent, page).ConfigureAwait(false);
+            await RequireNotBehindSiteAsync(response.SiteHistory, page).ConfigureAwait(false);
 
             bool hasTargetChanged = (atTarget.TargetOrigin, atTarget.TargetBehindMs) != (sent.TargetOrigin, sent.TargetBehindMs);
             if (!sent.Matches(atTarget))
@@ -139,34 +139,26 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
             ReplicationFaultKind.Unreachable, $"The replication history could not be compared with {remote.Name}.");
     }
 
-    private HistoryCall CallOf(QueryResult page, HistoryToken token) => new()
+    private HistoryCall CallOf(QueryResult page, HistoryToken token)
     {
-        Token = token,
-        Received =
-        {
-            from row in page.Site.History
-            where row.Inbound && page.Site.Row?.Remote == remote.Name && row.Token.Origin == page.Site.Row.PeerOrigin
-            select row.Token,
-        },
-    };
+        HistoryCall call = IsOtherSite(page) ? SiteTokens.Of(page, page.Site.Row.PeerOrigin) : new HistoryCall();
+        call.Token = token;
+        return call;
+    }
 
-    // A primary that was rolled back to before a rejoin may have lost no token of its own, and its standby sends no more.
-    private async Task RequireReceivedAsync(HistoryToken? sentByTarget, QueryResult earlier)
+    private bool IsOtherSite(QueryResult page) => page.Site.Row?.Remote == remote.Name;
+
+    private async Task RequireNotBehindSiteAsync(HistoryCall? other, QueryResult earlier)
     {
-        if (sentByTarget is null || !IsMissingIn(earlier))
+        if (other is null || !IsBehind(earlier))
             return;
 
-        // The token may have arrived during the request.
+        // The chains may have advanced during the request.
         (QueryResult page, HistoryRow row) = await ReadAsync().ConfigureAwait(false);
-        if (IsMissingIn(page))
+        if (IsBehind(page))
             throw await HandleForkAsync(row.Token, page).ConfigureAwait(false);
 
-        bool IsMissingIn(QueryResult read)
-        {
-            HistoryToken held = HistoryRows.Find(read.Site.History, sentByTarget.KeyId, sentByTarget.Origin, inbound: true).Token;
-            return read.Site.Row?.Remote == remote.Name && read.Site.SiteKeys.Contains(sentByTarget.KeyId)
-                && sentByTarget.ProvesTargetBehind(held, read.Counters.Origin);
-        }
+        bool IsBehind(QueryResult read) => IsOtherSite(read) && SiteTokens.ProveRollback(other, read);
     }
 
     // The target does not support the check. If it has confirmed tokens before, it was rolled back to before its upgrade.

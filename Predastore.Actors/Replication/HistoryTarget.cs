@@ -23,12 +23,8 @@ internal sealed class HistoryTarget(IObjectStore store, ReplicationKeyRow key, C
 
         // A replication key for some buckets must not be able to pause the whole cluster.
         List<Command> commands = [];
-        if (key.Site && (token.ProvesTargetBehind(held, origin) || call.Received.Any(one => IsForgotten(page, one))))
-        {
-            await RequireKeyAsync().ConfigureAwait(false);
+        if (key.Site && (token.ProvesTargetBehind(held, origin) || SiteTokens.ProveRollback(call, page)))
             commands.AddRange(SafetyHolds.AfterRollback(Reason, level, origin, withDisks: true));
-        }
-
         if (call.Forked || token.Replaces(held))
             commands.Add(new Command { ChangeHistory = call.Forked ? new() { Fork = token } : new() { Accept = token } });
 
@@ -37,26 +33,7 @@ internal sealed class HistoryTarget(IObjectStore store, ReplicationKeyRow key, C
 
         if (commands.Count > 0)
             (page, held) = await ReadAsync(token).ConfigureAwait(false);
-        return new ReplicationResponse { History = held, HistorySent = key.Site ? SentToOtherSite(page) : null };
-    }
-
-    private static HistoryToken? SentToOtherSite(QueryResult page) => page.Site.Remote is { } remote
-        ? HistoryRows.Find(page.Site.History, remote.KeyId, page.Counters.Origin, inbound: false).Token
-        : null;
-
-    // A site that was rolled back to before it was the primary sends no token, so the other site's record must reveal it.
-    private static bool IsForgotten(QueryResult page, HistoryToken sent)
-        => SentToOtherSite(page) is { } own && own.KeyId == sent.KeyId && own.ProvesSourceForked(sent);
-
-    // Revoking a key deletes its tokens. To a request in progress, that would look like a rollback.
-    private async Task RequireKeyAsync()
-    {
-        var query = new Query { ListLinkKeys = new ListLinkKeys { Id = key.Id } };
-        if ((await store.QueryAsync(query, cancel).ConfigureAwait(false)).Links is not { Keys.Count: > 0 })
-        {
-            throw new ReplicationException(
-                ReplicationFaultKind.Denied, "The target has revoked the key. Issue a new one with 's3d admin remote accept'.");
-        }
+        return new ReplicationResponse { History = held, SiteHistory = key.Site ? SiteTokens.Of(page, token.Origin) : null };
     }
 
     private async Task<(QueryResult Page, HistoryToken Held)> ReadAsync(HistoryToken token)

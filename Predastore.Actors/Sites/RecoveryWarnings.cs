@@ -20,7 +20,7 @@ internal static class RecoveryWarnings
         if (Unverified(view) is { } unverified)
             yield return unverified;
 
-        foreach (HistoryRow row in view.Page.History.Where(row => row.Inbound || row.Token.Origin == view.Origin))
+        foreach (HistoryRow row in view.Page.History.Where(row => row.Inbound ? !row.Retired : row.Token.Origin == view.Origin))
         {
             (HistoryToken token, bool isSiteKey) = (row.Token, view.Page.SiteKeys.Contains(row.Token.KeyId));
             if (IsRecent(token.TargetBehindMs) && !isSiteKey)

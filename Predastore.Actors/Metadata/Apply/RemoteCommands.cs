@@ -21,7 +21,11 @@ internal static class RemoteCommands
             return refusal;
         rows.Put(KeySchema.Remote(remote.Name), remote);
         if (previous is not null && previous.KeyId != remote.KeyId)
+        {
+            HistoryChain.OnKeyReplaced(rows, previous);
             NewChainRescan.AfterNewKey(rows, streams, remote.Name);
+        }
+
         return Ok();
     }
 

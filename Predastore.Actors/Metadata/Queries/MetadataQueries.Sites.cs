@@ -50,9 +50,8 @@ public sealed partial class MetadataQueries
         if (page.Row is { } site && _rows.Remote(site.Remote) is { } remote)
             page.SiteKeys.AddRange(_rows.ReplicationKeys().Where(key => key.Site).Select(key => key.Id).Append(remote.KeyId));
 
-        page.History.AddRange(query.Progress
-            ? HistoryRows.Read(_rows)
-            : page.SiteKeys.Union([query.HistoryKey]).SelectMany(key => HistoryRows.Read(_rows, key)));
+        // Two sites also compare the tokens of their former keys.
+        page.History.AddRange(HistoryRows.Read(_rows, query.Progress || page.SiteKeys.Count > 0 ? null : query.HistoryKey));
     }
 
     // A setting that changes again moves to the end of the log. So with the last page the standby has the settings of this

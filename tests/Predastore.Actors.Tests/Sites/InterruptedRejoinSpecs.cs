@@ -15,15 +15,22 @@ public sealed class InterruptedRejoinSpecs : IDisposable
 
     public void Dispose() => _pair.Dispose();
 
-    [Fact]
-    public async Task Primary_that_is_rolled_back_to_before_the_rejoin_should_not_delete_the_last_copy()
+    [Theory]
+    [InlineData("never")]
+    [InlineData("before")]
+    [InlineData("after")]
+    public async Task Primary_that_is_rolled_back_to_before_the_rejoin_should_not_delete_the_last_copy(string newKey)
     {
         await OpenRejoinAsync();
         TestSite snapshot = _pair.Copy(West);
+        if (newKey == "before")
+            _pair.ReplaceKey(East, West);
         await East.RoundAsync();
         Assert.Equal(SiteRole.SiteStandby, East.Role);
 
         _pair.Use(snapshot);
+        if (newKey != "never")
+            _pair.ReplaceKey(East, West);
         await _pair.RunAsync();
         Assert.Equal((Text, true), (East.Text("new", "k"), West.View.IsRestored));
         await FailBackAsync();
@@ -43,6 +50,17 @@ public sealed class InterruptedRejoinSpecs : IDisposable
         _pair.Cut(false);
         await FailBackAsync();
         East.WriteGoldenLog(role == SiteRole.SiteFormer ? "promoted-in-rejoin" : "promoted-after-rejoin");
+    }
+
+    [Fact]
+    public async Task Former_primary_that_is_promoted_again_should_merge_the_overwrites_of_the_other_site()
+    {
+        East.Put(East.Make("data").Name, "k", "old");
+        await OpenRejoinAsync();
+        West.Put("data", "k", "newer");
+
+        await FailBackAsync();
+        Assert.Equal("newer", East.Text("data", "k"));
     }
 
     [Fact]

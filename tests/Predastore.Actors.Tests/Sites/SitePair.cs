@@ -10,6 +10,7 @@ namespace Predastore.Actors.Tests.Sites;
 internal sealed class SitePair : IDisposable
 {
     private readonly List<TestSite> _all;
+    private int _keys;
 
     public SitePair()
     {
@@ -117,6 +118,20 @@ internal sealed class SitePair : IDisposable
 
     /// <summary>Gives a copy the address of its site.</summary>
     public TestSite Use(TestSite copy) => copy.Name == East.Name ? East = copy : West = copy;
+
+    /// <summary>Revokes the key with which a site calls the other one, and gives it a new one.</summary>
+    public void ReplaceKey(TestSite source, TestSite target)
+    {
+        RemoteRow remote = source.View.Page.Remote;
+        string id = $"LINK-{++_keys:D20}";
+        var key = new ReplicationKeyRow { Id = id, Name = source.Name, Site = true, Deletes = true, Secret = target.Wrap("new") };
+        target.Must(new Command { RemoveLinkKey = new() { Id = target.Key.Id } });
+        target.Must(new Command { PutLinkKey = key });
+        source.Must(new Command { PutRemote = new RemoteRow(remote) { KeyId = id, Secret = source.Wrap("new") } });
+
+        // A test site keeps its connection until it restarts.
+        Use(Copy(source));
+    }
 
     public void Dispose() => _all.ForEach(site => site.Dispose());
 

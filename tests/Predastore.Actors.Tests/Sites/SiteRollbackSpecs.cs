@@ -122,60 +122,6 @@ public sealed class SiteRollbackSpecs : IDisposable
         _pair.AssertEqual();
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Standby_that_gets_a_new_key_after_a_rollback_should_get_all_objects_again(bool isPromoted)
-    {
-        await JoinAsync();
-        TestSite snapshot = _pair.Copy(West);
-        East.Put("data", "new", "only copy");
-        await _pair.RunAsync();
-        _pair.Use(snapshot);
-        ReplaceKey(East, West);
-        if (isPromoted)
-        {
-            await West.Control.PromoteAsync(default);
-            await _pair.RejoinAsync();
-        }
-
-        await _pair.RunAsync();
-        Assert.Equal("only copy", West.Text("data", "new"));
-        await SwitchAsync(isPromoted ? West : East);
-    }
-
-    [Fact]
-    public async Task New_keys_after_a_failover_should_not_change_the_result_of_the_rejoin()
-    {
-        await JoinAsync();
-        East.Put("data", "deleted", "text");
-        await _pair.RunAsync();
-        East.Put("data", "old", "unsent");
-        await West.Control.PromoteAsync(default);
-        West.Delete("data", "deleted");
-        await _pair.RunAsync();
-        ReplaceKey(East, West);
-        ReplaceKey(West, East);
-        await _pair.RunAsync();
-        await _pair.RejoinAsync();
-
-        Assert.Equal(("unsent", null), (West.Text("data", "old"), West.Text("data", "deleted")));
-        await SwitchAsync(West);
-    }
-
-    [Fact]
-    public async Task Key_that_is_revoked_during_a_request_should_raise_no_alarm()
-    {
-        await JoinAsync();
-        ReplicationKeyRow key = West.Bench.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys.Single();
-        var request = new ReplicationRequest { History = new() { Token = East.View.Page.History.Single().Token } };
-        West.Must(new Command { RemoveLinkKey = new() { Id = key.Id } });
-
-        ReplicationResponse response =
-            await new ReplicationReceiver(West.Store, West.Store).HandleAsync(key, request, Stream.Null, default);
-        Assert.Equal((ReplicationFaultKind.Denied, false), (response.Error?.Fault, West.View.IsOnSafetyHold));
-    }
-
     [Fact]
     public async Task Clone_of_an_idle_primary_should_change_nothing_at_the_standby()
     {
@@ -375,19 +321,6 @@ public sealed class SiteRollbackSpecs : IDisposable
 
     private static async Task AssertRefusedAsync(Task command, string words)
         => Assert.Contains(words, (await Assert.ThrowsAsync<SiteException>(() => command)).Message, StringComparison.Ordinal);
-
-    private void ReplaceKey(TestSite source, TestSite target)
-    {
-        RemoteRow remote = source.View.Page.Remote;
-        string id = $"LINK-{source.Name.ToUpperInvariant()}0000000000000002";
-        var key = new ReplicationKeyRow { Id = id, Name = source.Name, Site = true, Deletes = true, Secret = target.Wrap("new") };
-        target.Must(new Command { RemoveLinkKey = new() { Id = remote.KeyId } });
-        target.Must(new Command { PutLinkKey = key });
-        source.Must(new Command { PutRemote = new RemoteRow(remote) { KeyId = id, Secret = source.Wrap("new") } });
-
-        // A test site keeps its connection until it restarts.
-        _pair.Use(_pair.Copy(source));
-    }
 
     private async Task JoinAsync(int east = 4, int west = 4)
     {

@@ -54,6 +54,8 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
 
     public SiteRole Role => View.Row.Role;
 
+    public ReplicationKeyRow Key => Bench.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys.Single();
+
     public string[] Buckets => [.. Bench.Ask(new Query { ListBuckets = new ListBuckets() }).Buckets.Select(row => row.Name)];
 
     public CommandResult Must(Command command)

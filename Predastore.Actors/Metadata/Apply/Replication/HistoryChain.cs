@@ -13,10 +13,29 @@ internal sealed class HistoryChain(MetadataWriter rows, ulong index, long nowMs)
 {
     private const int SourcesOfKeyMax = 256;
 
-    public static void ForgetSources(MetadataWriter rows, string keyId)
+    /// <summary>
+    /// At the target: deletes the tokens of a revoked key. The latest ones of the other site stay, or a new key would hide a
+    /// rollback of either site.
+    /// </summary>
+    public static void OnKeyRevoked(MetadataWriter rows, ReplicationKeyRow key)
     {
-        foreach (HistoryRow row in HistoryRows.Read(rows, keyId).Where(row => row.Inbound))
+        foreach (HistoryRow row in HistoryRows.Read(rows, key.Id).Where(row => row.Inbound))
+        {
+            if (key.Site || row.Token.Origin == rows.Site()?.PeerOrigin)
+                Retire(rows, row);
+            else
+                rows.Delete(HistoryRows.KeyOf(row.Token, inbound: true));
+        }
+
+        foreach (HistoryRow row in HistoryRows.Retired(HistoryRows.Read(rows), inbound: true).Skip(HistoryRows.RetiredKeptMax))
             rows.Delete(HistoryRows.KeyOf(row.Token, inbound: true));
+    }
+
+    /// <summary>At the source: marks the token of a replaced key, if the other site is to go on comparing it.</summary>
+    public static void OnKeyReplaced(MetadataWriter rows, RemoteRow previous)
+    {
+        if (rows.Site()?.Remote == previous.Name && HistoryRows.Read(rows, previous.KeyId).Find(row => !row.Inbound) is { } sent)
+            Retire(rows, sent);
     }
 
     public CommandResult Apply(ChangeHistory change)
@@ -65,6 +84,9 @@ internal sealed class HistoryChain(MetadataWriter rows, ulong index, long nowMs)
         rows.Put(HistoryRows.KeyOf(stored, inbound), row);
         return new CommandResult();
     }
+
+    private static void Retire(MetadataWriter rows, HistoryRow row)
+        => rows.Put(HistoryRows.KeyOf(row.Token, row.Inbound), new HistoryRow(row) { Retired = true });
 
     // An outdated source comes back with a new origin once its administrator has acted, and that ends the warning about it.
     private void AddSource(List<HistoryRow> others)

@@ -27,10 +27,10 @@ internal static class ReplicationKeyCommands
 
     public static CommandResult Remove(MetadataWriter rows, InboundStreamTracker inbound, RemoveLinkKey remove)
     {
-        if (rows.ReplicationKey(remove.Id) is null)
+        if (rows.ReplicationKey(remove.Id) is not { } key)
             return Refuse(ResultCode.ResultNotFound);
         rows.InboundStreams().FindAll(stream => stream.KeyId == remove.Id).ForEach(inbound.Remove);
-        HistoryChain.ForgetSources(rows, remove.Id);
+        HistoryChain.OnKeyRevoked(rows, key);
         rows.Delete(KeySchema.ReplicationKey(remove.Id));
         return Ok();
     }

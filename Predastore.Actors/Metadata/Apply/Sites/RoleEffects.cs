@@ -40,6 +40,7 @@ internal sealed class RoleEffects(ApplyContext context, ReplicationApplier repli
     {
         site.SetRole(role, epoch, context.TimeMs);
         (site.Inbox, site.Whole, site.HeardMs, site.UntilMs) = (new SiteInbox(), false, context.TimeMs, 0);
+        site.ScansAfterRejoin = false;
         foreach (BucketRow bucket in _rows.NamedBuckets().Where(row => row.Links.Count > 0))
         {
             suspendedRules.Set(bucket.Id, Setting.Of(bucket, _rows.SuspendedRules(bucket.Id)).Bucket.Links);

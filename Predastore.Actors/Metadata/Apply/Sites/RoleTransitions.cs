@@ -118,16 +118,16 @@ internal sealed class RoleTransitions(ApplyContext context, ReplicationApplier r
         ulong epoch = NextOwnEpoch();
         if (Planted.Has(PlantedBug.PromotionKeepsEra))
             epoch = site.Era;
-        effects.BecomePrimary(site, epoch, scans: MayHaveUnqueuedVersions());
+
+        // This site's own rejoin may have emptied the backlog of a bucket that the other site lacks. The scan for it must wait,
+        // because the next rejoin takes each backlog entry for a client's change.
+        site.ScansAfterRejoin =
+            context.HasFeature(Feature.RollbackDetection) && site is { Role: SiteRole.SiteFormer } or { Settings: null };
+        effects.BecomePrimary(site, epoch, scans: site.Role == SiteRole.SiteFormer && site.WasRestored(_rows.Counters()));
         site.Rejoin = RejoinPhase.RejoinAwaited;
         site.Noted.Clear();
         return null;
     }
-
-    // A rejoin empties the backlog of a bucket that the primary lacks, but the bucket stays until the primary's settings arrive.
-    private bool MayHaveUnqueuedVersions() => context.HasFeature(Feature.RollbackDetection)
-        ? site is { Role: SiteRole.SiteFormer } or { Settings: null }
-        : site.Role == SiteRole.SiteFormer && site.WasRestored(_rows.Counters());
 
     private ulong NextOwnEpoch()
     {

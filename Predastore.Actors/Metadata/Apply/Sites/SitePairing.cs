@@ -57,13 +57,13 @@ internal sealed class SitePairing(
             return InvalidState("This site is not the primary of the other one.");
 
         // A standby that was restored may lack versions that it has acknowledged.
-        if (standby.Origin != site.PeerOrigin)
+        if (standby.Origin != site.PeerOrigin || site.ScansAfterRejoin)
             _rows.SiteStreams().ForEach(stream => replication.Streams.Get(stream.Id).RestartScan());
 
         // The standby accepts only a series above its own.
         if (standby.Staged?.Series is { } series)
             StampClock.Meet(_rows.Counters(), series);
-        (site.PeerOrigin, site.Rejoin) = (standby.Origin, RejoinPhase.RejoinNone);
+        (site.PeerOrigin, site.Rejoin, site.ScansAfterRejoin) = (standby.Origin, RejoinPhase.RejoinNone, false);
         effects.RemoveInboundSiteStreams();
         changeLog.BeginSeries(site);
         site.SetProblem("", context.TimeMs);
