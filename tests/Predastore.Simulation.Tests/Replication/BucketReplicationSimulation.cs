@@ -62,7 +62,7 @@ internal sealed class BucketReplicationSimulation : TwoClusters
         Every(ReplicationTrouble.Keys, 20_000, () =>
         {
             World.Note("the link key is revoked");
-            West.Apply(new Command { RemoveLinkKey = new RemoveLinkKey { Id = KeyId } });
+            RevokeKey();
             Soon(IssueKey);
         });
     }
@@ -147,10 +147,16 @@ internal sealed class BucketReplicationSimulation : TwoClusters
         }
     }
 
-    private void IssueKey()
+    // As in the product, the ID of a revoked key is never issued again.
+    private void RevokeKey()
     {
         West.Apply(new Command { RemoveLinkKey = new RemoveLinkKey { Id = KeyId } });
         _keys++;
+    }
+
+    private void IssueKey()
+    {
+        RevokeKey();
         SetKey();
     }
 

@@ -28,6 +28,17 @@ internal sealed record SlotState(VersionRow Row, string? Print, Cause Cause, lon
     /// <summary>The part of the print that never changes.</summary>
     public string? Core => Print?[..Print.IndexOf('|', StringComparison.Ordinal)];
 
+    private string? WithoutRetention => Print?[..Print.LastIndexOf(" retention ", StringComparison.Ordinal)];
+
+    /// <summary>
+    /// True if this copy equals one of the states, except for the compliance retention of an earlier one. A target whose clock is
+    /// behind keeps that retention for now, and takes the other fields.
+    /// </summary>
+    public bool AwaitsRetentionOf(ImmutableArray<SlotState> states)
+        => IsLive && Row.Retention is { Mode: LockMode.LockCompliance }
+            && states.SkipWhile(state => !Row.Retention.Equals(state.Row.Retention))
+                .Any(state => state.WithoutRetention == WithoutRetention);
+
     public override string ToString() => $"{Print ?? "removed"} ({Cause}, #{Index}, at {AckedMs})";
 }
 
@@ -113,6 +124,6 @@ internal sealed class Ledger(SimCluster cluster)
             + $"{row.Size} bytes {string.Join(' ', parts)} {row.Checksum?.Value.ToBase64()} {row.InnerSeal?.Salt.ToBase64()} "
             + $"{row.Attributes?.ContentType} | {row.Attributes?.Acl} {row.Attributes?.StorageClass} "
             + $"tags {string.Join(',', row.Tags.Select(tag => tag.Value))} hold {row.LegalHold} "
-            + $"{row.Retention?.Mode} {row.Retention?.UntilMs}";
+            + $"retention {row.Retention?.Mode} {row.Retention?.UntilMs}";
     }
 }

@@ -75,6 +75,9 @@ internal sealed record ReplicationSettings(
     /// <summary>Both clusters have rewind on. The seeds that search for a planted bug do not.</summary>
     public bool HasRewind => Lean == PlantedBug.None && (Seed % 16 is 2 or 3 || SeedRunner.Number("PREDA_REWIND") == 1);
 
+    /// <summary>The administrators of two sites replace their replication keys.</summary>
+    public bool ReplacesSiteKeys => Seed % 4 == 2 && Has(ReplicationTrouble.Keys);
+
     public static ReplicationSettings Draw(ulong seed)
     {
         var random = new SimRandom(~seed);

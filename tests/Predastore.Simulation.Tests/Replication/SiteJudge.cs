@@ -17,6 +17,13 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
     private readonly Dictionary<SimCluster, List<(string Print, long AckedMs)>> _settings = new() { [east] = [], [west] = [] };
     private readonly HashSet<Slot> _undone = [], _lostNotes = [];
     private readonly HashSet<SlotState> _deletedBeforeRestore = new(ReferenceEqualityComparer.Instance);
+
+    // What a primary had in lost and found when the rejoining site checked it for a rollback, and when it checked itself after
+    // the rejoin. A later restore loses that like any unreplicated write.
+    private readonly HashSet<(string Bucket, string? Core)> _handedOverInRejoin = [], _handedOver = [];
+
+    // The recovery point of a site that stepped down without knowing that its standby had just been promoted.
+    private long _lateStepDownMs;
     private bool _wasPromoted;
 
     private bool WasRestored => east.Restores + west.Restores > 0;
@@ -41,6 +48,12 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
             return;
         ChangeSite? step = applied.Result.Code == ResultCode.ResultOk ? applied.Command.ChangeSite : null;
         _wasPromoted |= step is { Promote: true };
+        if (step?.StepDown is not null && otherRow.Leads)
+            _lateStepDownMs = row.UntilMs;
+        if (applied.Command.ChangeHistory?.Confirm is not null && row is { Leads: true, Rejoin: RejoinPhase.RejoinNone })
+            _handedOver.UnionWith(LostAndFoundOf(site));
+        if (applied.Command.ChangeHistory?.Accept is not null && row.Leads)
+            _handedOverInRejoin.UnionWith(LostAndFoundOf(site));
         foreach (SiteNote note in step?.Notes?.Items.Where(one => one.Kind == SiteNoteKind.SiteNoteUndone) ?? [])
             _undone.Add(new Slot(note.Bucket, note.Key, note.Slot is null ? VersionId.Null : VersionId.Format(note.Slot)));
         Check(!row.Leads || (_primaries.TryAdd(row.Era, site) || _primaries[row.Era] == site),
@@ -83,6 +96,15 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
         => site.Ledger.Last(slot) is { IsLive: true } state && state.Row.BucketId == site.Rows.Bucket(slot.Bucket)?.Id
             ? state : null;
 
+    private static bool IsLostAndFound(Slot slot) => slot.Bucket.StartsWith("lost-found-", StringComparison.Ordinal);
+
+    private static IEnumerable<(string, string?)> LostAndFoundOf(SimCluster site)
+        => site.Ledger.Slots.Keys.Where(IsLostAndFound).Select(slot => (slot.Bucket, Held(site, slot)?.Core));
+
+    // Two sites can write the same version only with rewind. Each restore is a write of its own.
+    private static bool HasPutBack(SimCluster site, SlotChange change) => site.Ledger.Ever.Exists(
+        one => one is { Before.IsLive: false, After.Cause: Cause.Client } && one.After.Core == change.After.Core);
+
     private static bool IsIn(SlotState state, BucketRow? bucket)
         => state.Row.BucketId == bucket?.Id && Equals(state.BucketUid, bucket.Uid);
 
@@ -110,8 +132,9 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
         {
             Check(row.Rejoin == RejoinPhase.RejoinOpen, $"The primary {site.Name} has taken {slot} outside a rejoin");
             Check(
-                before is not { IsLive: false, Cause: not Cause.Link } || before.Index < row.LeadsFrom
-                    || !before.Row.Position.Equals(after.Row.Position) || _deletedBeforeRestore.Contains(before),
+                before is not { IsLive: false, Cause: not Cause.Link } || before.Index < row.LeadsFrom || IsLostAndFound(slot)
+                    || !before.Row.Position.Equals(after.Row.Position) || _deletedBeforeRestore.Contains(before)
+                    || (HasPutBack(site, change) && HasPutBack(other, change)),
                 $"{slot} was deleted at the primary {site.Name}, and is back");
         }
 
@@ -131,8 +154,10 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
     private void CheckNotLastCopy(SimCluster site, Slot slot, SlotState removed)
     {
         SimCluster[] both = [east, west];
+        var handedOver = site.Rows.Site()!.Role == SiteRole.SiteFormer ? _handedOverInRejoin : _handedOver;
         Check(
             both.SelectMany(one => one.Ledger.Ever).Any(IsDeletion)
+                || (WasRestored && handedOver.Any(copy => copy.Core == removed.Core && copy.Bucket != slot.Bucket))
                 || both.Any(one => one.Ledger.Slots.Keys.Any(place => Held(one, place)?.Core == removed.Core)),
             $"{site.Name} has destroyed the last copy of {slot}, which was {removed}");
 
@@ -168,7 +193,8 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
         long promised = view.Row.PeerOrigin == standby.Rows.Counters().Origin && !standby.IsSecretlyBehind
             ? view.UntilMs ?? 0
             : 0;
-        (long untilMs, string who) = promised >= row.UntilMs ? (promised, primary.Name) : (row.UntilMs, standby.Name);
+        long heard = row.UntilMs == _lateStepDownMs ? 0 : row.UntilMs;
+        (long untilMs, string who) = promised >= heard ? (promised, primary.Name) : (heard, standby.Name);
         List<(string Print, long AckedMs)> settings = _settings[primary];
         (int first, string has) = (settings.FindLastIndex(one => one.AckedMs < untilMs), SettingsOf(standby));
         Check(
@@ -185,6 +211,7 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
             // The T of a primary no longer counts a bucket that it has deleted. That of the standby does.
             Check(
                 last < 0 || states.Skip(last).Any(state => state.Print == copy?.Print) || IsForked(slot)
+                    || copy?.AwaitsRetentionOf(states[last..]) == true
                     || (last < states.Length - 1 && copy?.Core == states[last].Core && HasOwnChanges(standby, slot))
                     || (!IsIn(states[last], primary.Rows.Bucket(slot.Bucket))
                         && (copy is null || states[last].AckedMs >= row.UntilMs)),

@@ -21,6 +21,7 @@ internal sealed class SiteSimulation : TwoClusters
     private readonly Dictionary<SimCluster, MasterKeys> _masters;
     private readonly SiteJudge _judge;
     private int _leaderless;
+    private int _keys = 1;
 
     public SiteSimulation(ReplicationSettings settings)
         : base(settings)
@@ -65,6 +66,8 @@ internal sealed class SiteSimulation : TwoClusters
         Every(ReplicationTrouble.Admin, 8_000, () => Promote(AnyCluster));
         Every(ReplicationTrouble.Lifecycle, 2 * World.Settings.ClientMs, () => WithBucket(AnyCluster, client => client.Expire));
         Every(ReplicationTrouble.Buckets, 4_000, () => WithBucket(AnyCluster, client => client.Remove));
+        if (World.Settings.ReplacesSiteKeys)
+            World.Repeat(8_000, () => ReplaceKey(AnyCluster));
     }
 
     protected override void Restored(SimCluster cluster) => _judge.Restored(Other(cluster));
@@ -112,6 +115,17 @@ internal sealed class SiteSimulation : TwoClusters
         World.Calm = false;
         East.Lead();
         West.Lead();
+    }
+
+    private void ReplaceKey(SimCluster source)
+    {
+        World.Note($"{source.Name} gets a new replication key");
+        (SimCluster target, string id) = (Other(source), $"{ReplicationKeyRow.IdPrefix}{++_keys:D20}");
+        ReplicationKeyRow old = target.Rows.ReplicationKeys().Single();
+        target.Must(new Command { RemoveLinkKey = new RemoveLinkKey { Id = old.Id } });
+        target.Must(new Command { PutLinkKey = new ReplicationKeyRow(old) { Id = id, Secret = Wrapped(target, id) } });
+        var remote = new RemoteRow(source.Rows.Remotes().Single()) { KeyId = id, Secret = Wrapped(source, id) };
+        source.Must(new Command { PutRemote = remote });
     }
 
     private void Observe(Applied applied)
@@ -189,6 +203,8 @@ internal sealed class SiteSimulation : TwoClusters
         foreach (SimCluster site in Both)
         {
             SiteView view = SiteJudge.ViewOf(site);
+            if (Other(site).Rows.ReplicationKey(view.Page.Remote.KeyId) is null)
+                ReplaceKey(site);
             if (view.IsRestored && Array.Find(Both, other => other.Rows.Site()!.Follows) is { } standby)
                 Promote(standby);
             if (view.IsIsolated && World.Random.Chance(500))

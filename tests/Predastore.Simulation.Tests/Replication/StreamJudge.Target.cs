@@ -59,15 +59,18 @@ internal sealed partial class StreamJudge
         }
 
         Check(TargetTakesDeletes, $"A link has erased {change.Slot}, though its key allows no deletions");
-        if (change.After.IsLive)
-        {
-            Check(Stamp.IsBelow(before.Position, change.After.Row.Position), $"An older version has replaced {change.Slot}");
+        if (change.After.IsLive && Stamp.IsBelow(before.Position, change.After.Row.Position))
             return;
-        }
 
         List<SlotState> deletions = [.. Originals(change.Slot).Select(original => original.After).Where(state => !state.IsLive
             && !Stamp.IsBelow(state.Row.Position, before.Position) && state.Cause != Cause.Lifecycle)];
         Check(deletions.Count > 0 || before.IsNull, $"A link has removed {change.Slot}, which no client has deleted");
+
+        // One offer can bring the deletion of a null version, and the older one that rewind has put back.
+        Check(
+            !change.After.IsLive || Originals(change.Slot).SkipWhile(original => !deletions.Contains(original.After))
+                .Any(original => original.After.Core == change.After.Core),
+            $"An older version has replaced {change.Slot}");
 
         // The source must have lifted the lock, or bypassed it, after the target's was set.
         Check(

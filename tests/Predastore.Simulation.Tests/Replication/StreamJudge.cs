@@ -15,6 +15,9 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
     private readonly List<StreamRules> _allTerms = [];
     private readonly OwnProtection _protection = new();
 
+    // A source that has not noticed its rollback takes some sent versions for unsent, and enqueues no deletion for them.
+    private readonly HashSet<SlotState> _forgottenDeletions = new(ReferenceEqualityComparer.Instance);
+
     // Up to this log index of the source, the target took no deletions.
     private ulong _keptUntil;
 
@@ -24,6 +27,8 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
         {
             _keptUntil = TargetTakesDeletes ? _keptUntil : applied.Result.Index;
             ReadStreams();
+            if (source.IsSecretlyBehind)
+                _forgottenDeletions.UnionWith(applied.Changes.Select(change => change.After).Where(IsUnqueuedDeletion));
             CheckLifecycleWaited(applied);
         }
         else
@@ -131,7 +136,8 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
                 return true;
         }
 
-        return IsTouched(At(terms, slot)) || source.Ledger.Forked.Contains(slot);
+        return IsTouched(At(terms, slot)) || source.Ledger.Forked.Contains(slot)
+            || copy?.AwaitsRetentionOf(states[from..]) == true;
     }
 
     // Rewind has put an older null version back. It does not replace a newer one that the target still has.
@@ -143,7 +149,12 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
         && target.Ledger.Slots.GetValueOrDefault(slot, [])
             .Any(state => state.Cause != Cause.Link && state.Row.BucketId == bucket.Id);
 
-    private bool MayKeep(Slot slot, SlotState removal) => removal.Index <= _keptUntil || target.Ledger.Forked.Contains(slot);
+    private bool MayKeep(Slot slot, SlotState removal)
+        => removal.Index <= _keptUntil || target.Ledger.Forked.Contains(slot) || _forgottenDeletions.Contains(removal);
+
+    private bool IsUnqueuedDeletion(SlotState state) => !state.IsLive && _terms.Values.All(
+        terms => terms.Link.BucketId != state.Row.BucketId
+            || source.Rows.Backlog(terms.Link.Id, state.Row.Key, state.Row.Slot) is null);
 
     // The deletion of a null version is also that of those which it has replaced.
     private static bool Removes(StreamRules terms, ImmutableArray<SlotState> states, int removal, SlotState copy)
