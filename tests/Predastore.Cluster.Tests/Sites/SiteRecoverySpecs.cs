@@ -22,6 +22,37 @@ public sealed class SiteRecoverySpecs(ITestOutputHelper output)
         await DamageAndResendAsync(sites.Here, sites.There);
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Target_that_gets_a_new_key_after_a_rollback_should_get_what_it_has_lost(bool isStandby)
+        => TwoSites.RunAsync(new ClusterShape(1, 1, 0), output, async sites =>
+        {
+            (Site source, Site target) = (sites.Here, sites.There);
+            await (isStandby ? sites.JoinAsync() : sites.LinkAsync(Bucket));
+            if (isStandby)
+                await source.BucketAsync(Bucket);
+            await source.S3.WriteAsync(Bucket, "kept", "text");
+            await source.DrainAsync();
+            await RollBackAsync(target, async () =>
+            {
+                await ReplaceKeyAsync();
+                await source.S3.WriteAsync(Bucket, "lost", "text");
+                await source.DrainAsync();
+            });
+            Assert.Single(await target.VersionsAsync(Bucket));
+
+            await ReplaceKeyAsync();
+            await (isStandby ? TwoSites.CaughtUpAsync(target) : source.DrainAsync());
+            Assert.Equal(2, await StoreComparison.RequireSameAsync(source.S3, target.S3, Bucket));
+
+            async Task ReplaceKeyAsync()
+            {
+                await target.AdminAsync("remote revoke --name main");
+                await sites.ConnectAsync(isStandby ? "--site" : $"--bucket {Bucket} --deletes");
+            }
+        });
+
     [SkippableFact]
     public Task Sites_of_three_nodes_should_recover_from_a_rollback_of_each()
     {
@@ -62,15 +93,20 @@ public sealed class SiteRecoverySpecs(ITestOutputHelper output)
         });
     }
 
-    private static async Task RollBackAsync(Site site, Site primary, Site standby, string deleted)
+    private static Task RollBackAsync(Site site, Site primary, Site standby, string deleted) => RollBackAsync(site, async () =>
+    {
+        await primary.S3.DeleteObjectAsync(Bucket, deleted);
+        await primary.S3.WriteAsync(Bucket, $"instead of {deleted}", "text");
+        await TwoSites.CaughtUpAsync(standby);
+    });
+
+    private static async Task RollBackAsync(Site site, Func<Task> afterSnapshot)
     {
         string[] nodes = [.. site.Cluster.Nodes.Select(site.Cluster.Files.NodeFolder)];
         await site.KillAsync();
         Array.ForEach(nodes, node => TemporaryFolder.Copy(node, node + "-snapshot"));
         await site.StartAsync();
-        await primary.S3.DeleteObjectAsync(Bucket, deleted);
-        await primary.S3.WriteAsync(Bucket, $"instead of {deleted}", "text");
-        await TwoSites.CaughtUpAsync(standby);
+        await afterSnapshot();
         await site.KillAsync();
         foreach (string node in nodes)
         {
