@@ -15,6 +15,7 @@ public sealed class NewChainRescanSpecs : IDisposable
     public NewChainRescanSpecs()
     {
         _version = Put(Source, "k");
+        Put(Source, "other");
         _streams.Send();
     }
 
@@ -39,7 +40,7 @@ public sealed class NewChainRescanSpecs : IDisposable
         Assert.NotEqual(ResultCode.ResultOk, Expire(Source, "k", _version));
 
         _streams.Change(new ChangeLink { Paused = false, ScanLimit = 10 });
-        Assert.Single(_streams.Send());
+        Assert.Equal(2, _streams.Send().Length);
         Assert.Equal(Source.NowMs, _streams.Link.CompleteUntilMs(Source.NowMs));
         Assert.Equal(ResultCode.ResultOk, Expire(Source, "k", _version));
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } directory)
