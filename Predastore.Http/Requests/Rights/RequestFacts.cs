@@ -30,6 +30,12 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
         is S3Operation.PutObject or S3Operation.PostObject or S3Operation.CopyObject or S3Operation.CompleteMultipartUpload
         || (Operation == S3Operation.RenameObject && On.Key == request.Key);
 
+    // Policies take these keys as proof that a write is conditional. A list without an ETag is no condition.
+    private string? IfMatch => request.Header("If-Match") is { } list && ETags.ParseList(list).Count > 0 ? list : null;
+
+    // Any other value allows an overwrite.
+    private string? IfNoneMatch => request.Header("If-None-Match") == "*" ? "*" : null;
+
     protected override KeyValues OfRequest(ConditionKey key) => key.Name switch
     {
         "s3:prefix" => Prefix(),
@@ -46,8 +52,8 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
         "s3:object-lock-legal-hold"
             => On.Written?.LegalHold is { } hold ? (hold ? "ON" : "OFF") : Described("x-amz-object-lock-legal-hold"),
         "s3:if-match"
-            => CreatesObject || Operation == S3Operation.DeleteObject ? request.Header("If-Match") : On.Written?.IfMatch,
-        "s3:if-none-match" => CreatesObject ? request.Header("If-None-Match") : null,
+            => CreatesObject || Operation == S3Operation.DeleteObject ? IfMatch : On.Written?.IfMatch,
+        "s3:if-none-match" => CreatesObject ? IfNoneMatch : null,
         "s3:objectcreationoperation" => CreatesObject ? "true" : "false",
         "s3:authtype" => AuthType(),
         "s3:signatureversion" => request.Auth.Mode == AuthMode.Anonymous ? null : request.Auth.IsVersion2 ? "AWS" : "AWS4-HMAC-SHA256",

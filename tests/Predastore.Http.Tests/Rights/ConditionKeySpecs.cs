@@ -91,6 +91,39 @@ public sealed class ConditionKeySpecs(IamDoor door) : IClassFixture<IamDoor>
         }
     }
 
+    [Theory]
+    [InlineData("if-none-match", "*", "\"abc\"")]
+    [InlineData("if-match", "\"abc\"", ",")]
+    public async Task Policy_that_requires_a_condition_should_allow_no_blind_overwrite(string name, string real, string empty)
+    {
+        AccessKey user = await door.UserAsync(name);
+        await door.DoneAsync("PutUserPolicy", ("UserName", name), ("PolicyName", "p"), ("PolicyDocument", $$"""
+            {"Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "arn:aws:s3:::{{name}}/tmp"},
+             {"Effect": "Allow", "Action": "s3:PutObject", "Resource": "*", "Condition": {"Null": {"s3:{{name}}": "false"} } }]}
+            """));
+        await OwnerAsync(Call("PUT", $"/{name}"));
+        await OwnerAsync(Call("PUT", $"/{name}/k", "original"));
+        await OwnerAsync(Call("PUT", $"/{name}/tmp", "other"));
+        S3Call[] writes =
+        [
+            Call("PUT", $"/{name}/k", "other"), Call("PUT", $"/{name}/k", "", ("x-amz-copy-source", $"/{name}/tmp")),
+            Call("PUT", $"/{name}/k?renameObject", "", ("x-amz-rename-source", $"/{name}/tmp")),
+        ];
+
+        foreach (S3Call write in writes)
+        {
+            Assert.Equal(412, await StatusAsync(write, real));
+
+            // RenameObject refuses an empty list as malformed.
+            Assert.InRange(await StatusAsync(write, empty), 400, 403);
+        }
+
+        Assert.Equal("original", (await OwnerAsync(Call("GET", $"/{name}/k"))).Body);
+
+        async Task<int> StatusAsync(S3Call call, string value)
+            => (await (call with { Key = user, Headers = [.. call.Headers, (name, value)] }).SendAsync()).Status;
+    }
+
     [Fact]
     public void Keys_of_the_log_service_should_have_their_values()
     {
