@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Downloads the programs that the tests use, if this machine does not have them: S3 clients, nats-server, promtool, helm and
-# Playwright. MinIO, mc, Garage, SeaweedFS (weed) and helm need micromamba. They go into a folder outside the repository, and
-# nothing is installed into the system. If a download fails, the script says so, and the tests that need the program are skipped.
+# Playwright. MinIO, mc, s5cmd, Garage, SeaweedFS (weed) and helm need micromamba. They go into a folder outside the repository,
+# and nothing is installed into the system. If a download fails, the script says so, and the tests that need the program are skipped.
 #   scripts/clients.sh [NAME...]     default: all that the tests need, except garage; lint.sh asks for shellcheck and actionlint
 # PREDASTORE_CLIENTS is the folder (default ~/.cache/predastore/clients). CLIENT_SECONDS limits each download (default 180).
 # A download that failed is tried again after a day, or at once with CLIENT_RETRY=1.
@@ -51,10 +51,11 @@ from_python() {
   timeout "$SECONDS_EACH" python3 -m pip install --quiet --target "$CLIENTS/python" "$@"
 }
 
-#   from_conda PACKAGE PROGRAM NAME
+#   from_conda PACKAGE[=VERSION] PROGRAM NAME
 from_conda() {
-  timeout "$SECONDS_EACH" micromamba create --yes --quiet --prefix "$CLIENTS/conda/$1" --override-channels -c conda-forge "$1" \
-    && printf '#!/bin/sh\nexec "%s" "$@"\n' "$CLIENTS/conda/$1/bin/$2" > "$CLIENTS/bin/$3" && chmod 755 "$CLIENTS/bin/$3"
+  local to=$CLIENTS/conda/${1/=/-}
+  timeout "$SECONDS_EACH" micromamba create --yes --quiet --prefix "$to" --override-channels -c conda-forge "$1" \
+    && printf '#!/bin/sh\nexec "%s" "$@"\n' "$to/bin/$2" > "$CLIENTS/bin/$3" && chmod 755 "$CLIENTS/bin/$3"
 }
 
 #   from_npm FOLDER PACKAGE...
@@ -74,6 +75,8 @@ download() {
     playwright) from_npm console playwright-core@1.64.1 axe-core@4 oidc-provider@8.8.1 ;;
     minio-mc) from_conda minio-client mc minio-mc ;;
     minio) from_conda minio-server minio minio ;;
+    minio-2024) from_conda minio-server=2024.02.06 minio minio-2024 ;;
+    s5cmd) from_conda s5cmd s5cmd s5cmd ;;
     garage) from_conda garage garage garage ;;
     weed) from_conda seaweedfs weed weed ;;
     actionlint) from_conda actionlint actionlint actionlint ;;
@@ -82,7 +85,7 @@ download() {
   esac
 }
 
-(($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio minio-mc weed helm
+(($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio minio-2024 minio-mc s5cmd weed helm
 for name in "$@"; do
   have "$name" && continue
   if ! tried_today "$name"; then

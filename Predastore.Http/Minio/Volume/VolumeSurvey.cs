@@ -78,9 +78,9 @@ public sealed class VolumeSurvey
 
         if (_damagedCount > 0)
         {
-            throw new MinioVolumeException($"{Plural.Count(_damagedCount, "metadata file")} of MinIO cannot be read, such as "
-                + $"{string.Join(", ", _damaged)}; restore them, move them out of the volume to go without these objects, or "
-                + MinioVolumeException.MigrateOnline);
+            throw new MinioVolumeException($"{Plural.Count(_damagedCount, "file")} of MinIO cannot be read, such as "
+                + $"{string.Join(", ", _damaged)}; restore them, move the xl.meta files of these objects out of the volume "
+                + $"to go without them, or {MinioVolumeException.MigrateOnline}");
         }
 
         _ = Translate(null, DateTimeOffset.UnixEpoch);
@@ -129,13 +129,20 @@ public sealed class VolumeSurvey
                 SmallBytes += version.Size <= SmallBytesMax ? version.Size : 0;
                 if (version.Unsupported is { } state)
                     _unsupported[state] = (_unsupported.GetValueOrDefault(state).Count + 1, name);
+                foreach (string file in XlBlocks.MissingFiles(directory, version))
+                    AddDamaged(file, $"it is missing, and version {version.Id} needs it");
             }
         }
         catch (MinioVolumeException error) when (error.InnerException is InvalidDataException cause)
         {
-            if (_damagedCount++ < DamagedNamedMax)
-                _damaged.Add(SafeText.Line($"{Path.Join(directory, XlMeta.FileName)} ({cause.Message})"));
+            AddDamaged(Path.Join(directory, XlMeta.FileName), cause.Message);
         }
+    }
+
+    private void AddDamaged(string file, string problem)
+    {
+        if (_damagedCount++ < DamagedNamedMax)
+            _damaged.Add(SafeText.Line($"{file} ({problem})"));
     }
 
     private void AddToDigest(string name, ulong content) => _digest.Append(Encoding.UTF8.GetBytes($"{name}\0{content}\0"));

@@ -26,15 +26,14 @@ internal static class XlBlocks
         byte[] buffer = new byte[HashBytes + Math.Clamp(version.Size, 0, version.BlockBytes)];
         foreach (XlPart part in version.Parts)
         {
+            string? file = FileOf(directory, version, part);
             while (offset < part.Size && length > 0)
             {
-                string path = version.Inline.IsEmpty
-                    ? Path.Join(directory, $"{version.DataDirectory}", $"part.{part.Number}")
-                    : Path.Join(directory, XlMeta.FileName);
+                string path = file ?? Path.Join(directory, XlMeta.FileName);
                 (long index, long skipped) = Math.DivRem(offset, version.BlockBytes);
                 int size = (int)Math.Min(version.BlockBytes, part.Size - (index * version.BlockBytes));
                 ReadOnlyMemory<byte> block = MinioVolumeException.Guard(
-                    path, () => ReadBlock(path, version, index, buffer.AsMemory(0, HashBytes + size)));
+                    path, () => ReadBlock(file, version, index, buffer.AsMemory(0, HashBytes + size)));
                 int count = (int)Math.Min(length, size - skipped);
                 yield return block.Slice((int)skipped, count);
                 (offset, length) = (offset + count, length - count);
@@ -44,11 +43,24 @@ internal static class XlBlocks
         }
     }
 
-    private static ReadOnlyMemory<byte> ReadBlock(string path, XlVersion version, long index, Memory<byte> buffer)
+    /// <summary>The part files that a version needs, and that do not exist.</summary>
+    public static IEnumerable<string> MissingFiles(string directory, XlVersion version) => version.Parts
+        .Where(part => part.Size > 0).Select(part => FileOf(directory, version, part)).OfType<string>()
+        .Where(file => !KeyTree.Exists(file));
+
+    // Returns null if the data is inline.
+    private static string? FileOf(string directory, XlVersion version, XlPart part)
+    {
+        string file = Path.Join(directory, $"{version.DataDirectory}", $"part.{part.Number}");
+        bool hasInline = !version.Inline.IsEmpty && version.Parts.Count == 1;
+        return hasInline && (version.PrefersInline || !KeyTree.Exists(file)) ? null : file;
+    }
+
+    private static ReadOnlyMemory<byte> ReadBlock(string? file, XlVersion version, long index, Memory<byte> buffer)
     {
         long start = index * (HashBytes + version.BlockBytes);
-        ReadOnlyMemory<byte> stored = version.Inline.IsEmpty
-            ? ReadFile(path, start, buffer)
+        ReadOnlyMemory<byte> stored = file is not null
+            ? ReadFile(file, start, buffer)
             : version.Inline[(int)Math.Min(start, version.Inline.Length)..];
         if (stored.Length < buffer.Length)
             throw new InvalidDataException("it is truncated");

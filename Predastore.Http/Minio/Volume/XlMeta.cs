@@ -83,7 +83,8 @@ internal sealed record XlMeta(IReadOnlyList<XlVersion> Versions, ulong Digest)
             Checksum = fields.Map("MetaSys").Bytes($"{Internal}crc"),
             Parts = version.Unsupported is null ? PartsOf(fields) : [],
             DataDirectory = UuidOf(fields, "DDir"),
-            Inline = system.ContainsKey($"{Internal}inline-data") ? inline.Bytes(version.Id) : default,
+            Inline = inline.Bytes(version.Id),
+            PrefersInline = id == Guid.Empty || system.ContainsKey($"{Internal}inline-data"),
             BlockBytes = (int)fields.Number("EcBSize"),
         };
     }

@@ -23,6 +23,12 @@ internal sealed record XlVersion(string Id, long ModifiedMs)
     /// <summary>The content of the only part file of a small object; empty if the parts are files.</summary>
     public ReadOnlyMemory<byte> Inline { get; init; }
 
+    /// <summary>
+    /// If false, <see cref="Inline"/> counts only if there is no part file. Before release 2024-04-18, MinIO dropped its inline
+    /// flag when the metadata of an object was replaced, and kept the data.
+    /// </summary>
+    public bool PrefersInline { get; init; }
+
     /// <summary>How much data one bitrot checksum covers.</summary>
     public int BlockBytes { get; init; }
 

@@ -108,9 +108,10 @@ public sealed class ServerGrowthSpecs : IDisposable
             await old.WriteAsync("files", "large", text);
         }
 
-        // The import cannot finish while this file is missing.
+        // The import cannot finish while this file is empty.
         string part = Directory.GetFiles(Path.Join(volume, "files"), "part.1", SearchOption.AllDirectories).Single();
         File.Move(part, _hosts.PathOf("part"));
+        await File.WriteAllTextAsync(part, "");
         string[] line = [_hosts.Data(1), "--import-minio", volume];
         _hosts.Start(1, line);
         await _hosts.ReadyAsync(1);
@@ -120,7 +121,7 @@ public sealed class ServerGrowthSpecs : IDisposable
         string[] join = [_hosts.Data(2), "--join", _hosts.Url(1), "--token", await _hosts.RunAsync("token", _hosts.Data(1))];
         await _hosts.RefusedAsync(2, join, "still importing");
 
-        File.Move(_hosts.PathOf("part"), part);
+        File.Move(_hosts.PathOf("part"), part, overwrite: true);
         await _hosts.AdminAsync(1, "migrate", "finish", "--remote", "minio-volume");
         await _hosts.PrintsAsync(1, "is complete");
         Directory.Delete(volume, recursive: true);

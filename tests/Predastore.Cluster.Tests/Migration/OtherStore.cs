@@ -56,10 +56,11 @@ internal sealed class OtherStore : IDisposable
     /// <param name="isolated">True for a network namespace of its own.</param>
     /// <param name="domain">Buckets are also reached as names below it.</param>
     /// <param name="kms">False for no KMS key, so that MinIO stores its users unencrypted.</param>
+    /// <param name="name">The name of the release in <c>scripts/clients.sh</c>.</param>
     public static Task<OtherStore> MinioAsync(
-        string? data = null, bool tls = false, bool isolated = false, string domain = "", bool kms = true)
+        string? data = null, bool tls = false, bool isolated = false, string domain = "", bool kms = true, string name = "minio")
     {
-        string program = Program("minio");
+        string program = Program(name);
         return new OtherStore().StartedAsync(isolated, async store =>
         {
             Directory.CreateDirectory(store["certs"]);

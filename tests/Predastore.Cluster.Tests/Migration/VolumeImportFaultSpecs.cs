@@ -138,6 +138,43 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
         }
     }
 
+    [SkippableFact]
+    public async Task Missing_part_file_should_be_refused_before_anything_is_written()
+    {
+        File.Delete(await WriteDamagedObjectAsync(new string('x', 1 << 20)));
+
+        Assert.Contains("part.1 (it is missing", await FailedStartAsync(Volume, Flag, Volume));
+        Assert.False(Path.Exists(Path.Join(Volume, "_predastore")));
+    }
+
+    [SkippableFact]
+    public async Task Small_objects_whose_metadata_an_old_MinIO_replaced_should_be_imported()
+    {
+        (string Bucket, int Size)[] objects = [("files", 100), ("files", 20_000), ("files", 300_000), ("versions", 100)];
+        using (OtherStore minio = await OtherStore.MinioAsync(Volume, kms: false, name: "minio-2024"))
+        {
+            using AmazonS3Client old = minio.Client();
+            await McAsync(minio, "mc mb old/files old/versions; mc version enable old/versions");
+            foreach ((string bucket, int size) in objects)
+            {
+                await old.WriteAsync(bucket, $"{size}", new string('x', size));
+                await old.CopyObjectAsync(new CopyObjectRequest
+                {
+                    SourceBucket = bucket, SourceKey = $"{size}", DestinationBucket = bucket, DestinationKey = $"{size}",
+                    SourceVersionId = (await old.GetObjectMetadataAsync(bucket, $"{size}")).VersionId,
+                    MetadataDirective = S3MetadataDirective.REPLACE, ContentType = "text/changed",
+                });
+            }
+        }
+
+        Assert.DoesNotContain("inline-data", await File.ReadAllTextAsync(Path.Join(Volume, "files/100/xl.meta")));
+        await Server.StartAsync(Server["data"], Flag, Volume);
+        using AmazonS3Client s3 = Server.Client();
+        foreach ((string bucket, int size) in objects)
+            Assert.Equal(new string('x', size), await s3.TextAsync(bucket, $"{size}"));
+        await WaitForLogAsync("is complete");
+    }
+
     private async Task<string> WriteDamagedObjectAsync(string large)
     {
         await WithMinioAsync(async (_, old) =>
