@@ -15,6 +15,7 @@
 #   scripts/chaos.sh disk                    fill small file systems; needs the right to mount
 #   scripts/chaos.sh damage                  damage Raft journals, and put an old image of a node back
 #   scripts/chaos.sh sweep                   damage every kind of file in five ways, on one disk, four disks and three nodes
+#   scripts/chaos.sh hardware                let drives fail, hang, fill up and recover under load; needs root and xfsprogs
 #   scripts/chaos.sh partition               cut links: in both directions or one, between two nodes, again and again; slow them down
 #   scripts/chaos.sh years [COMMIT]          begin with an old program (default efac825), and exchange program, keys, disks and servers under load
 #   scripts/chaos.sh recovery                restore a backup on empty machines, and begin anew from one metadata replica of three
@@ -87,6 +88,7 @@ case $what in
   errors) filter='DiskErrorSpecs|FullyQualifiedName~UnknownOutcomeSpecs' ;;
   disk) filter='FullDiskSpecs|FullyQualifiedName~NoSpaceSpecs' ;;
   sweep) filter=DamageSweepSpecs.Every ;;
+  hardware) filter=HardwareSweepSpecs.Every ;;
   damage) filter='JournalDamageSpecs|FullyQualifiedName~OldImageSpecs' ;;
   partition) filter=LinkSpecs ;;
   growth) filter=Tests.Growing ;;

@@ -58,12 +58,15 @@ public sealed class Workload(Ledger ledger, IReadOnlyList<AmazonS3Client> client
         while (!stop.IsCancellationRequested)
         {
             string key = $"w{writer}/{random.Next(options.KeysPerWriter)}";
+            while (options.ReplacesKeys && _unsure[writer].Contains(key))
+                key += "x";
             if (_unsure[writer].Contains(key))
             {
                 if (_unsure[writer].Count == options.KeysPerWriter)
                     return;
                 continue;
             }
+            await Task.Delay(options.Pause, CancellationToken.None);
             if (await OperateAsync(clients[gate % clients.Count], key, random, stop))
                 continue;
             // The writer's own way of a retry: another key, another gate.
@@ -95,8 +98,9 @@ public sealed class Workload(Ledger ledger, IReadOnlyList<AmazonS3Client> client
                 await s3.PutObjectAsync(new PutObjectRequest { BucketName = Bucket, Key = key, InputStream = new MemoryStream(body) }, CancellationToken.None);
             end = LedgerMark.Acked;
         }
-        catch (NotSentException)
+        catch (NotSentException e)
         {
+            options.Failed?.Invoke(HttpVerb.PUT, e.InnerException!);
             end = LedgerMark.Refused;
         }
         catch (AmazonS3Exception e) when ((int)e.StatusCode is >= 400 and < 500 && e.StatusCode != HttpStatusCode.RequestTimeout)
@@ -106,6 +110,7 @@ public sealed class Workload(Ledger ledger, IReadOnlyList<AmazonS3Client> client
         }
         catch (Exception e) when (NoAnswer.Is(e))
         {
+            options.Failed?.Invoke(delete ? HttpVerb.DELETE : HttpVerb.PUT, e);
             end = LedgerMark.Unknown;
         }
 
@@ -170,4 +175,13 @@ public sealed record WorkloadOptions(int Seed)
     public int DeletePercent { get; init; } = 20;
 
     public int MultipartPercent { get; init; } = 3;
+
+    /// <summary>Each writer waits this long before an operation.</summary>
+    public TimeSpan Pause { get; init; }
+
+    /// <summary>A new key replaces one whose operation ended unknown, so that the writers outlast a long outage.</summary>
+    public bool ReplacesKeys { get; init; }
+
+    /// <summary>Is told of each operation that was not acknowledged.</summary>
+    public Action<HttpVerb, Exception>? Failed { get; init; }
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text.RegularExpressions;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -28,9 +27,6 @@ public sealed class DamageSweepSpecs(ITestOutputHelper output)
         return SweepAsync(int.MaxValue);
     }
 
-    private static bool IsChosen(string variable, string value)
-        => Regex.IsMatch(value, Environment.GetEnvironmentVariable(variable) ?? "", RegexOptions.IgnoreCase);
-
     // SWEEP_RESUME names the report of an interrupted run.
     private static IEnumerable<(string Damage, string Kind)> HeldBefore(string layout)
         => (Environment.GetEnvironmentVariable("SWEEP_RESUME") is { Length: > 0 } report ? File.ReadAllLines(report) : [])
@@ -41,7 +37,8 @@ public sealed class DamageSweepSpecs(ITestOutputHelper output)
     private async Task SweepAsync(int roundsMax)
     {
         int[] counts = await Task.WhenAll(
-            Layouts.Where(layout => IsChosen("SWEEP_LAYOUTS", layout)).Select(layout => SweepAsync(layout, roundsMax)));
+            Layouts.Where(layout => TestVariables.Chooses("SWEEP_LAYOUTS", layout))
+                .Select(layout => SweepAsync(layout, roundsMax)));
 
         Assert.True(counts.Sum() > 0, "the variables choose no case");
         Assert.True(_failed.Count == 0, $"SWEEP_SEED={_seed}\n{string.Join('\n', _failed)}");
@@ -53,7 +50,8 @@ public sealed class DamageSweepSpecs(ITestOutputHelper output)
         var image = new StoreImage(store);
         await image.BuildAsync();
         DamageCase[] cases = [.. SweepPlan.CasesOf(image, _seed)
-            .Where(one => IsChosen("SWEEP_KINDS", one.Kind) && IsChosen("SWEEP_DAMAGES", $"{one.Damage}"))
+            .Where(one => TestVariables.Chooses("SWEEP_KINDS", one.Kind))
+            .Where(one => TestVariables.Chooses("SWEEP_DAMAGES", $"{one.Damage}"))
             .ExceptBy(HeldBefore(layout), one => ($"{one.Damage}", one.Kind))
             .OrderBy(one => SweepPlan.RandomFor(_seed, $"{layout} {one.Kind} {one.Damage}").Next())];
         DamageCase[][] rounds = [.. SweepPlan.RoundsOf(cases, store.IsRedundant).Take(roundsMax)];

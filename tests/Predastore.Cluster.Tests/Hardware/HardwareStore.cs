@@ -1,0 +1,133 @@
+using Amazon.S3;
+using Predastore.Actors.Maintenance;
+using Predastore.Actors.Nodes;
+using Predastore.Cluster.Tests.Formation;
+using Predastore.Host.Client;
+using Predastore.Host.Config;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Census;
+using Predastore.Testing;
+
+namespace Predastore.Cluster.Tests.Hardware;
+
+/// <summary>One or several <c>s3d server</c> on <see cref="Drives"/>. The number of a drive is its disk ID.</summary>
+internal sealed class HardwareStore : IDisposable
+{
+    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
+    private const string Hocon = """
+        predastore.partitions { touch-interval = 2s, tick-interval = 2s, backoff-min = 1s, backoff-max = 2s }
+        predastore.maintenance { quiet-after = 100ms, relocate-after = 5s }
+        """;
+
+    private readonly ServerHosts _servers = new();
+    private readonly HardwareLayout _layout;
+    private readonly string _library;
+    private readonly int[] _hosts;
+
+    public HardwareStore(HardwareCase test, string library)
+    {
+        (_layout, _library) = (test.Layout, library);
+        _hosts = [.. Enumerable.Range(1, _layout.Hosts)];
+        File.WriteAllText(_servers.Variables["S3D_HOCON"] = PathOf("node.conf"), Hocon);
+        if (_layout.Hosts > 1)
+            _servers.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
+        Clients = [.. _hosts.Select(_servers.Client)];
+        Drives = new Drives(PathOf(""), test.FileSystem, _layout.Disks.Length);
+    }
+
+    public Drives Drives { get; }
+
+    public IReadOnlyList<AmazonS3Client> Clients { get; }
+
+    public string Log => string.Concat(_hosts.Where(host => File.Exists(PathOf($"{host}.log")))
+        .Select(host => $"-- host {host}\n{File.ReadAllText(PathOf($"{host}.log"))}"));
+
+    public static bool IsWhole(ClusterStatus status)
+        => status is { Health: ClusterHealth.Ok or ClusterHealth.Warning, Maintenance.Work.Count: 0, Redundancy.Exact: true }
+        && status.Storages.All(disk => disk.State == DiskStates.Ok) && !(status.Raft.Copies < status.Raft.CopiesWanted)
+        && status.Raft.VotersReachable == status.Nodes.Count;
+
+    public string PathOf(string name) => _servers.PathOf(name);
+
+    public async Task StartAsync()
+    {
+        string[] line = [.. _layout.Disks.Select(disk
+            => (_layout.Hosts > 1 ? $"http://{_servers.Address(_layout.HostOf(disk))}" : "") + Drives.PathOf(disk))];
+        foreach (int host in _hosts)
+        {
+            string[] words = [.. line, "--address", $"{_servers.Address(host)}:9000", "--console-address", "off"];
+            _servers.Start(host, words, prefix: Drives.Prefix(_library));
+        }
+
+        await _servers.ReadyAsync(_hosts);
+    }
+
+    public Task KillAsync() => Task.WhenAll(_hosts.Select(host => _servers[host].KillAsync()));
+
+    public DiskRole RoleOf(int disk, ClusterStatus status)
+    {
+        int host = _layout.HostOf(disk);
+        if (Drives.HasDirectory(disk, $"node-{host}/db"))
+            return status.Raft.Leader == host ? DiskRole.Metadata : DiskRole.Follower;
+        return Drives.HasDirectory(disk, "disk/metadata") ? DiskRole.Follower : DiskRole.Data;
+    }
+
+    public void AssertRunning()
+    {
+        foreach (int host in _hosts.Where(host => _servers[host].HasExited))
+            Assert.Fail($"host {host} exited with {_servers[host].ExitCode}: {_servers[host].Tail.Split('\n')[^1]}");
+    }
+
+    public Task<CensusResult> CensusAsync()
+        => new AdminClient(TimeProvider.System).RunAsync(TargetOf(1), CensusActions.Count, new(), Limit, default);
+
+    /// <summary>Waits until every host reports such a status.</summary>
+    public async Task<ClusterStatus> WaitForAsync(Func<ClusterStatus, bool> wanted, TimeSpan? limit = null)
+    {
+        ClusterStatus? status = null;
+        string seen = "";
+        await Poll.UntilAsync(HoldsAsync, limit ?? Limit, () => seen, TimeSpan.FromMilliseconds(500));
+        return status!;
+
+        async Task<bool> HoldsAsync()
+        {
+            AssertRunning();
+            try
+            {
+                foreach (int host in _hosts)
+                {
+                    status = await new StatusClient(TimeProvider.System).GetAsync(TargetOf(host), default);
+                    seen = Describe(status);
+                    if (!wanted(status))
+                        return false;
+                }
+
+                return true;
+            }
+            catch (StartupException e)
+            {
+                seen = e.Message;
+                return false;
+            }
+        }
+    }
+
+    public static string Describe(ClusterStatus status)
+        => $"host {status.AnsweredBy} reports {status.Health}, "
+        + $"disks {string.Join('/', status.Storages.Select(disk => disk.State))}, "
+        + $"{status.Redundancy?.DisksSpared} may fail, {status.Raft}, {string.Join(' ', status.Maintenance.Work)} "
+        + string.Join(' ', status.Warnings.Where(warning => !warning.Contains("confirm-saved")));
+
+    public void Dispose()
+    {
+        // First the drives: a process that waits for a frozen file system cannot be killed.
+        Drives.Dispose();
+        _servers.Dispose();
+        foreach (AmazonS3Client client in Clients)
+            client.Dispose();
+    }
+
+    private StatusTarget TargetOf(int host)
+        => StatusTarget.Resolve(null, _servers.Url(host), null, _servers.Variables.GetValueOrDefault);
+}
