@@ -70,7 +70,7 @@ internal sealed class HardwareStore : IDisposable
         int host = _layout.HostOf(disk);
         if (Drives.HasDirectory(disk, $"node-{host}/db"))
             return status.Raft.Leader == host ? DiskRole.Metadata : DiskRole.Follower;
-        return Drives.HasDirectory(disk, "disk/metadata") ? DiskRole.Follower : DiskRole.Data;
+        return Drives.HasDirectory(disk, "disk/metadata/journal") ? DiskRole.Follower : DiskRole.Data;
     }
 
     public void AssertRunning()
