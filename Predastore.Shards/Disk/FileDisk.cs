@@ -95,6 +95,9 @@ public sealed class FileDisk : IDisk
         return new DiskSpace(drive.TotalSize, drive.AvailableFreeSpace);
     }
 
+    /// <inheritdoc/>
+    public long UsedBytes(string path) => FileBlocks.BytesOf(path);
+
     // Callers handle only IOException, so report a missing permission as one.
     private static void Typed(Action action)
     {

@@ -51,6 +51,9 @@ public interface IDisk
 
     /// <summary>Space of the file system below <paramref name="path"/>.</summary>
     DiskSpace Space(string path);
+
+    /// <summary>The space that a file, or all files below a directory, take up without holes. 0 if the path is missing.</summary>
+    long UsedBytes(string path);
 }
 
 /// <summary>

@@ -40,6 +40,8 @@ public sealed class ReservingDisk(IDisk inner, IEnumerable<string> directories, 
 
     public DiskSpace Space(string path) => inner.Space(path);
 
+    public long UsedBytes(string path) => inner.UsedBytes(path);
+
     public void DeleteFile(string path) => inner.DeleteFile(path);
 
     public void DeleteDirectory(string path) => inner.DeleteDirectory(path);

@@ -31,4 +31,7 @@ public sealed class MeasuredDisk(IDisk inner, DiskMetrics.OfStorage metrics) : I
 
     /// <inheritdoc/>
     public DiskSpace Space(string path) => inner.Space(path);
+
+    /// <inheritdoc/>
+    public long UsedBytes(string path) => inner.UsedBytes(path);
 }

@@ -12,7 +12,9 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
 
     private const long SegmentBytesLowest = 64L << 20;
     private const long SegmentBytesHighest = 4L << 30;
+    private const long SegmentBytesOfTinyDisk = 1L << 20;
     private const int SegmentsPerDisk = 256;
+    private const int SegmentsPerSmallDisk = 128;
     private const int StepsPerSegment = 4;
 
     /// <summary>
@@ -96,9 +98,11 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
     public SegmentStoreOptions SizedFor(long diskBytes)
     {
         var segment = Math.Clamp(diskBytes / SegmentsPerDisk, SegmentBytesLowest, SegmentBytesHighest);
+        segment = Math.Clamp(diskBytes / SegmentsPerSmallDisk, SegmentBytesOfTinyDisk, segment);
         return this with
         {
             SegmentBytesMax = segment,
+            FirstStepBytes = Math.Min(FirstStepBytes, segment / StepsPerSegment),
             StepBytesMax = Math.Min(StepBytesMax, segment / StepsPerSegment),
             SparseSegmentsMax = 2 * (int)Math.Max(SegmentsPerDisk, diskBytes / segment),
         };

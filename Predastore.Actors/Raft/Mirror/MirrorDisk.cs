@@ -47,6 +47,8 @@ internal sealed class MirrorDisk(MirrorSet set) : IDisk
     // Another member that fills up is dropped, and its copy goes to another disk.
     public DiskSpace Space(string path) => Disk.Space(OnPrimary(path));
 
+    public long UsedBytes(string path) => Disk.UsedBytes(OnPrimary(path));
+
     private void Change(string path, bool isFolder, Action<string> change)
     {
         if (Shared(path, isFolder) is { } name)

@@ -273,7 +273,9 @@ public sealed class SegmentCompactionSpecs : ModelledStore
     }
 
     [Theory]
-    [InlineData(1L << 30, 64L << 20, 16L << 20)]
+    [InlineData(64L << 20, 1L << 20, 256L << 10)]
+    [InlineData(1L << 30, 8L << 20, 2L << 20)]
+    [InlineData(8L << 30, 64L << 20, 16L << 20)]
     [InlineData(100L << 30, 400L << 20, 64L << 20)]
     [InlineData(16L << 40, 4L << 30, 64L << 20)]
     public void Small_disks_should_have_small_segments(long diskBytes, long segmentBytes, long stepBytes)

@@ -22,4 +22,6 @@ public abstract class DiskWrapper(IDisk inner) : IDisk
     public void SyncDirectory(string path) => inner.SyncDirectory(path);
 
     public virtual DiskSpace Space(string path) => inner.Space(path);
+
+    public long UsedBytes(string path) => inner.UsedBytes(path);
 }

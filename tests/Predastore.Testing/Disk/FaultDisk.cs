@@ -74,6 +74,9 @@ public sealed class FaultDisk(IDisk inner) : IDisk
     /// <inheritdoc/>
     public DiskSpace Space(string path) => inner.Space(path);
 
+    /// <inheritdoc/>
+    public long UsedBytes(string path) => inner.UsedBytes(path);
+
     private DiskCall Enter(DiskCallKind kind, string path)
     {
         var call = new DiskCall(kind, path, Interlocked.Increment(ref _calls) - 1);

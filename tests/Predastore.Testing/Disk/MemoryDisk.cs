@@ -152,6 +152,14 @@ public sealed partial class MemoryDisk : IDisk
             return new DiskSpace(CapacityBytes, Math.Max(0, CapacityBytes - Used()));
     }
 
+    /// <inheritdoc/>
+    public long UsedBytes(string path)
+    {
+        path = Normal(path);
+        lock (_sync)
+            return Below(path).Append(path).Sum(name => (_names.GetValueOrDefault(name) as MemoryInode)?.UsedBytes ?? 0);
+    }
+
     /// <summary>Power loss: every handle is dead, and what was not synced is decided by <paramref name="random"/>.</summary>
     public void Crash(Random random)
     {
