@@ -163,11 +163,13 @@ internal sealed class DiskCopyWorker(CopyServices services, CopyDistribution dis
         return plan;
     }
 
-    // In order of preference: disks that have a healthy copy, then those without a recent failure.
+    // In order of preference: disks without a recent failure, that would outlive the replica, and that have a healthy copy.
     private CopyDisk[] UsableDisks(ClusterView cluster) =>
     [
         .. _disks.Where(disk => disk.IsUsable && cluster.Ring.Nodes.ContainsKey(disk.Disk.Id))
-            .OrderBy(disk => (!disk.Copies.Exists(copy => copy.IsHealthy), disk.Fault is not null, disk.Disk.Id)),
+            .OrderBy(disk => disk.Fault is not null && !disk.Copies.Exists(copy => copy.IsHealthy))
+            .ThenBy(disk => services.Source.IsOn(disk.Disk))
+            .ThenBy(disk => (!disk.Copies.Exists(copy => copy.IsHealthy), disk.Fault is not null, disk.Disk.Id)),
     ];
 
     private void StartSnapshot(List<CopyDisk> disks, ClusterView cluster)

@@ -11,6 +11,9 @@ internal interface ICopySource
 
     /// <summary>Lets a reader consume a snapshot of the current state.</summary>
     Task ReadSnapshotAsync(Func<Stream, Task> read, CancellationToken cancel);
+
+    /// <summary>True if the node's replica, or a mirror of it, would be lost together with this disk.</summary>
+    bool IsOn(DataDisk disk) => false;
 }
 
 /// <summary>A snapshot as a stream. It does not own the source.</summary>

@@ -48,6 +48,8 @@ internal sealed class NodeCopySource : ICopySource
     /// <inheritdoc cref="CopyServices.Replica"/>
     public ulong Incarnation() => _replica?.Raft.Self.Incarnation ?? 0;
 
+    public bool IsOn(DataDisk disk) => _replica?.IsOn(disk.Directory) == true;
+
     /// <summary>Takes entries that the replica has just applied, on its thread.</summary>
     public void Add(IReadOnlyList<Entry> entries)
     {

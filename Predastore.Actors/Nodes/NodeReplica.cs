@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Hosting;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
@@ -32,11 +33,14 @@ internal sealed class NodeReplica : IDisposable
     private readonly MetadataEndpoint _endpoint;
     private readonly FolderWatch _watch;
     private readonly ReplicaCopies? _copies;
+    private readonly string? _sharedDisk;
+    private readonly ConcurrentDictionary<string, string> _fileSystems = [];
 
     public NodeReplica(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases, ShardClient client, ShardService service,
         BucketListeners listeners, HistoryLimits history)
     {
         _raftMetrics = new RaftMetrics(settings.Meters);
+        _sharedDisk = settings.DiskOfReplica;
         _copies = ReplicaCopies.Open(settings, folder, disk, databases);
         if (_copies is null)
             JournalRewrite.Resume(disk, ReplicaFolder.JournalOf(folder));
@@ -121,6 +125,17 @@ internal sealed class NodeReplica : IDisposable
 
     /// <summary>True if this replica helped to make the cluster in this run of the program.</summary>
     public bool MadeClusterNow => Raft.Identity is { Boots: 1 } identity && identity.Initial.IsVoter(identity.Id);
+
+    /// <summary>True if the drive of a data disk also holds this replica or one of its mirrors.</summary>
+    public bool IsOn(string disk)
+    {
+        if (_copies?.Mirror.MemberDirectories.Contains(MirrorSettings.CopyOn(disk)) == true)
+            return true;
+        return _sharedDisk is null ? FileSystemOf(disk) == FileSystemOf(Raft.Settings.DataPath) : _sharedDisk == disk;
+
+        string FileSystemOf(string directory) => _fileSystems.GetOrAdd(
+            directory, static path => DiskThread.AnswerOr("", () => MountTable.Read().FileSystemOf(path)));
+    }
 
     /// <summary>Adds the replica's actors to an actor system that is being built.</summary>
     public void Compose(AkkaConfigurationBuilder builder, IMetadata metadata, BackgroundJobs jobs, ILogger log)

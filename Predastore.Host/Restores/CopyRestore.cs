@@ -1,5 +1,6 @@
 using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Raft;
+using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
 using Predastore.Shards;
@@ -10,11 +11,19 @@ namespace Predastore.Host.Restores;
 /// <summary>
 /// <c>s3d restore from-disks</c>: rebuilds the metadata from its copies on the data disks, and extends it with the surviving Raft
 /// journals. Invariants: both are only read, so the restore can be repeated; and any evidence of later changes that were not
-/// recovered is printed and fails the command. Single use.
+/// recovered is printed and fails the command. A node without a copy restores from its own replica. Single use.
 /// </summary>
 internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDisposable
 {
     private readonly DirectoryInfo _scratch = Directory.CreateTempSubdirectory("s3d-restore-");
+
+    private IEnumerable<string> ReplicaDirectories
+        => target.Disks.Values.Select(MirrorSettings.CopyOn).Prepend(target.MetadataDirectory!);
+
+    private string OtherNodes => target.Cluster!.Nodes.Any(node => node != target.Node)
+        ? $"\nThe copies on other nodes were NOT compared. {FoundCopies.OnOtherHosts}."
+            + "\nIf a majority of the metadata replicas still works, cancel and use 's3d admin replica replace'."
+        : "";
 
     /// <param name="restorer">Asks for confirmation, verifies the shards, and installs the metadata.</param>
     /// <param name="named">See <see cref="FoundCopies.Choose"/>.</param>
@@ -29,7 +38,16 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
                 ExitCode.Usage);
         }
 
-        StoredCopy[] copies = new FoundCopies(target, output).Choose(named);
+        var found = new FoundCopies(target, output);
+        if (named is null && found.IsEmpty
+            && ReplicaDirectories.Where(one => Directory.Exists(ReplicaFolder.StateOf(one))).ToArray() is [_, ..] replicas)
+        {
+            found.List();
+            output.WriteLine($"Restoring from the metadata replica in {string.Join(", ", replicas)} instead.{OtherNodes}");
+            return await SurvivorRestore.RunAsync(restorer, target, replicas, cancel);
+        }
+
+        StoredCopy[] copies = found.Choose(named);
         using RebuiltState state = Rebuild(copies, cancel);
         List<SurvivingJournal> journals = ReadJournals();
         foreach (SurvivingJournal journal in journals.OrderByDescending(journal => (journal.Last.Term, journal.Last.Index)))
@@ -75,11 +93,7 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
 
     private string Describe(RebuiltState state)
         => $"The metadata is recovered up to {TimeText.Format(state.End.TimeMs)} (entry {state.End.Index}), "
-            + $"from {state.Copy.Directory}. Any later change is lost."
-            + (target.Cluster!.Nodes.Any(node => node != target.Node)
-                ? $"\nThe copies on other nodes were NOT compared. {FoundCopies.OnOtherHosts}."
-                    + "\nIf a majority of the metadata replicas still works, cancel and use 's3d admin replica replace'."
-                : "");
+            + $"from {state.Copy.Directory}. Any later change is lost.{OtherNodes}";
 
     // Damage may end a copy earlier than it claims, so try the others as long as one of them could get further.
     private RebuiltState Rebuild(StoredCopy[] copies, CancellationToken cancel)
@@ -127,8 +141,7 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
             directory => DiskThread.AnswerOr(
                 [], () => Directory.GetDirectories(directory, $"*{MirrorSettings.SetAsidePrefix}*")));
         List<SurvivingJournal> journals = [];
-        foreach (string directory in target.Disks.Values.Select(MirrorSettings.CopyOn).Prepend(target.MetadataDirectory!)
-            .Concat(setAside))
+        foreach (string directory in ReplicaDirectories.Concat(setAside))
         {
             try
             {

@@ -31,6 +31,9 @@ internal sealed class FoundCopies
         }
     }
 
+    /// <summary>True if no copy has a readable manifest.</summary>
+    public bool IsEmpty => !Histories.Any();
+
     // The copies by history. The history that started last comes first, and within it the copy with the highest entry.
     private IEnumerable<StoredCopy[]> Histories => _copies.Where(copy => copy.Manifest is not null)
         .OrderByDescending(copy => (copy.Manifest!.RestoredMs, copy.End.Index, copy.Damage is null, copy.Manifest.Index))

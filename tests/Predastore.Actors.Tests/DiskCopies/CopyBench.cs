@@ -62,6 +62,8 @@ internal sealed class CopyBench : ICopySource, IMetadata, IDisposable
 
     public ClusterView View => ClusterView.From(Rows.Ask(new Query { GetCluster = new GetCluster() }))!;
 
+    public uint DiskOfReplica { get; set; }
+
     public int Snapshots { get; private set; }
 
     public StoredCopy[] Copies => [.. Open.SelectMany(disk => StoredCopy.On(Memory, disk.Directory))];
@@ -144,6 +146,8 @@ internal sealed class CopyBench : ICopySource, IMetadata, IDisposable
     /// <summary>The disk of each copy that gives exactly a state, by default the running one.</summary>
     public string DisksWith(string? hash = null) => string.Join(' ', Copies.Where(copy => TryHash(copy) == (hash ?? Hash()))
         .Select(copy => copy.Directory.Split('/')[1]));
+
+    public bool IsOn(DataDisk disk) => disk.Id == DiskOfReplica;
 
     public Task<TailReply> ReadTailAsync(TailRequest request, CancellationToken cancel)
     {

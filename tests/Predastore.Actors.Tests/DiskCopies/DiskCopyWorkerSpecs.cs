@@ -144,6 +144,20 @@ public sealed class DiskCopyWorkerSpecs
     }
 
     [Fact]
+    public async Task Copy_should_be_on_the_disk_of_the_replica_only_while_no_other_disk_can_take_it()
+    {
+        using var bench = new CopyBench(3, 1);
+        await bench.SettleAsync();
+        bench.DiskOfReplica = 1;
+        await bench.SettleAsync();
+        Assert.Equal("d2 d3", bench.DisksWith());
+
+        bench.Open.RemoveAt(2);
+        await bench.SettleAsync();
+        Assert.Equal("d1 d2", bench.DisksWith());
+    }
+
+    [Fact]
     public async Task Copy_whose_sync_has_failed_should_be_replaced()
     {
         using var bench = new CopyBench(2, 1);

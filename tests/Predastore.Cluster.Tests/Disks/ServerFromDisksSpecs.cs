@@ -50,6 +50,15 @@ public sealed class ServerFromDisksSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Restore_without_a_copy_should_use_the_replica()
+    {
+        await StartAsync();
+        await PutAndStopAsync();
+        Array.ForEach(Copies, copy => Directory.Delete(copy, recursive: true));
+        await ExpectAsync(0, "(?s)Restoring from the metadata replica in .* 6 verified");
+    }
+
+    [Fact]
     public async Task Mistaken_restore_of_a_backup_should_be_undone()
     {
         await StartAsync();
