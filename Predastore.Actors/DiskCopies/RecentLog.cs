@@ -1,4 +1,5 @@
 using Predastore.Actors.Raft;
+using Predastore.Shards;
 
 namespace Predastore.Actors.DiskCopies;
 
@@ -6,7 +7,7 @@ namespace Predastore.Actors.DiskCopies;
 /// A bounded buffer of the entries that a replica has applied last, from which the copies read. It decouples them from the apply
 /// path: a copy that falls too far behind restarts from a snapshot, so a slow disk never delays a request. Thread-safe.
 /// </summary>
-internal sealed class RecentLog(long bytesMax = 64 << 20)
+internal sealed class RecentLog(long bytesMax)
 {
     public const int ReplyBytes = 4 << 20;
 
@@ -20,6 +21,10 @@ internal sealed class RecentLog(long bytesMax = 64 << 20)
 
     // A copy that has this index is current. Later entries are only bookkeeping.
     private ulong _requiredIndex;
+
+    public RecentLog() : this(MachineLimits.Current.Scaled(64 << 20, least: 2 * KeptBytes))
+    {
+    }
 
     /// <param name="entries">Consecutive. They may repeat earlier ones, or follow a gap.</param>
     /// <param name="isChange">False for the bookkeeping of an idle cluster, which is only written with the next change.</param>

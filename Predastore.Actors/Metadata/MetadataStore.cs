@@ -28,7 +28,8 @@ public sealed class MetadataStore : IDisposable
     /// <exception cref="InvalidDataException">The database has a schema version that this program does not know, or rows without one.</exception>
     public MetadataStore(IOrderedKv database, uint levelMax = FeatureLevels.Max)
     {
-        (_database, _inner, _levelMax) = (new HotRowsKv(database), database, levelMax);
+        _database = new HotRowsKv(database, MachineLimits.Current.Scaled(HotRowsKv.FullBytes));
+        (_inner, _levelMax) = (database, levelMax);
         try
         {
             (AppliedIndex, AppliedTerm) = Begin(database, levelMax);

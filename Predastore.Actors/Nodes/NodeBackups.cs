@@ -4,6 +4,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Striping;

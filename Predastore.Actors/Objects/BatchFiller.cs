@@ -1,3 +1,4 @@
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Striping;
 
@@ -22,7 +23,7 @@ internal sealed class BatchFiller(Stream body, BatchShape shape, BatchScope scop
     {
         if (_ended)
             return null;
-        ShardBatch batch = scope.Rent(shape, _stripe);
+        ShardBatch batch = await scope.RentAsync(shape, _stripe, cancel).ConfigureAwait(false);
         int filled = 0;
         while (filled < shape.PlainBytes)
         {

@@ -1,3 +1,4 @@
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Striping;
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Objects;

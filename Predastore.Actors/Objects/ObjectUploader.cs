@@ -20,13 +20,13 @@ internal sealed class ObjectUploader(
     IShardAccess shards, SessionHolder sessions, ClusterViewHolder cluster, KeyCache keys, Func<uint, bool> usable,
     Func<IMaterializer> materializer, UploadLimits limits)
 {
-    private readonly Permits _uploads = new(limits.UploadsMax);
-    private readonly Permits _openShards = new(limits.ShardsPerNodeMax);
+    private readonly UploadAdmission _admission = new(shards, limits);
 
     /// <summary>Uploads a body of more than inline size; see <see cref="IObjectStore.StageAsync"/>.</summary>
     public async Task<StagedShards> UploadAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
     {
-        using IDisposable permit = await TakeAsync(_uploads, 1, cancel).ConfigureAwait(false);
+        using Permits.Lease slot = await _admission.TakeSlotAsync(cancel).ConfigureAwait(false);
+        using Permits.Lease memory = await _admission.TakeMemoryAsync(sizeHint, cancel).ConfigureAwait(false);
         var tries = new UploadTries(limits);
         while (true)
         {
@@ -40,7 +40,7 @@ internal sealed class ObjectUploader(
 
             try
             {
-                return await UploadAsync(write, body, sizeHint, tries, cancel).ConfigureAwait(false);
+                return await UploadAsync(write, body, sizeHint, memory, tries, cancel).ConfigureAwait(false);
             }
             catch (RetryException retry)
             {
@@ -70,15 +70,18 @@ internal sealed class ObjectUploader(
         }
     }
 
-    private async Task<StagedShards> UploadAsync(Write write, Stream body, long sizeHint, UploadTries tries, CancellationToken cancel)
+    private async Task<StagedShards> UploadAsync(
+        Write write, Stream body, long sizeHint, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
     {
-        using var scope = new BatchScope();
-        var filler = new BatchFiller(body, new BatchShape(write.Plan.Geometry, sizeHint), scope);
+        var shape = new BatchShape(write.Plan.Geometry, sizeHint);
+        memory.Resize(_admission.BytesOf(write.Plan, shape));
+        using var scope = new BatchScope(_admission.Memory);
+        var filler = new BatchFiller(body, shape, scope);
 
         // Read the first batch before opening any shard, so that a slow client holds nothing on other nodes.
         ShardBatch first = await filler.NextAsync(cancel).ConfigureAwait(false)
             ?? throw new ArgumentException("An empty body has no shards.", nameof(body));
-        using IDisposable permits = await TakeAsync(_openShards, write.Plan.ShardsPerNode, cancel).ConfigureAwait(false);
+        using IDisposable? permits = await _admission.TakeShardsAsync(write.Cluster, write.Plan, cancel).ConfigureAwait(false);
         List<ShardTarget> targets = await OpenAsync(write, first.IsLast ? first.PlainBytes : sizeHint, cancel).ConfigureAwait(false);
         try
         {
@@ -132,20 +135,6 @@ internal sealed class ObjectUploader(
             await ((Task)target.SendAsync(batch)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             target.EndStage(target.Failure is null);
         })).ConfigureAwait(false);
-    }
-
-    private async Task<IDisposable> TakeAsync(Permits permits, int count, CancellationToken cancel)
-    {
-        using Phase? phase = RequestTrace.Begin("wait turn");
-        using var limit = new Deadline(limits.TurnMax, limits.Time, cancel);
-        try
-        {
-            return await permits.TakeAsync(count, limit.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            throw new StoreException(StoreFailure.Busy, "This node is already handling too many uploads.");
-        }
     }
 
     // Opens every shard; one that is refused goes to a spare storage id, and is left out where there is none.
@@ -226,7 +215,6 @@ internal sealed class ObjectUploader(
         private readonly UploadTries _tries;
         private readonly uint[] _placed;
         private readonly uint[] _tried;
-        private readonly Spread _spread;
         private readonly HashSet<StoreFailure> _failures = [];
         private List<uint>? _spares;
         private string _lastError = "";
@@ -250,8 +238,10 @@ internal sealed class ObjectUploader(
 
             _placed = [.. Plan.Placement];
             _tried = [.. Plan.Placement];
-            _spread = cluster.Spread;
+            Cluster = cluster;
         }
+
+        public ClusterView Cluster { get; }
 
         public ulong WriteId { get; }
 
@@ -281,8 +271,9 @@ internal sealed class ObjectUploader(
             lock (_tried)
             {
                 _spares ??= [.. Plan.Spares()];
-                bool isCrowded = _spread.IsCrowded(_tried);
-                int found = _spares.FindIndex(spare => usable(spare) && (isCrowded || _spread.Allows(_tried, shard, spare)));
+                bool isCrowded = Cluster.Spread.IsCrowded(_tried);
+                int found = _spares.FindIndex(
+                    spare => usable(spare) && (isCrowded || Cluster.Spread.Allows(_tried, shard, spare)));
                 if (found < 0)
                     return null;
                 _tried[shard] = _spares[found];
@@ -341,7 +332,8 @@ internal sealed class ObjectUploader(
             ShardTarget[] durable = [.. targets.Where(target => target.Committed)];
             row.Missing.AddRange(Enumerable.Range(0, Plan.Geometry.Total)
                 .Except(durable.Select(target => target.Shard)).Select(shard => (uint)shard));
-            return new StagedShards(shards, _session, row, Plan.Narrow || _spread.IsCrowded(_placed), [.. durable.Select(target => target.Request)], time);
+            return new StagedShards(shards, _session, row, Plan.Narrow || Cluster.Spread.IsCrowded(_placed),
+                [.. durable.Select(target => target.Request)], time);
         }
 
         public void Dispose() => Key.Dispose();

@@ -1,62 +1,114 @@
-using System.Diagnostics.CodeAnalysis;
+using Predastore.Actors.Tracing;
 
 namespace Predastore.Actors.Objects;
 
-/// <summary>A bound that uploads or downloads share. Thread-safe.</summary>
-[SuppressMessage("Reliability", "CA1001", Justification = "Without a wait handle a semaphore holds nothing; it lives as long as its process")]
-internal sealed class Permits(int most)
+/// <summary>A bound that requests share, as a count or in bytes. Callers are served in their order. Thread-safe.</summary>
+/// <param name="most">The number of permits.</param>
+/// <param name="queuedMax">The callers that may wait in <see cref="QueueAsync"/>.</param>
+public sealed class Permits(long most, int queuedMax = int.MaxValue)
 {
-    private readonly SemaphoreSlim _turn = new(1);
-    private readonly SemaphoreSlim _free = new(most);
+    // The whole wait must be shorter than the minute after which most clients give up.
+    private const int WaitsMax = 3;
 
-    /// <summary>Takes permits in the order of the calls, all there are at most; disposing the result gives them back.</summary>
+    private readonly Lock _lock = new();
+    private readonly LinkedList<(long Count, TaskCompletionSource Granted)> _queue = [];
+    private long _taken;
+    private long _served;
+
+    /// <summary>Takes permits, all there are at most.</summary>
     public async Task<IDisposable> TakeAsync(int count, CancellationToken cancel)
     {
-        var held = new Held(_free);
-
-        // Serve one caller after the other. Two callers that each held a part of their permits would wait for each other for ever.
-        await _turn.WaitAsync(cancel).ConfigureAwait(false);
-        try
-        {
-            for (; held.Count < Math.Min(count, most); held.Count++)
-                await _free.WaitAsync(cancel).ConfigureAwait(false);
-            return held;
-        }
-        catch
-        {
-            held.Dispose();
-            throw;
-        }
-        finally
-        {
-            _turn.Release();
-        }
+        cancel.ThrowIfCancellationRequested();
+        return TryTake(count)
+            ?? await WaitAsync(count, Timeout.InfiniteTimeSpan, TimeProvider.System, cancel).ConfigureAwait(false)
+            ?? throw new InvalidOperationException("A bounded queue is entered with QueueAsync.");
     }
 
-    /// <summary>Takes permits if so many are free now; null if not. Disposing the result gives them back.</summary>
-    public IDisposable? TryTake(int count)
+    /// <summary>
+    /// Takes permits, all there are at most. Returns null if the queue is full, if it has not advanced for
+    /// <paramref name="stallMax"/>, or after three times that long.
+    /// </summary>
+    public async ValueTask<Lease?> QueueAsync(long count, TimeSpan stallMax, TimeProvider time, CancellationToken cancel)
     {
-        var held = new Held(_free);
-        for (; held.Count < count; held.Count++)
+        if (TryTake(count) is { } lease)
+            return lease;
+        using Phase? phase = RequestTrace.Begin("wait turn");
+        return await WaitAsync(count, stallMax, time, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>Takes permits if so many are free now and nobody waits; null if not.</summary>
+    public Lease? TryTake(long count)
+    {
+        lock (_lock)
         {
-            if (_free.Wait(0))
-                continue;
-            held.Dispose();
+            if (_queue.Count > 0 || _taken + count > most)
+                return null;
+            _taken += count;
+        }
+
+        return new Lease(this, count);
+    }
+
+    private async Task<Lease?> WaitAsync(long count, TimeSpan stallMax, TimeProvider time, CancellationToken cancel)
+    {
+        count = Math.Min(count, most);
+        var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        LinkedListNode<(long, TaskCompletionSource)> place;
+        lock (_lock)
+        {
+            if (_queue.Count >= queuedMax)
+                return null;
+            place = _queue.AddLast((count, granted));
+            Add(0);
+        }
+
+        for (int waits = 1; ; waits++)
+        {
+            long served = Volatile.Read(ref _served);
+            await granted.Task.WaitAsync(stallMax, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            lock (_lock)
+            {
+                if (granted.Task.IsCompleted)
+                    return new Lease(this, count);
+                if (served != _served && waits < WaitsMax && !cancel.IsCancellationRequested)
+                    continue;
+                _queue.Remove(place);
+                Add(0);
+            }
+
+            cancel.ThrowIfCancellationRequested();
             return null;
         }
-
-        return held;
     }
 
-    private sealed class Held(SemaphoreSlim free) : IDisposable
+    // Changes the number of taken permits, and serves the callers that fit.
+    private void Add(long count)
     {
-        public int Count { get; set; }
-
-        public void Dispose()
+        lock (_lock)
         {
-            if (Count > 0)
-                free.Release(Count);
-            Count = 0;
+            _taken += count;
+            while (_queue.First is { Value: var next } && _taken + next.Count <= most)
+            {
+                _queue.RemoveFirst();
+                _taken += next.Count;
+                _served++;
+                next.Granted.SetResult();
+            }
         }
+    }
+
+    /// <summary>Permits that were taken. Disposing it gives them back.</summary>
+    public sealed class Lease : IDisposable
+    {
+        private readonly Permits _permits;
+        private long _count;
+
+        internal Lease(Permits permits, long count) => (_permits, _count) = (permits, count);
+
+        /// <summary>Corrects an estimate. It may exceed the bound, because holders that waited for more could deadlock.</summary>
+        public void Resize(long count) => _permits.Add(count - Interlocked.Exchange(ref _count, count));
+
+        /// <inheritdoc/>
+        public void Dispose() => Resize(0);
     }
 }

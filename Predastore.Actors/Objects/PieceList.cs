@@ -3,6 +3,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Stores;
 using Predastore.Actors.Tracing;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Objects;
@@ -21,8 +22,8 @@ internal sealed record ReadContext(
     public const int BeginningsMax = 64;
 
     /// <summary>
-    /// The most streams of shards that a gate has open on other nodes. With the shards of uploads they leave a quarter of the exchanges with a
-    /// node to short requests.
+    /// The most streams of shards that a gate has open on other nodes. With the shards of uploads they leave at least 64
+    /// exchanges with a node to short requests.
     /// </summary>
     public const int StreamsMax = 64;
 
@@ -39,19 +40,19 @@ internal sealed record ReadContext(
     public bool PrefersNear { get; init; } = true;
 
     /// <summary>The bound on <see cref="PiecesMax"/>, shared by the downloads of a gate.</summary>
-    public Permits Pieces { get; init; } = new(PiecesMax);
+    public Permits Pieces { get; init; } = new(MachineLimits.Current.Scaled(PiecesMax));
 
     /// <summary>The bound on <see cref="BeginningsMax"/>, shared likewise.</summary>
-    public Permits Beginnings { get; init; } = new(BeginningsMax);
+    public Permits Beginnings { get; init; } = new(MachineLimits.Current.Scaled(BeginningsMax, least: 8));
 
     /// <summary>The bound on <see cref="StreamsMax"/>, shared likewise.</summary>
-    public Permits Streams { get; init; } = new(StreamsMax);
+    public Permits Streams { get; init; } = new(MachineLimits.Current.Scaled(StreamsMax, least: 8));
 
     /// <summary>The bound on <see cref="LargeSlicesMax"/>, shared likewise.</summary>
-    public Permits LargeSlices { get; init; } = new(LargeSlicesMax);
+    public Permits LargeSlices { get; init; } = new(MachineLimits.Current.Scaled(LargeSlicesMax));
 
     /// <summary>The bound on <see cref="PrefetchesMax"/>, shared likewise.</summary>
-    public Permits Prefetches { get; init; } = new(PrefetchesMax);
+    public Permits Prefetches { get; init; } = new(MachineLimits.Current.Scaled(PrefetchesMax));
 }
 
 /// <summary>Gives the cluster id once it is known.</summary>

@@ -1,3 +1,4 @@
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Striping;
 
@@ -120,48 +121,4 @@ internal sealed record BatchShape
     public static int SealedOffset(int bodyOffset)
         => (bodyOffset / FragmentLayout.BodyBytesMax * FragmentLayout.FragmentBytesMax)
             + FragmentLayout.HeaderBytes + (bodyOffset % FragmentLayout.BodyBytesMax);
-}
-
-/// <summary>
-/// All batches of one upload. Disposed after every sink's I/O has ended, it returns whatever cancelled stages left behind: a
-/// stage that is torn down has no other chance to release its element.
-/// </summary>
-internal sealed class BatchScope : IDisposable
-{
-    private readonly HashSet<ShardBatch> _live = [];
-
-    /// <summary>Batches not yet returned.</summary>
-    public int Live
-    {
-        get
-        {
-            lock (_live)
-                return _live.Count;
-        }
-    }
-
-    /// <summary>Rents a batch with one reference.</summary>
-    public ShardBatch Rent(BatchShape shape, long firstStripe)
-    {
-        var batch = new ShardBatch(this, shape, firstStripe);
-        lock (_live)
-            _live.Add(batch);
-        return batch;
-    }
-
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        ShardBatch[] left;
-        lock (_live)
-            left = [.. _live];
-        foreach (ShardBatch batch in left)
-            batch.Return();
-    }
-
-    internal void Forget(ShardBatch batch)
-    {
-        lock (_live)
-            _live.Remove(batch);
-    }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Striping;
 

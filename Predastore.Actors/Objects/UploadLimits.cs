@@ -1,3 +1,5 @@
+using Predastore.Shards;
+
 namespace Predastore.Actors.Objects;
 
 /// <summary>How long an upload waits for a storage id before it goes on without it.</summary>
@@ -21,14 +23,16 @@ public sealed record UploadLimits
     /// <summary>Time for a storage id to make a shard durable: a queue of fsyncs may stand before it.</summary>
     public TimeSpan CommitMax { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Shards that all uploads hold open on one node. Well below the exchanges that one node may have with another
-    /// (<see cref="Predastore.Shards.Transport.TransportOptions.StreamsPerPeerMax"/>), so that reads always find a permit.</summary>
-    public int ShardsPerNodeMax { get; init; } = 128;
+    /// <summary>Gives the memory of all uploads, and the shards that they may hold open on each other node.</summary>
+    public MachineLimits Machine { get; init; } = MachineLimits.Current;
+
+    /// <summary>Shards that all uploads hold open on one other node, however large the machine is.</summary>
+    public int ShardsPerNodeMax { get; init; } = MachineLimits.ShardsPerPeerMax;
 
     /// <summary>Uploads under way, those included whose client has not sent a batch yet: each holds at least one batch of memory.</summary>
     public int UploadsMax { get; init; } = 512;
 
-    /// <summary>Time that an upload waits for its turn in each of the two.</summary>
+    /// <summary>Time that an upload waits in a queue that does not advance.</summary>
     public TimeSpan TurnMax { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Attempts at a write, as long as all that was read of its body still lies in memory.</summary>

@@ -12,10 +12,8 @@ namespace Predastore.Actors.Objects;
 /// <param name="Spares">Finds the usable storage ids that are left, nearest on the ring first. It ranks all disks.</param>
 /// <param name="Narrow">True if the geometry is narrower than the ring's, or the placement is crowded: to be rewritten later.</param>
 /// <param name="Epoch">Ring epoch placed with.</param>
-/// <param name="ShardsPerNode">Shards on the node that gets most of them.</param>
 internal sealed record UploadPlan(
-    Geometry Geometry, IReadOnlyList<uint> Placement, Func<IEnumerable<uint>> Spares, bool Narrow, ulong Epoch,
-    int ShardsPerNode)
+    Geometry Geometry, IReadOnlyList<uint> Placement, Func<IEnumerable<uint>> Spares, bool Narrow, ulong Epoch)
 {
     /// <summary>True if the object is small, and gets one data shard for that reason.</summary>
     public bool IsCopies { get; init; }
@@ -72,7 +70,7 @@ internal sealed record UploadPlan(
         bool IsWanted(uint storageId) => usable(storageId) && !avoid.Contains(storageId);
 
         UploadPlan Plan(Geometry code, IReadOnlyList<uint> places, Func<IEnumerable<uint>> spares, bool narrow) => new(
-            code, places, spares, narrow, cluster.Epoch, places.CountBy(id => cluster.Ring.Nodes[id]).Max(node => node.Value))
+            code, places, spares, narrow, cluster.Epoch)
         {
             IsCopies = copies,
         };

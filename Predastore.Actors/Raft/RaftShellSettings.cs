@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Raft.History;
 using Predastore.Actors.Raft.Repair;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Raft;
 
@@ -32,7 +33,9 @@ public sealed record RaftShellSettings(
     public RaftSettings Core { get; init; } = new();
 
     /// <summary>When the journal is compacted, and what is kept for followers that are a little behind.</summary>
-    public Compaction Compaction { get; init; } = new(Entries: 10_000, Tail: 1_000, Bytes: 32L << 20, BytesMax: 256L << 20);
+    public Compaction Compaction { get; init; } = new(
+        Entries: 10_000, Tail: 1_000, Bytes: MachineLimits.Current.Scaled(32 << 20, least: 4 << 20),
+        BytesMax: MachineLimits.Current.Scaled(256 << 20, least: 32 << 20));
 
     /// <summary>Where the entries go that the journal drops; null for nowhere.</summary>
     public HistorySettings? History { get; init; }

@@ -1,6 +1,6 @@
-using System.Globalization;
 using Predastore.Host.Config;
 using Predastore.Http.Requests;
+using Predastore.Shards;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
 
@@ -25,14 +25,7 @@ internal static class OpenFiles
     private const int ClientsMax = 1000, ClientsMin = 50;
 
     /// <summary>The limit of this process; null where the system has none or does not say.</summary>
-    public static int? Limit()
-    {
-        if (!File.Exists("/proc/self/limits"))
-            return null;
-        string? line = File.ReadLines("/proc/self/limits").FirstOrDefault(text => text.StartsWith("Max open files", StringComparison.Ordinal));
-        string[] words = line?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
-        return words.Length > 3 && int.TryParse(words[3], CultureInfo.InvariantCulture, out int soft) ? soft : null;
-    }
+    public static int? Limit() => MachineLimits.ReadOpenFiles();
 
     /// <summary>What nodes need to serve everything that they should serve at once, and the least with which they run.</summary>
     public static (int Enough, int Least) Need(IReadOnlyList<NodeOptions> nodes)
@@ -55,7 +48,10 @@ internal static class OpenFiles
         var limits = new S3Limits();
         if (limit is not { } files)
             return limits;
-        int rest = files - Need(nodes).Enough + (nodes.Count * ClientsMax);
+
+        // In a cluster, the shards of uploads take up to half of the files (MachineLimits.SentShards and ReceivedShards).
+        int surplus = files - Need(nodes).Enough;
+        int rest = (nodes[0].Cluster.Nodes.Count > 1 ? Math.Min(surplus, surplus / 2) : surplus) + (nodes.Count * ClientsMax);
         int connections = Math.Min(limits.ConnectionsMax, Math.Max(rest, files / 4) / nodes.Count);
         return limits with { ConnectionsMax = connections, IdleConnectionsMax = Math.Min(limits.IdleConnectionsMax, Math.Max(1, connections / 2)) };
     }

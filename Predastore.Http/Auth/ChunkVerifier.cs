@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using Predastore.Http.Protocol;
+using Predastore.Shards;
 using Predastore.Shards.Codec;
 
 namespace Predastore.Http.Auth;
@@ -18,7 +19,7 @@ internal sealed class ChunkVerifier(ChunkSigner signer, SemaphoreSlim? permits) 
     public const int ChunkBytesMax = 128 << 10;
 
     private const int BodyBytesMin = 512 << 10;
-    private const int BuffersMax = 16;
+    private static readonly int BuffersMax = MachineLimits.Current.Scaled(16);
 
     private static readonly SemaphoreSlim SharedPermits = new(BuffersMax);
     private static readonly ArrayPool<byte> Buffers = ArrayPool<byte>.Create(Sha256Kernel.Lanes * ChunkBytesMax, BuffersMax);

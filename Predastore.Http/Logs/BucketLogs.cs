@@ -5,6 +5,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 using Predastore.Http.Settings;
+using Predastore.Shards;
 using Predastore.Shards.Caching;
 
 namespace Predastore.Http.Logs;
@@ -25,7 +26,7 @@ internal sealed partial class BucketLogs : IAsyncDisposable
     public const int ObjectCharsMax = 4 << 20;
 
     /// <summary>Characters that wait on this node.</summary>
-    public const int WaitingCharsMax = 32 << 20;
+    public static readonly int WaitingCharsMax = MachineLimits.Current.Scaled(32 << 20, least: 2 * ObjectCharsMax);
 
     private const int Attempts = 3;
     private const int FailingMax = 1024;

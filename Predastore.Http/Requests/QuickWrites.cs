@@ -1,9 +1,9 @@
-using System.Buffers;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests.Rights;
+using Predastore.Shards;
 using Predastore.Shards.Caching;
 
 namespace Predastore.Http.Requests;
@@ -18,7 +18,7 @@ public sealed class QuickWrites(TimeProvider time)
     /// <summary>The largest body that stays in memory, to start again. There is room for the framing of aws-chunked.</summary>
     internal const int BodyBytesMax = (1 << 20) + 512;
 
-    private const int KeptBytesMax = 32 << 20;
+    private static readonly int KeptBytesMax = MachineLimits.Current.Scaled(32 << 20);
     private const int BucketsMax = 256;
 
     // Nothing safe rests on this time. It keeps a node without a quorum from proposing writes whose outcome it cannot learn.
@@ -83,12 +83,12 @@ public sealed class QuickWrites(TimeProvider time)
 
             // After a failed read the buffer may still be in use.
             if (body is not null && !reading)
-                ArrayPool<byte>.Shared.Return(body);
+                TransferArrays.Pool.Return(body);
         }
 
         async Task KeepBodyAsync()
         {
-            (body, reading) = (ArrayPool<byte>.Shared.Rent((int)length), true);
+            (body, reading) = (TransferArrays.Pool.Rent((int)length), true);
             await request.Http.Request.Body.ReadExactlyAsync(body.AsMemory(0, (int)length), request.Cancel);
             reading = false;
             SetBody(request.Http, body, (int)length);

@@ -1,3 +1,5 @@
+using Predastore.Shards;
+
 namespace Predastore.Http.Requests;
 
 /// <summary>
@@ -7,10 +9,13 @@ namespace Predastore.Http.Requests;
 public sealed record S3Limits
 {
     /// <summary>Connections open at once; more are closed when they come.</summary>
-    public int ConnectionsMax { get; init; } = 20_000;
+    public int ConnectionsMax { get; init; } = MachineLimits.Current.Connections;
 
     /// <summary>Connections without a request at once; when there are more, those that have been idle for longest are ended.</summary>
-    public int IdleConnectionsMax { get; init; } = 1_000;
+    public int IdleConnectionsMax { get; init; } = Math.Min(1_000, MachineLimits.Current.Connections / 2);
+
+    /// <summary>Gives the memory of the requests in progress.</summary>
+    public MachineLimits Machine { get; init; } = MachineLimits.Current;
 
     /// <summary>Time for a TLS handshake.</summary>
     public TimeSpan Handshake { get; init; } = TimeSpan.FromSeconds(10);
@@ -54,9 +59,6 @@ public sealed record S3Limits
     /// <summary>Bytes of a request line: a key, a prefix and two markers of 1,024 B each, percent-encoded, and a signature.</summary>
     internal const int RequestLineBytesMax = 16 << 10;
 
-    /// <summary>Bytes of a body that are buffered before the client must wait.</summary>
-    internal const int BodyBufferBytes = 1 << 20;
-
     /// <summary>Bytes of an answer that are buffered before the server waits.</summary>
     internal const int AnswerBufferBytes = 64 << 10;
 
@@ -64,11 +66,8 @@ public sealed record S3Limits
     /// the client comes to it.</summary>
     internal const int UnsentBytesMax = 128 << 10;
 
-    /// <summary>Bytes that an HTTP/2 client may send ahead on one connection.</summary>
-    internal const int ConnectionWindowBytes = 4 << 20;
-
     /// <summary>Bytes that an HTTP/2 client may send ahead in one request.</summary>
-    internal const int StreamWindowBytes = 1 << 20;
+    internal int StreamWindowBytes => Math.Max(64 << 10, Machine.BodyBufferBytes);
 
     /// <summary>Time between two looks at a node that is not ready.</summary>
     internal static readonly TimeSpan ReadyInterval = TimeSpan.FromMilliseconds(20);

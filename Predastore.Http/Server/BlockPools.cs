@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Connections;
+using Predastore.Shards;
 
 namespace Predastore.Http.Server;
 
@@ -21,7 +22,7 @@ internal sealed class BlockPool : MemoryPool<byte>
     public const int BlockBytes = 32 << 10;
 
     /// <summary>Blocks that wait for their next use, at most. The garbage collector gets the others.</summary>
-    public const int KeptMax = (16 << 20) / BlockBytes;
+    public static readonly int KeptMax = MachineLimits.Current.Scaled(16 << 20, least: 8 << 20) / BlockBytes;
 
     private readonly ConcurrentQueue<Block> _free = new();
     private volatile bool _closed;

@@ -42,6 +42,7 @@ internal sealed class RequestPipeline
     private readonly Gate _gate;
     private readonly S3EndpointOptions _options;
     private readonly RequestWatch _watch;
+    private readonly RequestAdmission _admission;
     private readonly KeyUse _keys;
     private readonly ILogger _log;
     private readonly AdminDoor _admin;
@@ -57,6 +58,7 @@ internal sealed class RequestPipeline
     {
         (_gate, _options, _watch, _keys, _links, _site) = (gate, options, watch, keys, links, site);
         _log = options.Loggers.CreateLogger<RequestPipeline>();
+        _admission = new RequestAdmission(options.Limits);
         _admin = new AdminDoor(options.Admin(gate), gate.Authenticator);
         _minio = new MinioPaths(gate, () => options.Health.IsReady);
         _mc = new McDoor(gate, options.Health.StatusAsync);
@@ -87,6 +89,7 @@ internal sealed class RequestPipeline
                 record.Operation = RequestRecord.Website;
                 record.Name = new ResourceName(site, "", VirtualHost: true);
                 await RequireReadyAsync(http.RequestAborted);
+                using IDisposable admitted = await _admission.EnterAsync(S3Operation.GetObject, 0, http.RequestAborted);
                 await _websites.HandleAsync(http, new ResourceName(site, ResourceName.DecodeKey(target.Path.AsSpan(1)), VirtualHost: true));
                 return;
             }
@@ -164,6 +167,8 @@ internal sealed class RequestPipeline
         if (_site is not null && !HttpMethods.IsGet(http.Request.Method) && !HttpMethods.IsHead(http.Request.Method))
             await _site.AwaitStartupCheckAsync(http.RequestAborted);
 
+        using IDisposable admitted = await _admission.EnterAsync(
+            request.Route.Operation, http.Request.ContentLength, http.RequestAborted);
         await OperationTable.RunAsync(request);
     }
 
@@ -359,6 +364,9 @@ internal sealed class RequestPipeline
                 return new S3Exception(S3Error.RequestHeaderSectionTooLarge);
             case BadHttpRequestException:
                 return new S3Exception(S3Error.IncompleteBody);
+            case OutOfMemoryException:
+                Log.Failed(_log, id, error);
+                return new S3Exception(S3Error.SlowDown);
             default:
                 Log.Failed(_log, id, error);
                 return new S3Exception(S3Error.InternalError);

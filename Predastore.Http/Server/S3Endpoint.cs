@@ -87,6 +87,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         builder.Services.Configure<SocketTransportOptions>(transport =>
         {
             transport.CreateBoundListenSocket = sockets.Listen;
+            transport.MaxReadBufferSize = options.Limits.Machine.BodyBufferBytes;
 
             // A request goes on in the thread that received its bytes. That is a thread of the pool, so it holds up no other connection.
             transport.UnsafePreferInlineScheduling = true;
@@ -245,7 +246,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         kestrel.MaxRequestLineSize = S3Limits.RequestLineBytesMax;
         kestrel.MaxRequestHeadersTotalSize = S3Limits.HeaderBytesReadMax;
         kestrel.MaxRequestHeaderCount = S3Limits.HeadersReadMax;
-        kestrel.MaxRequestBufferSize = S3Limits.BodyBufferBytes;
+        kestrel.MaxRequestBufferSize = limits.Machine.BodyBufferBytes;
         kestrel.MaxResponseBufferSize = S3Limits.AnswerBufferBytes;
 
         // An upload may have 5 GiB, so each operation limits its own body.
@@ -253,8 +254,10 @@ public sealed class S3Endpoint : IAsyncDisposable
         kestrel.Http2.MaxStreamsPerConnection = limits.StreamsPerConnectionMax;
         kestrel.Http2.MaxRequestHeaderFieldSize = S3Limits.RequestLineBytesMax;
         kestrel.Http2.MaxFrameSize = S3Limits.FrameBytesMax;
-        kestrel.Http2.InitialConnectionWindowSize = S3Limits.ConnectionWindowBytes;
-        kestrel.Http2.InitialStreamWindowSize = S3Limits.StreamWindowBytes;
+
+        // With a smaller window, the unread bodies of queued uploads would stop the running uploads of their connection.
+        kestrel.Http2.InitialConnectionWindowSize = 2 * limits.StreamsPerConnectionMax * limits.StreamWindowBytes;
+        kestrel.Http2.InitialStreamWindowSize = limits.StreamWindowBytes;
         kestrel.Http2.KeepAlivePingDelay = limits.Idle;
         kestrel.Http2.KeepAlivePingTimeout = limits.Headers;
     }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.Intrinsics;
 
@@ -26,7 +25,7 @@ internal sealed class Md5Lane(Md5Lockstep group, int bufferBytes) : IDisposable
 
     // Held by whoever hashes this lane's bytes. The owner appends behind them without it.
     private readonly Lock _hashing = new();
-    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(bufferBytes);
+    private byte[] _buffer = TransferArrays.Pool.Rent(bufferBytes);
     private Vector128<uint> _state = Md5Kernel.Start;
     private long _length;
     private long _hashed;
@@ -85,7 +84,7 @@ internal sealed class Md5Lane(Md5Lockstep group, int bufferBytes) : IDisposable
         lock (_hashing)
         {
             if (_buffer.Length > 0)
-                ArrayPool<byte>.Shared.Return(_buffer);
+                TransferArrays.Pool.Return(_buffer);
             (_buffer, _hashed) = ([], _length);
         }
     }

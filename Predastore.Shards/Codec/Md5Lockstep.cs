@@ -6,7 +6,7 @@ namespace Predastore.Shards.Codec;
 public sealed class Md5Lockstep
 {
     /// <summary>Messages in lockstep at most. Each has a buffer of up to 1 MiB.</summary>
-    public const int LanesMax = 16;
+    public static readonly int LanesMax = MachineLimits.Current.Scaled(16, least: 2);
 
     private const int MessageBytesMin = 32 << 10;
     private const int BufferBytesMax = 1 << 20;

@@ -3,9 +3,8 @@ namespace Predastore.Shards.Disk;
 /// <summary>Shares memory and open files among the databases of a node, by their sizes. Thread-safe.</summary>
 internal sealed class KvBudget(long memoryBytes, int files)
 {
-    // Segments and sockets need the rest of the files, and the page cache and requests the rest of the memory.
-    private const int HostShare = 4;
-    private const int FilesUnknown = 4096;
+    // Smaller in-memory tables would be flushed so often that writes stall.
+    private const long MemtableBytesMin = 1 << 20, CacheBytesMin = 256 << 10;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<object, (long Bytes, Action Changed)> _databases = [];
@@ -17,10 +16,14 @@ internal sealed class KvBudget(long memoryBytes, int files)
     /// The budget of this process. Without a size for the memory, it follows the limit of the host or container.
     /// </summary>
     public static KvBudget OfHost(long memoryBytes = 0)
+        => new(memoryBytes > 0 ? memoryBytes : MachineLimits.Current.DatabaseBytes, MachineLimits.Current.DatabaseFiles);
+
+    /// <summary>Shrinks the initial sizes of a database, if they exceed its share of the memory.</summary>
+    public static OrderedKvOptions Fit(OrderedKvOptions options, long shareBytes) => options with
     {
-        var host = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-        return new KvBudget(memoryBytes > 0 ? memoryBytes : host / HostShare, FilesMax() / HostShare);
-    }
+        BlockCacheBytes = Math.Min(options.BlockCacheBytes, Math.Max(CacheBytesMin, shareBytes / 2)),
+        MemtableBytes = Math.Min(options.MemtableBytes, Math.Max(MemtableBytesMin, shareBytes / 2 / RocksKvFactory.MemtablesMax)),
+    };
 
     /// <summary>Notes the size of a database, and returns its part of the budget.</summary>
     /// <param name="database">Names it.</param>
@@ -55,21 +58,5 @@ internal sealed class KvBudget(long memoryBytes, int files)
         foreach (var (_, changed) in _databases.Values)
             changed();
         return total;
-    }
-
-    private static int FilesMax()
-    {
-        const string Label = "Max open files";
-        try
-        {
-            var line = File.ReadLines("/proc/self/limits")
-                .FirstOrDefault(line => line.StartsWith(Label, StringComparison.Ordinal));
-            return line?[Label.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var soft, ..]
-                && int.TryParse(soft, out var files) ? files : FilesUnknown;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return FilesUnknown;
-        }
     }
 }

@@ -48,6 +48,9 @@ public sealed class RocksKvFactory : IOrderedKvFactory
     /// <summary>Finds the reserve that lets the database in a directory work on a full disk; null for none.</summary>
     public Func<string, SpaceReserve>? ReserveOf { get; init; }
 
+    /// <summary>The disks whose indexes share the memory with the two databases of a replica.</summary>
+    public int Disks { get; init; }
+
     /// <summary>Times the upkeep of its databases.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -58,6 +61,7 @@ public sealed class RocksKvFactory : IOrderedKvFactory
     /// <exception cref="KvException">With the kind of failure.</exception>
     public IOrderedKv Open(string directory, OrderedKvOptions options)
     {
+        options = KvBudget.Fit(options, MachineLimits.Current.DatabaseBytes / (Disks + 2));
         DeleteDying(directory);
         if (options.Precheck is { } check)
         {

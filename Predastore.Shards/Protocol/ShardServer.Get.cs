@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace Predastore.Shards.Protocol;
 
 public sealed partial class ShardServer
@@ -23,7 +21,8 @@ public sealed partial class ShardServer
 
     private static async Task SendAsync(ServerExchange exchange, IShardSource source, long offset, long left, CancellationToken cancel)
     {
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(FrameWriter.InPlaceRoom + (int)Math.Min(left, ProtocolLimits.LastDataFrameBytes));
+        byte[] buffer = TransferArrays.Pool.Rent(
+            FrameWriter.InPlaceRoom + (int)Math.Min(left, ProtocolLimits.LastDataFrameBytes));
         while (left > 0)
         {
             int part = ProtocolLimits.FrameBytesOf(left);
@@ -39,6 +38,6 @@ public sealed partial class ShardServer
             await exchange.Writer.WriteInPlaceAsync(FrameType.Data, buffer, part, last: left == 0, cancel).ConfigureAwait(false);
         }
         // Do not do this in a finally block: after a failed read or write the buffer may still be in use.
-        ArrayPool<byte>.Shared.Return(buffer);
+        TransferArrays.Pool.Return(buffer);
     }
 }

@@ -1,35 +1,39 @@
-using System.Buffers;
-
 namespace Predastore.Shards.Protocol;
 
 public sealed partial class ShardServer
 {
+    private int _puts;
+
     private async Task PutAsync(ServerExchange exchange, FrameHeader header, CancellationToken cancel)
     {
         PutShardRequest put = Wire.DecodePutShard(await ControlAsync(exchange, header, last: false, cancel).ConfigureAwait(false));
+        try
+        {
+            if (Interlocked.Increment(ref _puts) > _options.PutsMax)
+                throw new ShardException(ShardError.Busy, $"this node is already receiving {_options.PutsMax} shards");
+            await ReceiveShardAsync(exchange, put, cancel).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _puts);
+        }
+    }
+
+    private async Task ReceiveShardAsync(ServerExchange exchange, PutShardRequest put, CancellationToken cancel)
+    {
         IShardSink sink = await service.BeginPutAsync(put, exchange.Peer, cancel).ConfigureAwait(false);
         // If this method ends early for any reason, the sink is disposed without a commit, and that aborts the shard.
         await using (sink.ConfigureAwait(false))
         {
             exchange.Stream.AllowSilence(ProtocolLimits.UploadSilenceMax);
             await exchange.Writer.WriteAsync(FrameType.Accepted, default, last: false, cancel).ConfigureAwait(false);
-            byte[] buffer = ArrayPool<byte>.Shared.Rent(ProtocolLimits.DataFrameBytes);
-            bool committed = false;
-            try
-            {
-                committed = await TakeAsync(exchange, sink, buffer, cancel).ConfigureAwait(false);
-            }
-            finally
-            {
-                // After a failed or cancelled read the transport may still write into the buffer.
-                if (committed || !exchange.Reader.Faulted && exchange.Reader.Ended) ArrayPool<byte>.Shared.Return(buffer);
-            }
+            bool committed = await TakeAsync(exchange, sink, cancel).ConfigureAwait(false);
             await exchange.EndAsync(committed ? FrameType.Committed : FrameType.Abort, default, cancel).ConfigureAwait(false);
         }
     }
 
     // Data frames until the peer commits (true, and the shard is durable) or aborts (false).
-    private static async Task<bool> TakeAsync(ServerExchange exchange, IShardSink sink, byte[] buffer, CancellationToken cancel)
+    private static async Task<bool> TakeAsync(ServerExchange exchange, IShardSink sink, CancellationToken cancel)
     {
         long received = 0;
         while (true)
@@ -42,7 +46,7 @@ public sealed partial class ShardServer
             {
                 case FrameType.Data when !header.Last:
                     received += header.Length;
-                    await TakeDataAsync(exchange, sink, buffer, cancel).ConfigureAwait(false);
+                    await TakeDataAsync(exchange, sink, cancel).ConfigureAwait(false);
                     break;
                 case FrameType.Commit when header.Last:
                     (long length, UInt128 digest) =
@@ -60,13 +64,17 @@ public sealed partial class ShardServer
         }
     }
 
-    private static async ValueTask TakeDataAsync(ServerExchange exchange, IShardSink sink, byte[] buffer, CancellationToken cancel)
+    private static async ValueTask TakeDataAsync(ServerExchange exchange, IShardSink sink, CancellationToken cancel)
     {
         while (exchange.Reader.BodyLeft > 0)
         {
-            int part = Math.Min(exchange.Reader.BodyLeft, ProtocolLimits.DataFrameBytes);
+            int part = Math.Min(exchange.Reader.BodyLeft, ProtocolLimits.LastDataFrameBytes);
+
+            // A slow upload holds no buffer between its frames. After a failure the buffer may be in use, so it is not returned.
+            byte[] buffer = TransferArrays.Pool.Rent(part);
             await exchange.Reader.ReadExactlyAsync(buffer.AsMemory(0, part), cancel).ConfigureAwait(false);
             await sink.WriteAsync(buffer.AsMemory(0, part), cancel).ConfigureAwait(false);
+            TransferArrays.Pool.Return(buffer);
         }
     }
 }

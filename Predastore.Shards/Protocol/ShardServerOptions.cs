@@ -5,8 +5,11 @@ namespace Predastore.Shards.Protocol;
 /// <summary>Limits of a <see cref="ShardServer"/>.</summary>
 public sealed record ShardServerOptions
 {
-    /// <summary>Exchanges under way; further ones are answered <see cref="ShardError.Busy"/>. Each put pins 256 KiB.</summary>
-    public int ExchangesMax { get; init; } = 2048;
+    /// <summary>Exchanges under way; further ones are answered <see cref="ShardError.Busy"/>.</summary>
+    public int ExchangesMax { get; init; } = 2048 + MachineLimits.Current.ReceivedShards;
+
+    /// <summary>The exchanges among them that bring a shard, so that uploads leave room for reads and metadata.</summary>
+    public int PutsMax { get; init; } = MachineLimits.Current.ReceivedShards;
 
     /// <summary>How long a refused peer is listened to, so that the refusal reaches it before the connection closes.</summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(3);

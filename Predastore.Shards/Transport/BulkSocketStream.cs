@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 
@@ -51,7 +50,7 @@ internal sealed class BulkSocketStream(Socket socket) : NetworkStream(socket, ow
             return few;
         }
 
-        _buffer = ArrayPool<byte>.Shared.Rent(ReadBytesMax);
+        _buffer = TransferArrays.Pool.Rent(ReadBytesMax);
         int read = await base.ReadAsync(_buffer, cancel).ConfigureAwait(false);
         _ahead = _buffer.AsMemory(0, read);
         _bulk = read >= RecordBytes;
@@ -65,7 +64,7 @@ internal sealed class BulkSocketStream(Socket socket) : NetworkStream(socket, ow
         _ahead = _ahead[count..];
         if (_ahead.IsEmpty)
         {
-            ArrayPool<byte>.Shared.Return(_buffer!);
+            TransferArrays.Pool.Return(_buffer!);
             (_buffer, _ahead) = (null, default);
         }
 

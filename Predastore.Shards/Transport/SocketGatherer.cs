@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net.Sockets;
 
 namespace Predastore.Shards.Transport;
@@ -26,7 +25,7 @@ public sealed class SocketGatherer(Socket socket)
             return SendAndWriteAsync(bytes, cancel);
         _gathered += bytes.Length;
         int size = (int)Math.Clamp(Math.Max(_flushed, 2 * _gathered), BufferBytesMin, BufferBytesMax);
-        _buffer ??= ArrayPool<byte>.Shared.Rent(Math.Max(size, bytes.Length));
+        _buffer ??= TransferArrays.Pool.Rent(Math.Max(size, bytes.Length));
         bytes.Span.CopyTo(_buffer.AsSpan(_used));
         _used += bytes.Length;
         return default;
@@ -55,6 +54,6 @@ public sealed class SocketGatherer(Socket socket)
             rest = rest[await socket.SendAsync(rest, cancel).ConfigureAwait(false)..];
 
         // Do not do this in a finally block: after a failed send the buffer may still be in use.
-        ArrayPool<byte>.Shared.Return(buffer);
+        TransferArrays.Pool.Return(buffer);
     }
 }

@@ -45,7 +45,7 @@ public sealed record TransportOptions
     public TimeSpan PlaceTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Exchanges under way with one peer, dialled; further ones wait up to <see cref="PlaceTimeout"/>.</summary>
-    public int StreamsPerPeerMax { get; init; } = 256;
+    public int StreamsPerPeerMax { get; init; } = MachineLimits.Current.ShardsPerPeer(peers: 1) + 128;
 
     /// <summary>TLS handshakes under way with one peer, dialled. Many at once would all be slow, and refused by a peer that has its
     /// <see cref="HandshakesPerListenerMax"/>.</summary>
@@ -58,10 +58,10 @@ public sealed record TransportOptions
     public int QuicConnectionsPerPeer { get; init; } = 2;
 
     /// <summary>Streams that one QUIC connection may have open at once.</summary>
-    public int QuicStreamsPerConnectionMax { get; init; } = 256;
+    public int QuicStreamsPerConnectionMax { get; init; } = 2 * MachineLimits.ShardsPerPeerMax;
 
     /// <summary>Connections that one listener holds; further ones are closed at once.</summary>
-    public int ConnectionsPerListenerMax { get; init; } = 4096;
+    public int ConnectionsPerListenerMax { get; init; } = 4096 + MachineLimits.Current.ReceivedShards;
 
     /// <summary>True if threads of the owner block on the TLS connections; see <see cref="BlockingSocketStream"/>.</summary>
     internal bool Blocking { get; init; }
@@ -70,7 +70,7 @@ public sealed record TransportOptions
     public int HandshakesPerListenerMax { get; init; } = 256;
 
     /// <summary>Exchanges under way at one listener from one peer; further ones are closed at once.</summary>
-    public int StreamsPerRemoteNodeMax { get; init; } = 1024;
+    public int StreamsPerRemoteNodeMax { get; init; } = 2 * MachineLimits.ShardsPerPeerMax;
 
     /// <summary>Clock for limits and pools.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;

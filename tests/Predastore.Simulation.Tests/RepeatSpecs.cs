@@ -1,4 +1,5 @@
 using Predastore.Actors.Objects;
+using Predastore.Shards;
 using Predastore.Simulation.Tests.Raft;
 using Predastore.Simulation.Tests.Replication;
 using Predastore.Simulation.Tests.Rewind;

@@ -1,3 +1,5 @@
+using Predastore.Shards;
+
 namespace Predastore.Actors.Backups.Repositories;
 
 /// <summary>
@@ -57,7 +59,7 @@ internal sealed class PackReader(Repository repository)
         if (window is null || window.Length < entry.Bytes)
             return null;
         (pack.Start, pack.Window) = (entry.Offset, window);
-        while (_open.Count > 1 && _open.Values.Sum(one => one.CostBytes) > CachedBytesMax)
+        while (_open.Count > 1 && _open.Values.Sum(one => one.CostBytes) > MachineLimits.Current.Scaled(CachedBytesMax))
             _open.Remove(_open.MinBy(one => one.Value.LastUsed).Key);
         return window.AsMemory(0, entry.Bytes);
     }

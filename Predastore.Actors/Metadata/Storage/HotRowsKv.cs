@@ -8,8 +8,10 @@ namespace Predastore.Actors.Metadata.Storage;
 /// exactly what a view of the database sees. It takes a kept row only if that row was already current when the view was made. One thread writes at a
 /// time, and any thread reads. Readers must not change the bytes that they get.
 /// </summary>
-internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = 8 << 20) : IOrderedKv
+internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = HotRowsKv.FullBytes) : IOrderedKv
 {
+    public const int FullBytes = 8 << 20;
+
     private const int RowOverheadBytes = 128;
 
     private readonly BoundedCache<byte[], Row> _rows = new(bytesMax, ByteOrder.Instance);

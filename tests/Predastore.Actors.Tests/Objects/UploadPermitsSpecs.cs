@@ -2,9 +2,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Tests.Client;
-using Predastore.Shards.Crypto;
-using Predastore.Shards.Placement;
-using Predastore.Shards.Striping;
+using Predastore.Shards;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Actors.Tests.Objects;
@@ -85,13 +83,62 @@ public sealed class UploadPermitsSpecs
         Assert.Equal(2u, fixture.Session.Low);
     }
 
-    [Fact]
-    public void Plan_should_count_the_shards_of_the_node_that_gets_most()
+    [Theory]
+    [InlineData(1, 0, 1, 8)]
+    [InlineData(4, 2, 3, 3)]
+    public async Task Permits_should_count_only_the_shards_on_each_other_node(int k, int m, int permits, int uploads)
     {
-        var ring = new Ring([.. Enumerable.Range(1, 6).Select(i => new Shards.Placement.RingMember((uint)i, (uint)(i + 1) / 2, $"h{(i + 1) / 2}", "", 1))]);
-        var cluster = new ClusterView(
-            Guid.NewGuid(), 1, new Geometry(3, 2), ring, new Dictionary<uint, Predastore.Actors.Metadata.StorageRow>());
-        Assert.Equal(2, UploadPlan.Make(cluster, ObjectHash.First, _ => true, new HashSet<uint>()).ShardsPerNode);
+        await using var fixture = new StreamFixture(k, m, k + m, new UploadLimits { ShardsPerNodeMax = permits });
+        using var cancel = new CancellationTokenSource();
+        Task[] running = [.. Enumerable.Range(0, uploads)
+            .Select(_ => fixture.Uploader.UploadAsync(fixture.Bucket, new StallingBody(600_000), -1, cancel.Token))];
+
+        await ScriptedMetadata.UntilAsync(() => fixture.Shards.OpenSinks == uploads * (k + m));
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(running).WaitAsync(Patience));
+    }
+
+    [Fact]
+    public async Task Uploads_beyond_the_memory_should_take_turns_and_store_their_bytes()
+    {
+        await using var fixture = new StreamFixture(2, 1, 3, new UploadLimits { Machine = new MachineLimits(0, 1, null) });
+        using var cancel = new CancellationTokenSource();
+        StallingBody[] bodies = [.. Enumerable.Range(0, 10).Select(_ => new StallingBody(10_000))];
+        Task stalled = Task.WhenAll(bodies.Select(body => fixture.Uploader.UploadAsync(fixture.Bucket, body, -1, cancel.Token)));
+        byte[] bytes = StreamFixture.Bytes(1_600_000, 1);
+        Task<StagedShards[]> queued = Task.WhenAll(Enumerable.Range(0, 10).Select(_ => fixture.UploadAsync(bytes)));
+
+        await ScriptedMetadata.UntilAsync(() => bodies[0].Stalled);
+        Assert.False(bodies[^1].Stalled);
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stalled.WaitAsync(Patience));
+        foreach (StagedShards staged in await queued.WaitAsync(Patience))
+        {
+            await using (staged)
+                Assert.Equal(bytes, await fixture.ReadAsync(staged.Row, 0, bytes.Length));
+        }
+    }
+
+    [Fact]
+    public async Task Queue_should_be_bounded_keep_its_order_and_advance_when_a_caller_leaves()
+    {
+        var permits = new Permits(10, queuedMax: 2);
+        using var cancel = new CancellationTokenSource();
+        Permits.Lease held = permits.TryTake(6)!;
+        Task<Permits.Lease?> large = QueueAsync(8, cancel.Token), small = QueueAsync(1, default);
+
+        Assert.Null(permits.TryTake(1));
+        Assert.Null(await QueueAsync(1, default));
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => large);
+        (await small)!.Dispose();
+        held.Resize(12);
+        Assert.Null(permits.TryTake(1));
+        held.Dispose();
+        Assert.NotNull(permits.TryTake(10));
+
+        Task<Permits.Lease?> QueueAsync(int count, CancellationToken token)
+            => permits.QueueAsync(count, Patience, TimeProvider.System, token).AsTask();
     }
 
     [Fact]
@@ -99,7 +146,7 @@ public sealed class UploadPermitsSpecs
     {
         var uploads = new UploadLimits();
         var transport = new TransportOptions();
-        Assert.InRange(uploads.ShardsPerNodeMax, 1, transport.StreamsPerPeerMax / 2);
+        Assert.InRange(uploads.Machine.ShardsPerPeer(peers: 1), 1, transport.StreamsPerPeerMax - (2 * ReadContext.StreamsMax));
         Assert.True(transport.PlaceTimeout < uploads.OpenMax);
     }
 }

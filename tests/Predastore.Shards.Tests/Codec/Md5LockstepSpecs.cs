@@ -30,7 +30,7 @@ public sealed class Md5LockstepSpecs
     [InlineData(1, 2)]
     [InlineData(2, 4)]
     [InlineData(3, 5)]
-    [InlineData(4, Md5Lockstep.LanesMax + 3)]
+    [InlineData(4, 19)]
     public void Messages_that_are_fed_in_any_order_should_each_have_their_own_digest(int seed, int count)
     {
         var random = new Random(seed);

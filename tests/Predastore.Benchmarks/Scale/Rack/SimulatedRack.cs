@@ -4,6 +4,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Striping;

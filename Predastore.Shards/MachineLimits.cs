@@ -1,0 +1,88 @@
+using System.Globalization;
+using System.Numerics;
+
+namespace Predastore.Shards;
+
+/// <summary>
+/// Derives the limits of a process from its memory, cores and open files. Fixed limits would crash a small container, or leave a
+/// large server idle. Whatever grows with the load gets a share of <see cref="SpareBytes"/>, and waits when that is used up.
+/// Caches and buffers that only add speed are <see cref="Scaled"/>.
+/// </summary>
+/// <param name="HeapBytes">The limit of the managed heap: 75 % of a container's memory, or all memory of a host.</param>
+/// <param name="Cores">The cores that the process may use.</param>
+/// <param name="OpenFiles">The limit of open files and sockets; null if it is unknown.</param>
+public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
+{
+    /// <summary>The most shards that the uploads of a node have open on one peer: four each for 512 uploads.</summary>
+    public const int ShardsPerPeerMax = 2048;
+
+    /// <summary>The typical TLS state and buffers at one end of a shard transfer.</summary>
+    public const int RemoteShardBytes = 256 << 10;
+
+    private const long ProgramBytes = 128L << 20, SpareBytesMin = 32L << 20, AmpleBytes = 1L << 30;
+    private const int FilesUnknown = 4096;
+
+    /// <summary>The limits of this process. They are read at the first use, after the file limit was raised.</summary>
+    public static MachineLimits Current
+        => field ??= new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, Environment.ProcessorCount, ReadOpenFiles());
+
+    /// <summary>The memory beyond what an idle server needs.</summary>
+    public long SpareBytes => Math.Max(SpareBytesMin, HeapBytes - ProgramBytes);
+
+    /// <summary>For the batches of running uploads.</summary>
+    public long UploadBytes => Math.Max(SpareBytes / 4, (SpareBytes / 2) - (32L << 20));
+
+    /// <summary>For the connection buffers of uploads, running or queued. Few of them are full at the same time.</summary>
+    public long UploadRequestBytes => SpareBytes;
+
+    /// <summary>For reads and listings. Copies and large request documents get as much again.</summary>
+    public long OtherRequestBytes => SpareBytes / 2;
+
+    /// <summary>For the caches and in-memory tables of RocksDB, which are outside the heap.</summary>
+    public long DatabaseBytes => SpareBytes / 4;
+
+    /// <summary>For the unused arrays of <see cref="TransferArrays"/>.</summary>
+    public long PooledBytes => Math.Min(SpareBytes / 2, AmpleBytes);
+
+    /// <summary>How much of a request body is buffered before the client must wait.</summary>
+    public int BodyBufferBytes => 1 << BitOperations.Log2((ulong)Math.Clamp(SpareBytes >> 12, 32 << 10, 1 << 20));
+
+    /// <summary>Open connections of clients.</summary>
+    public int Connections => (int)Math.Min(SpareBytes / (48 << 10), 20_000);
+
+    /// <summary>The table files that all databases keep open. Segments and sockets need the rest.</summary>
+    public int DatabaseFiles => (OpenFiles ?? FilesUnknown) / 4;
+
+    /// <summary>The shards that uploads have open on all peers together. Over TLS, each takes a socket.</summary>
+    public int SentShards => (int)Math.Clamp(
+        Math.Min(UploadBytes / RemoteShardBytes, (OpenFiles ?? FilesUnknown) / 6), 32, 4 * ShardsPerPeerMax);
+
+    /// <summary>The shards that a node receives at once. It leaves room for healing, and for uneven load.</summary>
+    public int ReceivedShards => 2 * SentShards;
+
+    /// <summary>The share of <see cref="SentShards"/> for one of so many peers.</summary>
+    public int ShardsPerPeer(int peers) => Math.Clamp(SentShards / Math.Max(1, peers), 16, ShardsPerPeerMax);
+
+    /// <summary>The threads that the pool starts without delay. Lookups in the index of a disk block some of them.</summary>
+    public int PoolThreads(int disks) => Math.Max(16, Cores + (2 * disks));
+
+    /// <summary>A size or count that is reached with 1 GiB of spare memory, and shrinks in proportion below that.</summary>
+    public int Scaled(int full, int least = 1) => (int)Math.Max(least, full * Math.Min(SpareBytes, AmpleBytes) / AmpleBytes);
+
+    /// <summary>The present soft limit of this process; null where the system has none, or does not report it.</summary>
+    public static int? ReadOpenFiles()
+    {
+        const string Label = "Max open files";
+        try
+        {
+            string? line = File.ReadLines("/proc/self/limits")
+                .FirstOrDefault(text => text.StartsWith(Label, StringComparison.Ordinal));
+            return line?[Label.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var soft, ..]
+                && int.TryParse(soft, CultureInfo.InvariantCulture, out int files) ? files : null;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+}
