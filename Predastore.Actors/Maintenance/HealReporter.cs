@@ -32,6 +32,9 @@ internal sealed class HealReporter : IAsyncDisposable
         _running = jobs.RunAsync(Job.Loop("report of bad shards", JobEffects.None, _ => RunAsync()), _stopping.Token);
     }
 
+    /// <inheritdoc cref="MaintenanceParts.Corrupted"/>
+    public Func<DataRow, int, CancellationToken, Task>? Corrupted { get; init; }
+
     /// <summary>Takes a fault; never blocks.</summary>
     public void Report(ShardFault fault)
     {
@@ -55,6 +58,8 @@ internal sealed class HealReporter : IAsyncDisposable
             Log.Fault(_log, fault.ToString());
             try
             {
+                if (fault.Damaged && Corrupted is { } report)
+                    await report(fault.Row, fault.Shard, _stopping.Token).ConfigureAwait(false);
                 var queue = new QueueHeal { DataId = fault.Row.DataId, Reason = fault.Damaged ? "damaged" : "missing" };
                 queue.Places.Add(new ShardPlace { Shard = (uint)fault.Shard, StorageId = fault.StorageId });
                 await _proposer.RunAsync(new Command { QueueHeal = queue }, _stopping.Token).ConfigureAwait(false);

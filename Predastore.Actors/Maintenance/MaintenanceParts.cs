@@ -40,6 +40,9 @@ internal sealed record MaintenanceParts(
     /// <summary>True for slow disks and for the disks of slow nodes, including this node. They are usable.</summary>
     public Func<uint, bool> IsSlow { get; init; } = Shards.IsSlow;
 
+    /// <summary>Counts a corrupted shard of a row against the health of its disk.</summary>
+    public Func<DataRow, int, CancellationToken, Task>? Corrupted { get; set; }
+
     /// <summary>True for storage ids that are worth a new shard now.</summary>
     public bool TakesWrites(uint storageId) => Usable(storageId) && !IsFull(storageId);
 
@@ -75,6 +78,8 @@ internal sealed record MaintenanceParts(
     {
         var queue = new QueueHeal { DataId = row.DataId, Reason = reason };
         queue.Places.AddRange(shards.Select(shard => new ShardPlace { Shard = shard, StorageId = row.Placement[(int)shard] }));
+        if (reason == "damaged" && Corrupted is { } report)
+            await Task.WhenAll(queue.Places.Select(place => report(row, (int)place.Shard, cancel))).ConfigureAwait(false);
         CommandResult result = await Proposer.RunAsync(new Command { QueueHeal = queue }, cancel).ConfigureAwait(false);
         return result.Code == ResultCode.ResultOk;
     }

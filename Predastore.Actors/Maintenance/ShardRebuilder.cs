@@ -51,12 +51,13 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
         DataRow row, BucketRow bucket, IReadOnlyList<ShardTask> tasks, CancellationToken cancel)
     {
         // Read damaged shards as well, including those to rebuild. Each fragment is verified separately, so two shards that are damaged in different
-        // places still give the whole object. Leave out only disks that do not answer, because each batch would wait for them.
-        DataRow sources = row.Clone();
-        sources.Missing.AddRange(tasks.Select(task => task.Shard)
-            .Where(shard => !row.Missing.Contains(shard) && !parts.Usable(row.Placement[(int)shard])));
+        // places still give the whole object. A disk that has failed is the last source, because each batch might wait for it.
         DataKey key = parts.Keys.Unwrap(bucket, row.Keys);
-        using var reader = new DataReader(parts.Shards, sources, key, _hedge, static _ => { }) { Speeds = _speeds };
+        using var reader = new DataReader(parts.Shards, row, key, _hedge, static _ => { })
+        {
+            Speeds = _speeds,
+            Avoids = storageId => !parts.Usable(storageId),
+        };
         var hash = new ObjectHash(row.ObjectHash.Span);
         using var sealer = new FragmentSealer(key, hash, row.WriteId);
         var targets = new List<Target>();
@@ -64,7 +65,7 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
         {
             foreach (ShardTask task in tasks)
                 targets.Add(await OpenAsync(row, task, reader.Layout.ShardBytes, cancel).ConfigureAwait(false));
-            uint[] from = [.. row.Placement.Where((_, shard) => !sources.Missing.Contains((uint)shard))];
+            uint[] from = [.. row.Placement.Where((id, shard) => !row.Missing.Contains((uint)shard) && parts.Usable(id))];
             await CopyAsync(reader, from, sealer, targets, cancel).ConfigureAwait(false);
             foreach (Target target in targets)
                 await target.CommitAsync(row.Digests[(int)target.Put.ShardIndex].Memory, cancel).ConfigureAwait(false);

@@ -47,8 +47,9 @@ public sealed record WorkLeft(string Kind, long Left, double PerSecond)
     /// </summary>
     public static Dictionary<uint, long> Lacking(ClusterView cluster, IEnumerable<NodeReport> nodes)
     {
-        // A disk that is out of service has no numbers.
-        Dictionary<uint, long> open = nodes.SelectMany(node => node.Storages).Where(disk => disk.BytesTotal > 0)
+        // A failed disk may still serve some reads, but nobody can count on it.
+        Dictionary<uint, long> open = nodes.SelectMany(node => node.Storages)
+            .Where(disk => disk is { BytesTotal: > 0, Failure: "" })
             .DistinctBy(disk => disk.Id).ToDictionary(disk => disk.Id, disk => disk.Shards);
         Dictionary<uint, long> lacking = [];
         foreach (StorageRow disk in cluster.Storages.Values)

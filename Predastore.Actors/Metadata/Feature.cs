@@ -221,6 +221,9 @@ public static class Feature
     /// <summary>Every version passes the rules of its bucket, and a replica keeps what its target set.</summary>
     public const uint Admission = 4;
 
+    /// <summary>A node that reads a corrupted shard tells the node of that disk.</summary>
+    public const uint CorruptionReports = 5;
+
     /// <summary>The history of deleted and overwritten objects, with point-in-time reads and restores.</summary>
     public const uint Rewind = 4;
 }

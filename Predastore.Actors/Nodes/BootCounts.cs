@@ -39,10 +39,13 @@ internal sealed class BootCounts(IDisk disk, NodeDisks disks, Registrar registra
 
     private async Task CountDiskAsync(uint storageId, CancellationToken cancel)
     {
-        if (disks.FolderOf(storageId) is not { } folder || IdentityFile.TryRead(disk, folder) is not { } identity
-            || identity.Number != storageId)
+        if (disks.FolderOf(storageId) is not { } folder)
             return;
-        identity = IdentityFile.CountBoot(disk, folder, identity);
-        await registrar.RegisterAsync(identity, folder, empty: false, replaces: false, cancel).ConfigureAwait(false);
+        DiskIdentity? counted = await DiskThread.Start(
+            () => IdentityFile.TryRead(disk, folder) is { } identity && identity.Number == storageId
+                ? IdentityFile.CountBoot(disk, folder, identity)
+                : null).WaitAsync(cancel).ConfigureAwait(false);
+        if (counted is not null)
+            await registrar.RegisterAsync(counted, folder, empty: false, replaces: false, cancel).ConfigureAwait(false);
     }
 }

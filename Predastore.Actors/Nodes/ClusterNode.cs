@@ -48,7 +48,7 @@ public sealed class ClusterNode : IAsyncDisposable
     private readonly HealReporter _reporter;
     private readonly NodeReadiness _readiness;
     private readonly ClockWatch _clocks;
-    private readonly Job _latencyJob;
+    private readonly Job[] _healthJobs;
     private readonly DiskMetrics _diskMetrics;
     private readonly Meter _meter;
     private readonly CancellationTokenSource _stopping = new();
@@ -61,8 +61,9 @@ public sealed class ClusterNode : IAsyncDisposable
     {
         // A lower part reaches a higher one only through a delegate, which nobody calls before the node starts.
         NodePeers peers = null!;
+        var monitored = new MonitoredDisk(settings.Disk);
         _disk = new ReservingDisk(
-            settings.Disk, settings.StorageFolders.Values.Append(settings.ReplicaFolder).OfType<string>(),
+            monitored, settings.StorageFolders.Values.Append(settings.ReplicaFolder).OfType<string>(),
             () => _objects?.Store.FeatureLevel >= Feature.SpareFiles);
         _addresses = new NodeAddresses(settings);
         _settings = settings with
@@ -129,7 +130,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Scrubs = new NodeScrubs(_disk, _objects.Maintenance, peers, _log) { Replica = _replica?.Scrub };
         _replica?.Machine.Quarantined += why => Log.Quarantined(_log, why);
         _diskMetrics = new DiskMetrics(settings.Meters);
-        var opener = new DiskOpener(_disk, databases, _diskMetrics, Scrubs.IndexRebuilt, _log, settings)
+        var opener = new DiskOpener(_disk, monitored, databases, _diskMetrics, Scrubs.IndexRebuilt, _log, settings)
         {
             MayReplayTail = () => Store.FeatureLevel >= Feature.ReplayedRows,
             MayReplayLargeShards = () => Store.FeatureLevel >= Feature.ReplayedLargeShards,
@@ -148,10 +149,12 @@ public sealed class ClusterNode : IAsyncDisposable
         _replica?.DiskCopies = _copies;
         Reports.AddWarnings(() => _copies.Warnings);
         Levels = new NodeLevels(metadata, peers, Reports, Maintenance.Clock, _log);
-        _reporter = new HealReporter(_objects.Proposer, _log, Jobs);
+        var health = new DiskHealthCheck(Disks, Scrubs, peers, monitored, _log);
+        _objects.Maintenance.Corrupted = health.ReportAsync;
+        _reporter = new HealReporter(_objects.Proposer, _log, Jobs) { Corrupted = health.ReportAsync };
         _clocks = new ClockWatch(peers, _objects.Clock, _log);
-        _latencyJob = new NodeLatency(peers, Disks, settings.Disk)
-            .Connect(SlowSettings.From(_hocon), _objects.Sessions, service, _replica, _log);
+        _healthJobs = [health.Job, new NodeLatency(peers, Disks, monitored)
+            .Connect(SlowSettings.From(_hocon), _objects.Sessions, service, _replica, _log)];
         _readiness = new NodeReadiness(_settings.System, _keeper, _replica, _objects, _clocks);
         _meter = new NodeMetrics(this, _settings, _disk, _replica, _objects.Maintenance.Progress).MakeMeter();
         Jobs.Observe(_meter);
@@ -363,7 +366,7 @@ public sealed class ClusterNode : IAsyncDisposable
             var counts = new BootCounts(_disk, Disks, registrar, TimeOf("predastore.count-interval"), _log);
             Disks.RunForEach(id => [counts.OfDisk(id), rollbacks.JobOf(id, Disks.FolderOf)]);
             Job[] jobs = [.. counts.Jobs(_replica?.Raft, refused => _ended.TrySetException(refused)), _clocks.Job, .. Masters.Jobs()];
-            loops.Add(Jobs.RunAsync([.. jobs, Maintenance.Clock.Job, _latencyJob, .. _copies.Start(), .. RewindJobs()], cancel));
+            loops.Add(Jobs.RunAsync([.. jobs, Maintenance.Clock.Job, .. _healthJobs, .. _copies.Start(), .. RewindJobs()], cancel));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {

@@ -9,7 +9,8 @@ namespace Predastore.Actors.Nodes;
 
 /// <summary>Opens the folder of a storage id: checks who it is, and rebuilds an index that is lost.</summary>
 internal sealed class DiskOpener(
-    IDisk disk, IOrderedKvFactory databases, DiskMetrics metrics, Action<uint> rebuilt, ILogger log, ClusterNodeSettings settings)
+    IDisk disk, MonitoredDisk monitors, IOrderedKvFactory databases, DiskMetrics metrics, Action<uint> rebuilt, ILogger log,
+    ClusterNodeSettings settings)
 {
     private readonly DiskPlaces _places = new(disk, settings.NodeFolder, MountTable.Read);
 
@@ -93,12 +94,19 @@ internal sealed class DiskOpener(
             Log.PlaceNotNoted(log, storageId, error.Message);
         }
 
-        SegmentStore store = await DiskThread.Start(() => Open(identity, storageId, folder)).ConfigureAwait(false);
+        var monitor = new DiskMonitor(metrics.For(storageId), new DiskThreads(storageId, TimeProvider.System));
+        monitors.Attach(folder, monitor);
+        OpenDisk opened = await DiskThread.Start(() => new OpenDisk(Open(identity, folder, monitor.Health), monitor.Threads)
+        {
+            Folder = folder,
+            Uuid = identity.DiskUuid,
+            FileSystem = MountTable.Read().FileSystemOf(folder),
+        }).ConfigureAwait(false);
 
         // Segments are missing. Only a scrub queues their shards for healing.
-        if (store.Opened.BrokenShards > 0)
+        if (opened.Store.Opened.BrokenShards > 0)
             rebuilt(storageId);
-        return new OpenDisk(store) { Folder = folder, Uuid = identity.DiskUuid };
+        return opened;
     }
 
     private DiskIdentity Identify(Guid clusterId, uint storageId, string folder)
@@ -124,12 +132,13 @@ internal sealed class DiskOpener(
         return made;
     }
 
-    private SegmentStore Open(DiskIdentity identity, uint storageId, string folder)
+    private SegmentStore Open(DiskIdentity identity, string folder, DiskHealth health)
     {
+        uint storageId = identity.Number;
         SegmentStoreOptions options = Options(identity, storageId, folder);
         try
         {
-            SegmentStore store = SegmentStore.Open(Measured(storageId), databases, options);
+            SegmentStore store = SegmentStore.Open(disk, databases, options, health);
             if (store.Opened.RecoveredShards > 0)
                 Log.ShardsRecovered(log, storageId, store.Opened.RecoveredShards);
             if (store.Opened.TailInDoubt)
@@ -143,38 +152,43 @@ internal sealed class DiskOpener(
         catch (IndexLostException lost)
         {
             Log.IndexLost(log, storageId, lost.Message);
-            return Rebuild(options, storageId);
+            return Rebuild(options, storageId, health);
         }
     }
 
     public OpenDisk OpenAnew(OpenDisk closed, StoreTrouble trouble)
-        => new(OpenAnew(closed.Folder, trouble)) { Folder = closed.Folder, Uuid = closed.Uuid };
+        => new(OpenAnew(closed.Folder, trouble, closed.Health), closed.Threads)
+        {
+            Folder = closed.Folder,
+            Uuid = closed.Uuid,
+            FileSystem = closed.FileSystem,
+        };
 
-    private SegmentStore OpenAnew(string folder, StoreTrouble trouble)
+    private SegmentStore OpenAnew(string folder, StoreTrouble trouble, DiskHealth health)
     {
         DiskIdentity identity = StorageIdentity.TryRead(disk, folder)
             ?? throw new IOException($"the identity file of {folder} is missing");
         uint storageId = identity.Number;
         if (!trouble.IndexLost)
         {
-            SegmentStore store = Open(identity, storageId, folder);
+            SegmentStore store = Open(identity, folder, health);
             Log.Reopened(log, storageId, trouble.Why);
             return store;
         }
 
         Log.IndexLost(log, storageId, trouble.Why);
-        return Rebuild(Options(identity, storageId, folder), storageId);
+        return Rebuild(Options(identity, storageId, folder), storageId, health);
     }
 
-    private SegmentStore Rebuild(SegmentStoreOptions options, uint storageId)
+    private SegmentStore Rebuild(SegmentStoreOptions options, uint storageId, DiskHealth health)
     {
+        // On a failing drive, the new index would lack intact shards.
+        DiskProbe.RequireWorking(monitors, options.Directory);
         RebuildReport report = SegmentStore.RebuildIndex(disk, databases, options, null);
         Log.IndexRebuilt(log, storageId, report.Shards, report.Incomplete, report.DamagedSegments);
         rebuilt(storageId);
-        return SegmentStore.Open(Measured(storageId), databases, options);
+        return SegmentStore.Open(disk, databases, options, health);
     }
-
-    private MeasuredDisk Measured(uint storageId) => new(disk, metrics.For(storageId));
 
     private SegmentStoreOptions Options(DiskIdentity identity, uint storageId, string folder)
         => new SegmentStoreOptions(folder, identity.ClusterId, storageId, identity.DiskUuid)

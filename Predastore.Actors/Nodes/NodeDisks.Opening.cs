@@ -91,10 +91,9 @@ internal sealed partial class NodeDisks
                 tries.Renew();
             return new RenewReply
             {
-                Serves = serves,
+                Serves = serves && !HasFailed(id),
                 Renewing = tries.IsRenewing,
-                Failure = tries.Failure
-                ?? "it has not opened yet"
+                Failure = FailureOf(id) ?? "it has not opened yet"
             };
         }
     }

@@ -5,6 +5,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Stores;
+using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
 
 namespace Predastore.Actors.Nodes;
@@ -30,14 +31,14 @@ internal sealed partial class NodeDisks(
     /// <summary>Their configured directories.</summary>
     public IEnumerable<string> Directories => opener.Paths.Values.Select(path => path.Folder);
 
-    /// <summary>True if a disk is out of service: it has vanished, is not mounted, or cannot be opened.</summary>
-    public bool HasFailed(uint storageId) => _tries.GetValueOrDefault(storageId)?.Failure is not null;
+    /// <summary>True if a disk is out of service: it fails, hangs, has vanished, is not mounted, or cannot be opened.</summary>
+    public bool HasFailed(uint storageId) => FailureOf(storageId) is not null;
 
-    /// <summary>Where a disk is open; null if it is not.</summary>
+    /// <summary>Where a disk is open; null if it is not, or has failed.</summary>
     public string? FolderOf(uint storageId)
     {
         lock (_opened)
-            return _opened.GetValueOrDefault(storageId)?.Folder;
+            return _opened.GetValueOrDefault(storageId) is { Health.Failure: null } disk ? disk.Folder : null;
     }
 
     /// <summary>Runs jobs for each storage id until the node stops, also for those that it gets later.</summary>
@@ -51,25 +52,22 @@ internal sealed partial class NodeDisks(
         }
     }
 
-    /// <summary>The disks that are open now.</summary>
-    public (uint Id, SegmentStore Store)[] Stores()
+    /// <summary>The disks that are open now, also the failed ones that still serve reads.</summary>
+    public Dictionary<uint, OpenDisk> Open()
     {
         lock (_opened)
-            return [.. _opened.Select(disk => (disk.Key, disk.Value.Store))];
+            return new(_opened);
     }
 
+    /// <summary>The disks that work now.</summary>
+    public (uint Id, SegmentStore Store)[] Stores() => [.. Working().Select(disk => (disk.Key, disk.Value.Store))];
+
     /// <summary>The same disks, which the cluster has all accepted.</summary>
-    public DataDisk[] Registered()
-    {
-        lock (_opened)
-            return [.. _opened.Select(disk => new DataDisk(disk.Key, disk.Value.Folder, disk.Value.Uuid))];
-    }
+    public DataDisk[] Registered() => [.. Working().Select(disk => new DataDisk(disk.Key, disk.Value.Folder, disk.Value.Uuid))];
 
     public List<StorageReport> Report()
     {
-        Dictionary<uint, OpenDisk> opened;
-        lock (_opened)
-            opened = new(_opened);
+        Dictionary<uint, OpenDisk> opened = Open();
         return
         [
             .. opened.OrderBy(disk => disk.Key).Select(disk => Report(disk.Key, disk.Value)),
@@ -124,17 +122,30 @@ internal sealed partial class NodeDisks(
             return;
         SegmentStore store = disk.Store;
         Props owner = StoreActor.Props(
-            store, storageId, scrubs.CheckOf(storageId), trouble => RunAside(() => ReopenAsync(storageId, trouble)));
+            store, storageId, scrubs.CheckOf(storageId), trouble => RunAside(() => ReopenAsync(storageId, trouble)), disk.Threads);
         IActorRef actor = disk.Start(
             system, (StoreActor.NameOf(storageId), owner),
-            ($"scrub-{storageId}", JobActor.Props(jobs, scrubs.Of(storageId, store, disk.Folder).Job)),
-            ($"orphans-{storageId}", JobActor.Props(jobs, scrubs.OrphansOf(storageId, store, disk.Folder).Job)));
-        service.Serve(new StoreHandle(storageId, store, actor), system);
+            ($"scrub-{storageId}", JobActor.Props(jobs, WhileReadable(scrubs.Of(storageId, store, disk.Folder).Job))),
+            ($"orphans-{storageId}", JobActor.Props(jobs, WhileWorking(scrubs.OrphansOf(storageId, store, disk.Folder).Job))));
+        service.Serve(new StoreHandle(storageId, store, actor) { Threads = disk.Threads }, system);
+
+        // A scrub would report every shard of a dead drive.
+        Job WhileReadable(Job job) => While(job, () => disk.Health.Failure is null or { Kind: DiskFailureKind.Damage });
+
+        Job WhileWorking(Job job) => While(job, () => disk.Health.TakesWrites);
+
+        static Job While(Job job, Func<bool> runs)
+            => job with { Round = round => runs() ? job.Round(round) : Task.CompletedTask };
     }
+
+    private IEnumerable<KeyValuePair<uint, OpenDisk>> Working() => Open().Where(disk => disk.Value.Health.Failure is null);
+
+    private string? FailureOf(uint storageId)
+        => Open().GetValueOrDefault(storageId)?.Failure ?? _tries.GetValueOrDefault(storageId)?.Failure;
 
     private StorageReport Report(uint id, OpenDisk disk)
     {
-        StoreStats stats = disk.Store.Stats();
+        StoreStats stats = disk.Stats();
         return new StorageReport
         {
             Id = id,
@@ -144,7 +155,7 @@ internal sealed partial class NodeDisks(
             BytesLive = stats.LiveBytes,
             BytesReclaimable = stats.ReclaimableBytes,
             Shards = stats.Shards,
-            FileSystem = disk.FileSystem ??= Shards.Disk.MountTable.Read().FileSystemOf(disk.Folder),
+            FileSystem = disk.FileSystem,
             FencedSegments = (uint)stats.FencedSegments,
             Failure = stats.Failure ?? "",
             Scrub = scrubs.Report(id),

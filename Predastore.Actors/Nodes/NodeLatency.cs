@@ -12,11 +12,7 @@ namespace Predastore.Actors.Nodes;
 /// <summary>Connects the <see cref="LatencyMonitor"/> to the peers, disks and metadata replica of a node. Thread-safe.</summary>
 internal sealed class NodeLatency(NodePeers peers, NodeDisks disks, IDisk files) : ILatencyProbes
 {
-    // The leading dot makes it a stray file, which is ignored if a crash leaves it behind.
-    private const string ProbeFile = ".latency-probe";
     private const int ReportBytesMax = 64 << 10;
-
-    private static readonly byte[] Block = new byte[4096];
 
     /// <summary>Creates the monitor, and returns the job that runs it.</summary>
     public Job Connect(SlowSettings settings, SessionHolder gateway, ShardService service, NodeReplica? replica, ILogger log)
@@ -46,21 +42,9 @@ internal sealed class NodeLatency(NodePeers peers, NodeDisks disks, IDisk files)
 
     public Task ProbeDiskAsync(uint storageId) => DiskThread.Start(() =>
     {
-        // Write nothing into the mount point of a disk that was just unmounted.
-        if (disks.FolderOf(storageId) is not { } folder || !files.Exists(Path.Combine(folder, IdentityFile.Name)))
-            throw new IOException($"disk {storageId} is offline");
-        string path = Path.Combine(folder, ProbeFile);
-        try
-        {
-            using IDiskFile file = files.Open(path, DiskOpenMode.CreateNew);
-            file.Write(0, Block);
-            file.Sync();
-            return true;
-        }
-        finally
-        {
-            files.DeleteFile(path);
-        }
+        string directory = disks.FolderOf(storageId) ?? throw new IOException($"disk {storageId} is offline");
+        DiskProbe.Run(files, directory, readsBack: false);
+        return true;
     });
 
     public async Task<LatencyReport> ProbeNodeAsync(uint node, LatencyReport report, CancellationToken cancel)

@@ -78,7 +78,7 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
             node.Disks.Ids.Select(id => Of("storage", id, node.Topology.Slow.Disks.Contains(id) ? 1 : 0)));
 
         void GaugeOfDisks(string name, string? unit, string what, Func<StoreStats, double> value) =>
-            Gauge(meter, $"predastore.disk.{name}", unit, what, () => node.Disks.Stores().Select(disk => Of("storage", disk.Id, value(disk.Store.Stats()))));
+            Gauge(meter, $"predastore.disk.{name}", unit, what, () => node.Disks.Open().Select(disk => Of("storage", disk.Key, value(disk.Value.Stats()))));
     }
 
     private void ObserveMaintenance(Meter meter)
@@ -160,8 +160,7 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
 
     private IEnumerable<Measurement<double>> StatesOf(uint storageId)
     {
-        SegmentStore? store = node.Disks.Stores().FirstOrDefault(disk => disk.Id == storageId).Store;
-        string state = store?.Stats() switch
+        string state = node.Disks.Open().GetValueOrDefault(storageId)?.Stats() switch
         {
             null => node.Disks.HasFailed(storageId) ? "failed" : "offline",
             { Failure: not null } or { FencedSegments: > 0 } => "failed",

@@ -54,6 +54,16 @@ public sealed class NodeScrubs
             _rebuilt.Add(storageId);
     }
 
+    /// <summary>Begins a scrub of a disk at full rate, unless one is running. It does not wait for the disk.</summary>
+    internal void Hurry(uint storageId)
+    {
+        lock (_scrubs)
+        {
+            if (_scrubs.GetValueOrDefault(storageId) is { State.Urgent: false } scrub)
+                _ = BeginAsync(scrub);
+        }
+    }
+
     /// <summary>Drops the scrub of a disk that was closed.</summary>
     internal void Forget(uint storageId)
     {
@@ -95,20 +105,29 @@ public sealed class NodeScrubs
         };
     }
 
+    // It saves its position, and the disk may hang.
+    private static Task<bool> BeginAsync(ScrubWork scrub) => DiskThread.Start(() =>
+    {
+        scrub.BeginNow();
+        return true;
+    });
+
     private ScrubReply BeginHere(ScrubRequest request)
     {
         var reply = new ScrubReply();
+        List<Task> beginning = [];
         lock (_scrubs)
         {
             foreach ((uint id, ScrubWork scrub) in _scrubs)
             {
                 if (request.StorageIds.Count > 0 && !request.StorageIds.Contains(id))
                     continue;
-                scrub.BeginNow();
+                beginning.Add(BeginAsync(scrub));
                 reply.StorageIds.Add(id);
             }
         }
 
+        Task.WhenAll(beginning).Wait(NodePeers.Timeout / 2);
         if (request.StorageIds.Count == 0 || reply.StorageIds.Count > 0)
             Replica?.BeginNow();
         return reply;

@@ -1,15 +1,32 @@
 using Akka.Actor;
+using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
 
 namespace Predastore.Actors.Nodes;
 
 /// <summary>A disk that is open, and its actors. For one caller at a time.</summary>
-internal sealed class OpenDisk(SegmentStore store)
+internal sealed class OpenDisk(SegmentStore store, DiskThreads threads)
 {
     private readonly List<IActorRef> _actors = [];
+    private readonly LatestAnswer<StoreStats> _stats = new(threads.Upkeep, store.Stats);
 
     /// <summary>What is open.</summary>
     public SegmentStore Store => store;
+
+    public DiskThreads Threads => threads;
+
+    public DiskHealth Health => store.Health;
+
+    /// <summary>The last probe of its health. One that hangs is not repeated.</summary>
+    public Task Probe { get; set; } = Task.CompletedTask;
+
+    /// <summary>What the log last said about its health.</summary>
+    public DiskFailure? LoggedFailure { get; set; }
+
+    /// <summary>Why it serves only reads, and what to do; null if it works, or is only full.</summary>
+    public string? Failure => Health.Failure is { } failure
+        ? $"{failure.Cause}. Check the drive of {Folder} and the kernel log, and replace the drive if it does not recover"
+        : store.FailedForSpace ? null : store.Failure;
 
     /// <summary>Where the node has found it.</summary>
     public string Folder { get; init; } = "";
@@ -17,11 +34,18 @@ internal sealed class OpenDisk(SegmentStore store)
     /// <summary>Who it was when it was opened.</summary>
     public Guid Uuid { get; init; }
 
-    /// <summary>Names its file system; null until somebody has asked.</summary>
-    public string? FileSystem { get; set; }
+    /// <summary>Names its file system.</summary>
+    public string FileSystem { get; init; } = "";
 
     /// <summary>Where all of its actors run; null before they do.</summary>
     public ActorSystem? System { get; private set; }
+
+    /// <summary>Its figures, or the last known ones while it hangs. Any thread may call this.</summary>
+    public StoreStats Stats()
+    {
+        StoreStats stats = _stats.Get();
+        return stats with { Failure = Failure, Space = store.FailedForSpace ? SpaceState.Full : stats.Space };
+    }
 
     /// <summary>Starts its actors, all or none of them: after an exception it can be tried again. Returns the first.</summary>
     /// <exception cref="InvalidActorNameException">An actor of that name has not ended.</exception>

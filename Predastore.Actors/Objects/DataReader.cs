@@ -67,6 +67,9 @@ internal sealed class DataReader : IDisposable
     /// <summary>If set, it times the reads, and a missing shard is computed from the fastest disks.</summary>
     public DiskSpeeds? Speeds { get; init; }
 
+    /// <summary>True for disks that are read only if the others do not suffice.</summary>
+    public Func<uint, bool>? Avoids { get; init; }
+
     /// <summary>Which shards this reader prefers.</summary>
     internal ShardChoice Choice { get; }
 
@@ -188,7 +191,8 @@ internal sealed class DataReader : IDisposable
     internal bool IsLeaving(int shard) => _shards.IsLeaving(StorageOf(shard));
 
     /// <summary>True if the shard is read only after the others have failed.</summary>
-    internal bool IsLastResort(int shard) => IsLeaving(shard) || Choice.Bypasses(_row, shard);
+    internal bool IsLastResort(int shard)
+        => IsLeaving(shard) || Choice.Bypasses(_row, shard) || Avoids?.Invoke(StorageOf(shard)) == true;
 
     /// <summary>
     /// Reads and opens fragments of one shard; null if that shard cannot give them. <paramref name="onTrouble"/> is called if the shard itself may be

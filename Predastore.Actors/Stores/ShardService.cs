@@ -67,58 +67,40 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
     {
         StoreHandle store = await FindSoonAsync(request.StorageId, cancel).ConfigureAwait(false);
         if (store.Actor is not null && store.Store.TryReserveAtOnce(ExtentRequest.From(request)) is { } writer)
-            return new Sink(this, store, writer);
+            return new ShardSink(this, store, writer);
         var reserve = new StoreMessages.Reserve(ExtentRequest.From(request));
         try
         {
-            return new Sink(this, store, await AskAsync(store, reserve, reserve.Answer.Task, cancel).ConfigureAwait(false));
+            return new ShardSink(this, store, await AskAsync(store, reserve, reserve.Answer.Task, cancel).ConfigureAwait(false));
         }
         catch
         {
             // If the caller gave up, free the space that was reserved for it.
             _ = reserve.Answer.Task.ContinueWith(
-                static late => (late.IsCompletedSuccessfully ? late.Result : null)?.Abort(),
-                CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+                late => store.Release(late.Result), CancellationToken.None,
+                TaskContinuationOptions.ExecuteSynchronously | TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
             throw;
         }
     }
 
     /// <inheritdoc/>
     public async ValueTask<IShardSource?> OpenShardAsync(GetShardRequest request, PeerIdentity peer, CancellationToken cancel)
-    {
-        try
-        {
-            StoreHandle store = Find(request.StorageId);
-            ShardReader? reader = store.Store.TryOpenRead(request.Key);
-            if (reader is null)
-                return null;
-
-            // Bytes behind a damaged header are still served: their tags prove them, and a heal may need them.
-            var range = new ShardRange(reader, request.Offset, request.Length);
-            if (!await range.BeginAsync().ConfigureAwait(false))
-                store.Actor?.Tell(new StoreMessages.Check(reader.Row.Shard), ActorRefs.NoSender);
-            return new Source(range);
-        }
-        catch (SegmentStoreException error)
-        {
-            throw Translate(error);
-        }
-    }
+        => await ShardSource.OpenAsync(Find(request.StorageId), request, cancel).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<DeleteOutcome>> DeleteAsync(
         DeleteShardsRequest request, PeerIdentity peer, CancellationToken cancel)
     {
         var delete = new StoreMessages.Delete(request.Shards);
-        return await AskAsync(Find(request.StorageId), delete, delete.Answer.Task, cancel).ConfigureAwait(false);
+        return await AskAsync(FindWorking(request.StorageId), delete, delete.Answer.Task, cancel).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<ShardRow?>> StatAsync(
         StatShardsRequest request, PeerIdentity peer, CancellationToken cancel)
     {
-        SegmentStore store = Find(request.StorageId).Store;
-        return ValueTask.FromResult<IReadOnlyList<ShardRow?>>([.. request.Shards.Select(shard => store.Stat(shard))]);
+        StoreHandle store = FindWorking(request.StorageId);
+        return store.LookUpAsync<IReadOnlyList<ShardRow?>>(() => [.. request.Shards.Select(store.Store.Stat)], cancel);
     }
 
     /// <inheritdoc/>
@@ -126,7 +108,8 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
     {
         // Other nodes probe a disk with a listing when they start. After a refusal, their uploads would avoid it for a while.
         StoreHandle store = await FindSoonAsync(request.StorageId, cancel).ConfigureAwait(false);
-        return store.Store.Scan(request.From, request.To, request.Cursor, request.Limit);
+        return await store.LookUpAsync(() => store.Store.Scan(request.From, request.To, request.Cursor, request.Limit), cancel)
+            .ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -144,7 +127,7 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
         if (!opening.IsCompleted)
             await opening.WaitAsync(OpeningMax, _time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancel.ThrowIfCancellationRequested();
-        return Find(storageId);
+        return FindWorking(storageId);
     }
 
     private void EndWait(uint storageId)
@@ -157,7 +140,12 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
         ? store
         : throw new ShardException(ShardError.WrongStorage, $"disk {storageId} is not in service on this node");
 
-    private async Task<T> AskAsync<T>(StoreHandle store, object message, Task<T> answer, CancellationToken cancel)
+    // A failed disk serves only reads of shards. All nodes learn of the failure from its refusals, and rebuild its shards.
+    private StoreHandle FindWorking(uint storageId) => Find(storageId) is { Store.Health.TakesWrites: true } store
+        ? store
+        : throw new ShardException(ShardError.Unavailable, $"disk {storageId} has failed, or hangs");
+
+    internal async Task<T> AskAsync<T>(StoreHandle store, object message, Task<T> answer, CancellationToken cancel)
     {
         if (store.Actor is not { } actor)
             throw new ShardException(ShardError.Unavailable,
@@ -168,93 +156,14 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
         {
             return await answer.WaitAsync(AnswerMax, _time, cancel).ConfigureAwait(false);
         }
-        catch (TimeoutException error)
+        catch (Exception error) when (ShardErrors.Of(error, store) is { } refusal)
         {
-            throw new ShardException(ShardError.Unavailable, $"disk {store.StorageId} does not respond", error);
-        }
-        catch (SegmentStoreException error)
-        {
-            throw Translate(error);
+            throw refusal;
         }
         finally
         {
             if (message is StoreMessages.Commit)
                 CommitTimed?.Invoke(_time.GetElapsedTime(started));
-        }
-    }
-
-    private static ShardException Translate(SegmentStoreException error) => error switch
-    {
-        StoreFullException or StoreFailedException { NoSpace: true }
-            => new ShardException(ShardError.Full, "the disk is full", error),
-        StoreBusyException => new ShardException(ShardError.Busy, "too many shards are being written to this disk", error),
-        SegmentFencedException => new ShardException(ShardError.Failed, "a sync of the segment failed", error),
-        ExtentDamagedException => new ShardException(ShardError.Mismatch, "the extent of the shard is damaged", error),
-        _ => new ShardException(ShardError.Unavailable, "the disk has failed", error),
-    };
-
-    private sealed class Sink(ShardService service, StoreHandle store, ExtentWriter writer) : IShardSink
-    {
-        public async ValueTask WriteAsync(ReadOnlyMemory<byte> sealedBytes, CancellationToken cancel)
-        {
-            try
-            {
-                await writer.WriteAsync(sealedBytes, cancel).ConfigureAwait(false);
-            }
-            catch (SegmentStoreException error)
-            {
-                throw Translate(error);
-            }
-        }
-
-        public async ValueTask CommitAsync(long length, UInt128 digest, CancellationToken cancel)
-        {
-            writer.Complete();
-            var commit = new StoreMessages.Commit(new CommitRequest(writer.Id, length, digest));
-            CommitResult result = await service.AskAsync(store, commit, commit.Answer.Task, cancel).ConfigureAwait(false);
-            if (result.Outcome != CommitOutcome.Committed)
-                throw new ShardException(ErrorOf(result.Outcome), $"the shard was not committed: {result.Outcome}");
-        }
-
-        // A commit under way cannot be undone. If it succeeds, orphan collection finds the shard.
-        public ValueTask DisposeAsync()
-        {
-            writer.Abort();
-            return ValueTask.CompletedTask;
-        }
-
-        private static ShardError ErrorOf(CommitOutcome outcome) => outcome switch
-        {
-            CommitOutcome.Failed => ShardError.Failed,
-            CommitOutcome.LengthMismatch => ShardError.Mismatch,
-            _ => ShardError.Refused,
-        };
-    }
-
-    private sealed class Source(ShardRange range) : IShardSource
-    {
-        public Guid AttemptId => range.Reader.Row.Shard.AttemptId;
-
-        public long Length => range.Reader.Length;
-
-        public IReadOnlyList<FilePlace>? PlacesOf(long offset, long length) => range.Reader.PlacesOf(offset, length);
-
-        public async ValueTask<int> ReadAsync(long offset, Memory<byte> buffer, CancellationToken cancel)
-        {
-            try
-            {
-                return await range.ReadAsync(offset, buffer, cancel).ConfigureAwait(false);
-            }
-            catch (SegmentStoreException error)
-            {
-                throw Translate(error);
-            }
-        }
-
-        public ValueTask DisposeAsync()
-        {
-            range.Dispose();
-            return ValueTask.CompletedTask;
         }
     }
 }

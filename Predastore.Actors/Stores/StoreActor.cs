@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
+using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
 
 namespace Predastore.Actors.Stores;
 
-/// <summary>Owns one storage id. It hosts its <see cref="StoreQueue"/> and <see cref="StoreUpkeep"/>, and never waits for a sync itself.</summary>
+/// <summary>Owns one storage id. It hosts its <see cref="StoreQueue"/> and <see cref="StoreUpkeep"/>, and never waits for the disk itself.</summary>
 public sealed class StoreActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan SpaceInterval = TimeSpan.FromSeconds(5);
@@ -14,14 +15,19 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
 
     private readonly StoreQueue _queue;
     private readonly StoreUpkeep _upkeep;
+    private readonly DiskThreads? _threads;
+    private bool _inspecting;
 
     /// <summary>Creates the actor of an open store; the store stays the caller's.</summary>
     /// <param name="store">The store.</param>
     /// <param name="storageId">Its storage id.</param>
     /// <param name="verifier">Tells whether the bytes of a shard are what was sealed.</param>
     /// <param name="reopen">Called once when the owner has to open the store anew, which ends this actor.</param>
-    public StoreActor(SegmentStore store, uint storageId, IExtentVerifier? verifier, Action<StoreTrouble>? reopen = null)
+    /// <param name="threads">Run the calls that may block; null for a disk in memory.</param>
+    public StoreActor(
+        SegmentStore store, uint storageId, IExtentVerifier? verifier, Action<StoreTrouble>? reopen, DiskThreads? threads)
     {
+        _threads = threads;
         _queue = new StoreQueue(storageId, new StoreWrites(store.Reserve, store.Commit, store.Delete), RunAside);
         _upkeep = new StoreUpkeep(store, storageId, verifier, reopen, RunAside, Context.GetLogger())
         {
@@ -29,6 +35,8 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
         };
         Receive<Step>(step => step.Run());
         Receive<StoreMessages.Check>(check => _upkeep.Check(check.Shard));
+        if (threads is not null)
+            Receive<StoreMessages.Reserve>(reserve => threads.Writes.Post(() => _queue.OnReserve(reserve)));
         Receive<object>(message => _queue.Receive(message));
     }
 
@@ -39,23 +47,49 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
     public static string NameOf(uint storageId) => $"store-{storageId}";
 
     /// <summary>Props of the actor.</summary>
-    public static Props Props(SegmentStore store, uint storageId, IExtentVerifier? verifier, Action<StoreTrouble>? reopen = null)
-        => Akka.Actor.Props.Create(() => new StoreActor(store, storageId, verifier, reopen));
+    public static Props Props(
+        SegmentStore store, uint storageId, IExtentVerifier? verifier, Action<StoreTrouble>? reopen = null,
+        DiskThreads? threads = null)
+        => Akka.Actor.Props.Create(() => new StoreActor(store, storageId, verifier, reopen, threads));
 
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        Timers.StartPeriodicTimer(nameof(StoreUpkeep.LookAfter), new Step(_upkeep.LookAfter), SpaceInterval);
+        Timers.StartPeriodicTimer(nameof(StoreUpkeep.LookAfter), new Step(LookAfter), SpaceInterval);
         Timers.StartSingleTimer(nameof(StoreUpkeep.MayReopen), new Step(() => _upkeep.MayReopen = true), ReopenInterval);
     }
 
     /// <inheritdoc/>
     protected override void PostStop() => _queue.Stop();
 
+    private void LookAfter()
+    {
+        if (_threads is null)
+        {
+            _upkeep.LookAfter();
+        }
+        else if (!_inspecting)
+        {
+            _inspecting = true;
+            bool mayCompact = false;
+            RunAside(() => mayCompact = _upkeep.Inspect(), () =>
+            {
+                _inspecting = false;
+                if (mayCompact)
+                    _upkeep.Compact();
+            });
+        }
+    }
+
     private void RunAside(Action work, Action then)
     {
         IActorRef self = Self;
-        _ = Task.Run(() =>
+        if (_threads is null)
+            _ = Task.Run(Run);
+        else
+            _threads.Upkeep.Post(Run);
+
+        void Run()
         {
             try
             {
@@ -65,7 +99,7 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
             {
                 self.Tell(new Step(then));
             }
-        });
+        }
     }
 
     private sealed record Step(Action Run) : INoSerializationVerificationNeeded;

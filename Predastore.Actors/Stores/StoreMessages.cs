@@ -17,6 +17,9 @@ internal static class StoreMessages
     /// <summary>Makes a completed writer's shard durable.</summary>
     public sealed record Commit(CommitRequest Request) : INoSerializationVerificationNeeded
     {
+        /// <summary>Completes the writer, on the thread of the commit. If it throws, only this commit fails.</summary>
+        public Action? Prepare { get; init; }
+
         /// <summary>The result, after the sync.</summary>
         public TaskCompletionSource<CommitResult> Answer { get; } = new(AnswerOptions.Current);
     }

@@ -60,7 +60,8 @@ internal sealed class StoreQueue(uint storageId, StoreWrites store, RunAside asi
             delete.Answer.TrySetException(gone);
     }
 
-    private void OnReserve(StoreMessages.Reserve message)
+    /// <summary>Answers a reservation. It waits for no other request, so any thread may call this.</summary>
+    public void OnReserve(StoreMessages.Reserve message)
     {
         try
         {
@@ -87,7 +88,7 @@ internal sealed class StoreQueue(uint storageId, StoreWrites store, RunAside asi
 
         _syncing = true;
         StoreMessages.Commit[] commits = Take(_commits);
-        aside(() => CommitAll(commits), () =>
+        aside(() => CommitAll(Array.FindAll(commits, TryPrepare)), () =>
         {
             _syncing = false;
             BeginDeletes();
@@ -113,6 +114,20 @@ internal sealed class StoreQueue(uint storageId, StoreWrites store, RunAside asi
         for (int i = 0; i < taken.Length; i++)
             taken[i] = queue.Dequeue();
         return taken;
+    }
+
+    private static bool TryPrepare(StoreMessages.Commit commit)
+    {
+        try
+        {
+            commit.Prepare?.Invoke();
+            return true;
+        }
+        catch (Exception error)
+        {
+            commit.Answer.TrySetException(error);
+            return false;
+        }
     }
 
     private void CommitAll(StoreMessages.Commit[] commits)

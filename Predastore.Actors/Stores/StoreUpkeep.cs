@@ -25,8 +25,8 @@ internal sealed class StoreUpkeep(
     private bool _checking;
     private bool _compacting;
     private bool _noRoom;
-    private SpaceState _space;
-    private bool _reopenAsked;
+    private volatile SpaceState _space;
+    private volatile bool _reopenAsked;
 
     /// <summary>False while a failed write is no reason to open the store anew, because it was opened a moment ago.</summary>
     public bool MayReopen { get; set; }
@@ -44,18 +44,30 @@ internal sealed class StoreUpkeep(
     /// <summary>Does what is due. The host calls this every few seconds.</summary>
     public void LookAfter()
     {
+        if (Inspect())
+            Compact();
+    }
+
+    /// <summary>The part of <see cref="LookAfter"/> that waits for the disk, for one other thread at a time.</summary>
+    /// <returns>True if the store may be compacted.</returns>
+    public bool Inspect()
+    {
         if (_reopenAsked)
-            return;
+            return false;
         if (store.LookForFiles() is { } missing)
         {
             AskReopen(new StoreTrouble(missing, IndexLost: false, Vanished: true));
-            return;
+            return false;
         }
 
-        if (store.IndexDamage is { } damage)
+        // A failing disk may not open again, and a rebuilt index would lack the shards that it cannot read just now.
+        if (!store.Health.TakesWrites)
+            return false;
+        if (((store.Health.IsSound ? store.IndexDamage : null)
+            ?? (store.Health.TakeIndexDamage() ? "a part of it cannot be read" : null)) is { } damage)
         {
             AskReopen(new StoreTrouble(damage, IndexLost: true));
-            return;
+            return false;
         }
 
         StoreStats stats = store.Stats();
@@ -73,13 +85,14 @@ internal sealed class StoreUpkeep(
         {
             // Do not close the store before there is enough space to open it again, because a closed store cannot even be read.
             DiskSpace disk = stats.Disk;
-            if (MayReopen && (disk.FreeBytes >= Math.Min(ReopenBytesMin, disk.TotalBytes / 100 * ReopenPercentMin)
+            if (MayReopen && store.Health.IsSound
+                && (disk.FreeBytes >= Math.Min(ReopenBytesMin, disk.TotalBytes / 100 * ReopenPercentMin)
                 || store.ReserveBytes >= ReopenReserveBytesMin))
                 AskReopen(new StoreTrouble(failure, IndexLost: false));
-            return;
+            return false;
         }
 
-        Compact();
+        return true;
     }
 
     private void AskReopen(StoreTrouble trouble)
@@ -102,9 +115,10 @@ internal sealed class StoreUpkeep(
         });
     }
 
-    private void Compact()
+    /// <summary>Begins a step of compaction, unless one is running.</summary>
+    public void Compact()
     {
-        if (_compacting)
+        if (_compacting || !store.Health.IsSound)
             return;
         _compacting = true;
         CompactionStep? done = null;

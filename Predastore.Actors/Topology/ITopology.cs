@@ -45,6 +45,9 @@ public interface ITopology
     /// <summary>Avoids a storage id for 10 s, and not the node's other disks.</summary>
     void SuspectStorage(uint storageId);
 
+    /// <summary>Ends what <see cref="SuspectStorage"/> began, because the disk works again.</summary>
+    void AcquitStorage(uint storageId);
+
     /// <summary>Sends no new shards to a storage id for 10 s.</summary>
     void NoteStorageFull(uint storageId);
 

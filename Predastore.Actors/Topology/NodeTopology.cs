@@ -60,6 +60,8 @@ internal sealed partial class NodeTopology : ITopology
         if (_view.StorageNodes.ContainsKey(storageId)) _suspectStorage[storageId] = _time.GetTimestamp();
     }
 
+    public void AcquitStorage(uint storageId) => _suspectStorage.TryRemove(storageId, out _);
+
     public void NoteStorageFull(uint storageId)
     {
         if (_view.StorageNodes.ContainsKey(storageId)) _fullStorage[storageId] = _time.GetTimestamp();

@@ -7,11 +7,18 @@ namespace Predastore.Shards.Disk;
 internal sealed partial class FileDiskFile
 {
     private const int WillNeed = 3;
+    private const int DontNeed = 4;
 
-    public void ReadAhead(long offset, long length)
+    public int ReadCached(long offset, Span<byte> buffer) => NativeDisk.ReadCached(_handle, offset, buffer);
+
+    public void ReadAhead(long offset, long length) => Advise(offset, length, WillNeed);
+
+    public void DropCache() => Advise(0, 0, DontNeed);
+
+    private void Advise(long offset, long length, int advice)
     {
         if (OperatingSystem.IsLinux() && Environment.Is64BitProcess)
-            _ = Advise(_handle, offset, length, WillNeed);
+            _ = Advise(_handle, offset, length, advice);
     }
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]

@@ -8,9 +8,15 @@ internal static partial class NativeDisk
 {
     // errno values, equal on Linux x64 and arm64 (asm-generic/errno-base.h, errno.h).
     private const int Eperm = 1;
+    private const int Enoent = 2;
     private const int Eintr = 4;
+    private const int Eagain = 11;
+    private const int Enomem = 12;
     private const int Eacces = 13;
+    private const int Eexist = 17;
     private const int Einval = 22;
+    private const int Enfile = 23;
+    private const int Emfile = 24;
     private const int Enospc = 28;
     private const int Erofs = 30;
     private const int Enosys = 38;
@@ -32,6 +38,11 @@ internal static partial class NativeDisk
     private const int OpenCloseOnExecMac = 0x1000000;
 
     public static bool IsFull(IOException e) => e.HResult is Enospc or Edquot or HresultDiskFull;
+
+    public static bool IsReadOnly(Exception e) => e.HResult == Erofs;
+
+    /// <summary>True if the process lacks descriptors, memory or a lock, or has named the wrong file.</summary>
+    public static bool IsAboutProcess(IOException e) => e.HResult is Emfile or Enfile or Enomem or Eagain or Eexist or Enoent;
 
     /// <summary>
     /// True if a directory could not be synced because this process may not change it, or because its file system has no such sync.

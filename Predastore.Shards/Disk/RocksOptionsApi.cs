@@ -99,6 +99,9 @@ internal static unsafe partial class RocksOptionsApi
     public static partial void rocksdb_readoptions_set_max_skippable_internal_keys(nint options, ulong count);
 
     [LibraryImport(Library)]
+    public static partial void rocksdb_readoptions_set_read_tier(nint options, int tier);
+
+    [LibraryImport(Library)]
     public static partial void rocksdb_readoptions_destroy(nint options);
 
     [LibraryImport(Library)]

@@ -7,17 +7,22 @@ namespace Predastore.Shards.Disk;
 /// <summary>The native options of reads. They are freed only after the calls and iterators that use them have ended.</summary>
 internal sealed unsafe class RocksReadOptions : SafeHandleZeroOrMinusOneIsInvalid
 {
+    private const int BlockCacheTier = 1;
+
+    private static readonly RocksReadOptions FromDisk = new();
+    private static readonly RocksReadOptions FromMemory = CacheOnly();
+
     private byte* _end;
 
     public RocksReadOptions() : base(ownsHandle: true) => SetHandle(rocksdb_readoptions_create());
 
     /// <summary>Reads the current state.</summary>
-    public static RocksReadOptions Current { get; } = new();
+    public static RocksReadOptions Current => CachedLookup.IsActive ? FromMemory : FromDisk;
 
     /// <summary>Reads a snapshot. With <paramref name="end"/>, iterators stop before that key.</summary>
     public static RocksReadOptions Of(nint snapshot, byte[]? end = null)
     {
-        var options = new RocksReadOptions();
+        RocksReadOptions options = CachedLookup.IsActive ? CacheOnly() : new();
         rocksdb_readoptions_set_snapshot(options.handle, snapshot);
         if (end is null)
             return options;
@@ -35,6 +40,13 @@ internal sealed unsafe class RocksReadOptions : SafeHandleZeroOrMinusOneIsInvali
         var options = new RocksReadOptions();
         rocksdb_readoptions_set_fill_cache(options.handle, 0);
         rocksdb_readoptions_set_max_skippable_internal_keys(options.handle, rows);
+        return options;
+    }
+
+    private static RocksReadOptions CacheOnly()
+    {
+        var options = new RocksReadOptions();
+        rocksdb_readoptions_set_read_tier(options.handle, BlockCacheTier);
         return options;
     }
 

@@ -68,6 +68,9 @@ internal sealed class Segment
         }
     }
 
+    /// <summary>True if the end of a read may punch a hole, or close the file.</summary>
+    public bool WaitsForReaders => _retired || _pendingPunches.Count > 0;
+
     /// <summary>Rooms handed out whose fate is open. Guarded by the store's lock.</summary>
     public int Reservations { get; set; }
 

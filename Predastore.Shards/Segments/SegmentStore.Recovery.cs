@@ -18,7 +18,7 @@ public sealed partial class SegmentStore
     /// <exception cref="IndexLostException">The index is missing or damaged: see <see cref="RebuildIndex"/>.</exception>
     /// <exception cref="SegmentStoreException">The files belong to another cluster, disk or storage id.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
-    public static SegmentStore Open(IDisk disk, IOrderedKvFactory kv, SegmentStoreOptions options)
+    public static SegmentStore Open(IDisk disk, IOrderedKvFactory kv, SegmentStoreOptions options, DiskHealth? health = null)
     {
         Validate(options);
         disk.CreateDurableDirectory(Path.Combine(options.Directory, SegmentsFolder));
@@ -26,7 +26,7 @@ public sealed partial class SegmentStore
         var index = OpenIndex(kv, options, files.Count > 0);
         try
         {
-            var store = new SegmentStore(disk, index, options);
+            var store = new SegmentStore(disk, index, options, health);
             store.Recover(files);
             return store;
         }

@@ -54,14 +54,24 @@ public sealed partial class SegmentStore : IDisposable
     private volatile bool _failedForSpace;
     private int _disposed;
 
-    private SegmentStore(IDisk disk, IOrderedKv index, SegmentStoreOptions options)
+    private SegmentStore(IDisk disk, IOrderedKv index, SegmentStoreOptions options, DiskHealth? health)
     {
         _disk = disk;
-        _index = new WatchedIndex(index);
+        _index = new WatchedIndex(index, health);
+        Health = health ?? new DiskHealth();
         _options = options;
         _sequenceFile = new SequenceFile(disk, options.Directory);
         _segmentsPath = Path.Combine(options.Directory, SegmentsFolder);
     }
+
+    /// <summary>The health of its disk. A store that was opened without one is always sound.</summary>
+    public DiskHealth Health { get; }
+
+    /// <summary>True if the <see cref="Failure"/> is only a lack of space.</summary>
+    public bool FailedForSpace => _failedForSpace && _vanished is null;
+
+    /// <summary>Footprint of the committed extents. Takes no lock, so a disk that hangs delays nobody.</summary>
+    public long LiveBytes => _segments.Values.Sum(s => s.LiveBytes);
 
     /// <summary>What the open found; see <see cref="OpenReport"/>.</summary>
     public OpenReport Opened { get; private set; } = new(0, 0, 0, 0);
@@ -141,7 +151,7 @@ public sealed partial class SegmentStore : IDisposable
         {
             throw new StoreFailedException($"disk {_options.StorageId} accepts no writes until it is reopened: {cause}")
             {
-                NoSpace = _failedForSpace && _vanished is null,
+                NoSpace = FailedForSpace,
             };
         }
     }

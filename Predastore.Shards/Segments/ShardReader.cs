@@ -23,6 +23,9 @@ public sealed class ShardReader : IDisposable
     /// <summary>Sealed bytes of the whole shard.</summary>
     public long Length => Row.Shard.Length;
 
+    /// <summary>True if <see cref="Dispose"/> may free space, and so wait for the disk.</summary>
+    public bool HoldsDeadSpace => Array.Exists(_segments, static segment => segment.WaitsForReaders);
+
     /// <summary>Reads sealed bytes at an offset in the shard; fewer than asked only at its end.</summary>
     /// <exception cref="ExtentDamagedException">The medium does not give it back, or the segment ends before the extent does.</exception>
     public async ValueTask<int> ReadAsync(long offset, Memory<byte> buffer, CancellationToken cancel = default)

@@ -4,8 +4,9 @@ namespace Predastore.Shards.Segments;
 
 /// <summary>
 /// An index that remembers the first read of a damaged block, because the rows in that block are lost until the index is rebuilt from the segments.
+/// It also tells the health of its disk about errors, and about calls that hang.
 /// </summary>
-internal sealed class WatchedIndex(IOrderedKv inner) : IOrderedKv
+internal sealed class WatchedIndex(IOrderedKv inner, DiskHealth? health) : IOrderedKv
 {
     private volatile string? _damage;
 
@@ -14,6 +15,7 @@ internal sealed class WatchedIndex(IOrderedKv inner) : IOrderedKv
 
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
+        using var call = Begin();
         try
         {
             return inner.Get(key);
@@ -26,11 +28,12 @@ internal sealed class WatchedIndex(IOrderedKv inner) : IOrderedKv
 
     public void Write(KvBatch batch, bool sync)
     {
+        using var call = Begin();
         try
         {
             inner.Write(batch, sync);
         }
-        catch (KvException e) when (Note(e))
+        catch (KvException e) when (Note(e, isRead: false))
         {
             throw;
         }
@@ -42,11 +45,17 @@ internal sealed class WatchedIndex(IOrderedKv inner) : IOrderedKv
 
     public void Dispose() => inner.Dispose();
 
+    private RunningCalls.Running? Begin() => health?.Calls.Begin();
+
     // This exception filter always returns false, so that the stack trace of the failure stays complete.
-    private bool Note(KvException e)
+    private bool Note(KvException e, bool isRead = true)
     {
         if (e.Failure == KvFailure.Damaged)
             _damage ??= e.Message;
+        else if (!isRead)
+            health?.NoteError(e, SegmentStore.IndexFolder);
+        else if (!CachedLookup.IsActive)
+            health?.NoteIndexReadError(e);
         return false;
     }
 
@@ -81,6 +90,7 @@ internal sealed class WatchedIndex(IOrderedKv inner) : IOrderedKv
 
         public void Seek(ReadOnlySpan<byte> key)
         {
+            using var call = owner.Begin();
             try
             {
                 cursor.Seek(key);
@@ -105,6 +115,7 @@ internal sealed class WatchedIndex(IOrderedKv inner) : IOrderedKv
 
         public void Next()
         {
+            using var call = owner.Begin();
             try
             {
                 cursor.Next();

@@ -54,7 +54,7 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
                 return settings.ScrubBytesPerSecondMax;
             double seconds = settings.ScrubPeriod.TotalSeconds * ShareOfPeriod;
             return Math.Clamp(
-                (long)(store.Stats().LiveBytes / seconds), settings.ScrubBytesPerSecondMin, settings.ScrubBytesPerSecondMax);
+                (long)(store.LiveBytes / seconds), settings.ScrubBytesPerSecondMin, settings.ScrubBytesPerSecondMax);
         }
     }
 

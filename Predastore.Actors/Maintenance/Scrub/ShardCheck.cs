@@ -25,7 +25,10 @@ internal static class ShardCheck
         using var verifier = new ShardVerifier(row, shard, key);
         if (reader.Length != verifier.Length)
             return $"it has {reader.Length} bytes instead of {verifier.Length}";
-        reader.CheckHeaders();
+
+        // Only the blocking check says what is wrong.
+        if (!await reader.HasHeadersAsync().ConfigureAwait(false))
+            reader.CheckHeaders();
         byte[] buffer = ArrayPool<byte>.Shared.Rent(ShardVerifier.StepBytesMax);
         try
         {

@@ -70,6 +70,8 @@ public sealed class NodePeersSpecs
 
         public void SuspectStorage(uint storageId) => throw new NotSupportedException();
 
+        public void AcquitStorage(uint storageId) => throw new NotSupportedException();
+
         public void NoteStorageFull(uint storageId) => throw new NotSupportedException();
 
         public void PlaceStorage(IReadOnlyDictionary<uint, uint> storageNodes) => throw new NotSupportedException();

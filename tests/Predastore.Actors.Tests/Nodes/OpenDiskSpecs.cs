@@ -18,7 +18,7 @@ public sealed class OpenDiskSpecs : TestKit
     {
         using var busy = new ManualResetEventSlim();
         using var release = new ManualResetEventSlim();
-        var disk = new OpenDisk(_store);
+        var disk = new OpenDisk(_store, new(7, TimeProvider.System));
         disk.Start(Sys, ("idle", Props.Create(() => new Worker())), ("busy", Props.Create(() => new Worker()))).Tell("nothing");
         Sys.ActorSelection("/user/busy").Tell(new Action(() =>
         {
@@ -28,12 +28,12 @@ public sealed class OpenDiskSpecs : TestKit
         Assert.True(busy.Wait(Patience));
 
         Task stopping = disk.StopAsync(CancellationToken.None);
-        Assert.Throws<InvalidActorNameException>(() => new OpenDisk(_store).Start(Sys, ("busy", Props.Create(() => new Worker()))));
+        Assert.Throws<InvalidActorNameException>(() => new OpenDisk(_store, new(7, TimeProvider.System)).Start(Sys, ("busy", Props.Create(() => new Worker()))));
         Assert.False(stopping.IsCompleted);
 
         release.Set();
         await stopping.WaitAsync(Patience);
-        var next = new OpenDisk(_store);
+        var next = new OpenDisk(_store, new(7, TimeProvider.System));
         AwaitAssert(() => next.Start(Sys, ("busy", Props.Create(() => new Worker()))), Patience);
         Assert.Same(Sys, next.System);
     }
@@ -42,7 +42,7 @@ public sealed class OpenDiskSpecs : TestKit
     public void Start_that_failed_should_leave_nothing_and_be_possible_again()
     {
         IActorRef other = Sys.ActorOf(Props.Create(() => new Worker()), "second");
-        var disk = new OpenDisk(_store);
+        var disk = new OpenDisk(_store, new(7, TimeProvider.System));
         (string, Props)[] actors = [("first", Props.Create(() => new Worker())), ("second", Props.Create(() => new Worker()))];
 
         Assert.Throws<InvalidActorNameException>(() => disk.Start(Sys, actors));

@@ -6,8 +6,8 @@ using Xunit;
 
 namespace Predastore.Shards.Tests.Disk;
 
-/// <summary>A measured disk does what every disk does while somebody listens, and counts it.</summary>
-public sealed class MeasuredDiskSpecs : DiskConformance, IDisposable
+/// <summary>A monitored disk does what every disk does while somebody listens, and counts it.</summary>
+public sealed class MonitoredDiskSpecs : DiskConformance, IDisposable
 {
     private readonly MemoryDisk _memory = new();
     private readonly FaultDisk _faults;
@@ -16,14 +16,16 @@ public sealed class MeasuredDiskSpecs : DiskConformance, IDisposable
     private readonly List<string> _timed = [];
     private readonly Dictionary<string, long> _errors = [];
 
-    public MeasuredDiskSpecs()
+    public MonitoredDiskSpecs()
     {
         _memory.CreateDirectory("/root");
         _memory.SyncDirectory("/");
         _faults = new FaultDisk(_memory);
         var meters = new NodeMeters();
         _metrics = new DiskMetrics(meters);
-        Disk = new MeasuredDisk(_faults, _metrics.For(7));
+        var disk = new MonitoredDisk(_faults);
+        disk.Attach(Root, new DiskMonitor(_metrics.For(7), new DiskThreads(7, TimeProvider.System)));
+        Disk = disk;
         _listener.InstrumentPublished = (instrument, listener) =>
         {
             if (instrument.Meter.Scope == meters)

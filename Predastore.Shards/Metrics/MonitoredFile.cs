@@ -1,0 +1,86 @@
+using Predastore.Shards.Disk;
+
+namespace Predastore.Shards.Metrics;
+
+/// <summary>One open file of a <see cref="MonitoredDisk"/>.</summary>
+internal sealed class MonitoredFile(IDiskFile inner, string path, DiskMonitor monitor) : IDiskFile
+{
+    public long Length => monitor.Watch(path, () => inner.Length);
+
+    public int Read(long offset, Span<byte> buffer)
+    {
+        using RunningCalls.Running call = monitor.Health.Calls.Begin();
+        long begun = monitor.Metrics.Begin();
+        try
+        {
+            int read = inner.Read(offset, buffer);
+            monitor.Metrics.Read(begun);
+            return read;
+        }
+        catch (Exception error) when (monitor.Note(error, path, offset))
+        {
+            throw;
+        }
+    }
+
+    public int ReadCached(long offset, Span<byte> buffer) => inner.ReadCached(offset, buffer);
+
+    public async ValueTask<int> ReadAsync(long offset, Memory<byte> buffer, CancellationToken cancel = default)
+    {
+        long begun = monitor.Metrics.Begin();
+        int cached = inner.ReadCached(offset, buffer.Span);
+        if (cached < buffer.Length)
+            return await monitor.Threads.ReadAsync(this, offset, buffer, cancel).ConfigureAwait(false);
+        monitor.Metrics.Read(begun);
+        return cached;
+    }
+
+    public void Write(long offset, ReadOnlySpan<byte> bytes)
+    {
+        using RunningCalls.Running call = monitor.Health.Calls.Begin();
+        long begun = monitor.Metrics.Begin();
+        try
+        {
+            inner.Write(offset, bytes);
+            monitor.Metrics.Wrote(begun);
+        }
+        catch (Exception error) when (monitor.Note(error, path, offset))
+        {
+            throw;
+        }
+    }
+
+    // Writers of shards are already on a thread of the disk, because allocating space may block as well.
+    public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
+    {
+        cancel.ThrowIfCancellationRequested();
+        Write(offset, bytes.Span);
+        return default;
+    }
+
+    // The kernel blocks this call while the drive's queue is full. It is only a hint, so nobody waits for it.
+    public void ReadAhead(long offset, long length) => _ = monitor.Threads.Reads.RunAsync(() =>
+    {
+        inner.ReadAhead(offset, length);
+        return true;
+    }, CancellationToken.None);
+
+    public void DropCache() => monitor.Watch(path, inner.DropCache);
+
+    public void StartWriteBack(long offset, long length) => monitor.Watch(path, () => inner.StartWriteBack(offset, length));
+
+    public void Allocate(long offset, long length) => monitor.Watch(path, () => inner.Allocate(offset, length));
+
+    public bool PunchHole(long offset, long length) => monitor.Watch(path, () => inner.PunchHole(offset, length));
+
+    public void SetLength(long length) => monitor.Watch(path, () => inner.SetLength(length));
+
+    public void Sync()
+    {
+        long begun = monitor.Metrics.Begin();
+        monitor.Watch(path, inner.Sync);
+        monitor.Metrics.Synced(begun);
+    }
+
+    public void Dispose() => inner.Dispose();
+}

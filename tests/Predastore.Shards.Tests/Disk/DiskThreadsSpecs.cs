@@ -1,0 +1,83 @@
+using Microsoft.Extensions.Time.Testing;
+using Predastore.Shards.Disk;
+using Predastore.Testing;
+using Predastore.Testing.Disk;
+using Xunit;
+
+namespace Predastore.Shards.Tests.Disk;
+
+public sealed class DiskThreadsSpecs : IDisposable
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly TaskCompletionSource _released = new();
+    private int _hung;
+
+    public void Dispose() => _released.TrySetResult();
+
+    [Fact]
+    public async Task Hung_queue_should_time_out_refuse_further_calls_and_work_again_afterwards()
+    {
+        var queue = new DiskQueue("test", 2, _time);
+        Task<bool>[] calls = [.. Enumerable.Range(0, 50).Select(_ => queue.RunAsync(Hang, default))];
+        await Poll.UntilAsync(() => _hung == 2, Limit);
+        _time.Advance(DiskQueue.StuckAfter);
+        await Assert.ThrowsAsync<DiskTimeoutException>(() => queue.RunAsync(Hang, default).WaitAsync(Limit));
+        _time.Advance(DiskQueue.Timeout);
+        foreach (Task<bool> call in calls)
+            await Assert.ThrowsAsync<DiskTimeoutException>(() => call.WaitAsync(Limit));
+
+        var onPool = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        queue.Post(() => onPool.SetResult(Thread.CurrentThread.IsThreadPoolThread));
+        _released.SetResult();
+        Assert.False(await onPool.Task.WaitAsync(Limit));
+        Assert.Equal(2, await queue.RunAsync(() => _hung, default));
+    }
+
+    [Fact]
+    public async Task Abandoned_write_should_not_store_what_its_buffer_holds_later()
+    {
+        byte[] buffer = [1, 2, 3];
+        byte[]? stored = null;
+        using var cancel = new CancellationTokenSource();
+        Task write = new DiskThreads(1, _time).WriteAsync(buffer, bytes => stored = Hang() ? bytes.ToArray() : [], cancel.Token);
+        await Poll.UntilAsync(() => _hung == 1, Limit);
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => write);
+        Array.Clear(buffer);
+        _released.SetResult();
+        await Poll.UntilAsync(() => stored is not null, Limit);
+        Assert.Equal([1, 2, 3], stored!);
+    }
+
+    [Fact]
+    public async Task Large_transfers_should_keep_their_bytes_in_order()
+    {
+        byte[] bytes = new byte[1_000_001], read = new byte[2_000_000];
+        new Random(1).NextBytes(bytes);
+        var threads = new DiskThreads(1, _time);
+        using IDiskFile file = new MemoryDisk().Open("/a", DiskOpenMode.CreateNew);
+        await threads.WriteAsync(bytes, step => file.Write(file.Length, step.Span), default);
+        int count = await threads.ReadAsync(file, 1, read, default);
+        Assert.True(read.AsSpan(0, count).SequenceEqual(bytes.AsSpan(1)));
+    }
+
+    [Fact]
+    public void Cached_lookup_should_find_a_row_only_once_it_is_in_memory()
+    {
+        using var temp = new TemporaryFolder();
+        using IOrderedKv index = new RocksKvFactory().Open(Path.Combine(temp.Path, "index"), new OrderedKvOptions());
+        index.Write(new KvBatch().Put([1], [2]), sync: false);
+        index.Flush();
+        Assert.Null(CachedLookup.Try(() => index.Get([1])));
+        Assert.Equal([2], index.Get([1])!);
+        Assert.Equal([2], CachedLookup.Try(() => index.Get([1]))!);
+    }
+
+    private bool Hang()
+    {
+        Interlocked.Increment(ref _hung);
+        return _released.Task.Wait(Limit);
+    }
+}
