@@ -71,6 +71,14 @@ public interface IDiskFile : IDisposable
     /// <summary>As <see cref="Read"/>, without holding the calling thread where the platform can.</summary>
     ValueTask<int> ReadAsync(long offset, Memory<byte> buffer, CancellationToken cancel = default);
 
+    /// <summary>Reads only what the page cache holds. It never waits for the drive, and never fails.</summary>
+    int ReadCached(long offset, Span<byte> buffer) => 0;
+
+    /// <summary>Makes the next read of synced bytes go to the drive, where the platform can.</summary>
+    void DropCache()
+    {
+    }
+
     /// <summary>Writes all bytes at the offset, extending the file if needed.</summary>
     void Write(long offset, ReadOnlySpan<byte> bytes);
 
