@@ -91,6 +91,8 @@ public sealed class FileDisk : IDisk
     /// <inheritdoc/>
     public DiskSpace Space(string path)
     {
+        if (NativeSpace.Of(path) is { } space)
+            return space;
         var drive = new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(Path.GetFullPath(path))! : path);
         return new DiskSpace(drive.TotalSize, drive.AvailableFreeSpace);
     }

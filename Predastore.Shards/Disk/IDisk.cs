@@ -13,11 +13,6 @@ public enum DiskOpenMode
     ReadOnly,
 }
 
-/// <summary>Space of the file system that holds a path, in bytes.</summary>
-/// <param name="TotalBytes">Size of the file system.</param>
-/// <param name="FreeBytes">Bytes an unprivileged writer can still use.</param>
-public readonly record struct DiskSpace(long TotalBytes, long FreeBytes);
-
 /// <summary>
 /// The file seam. Everything that must survive a crash goes through it, so that a crash-modelled disk can stand in.
 /// A create, rename or delete is durable only after <see cref="SyncDirectory"/> of the parent; bytes only after
