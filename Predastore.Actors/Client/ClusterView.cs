@@ -1,7 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Placement;
-using Predastore.Shards.Segments;
 using Predastore.Shards.Striping;
 
 namespace Predastore.Actors.Client;
@@ -26,7 +25,7 @@ public sealed record ClusterView(
     /// <summary>The disks of the ring that were low on space when they last registered.</summary>
     public IReadOnlyList<uint> LowDisks { get; } = [.. Storages.Values
         .Where(disk => disk.Space is { } space && Ring.Nodes.ContainsKey(disk.Id)
-            && space.BytesFree * 100.0 < (double)space.BytesTotal * SegmentStoreOptions.LowSpacePercentDefault)
+            && !new SpaceBudget(new((long)space.BytesTotal, (long)space.BytesFree)).Allows(SpaceUse.Garbage))
         .Select(disk => disk.Id)];
 
     /// <summary>Nodes that have a disk in the ring.</summary>

@@ -20,7 +20,6 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
 
     // Larger copies are verified by the scrub instead, so that they resume immediately after a start.
     private const long VerifiedAtStartBytesMax = 64 << 20;
-    private const long ReserveBytesMax = 1L << 30;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5), SnapshotBackoffMax = 128 * RetryAfter;
 
@@ -28,7 +27,7 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
     private ImmutableList<ManagedCopy> _copies = [];
     private Task _call = Task.CompletedTask, _hungSnapshot = Task.CompletedTask;
     private long? _calledAt;
-    private long _snapshotFailedAt;
+    private long _snapshotFailedAt, _snapshotRoomBytes;
     private int _snapshotFailures;
     private volatile bool _isScanned;
 
@@ -36,7 +35,10 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
 
     public ImmutableList<ManagedCopy> Copies => _copies;
 
-    public long TotalBytes { get; private set; }
+    public long TotalBytes => Budget.Space.TotalBytes;
+
+    /// <summary>As of the last operation.</summary>
+    public SpaceBudget Budget { get; private set; }
 
     /// <summary>The last failure, until the disk has a current copy again.</summary>
     public string? Fault { get; private set; }
@@ -51,7 +53,10 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
     /// <summary>True if the disk works, and has a healthy copy or can get one.</summary>
     public bool IsUsable => !IsUnreadable && !IsHung && (TakesSnapshot || _copies.Exists(copy => copy.IsHealthy));
 
-    private TimeSpan SnapshotBackoff => ExponentialBackoff.Delay(_snapshotFailures - 1, RetryAfter, SnapshotBackoffMax);
+    // A snapshot that did not fit is worth another attempt as soon as there is much more room.
+    private TimeSpan SnapshotBackoff => Budget.Room(SpaceUse.Maintenance) > 2 * _snapshotRoomBytes
+        ? RetryAfter
+        : ExponentialBackoff.Delay(_snapshotFailures - 1, RetryAfter, SnapshotBackoffMax);
 
     private bool IsUnreadable => !_isScanned && Fault is not null;
 
@@ -59,9 +64,15 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
 
     private TimeSpan SinceCall => _calledAt is { } at ? services.Time.GetElapsedTime(at) : TimeSpan.MaxValue;
 
-    /// <summary>Finds the copies on the disk: once at the start, and again after a failure.</summary>
+    /// <summary>Finds the copies on the disk: once at the start, and again after a failure. Each call updates the budget.</summary>
     public Task ScanAsync(CancellationToken cancel)
-        => _isScanned || SinceCall < RetryAfter ? Task.CompletedTask : CallAsync(Scan, cancel);
+    {
+        if (SinceCall < RetryAfter)
+            return Task.CompletedTask;
+        if (!_isScanned)
+            return CallAsync(Scan, cancel);
+        return _snapshotFailures > 0 ? CallAsync(static () => { }, cancel) : Task.CompletedTask;
+    }
 
     public Task AppendAsync(IEnumerable<ManagedCopy> copies, List<LogBlock> blocks, CancellationToken cancel) => CallAsync(() =>
     {
@@ -80,13 +91,20 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
         }
     }, cancel);
 
-    public Task DeleteAsync(ManagedCopy copy, CancellationToken cancel) => CallAsync(() =>
+    public Task DeleteAsync(ManagedCopy copy, CancellationToken cancel) => CallAsync(() => Delete(copy), cancel);
+
+    /// <summary>Deletes a copy before its replacement exists, but only if another current one on this disk is intact.</summary>
+    public Task MakeRoomAsync(ManagedCopy copy, CancellationToken cancel) => CallAsync(() =>
     {
-        copy.State = CopyState.Stopped;
-        copy.Stored.Delete();
-        _damaged.TryRemove(copy.Stored.Name, out _);
-        ImmutableInterlocked.Update(ref _copies, copies => copies.Remove(copy));
+        ManagedCopy[] others = [.. _copies.Where(other => other != copy && other.IsCurrent)];
+        Scrub(cancel);
+        if (Array.Exists(others, other => other.IsHealthy))
+            Delete(copy);
     }, cancel);
+
+    /// <summary>True if so many new copies fit beside the present ones, judging by their size.</summary>
+    public bool HasRoomFor(int copies) => _copies.TrueForAll(
+        copy => Budget.Allows(SpaceUse.Maintenance, copies * (copy.Stored.RowsBytes + copy.Stored.Log.Bytes)));
 
     /// <summary>Verifies all copies, on the caller's thread.</summary>
     public void Scrub(CancellationToken cancel)
@@ -103,6 +121,7 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
     public async Task<ManagedCopy?> BeginAsync(CopyEnd start, RowsKey key, CancellationToken cancel)
     {
         StoredCopy? stored = null;
+        _snapshotRoomBytes = Budget.Room(SpaceUse.Maintenance);
         if (!await WriteSnapshotAsync(0, () => stored = StoredCopy.Begin(services.Disk, disk.Directory, start), cancel)
             .ConfigureAwait(false))
             return null;
@@ -116,8 +135,7 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
     {
         Task<bool> call = DiskThread.Start(() =>
         {
-            DiskSpace space = services.Disk.Space(disk.Directory);
-            if (space.FreeBytes - bytes < Math.Min(space.TotalBytes / 50, ReserveBytesMax))
+            if (!SpaceBudget.Of(services.Disk, disk.Directory).Allows(SpaceUse.Maintenance, bytes))
                 throw new IOException($"{disk.Directory} has too little free space for a new metadata copy");
             write();
             return true;
@@ -138,13 +156,33 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
     public void ForgetFailures() => (Fault, _snapshotFailures) = (null, 0);
 
     /// <summary>Ends all writes to its copies.</summary>
-    public void Close() => Stop(_copies);
+    public void Close()
+    {
+        Stop(_copies);
+        services.Ledger?.Remove(this);
+    }
 
     private static void Stop(ImmutableList<ManagedCopy> copies) => copies.ForEach(copy => copy.State = CopyState.Stopped);
 
+    private void Delete(ManagedCopy copy)
+    {
+        copy.State = CopyState.Stopped;
+        copy.Stored.Delete();
+        _damaged.TryRemove(copy.Stored.Name, out _);
+        ImmutableInterlocked.Update(ref _copies, copies => copies.Remove(copy));
+    }
+
+    private void Measure()
+    {
+        Budget = SpaceBudget.Of(services.Disk, disk.Directory);
+        if (_copies.Exists(copy => copy.State != CopyState.Stopped))
+            services.Ledger?.Set(this, new SpaceClaim(ClaimKind.Copy, Budget.Space, 0));
+        else
+            services.Ledger?.Remove(this);
+    }
+
     private void Scan()
     {
-        TotalBytes = services.Disk.Space(disk.Directory).TotalBytes;
         IReadOnlyList<StoredCopy> found = StoredCopy.On(services.Disk, disk.Directory);
         foreach (StoredCopy copy in found.Where(copy => !copy.IsUnfinished))
         {
@@ -170,6 +208,7 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
             try
             {
                 call();
+                Measure();
             }
             catch (Exception error)
             {

@@ -11,4 +11,7 @@ internal sealed record CopyServices(
 {
     /// <summary>The incarnation of the node's replica; 0 without one.</summary>
     public Func<ulong> Replica { get; init; } = static () => 0;
+
+    /// <summary>Keeps room on a disk to replace its copies.</summary>
+    public SpaceLedger? Ledger { get; init; }
 }

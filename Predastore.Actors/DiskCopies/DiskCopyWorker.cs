@@ -9,7 +9,7 @@ namespace Predastore.Actors.DiskCopies;
 /// in the background. One caller at a time, except for the properties. Invariants:
 /// <list type="bullet">
 /// <item>a copy is only appended to, and only with entries of its own history;</item>
-/// <item>it is deleted only after complete, current copies have replaced it;</item>
+/// <item>it is deleted only after complete, current copies have replaced it, or to make room for them beside a verified one;</item>
 /// <item>a copy of another or an unknown history is also kept as long as a safety hold keeps unknown shards.</item>
 /// </list>
 /// </summary>
@@ -65,6 +65,8 @@ internal sealed class DiskCopyWorker(CopyServices services, CopyDistribution dis
         RoundPlan plan = Plan(cluster);
         foreach (ManagedCopy copy in plan.Obsolete)
             await copy.Disk.DeleteAsync(copy, cancel).ConfigureAwait(false);
+        foreach (ManagedCopy copy in plan.InTheWay)
+            await copy.Disk.MakeRoomAsync(copy, cancel).ConfigureAwait(false);
         if (plan.NeedCopy.Count > 0)
             StartSnapshot(plan.NeedCopy, cluster);
     }
@@ -98,6 +100,18 @@ internal sealed class DiskCopyWorker(CopyServices services, CopyDistribution dis
 
         // A copy that has followed the log across a recorded rollback only duplicates the running history.
         return copy.IsCurrent;
+    }
+
+    // A disk that lacks the room for all new copies gets one at a time.
+    private static void PlanSnapshots(RoundPlan plan, CopyDisk disk, ManagedCopy[] kept, int missing, ClusterView cluster)
+    {
+        bool hasRoom = disk.HasRoomFor(missing);
+        plan.NeedCopy.AddRange(Enumerable.Repeat(disk, hasRoom ? missing : 1));
+        if (hasRoom)
+            return;
+        plan.InTheWay.AddRange(disk.Copies.Except(kept)
+            .Where(copy => IsOfRunningHistory(copy, cluster) && disk.Copies.Exists(other => other != copy && other.IsCurrent))
+            .OrderBy(copy => copy.IsCurrent).Take(1));
     }
 
     private async Task FollowAsync(List<ManagedCopy> copies, CopyEnd end, bool all, CancellationToken cancel)
@@ -144,7 +158,7 @@ internal sealed class DiskCopyWorker(CopyServices services, CopyDistribution dis
         NeededKeys = [.. Copies.Where(copy => IsOfRunningHistory(copy, cluster) && (!clusterHasEnough || copy.IsHealthy))
             .SelectMany(copy => copy.Stored.Manifest!.NeededKeys).Distinct()];
 
-        var plan = new RoundPlan([], []);
+        var plan = new RoundPlan([], [], []);
         foreach (CopyDisk disk in _disks
             .Where(disk => disk.IsReady && !disk.Copies.Exists(copy => copy.State == CopyState.Found)))
         {
@@ -155,8 +169,8 @@ internal sealed class DiskCopyWorker(CopyServices services, CopyDistribution dis
             bool isReplaced = wanted == 0 ? clusterHasEnough : kept.Count(copy => copy.IsCurrent) == wanted;
             if (isReplaced && wanted > 0)
                 disk.ForgetFailures();
-            if (!isWriting && disk.TakesSnapshot)
-                plan.NeedCopy.AddRange(Enumerable.Repeat(disk, wanted - kept.Length));
+            if (!isWriting && disk.TakesSnapshot && kept.Length < wanted)
+                PlanSnapshots(plan, disk, kept, wanted - kept.Length, cluster);
             plan.Obsolete.AddRange(disk.Copies.Except(kept).Where(copy => MayDelete(copy, cluster, isReplaced && !isWriting)));
         }
 
@@ -189,5 +203,6 @@ internal sealed class DiskCopyWorker(CopyServices services, CopyDistribution dis
 
     /// <param name="NeedCopy">A disk for each copy that must be created.</param>
     /// <param name="Obsolete">The copies that may be deleted.</param>
-    private sealed record RoundPlan(List<CopyDisk> NeedCopy, List<ManagedCopy> Obsolete);
+    /// <param name="InTheWay">Outdated copies whose space the new ones need.</param>
+    private sealed record RoundPlan(List<CopyDisk> NeedCopy, List<ManagedCopy> Obsolete, List<ManagedCopy> InTheWay);
 }

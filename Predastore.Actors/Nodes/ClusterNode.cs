@@ -64,7 +64,7 @@ public sealed class ClusterNode : IAsyncDisposable
         var monitored = new MonitoredDisk(settings.Disk);
         _disk = new ReservingDisk(
             monitored, settings.StorageFolders.Values.Append(settings.ReplicaFolder).OfType<string>(),
-            () => _objects?.Store.FeatureLevel >= Feature.SpareFiles);
+            () => _objects?.Store.FeatureLevel >= Feature.SpareFiles, settings.DiskReserve);
         _addresses = new NodeAddresses(settings);
         _settings = settings with
         {
@@ -100,6 +100,7 @@ public sealed class ClusterNode : IAsyncDisposable
         {
             ReservesRoom = settings.System.Timing != TimingProfile.Alone,
             ReserveOf = _disk.ReserveOf,
+            Ledger = _disk.Ledger,
             MemoryBytes = _hocon.SizeOf("predastore.database-memory"),
         };
         _others = new RemoteMetadata(Topology, peers.SendAsync);
@@ -144,7 +145,11 @@ public sealed class ClusterNode : IAsyncDisposable
         Reports = new NodeReports(peers, _objects, _addresses, Report);
         Reports.AddWarnings(() => Jobs.Troubles);
         var source = new NodeCopySource(_replica, peers, _addresses, client, service);
-        var parts = new CopyServices(_disk, source, metadata, masters, TimeProvider.System, _log) { Replica = source.Incarnation };
+        var parts = new CopyServices(_disk, source, metadata, masters, TimeProvider.System, _log)
+        {
+            Replica = source.Incarnation,
+            Ledger = _disk.Ledger,
+        };
         _copies = new(parts, source, peers, _addresses, Disks, Scrubs, _objects.Cluster, databases, _stopping.Token);
         _replica?.DiskCopies = _copies;
         Reports.AddWarnings(() => _copies.Warnings);

@@ -36,6 +36,9 @@ public sealed record ClusterNodeSettings
     /// <summary>How long a day of lifecycle rules is: shorter where somebody tries rules out.</summary>
     public TimeSpan LifecycleDay { get; init; } = TimeSpan.FromDays(1);
 
+    /// <summary>What shards leave free on each file system; null for the default.</summary>
+    public DiskReserve? DiskReserve { get; init; }
+
     /// <inheritdoc cref="Objects.UploadLimits.CopiesBytesMax"/>
     public int CopiesBytesMax { get; init; } = Objects.UploadLimits.CopiesBytesDefault;
 

@@ -152,6 +152,7 @@ internal sealed partial class NodeDisks(
             Space = stats.Space.ToString().ToLowerInvariant(),
             BytesTotal = stats.Disk.TotalBytes,
             BytesFree = stats.Disk.FreeBytes,
+            BytesReserved = new SpaceBudget(stats.Disk).Floor(SpaceUse.Shards),
             BytesLive = stats.LiveBytes,
             BytesReclaimable = stats.ReclaimableBytes,
             Shards = stats.Shards,

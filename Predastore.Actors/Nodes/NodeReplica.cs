@@ -73,7 +73,7 @@ internal sealed class NodeReplica : IDisposable
                 History = new HistorySettings(disk, folder, history),
                 Copy = DiskCopies,
                 Advice = advice,
-                Compaction = settings.Compaction ?? shell.Compaction,
+                Compaction = settings.Compaction ?? shell.Compaction.On(_space.Budget.Space.TotalBytes),
                 KeepsMore = () => Machine.ClusterFeatureLevel >= Feature.RaftHistory,
             },
         };
@@ -89,7 +89,7 @@ internal sealed class NodeReplica : IDisposable
         _copies?.Begin(Raft);
         _copies?.Mirror.Moved += Raft.Group.Fail;
         _watch.Start(Raft, TimeProvider.System);
-        Local = new MetadataReplica(Raft.Group, Machine);
+        Local = new MetadataReplica(Raft.Group, Machine, _space);
         _endpoint = new MetadataEndpoint(Local, Raft.Group);
         Machine.Damaged += Raft.Group.Fail;
         Raft.Serve(service.Handle);
@@ -169,6 +169,7 @@ internal sealed class NodeReplica : IDisposable
             Full = !_space.HasRoom,
             BytesTotal = space.TotalBytes,
             BytesFree = space.FreeBytes,
+            BytesReserved = new SpaceBudget(space).Floor(SpaceUse.Shards),
             FileSystem = _space.FileSystem,
             Copies = (uint)(_copies?.Mirror.Copies ?? 0),
             CopiesWanted = (uint)(_copies?.Wanted ?? 0),

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Rewind;
 
@@ -10,8 +11,8 @@ internal static class EvictionRules
 {
     private const long CapBytesMin = 1L << 30;
 
-    // Shares of a file system. Uploads fail when less than Reserved is free.
-    private const double WantedFree = 0.20, Reserved = 0.05, Negligible = 0.001;
+    // A share of a file system.
+    private const double Negligible = 0.001;
 
     // A history is small if uploads have this many times its size left.
     private const double SmallRatio = 4;
@@ -31,7 +32,7 @@ internal static class EvictionRules
             && (bucket.OldestUntil <= restore.Id || bucket.Oldest?.WallMs <= restore.EndedMs));
 
     /// <summary>What can be written to a file system before it is short of space; negative if it is already.</summary>
-    public static double Slack(Volume volume) => volume.FreeBytes - (WantedFree * volume.TotalBytes);
+    public static double Slack(Volume volume) => volume.FreeBytes - volume.Budget.Floor(SpaceUse.Rewind);
 
     /// <summary>The bytes to free on a file system.</summary>
     /// <param name="volume">The file system.</param>
@@ -39,7 +40,7 @@ internal static class EvictionRules
     /// <param name="expected">What clients will overwrite before an eviction frees any space.</param>
     public static double Shortfall(Volume volume, double historyBytes, Footprint expected)
     {
-        double reserved = Reserved * volume.TotalBytes;
+        double reserved = volume.Budget.Floor(SpaceUse.Shards);
         double room = volume.FreeBytes + volume.PendingBytes - reserved - volume.BytesOf(expected);
         double missing = Math.Max(-Slack(volume) - volume.PendingBytes, -room);
         bool staysFull = volume.FreeBytes + volume.PendingBytes + historyBytes < reserved;

@@ -21,10 +21,14 @@ internal sealed class Evictor(ExpiryParts parts, BucketCache cache)
 
     // RocksDB frees deleted rows when it compacts them, and does not tell how much that will be.
     private readonly RecentSum _evictedMetadata = new(5 * TimeSpan.MillisecondsPerMinute);
+
+    // On a full disk it compacts within seconds, so older evictions will free nothing more.
+    private readonly RecentSum _justEvictedMetadata = new(RateMs);
     private Counters? _previous;
     private long _previousMs, _checkedMs = -IdleCheckMs;
     private ulong _checkedChanges;
     private double _slackBytes;
+    private bool _isFull;
 
     /// <summary>Returns true if the round ended before all was evicted.</summary>
     public async Task<bool> RunAsync(Counters counters, CancellationToken cancel)
@@ -65,7 +69,7 @@ internal sealed class Evictor(ExpiryParts parts, BucketCache cache)
     private bool IsCheckDue(double expectedBytes)
     {
         long sinceMs = parts.UptimeMs - _checkedMs;
-        return sinceMs >= IdleCheckMs
+        return sinceMs >= (_isFull ? BusyCheckMs : IdleCheckMs)
             || (parts.Changes() != _checkedChanges && (sinceMs >= BusyCheckMs || _slackBytes <= expectedBytes * ExpansionMax));
     }
 
@@ -100,7 +104,9 @@ internal sealed class Evictor(ExpiryParts parts, BucketCache cache)
     private async Task<Volume[]> MeasureAsync(QueryResult cluster, GarbageSize garbage, CancellationToken cancel)
     {
         IReadOnlyDictionary<uint, NodeReport> reports = await parts.Reports(cancel).ConfigureAwait(false);
-        var evicted = new Footprint(_evictedData.At(parts.UptimeMs), _evictedMetadata.At(parts.UptimeMs));
+        _isFull = reports.Values.Any(report => report.Replica?.BytesFree < report.Replica?.BytesReserved);
+        RecentSum metadata = _isFull ? _justEvictedMetadata : _evictedMetadata;
+        var evicted = new Footprint(_evictedData.At(parts.UptimeMs), metadata.At(parts.UptimeMs));
         return Volume.Of(reports.Values, cluster, garbage, evicted);
     }
 
@@ -119,6 +125,7 @@ internal sealed class Evictor(ExpiryParts parts, BucketCache cache)
             Footprint footprint = Footprint.Of(freed, stored);
             _evictedData.Add(footprint.DataBytes, parts.UptimeMs);
             _evictedMetadata.Add(footprint.MetadataBytes, parts.UptimeMs);
+            _justEvictedMetadata.Add(footprint.MetadataBytes, parts.UptimeMs);
             left -= freed.Weight;
 
             // What was freed must not hide the writes of the next second.

@@ -11,7 +11,7 @@ namespace Predastore.Actors.Rewind;
 public static class RestoreJob
 {
     /// <summary>The error of a restore that has run out of space.</summary>
-    public const string DiskFull = "the metadata disk has less than 5 % free space. What was restored so far stays: "
+    public const string DiskFull = "the metadata disk has too little free space. What was restored so far stays: "
         + "free some space, then run the same restore again";
 
     /// <summary>Proposes a command until its outcome is definite.</summary>

@@ -1,13 +1,18 @@
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Rewind;
 
 /// <summary>A file system with data disks, metadata replicas or both.</summary>
 /// <param name="TotalBytes">Its size.</param>
 /// <param name="FreeBytes">Free now.</param>
-internal sealed record Volume(long TotalBytes, long FreeBytes)
+/// <param name="ReservedBytes">What shards must leave free; 0 from a node that does not report it, and reserves 5 %.</param>
+internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedBytes)
 {
+    public SpaceBudget Budget
+        => new(new DiskSpace(TotalBytes, FreeBytes) { ReserveBytes = ReservedBytes > 0 ? ReservedBytes : TotalBytes / 20 });
+
     /// <summary>What garbage collection and compaction will free without any further eviction.</summary>
     public double PendingBytes { get; init; }
 
@@ -34,7 +39,7 @@ internal sealed record Volume(long TotalBytes, long FreeBytes)
                 Add(report.Node, disk.FileSystem, OfDisk(disk));
             if (report.Replica is { BytesTotal: > 0 } replica)
             {
-                var volume = new Volume(replica.BytesTotal, replica.BytesFree);
+                var volume = new Volume(replica.BytesTotal, replica.BytesFree, replica.BytesReserved);
                 Add(report.Node, replica.FileSystem, volume with { Replicas = 1, PendingBytes = evicted.MetadataBytes });
             }
         }
@@ -51,7 +56,7 @@ internal sealed record Volume(long TotalBytes, long FreeBytes)
             double share = (disk.BytesLive - garbageBytes) / storedBytes;
             double pending = disk.BytesReclaimable
                 + Math.Max(garbageBytes + (share * garbage.UploadBytes), garbage.Sampled ? share * evicted.DataBytes : 0);
-            return new(disk.BytesTotal, disk.BytesFree) { DataShare = share, PendingBytes = pending };
+            return new(disk.BytesTotal, disk.BytesFree, disk.BytesReserved) { DataShare = share, PendingBytes = pending };
         }
 
         void Add(uint node, string fileSystem, Volume part)
@@ -61,6 +66,7 @@ internal sealed record Volume(long TotalBytes, long FreeBytes)
             volumes[key] = !volumes.TryGetValue(key, out Volume? other) ? part : part with
             {
                 FreeBytes = Math.Min(part.FreeBytes, other.FreeBytes),
+                ReservedBytes = Math.Max(part.ReservedBytes, other.ReservedBytes),
                 PendingBytes = part.PendingBytes + other.PendingBytes,
                 DataShare = part.DataShare + other.DataShare,
                 Replicas = part.Replicas + other.Replicas,

@@ -13,7 +13,8 @@ internal static class ShardErrors
         DiskTimeoutException or TimeoutException
             => new(ShardError.Unavailable, $"disk {store.StorageId} does not respond", error),
         ObjectDisposedException => new(ShardError.Unavailable, $"disk {store.StorageId} is closing", error),
-        StoreFullException or StoreFailedException { NoSpace: true } => new(ShardError.Full, "the disk is full", error),
+        StoreFullException => new ShardException(ShardError.Full, error.Message, error),
+        StoreFailedException { NoSpace: true } => new(ShardError.Full, "the disk is full", error),
         StoreBusyException => new(ShardError.Busy, "too many shards are being written to this disk", error),
         SegmentFencedException => new(ShardError.Failed, "a sync of the segment failed", error),
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Config;
 
@@ -112,6 +113,9 @@ public sealed record S3Table(string? Bind, int Port, int? PlainPort, IReadOnlyLi
 
     /// <summary>The largest value of <see cref="CopiesUpToKib"/>.</summary>
     public const int CopiesUpToKibMax = 1024;
+
+    /// <summary>What uploads leave free on each file system; null for the default.</summary>
+    public DiskReserve? DiskReserve { get; init; }
 
     /// <summary>How many seconds a day of lifecycle rules has, to try rules out.</summary>
     public int LifecycleDaySeconds { get; init; } = LifecycleDaySecondsMax;

@@ -186,6 +186,7 @@ internal static class ClusterFileParser
         bool keysOverHttp = s3.OptionalBool("customer_keys_over_http", false);
         IReadOnlyList<IPNetwork> proxies = ProxyRanges.Read(s3);
         int? copies = s3.OptionalInt("copies_up_to_kib", 0, S3Table.CopiesUpToKibMax);
+        string? reserve = s3.OptionalString("disk_reserve");
         int day = s3.OptionalInt("lifecycle_day_seconds", 1, S3Table.LifecycleDaySecondsMax) ?? S3Table.LifecycleDaySecondsMax;
         string? accessLog = s3.OptionalString("access_log");
         string? auditLog = s3.OptionalString("audit_log");
@@ -211,6 +212,7 @@ internal static class ClusterFileParser
             StrictRegion = strictRegion,
             LifecycleDaySeconds = day,
             CopiesUpToKib = copies,
+            DiskReserve = reserve is null ? null : DiskReserveText.Parse(reserve, why => s3.Error("disk_reserve", why)),
             CustomerKeysOverHttp = keysOverHttp,
             TrustedProxies = proxies,
             WebsiteDomains = websites,

@@ -105,6 +105,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
             MasterKeyFiles = options.MasterKeyFiles,
             LifecycleDay = TimeSpan.FromSeconds(file.S3.LifecycleDaySeconds),
             CopiesBytesMax = file.S3.CopiesUpToKib << 10 ?? Actors.Objects.UploadLimits.CopiesBytesDefault,
+            DiskReserve = file.S3.DiskReserve,
             ReplicaFolder = options.Db?.Folder,
             CopiesReplica = options.Db is { Entry.CopiesOnDisks: true },
             DiskOfReplica = options.DiskOfDb,

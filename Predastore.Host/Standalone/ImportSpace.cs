@@ -7,9 +7,6 @@ namespace Predastore.Host.Standalone;
 /// <summary>Checks that a second copy of a MinIO volume fits on the disks of a server.</summary>
 internal static class ImportSpace
 {
-    // A disk takes no new shards below this share of free space.
-    private const int FloorPercent = 5;
-
     // The row of a version is in the database, the Raft log and the metadata copy. It includes the data of a tiny object.
     private const long RowBytes = 4 << 10, InlineBytesMax = 4 << 10, RowCopies = 3, EmptyStoreBytes = 64 << 20;
 
@@ -31,11 +28,11 @@ internal static class ImportSpace
         foreach (IGrouping<string?, string> disks in directories.GroupBy(MountOf))
         {
             DiskSpace space = spaceOf(Existing(disks.First()));
-            long needed = (bytesPerDisk * disks.Count()) + (space.TotalBytes / 100 * FloorPercent);
+            long reserve = new SpaceBudget(space).ReserveBytes, needed = (bytesPerDisk * disks.Count()) + reserve;
             if (space.FreeBytes < needed)
             {
                 throw new MinioVolumeException($"the copy needs {StatusTable.Bytes(needed)} of free space in {disks.First()}, "
-                    + $"including {FloorPercent}% of the disk, but only {StatusTable.Bytes(space.FreeBytes)} is free; enlarge "
+                    + $"including the disk reserve, but only {StatusTable.Bytes(space.FreeBytes)} is free; enlarge "
                     + "the disk, or import onto another one with 's3d server NEW_DIR --import-minio MINIO_DIR'");
             }
         }

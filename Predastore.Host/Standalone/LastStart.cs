@@ -81,6 +81,7 @@ internal sealed class LastStart(string home)
             ["s3", "domains"] = s3.Domains,
             ["s3", "cors_origins"] = s3.CorsOrigins,
             ["s3", "public_url"] = s3.PublicUrl?.OriginalString,
+            ["s3", "disk_reserve"] = s3.DiskReserve?.ToString(),
             ["s3", "any_bucket_region"] = s3.AnyBucketRegion,
             ["s3", "access_log"] = flags.AccessLog is null ? null : node.AccessLog ?? "off",
             ["s3", "audit_log"] = flags.AuditLog is null ? null : node.AuditLog ?? "off",

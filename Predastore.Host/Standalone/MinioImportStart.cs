@@ -55,7 +55,7 @@ internal static class MinioImportStart
             var survey = VolumeSurvey.Take(volume, stop);
             survey.RequireImportable();
             long bytes = ImportSpace.BytesPerDisk(note, survey.Bytes, survey.SmallBytes, survey.Versions);
-            ImportSpace.Require(settings.Folders, bytes, new FileDisk().Space);
+            ImportSpace.Require(settings.Folders, bytes, new SpaceLedger(new FileDisk(), settings.DiskReserve).Measure);
             return passed = survey;
         }
     }

@@ -1,6 +1,7 @@
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Protocol;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Standalone;
 
@@ -50,6 +51,9 @@ internal sealed record ServerSettings
     public required IReadOnlyList<string>? CorsOrigins { get; init; }
 
     public required Uri? PublicUrl { get; init; }
+
+    /// <summary>Null if nobody has set it.</summary>
+    public DiskReserve? DiskReserve { get; private init; }
 
     /// <summary>The MinIO volume to import; null for none.</summary>
     public string? MinioDirectory { get; private init; }
@@ -103,6 +107,9 @@ internal sealed record ServerSettings
             CorsOrigins = origins is null
                 ? null
                 : origins.Text == "off" ? [] : WebAddresses.Origins(origins.Words, origins.Wrong),
+            DiskReserve = variables.Find("S3D_DISK_RESERVE") is { } reserve
+                ? DiskReserveText.Parse(reserve.Text, reserve.Wrong)
+                : null,
             PublicUrl = variables.Find("S3D_PUBLIC_URL", "MINIO_SERVER_URL") is { } url
                 ? WebAddresses.Endpoint(url.Text, url.Wrong)
                 : null,

@@ -152,6 +152,7 @@ internal sealed record ServerStart(
             // Pages that were written for MinIO upload from any origin. A signature is needed all the same.
             CorsOrigins = settings.CorsOrigins ?? (file.S3.HasCorsOrigins ? file.S3.CorsOrigins : ["*"]),
             PublicUrl = settings.PublicUrl ?? file.S3.PublicUrl,
+            DiskReserve = settings.DiskReserve ?? file.S3.DiskReserve,
             AnyBucketRegion = file.S3.AnyBucketRegion || (settings.Region is null && !file.S3.StrictRegion),
         },
         Buckets =

@@ -27,6 +27,7 @@ internal static class SettingsHandover
         {
             ["s3", "cors_origins"] = given.CorsOrigins,
             ["s3", "public_url"] = given.PublicUrl?.OriginalString,
+            ["s3", "disk_reserve"] = given.DiskReserve?.ToString(),
         });
 
         // A cluster serves HTTPS. A server that had only plain HTTP gets new ports for it.

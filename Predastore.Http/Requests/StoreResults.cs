@@ -61,7 +61,10 @@ internal static class StoreResults
     public static S3Error ErrorOf(StoreException error) => error.Failure switch
     {
         StoreFailure.Unavailable or StoreFailure.Unknown or StoreFailure.Busy => S3Error.SlowDown,
-        StoreFailure.Full => S3Error.StorageFull,
+        StoreFailure.Full => S3Error.StorageFull with
+        {
+            Message = $"{S3Error.StorageFull.Message} Cause: {error.Message.TrimEnd('.')}.",
+        },
         _ => S3Error.InternalError,
     };
 }

@@ -12,6 +12,9 @@ internal sealed class DatabaseSpace(SpaceReserve reserve, string directory, long
     /// <summary>True if RocksDB may soon flush in the background, where nothing can lend it space.</summary>
     public bool IsFlushNear => Volatile.Read(ref _unflushedBytes) > memtableBytes / 2;
 
+    /// <summary>The same for in-memory tables of another size.</summary>
+    public DatabaseSpace With(long tableBytes) => new(reserve, directory, tableBytes);
+
     /// <summary>Opening turns the write-ahead logs into a table.</summary>
     public IDisposable? ForOpen()
     {

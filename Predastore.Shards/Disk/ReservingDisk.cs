@@ -9,13 +9,18 @@ namespace Predastore.Shards.Disk;
 /// <param name="inner">The real disk.</param>
 /// <param name="directories">The directories of the replica and of the data disks.</param>
 /// <param name="mayReserve">False while no reserve may be created.</param>
-public sealed class ReservingDisk(IDisk inner, IEnumerable<string> directories, Func<bool> mayReserve) : IDisk
+/// <param name="reserve">The setting of the <see cref="SpaceBudget"/>; null for the default.</param>
+public sealed class ReservingDisk(
+    IDisk inner, IEnumerable<string> directories, Func<bool> mayReserve, DiskReserve? reserve = null) : IDisk
 {
     // Identities, cursors and the like, without which no node starts.
     private const long VitalFileBytesMax = 16 << 10;
 
     private readonly ConcurrentDictionary<string, SpaceReserve> _reserves = new(directories.Select(Prefix).Distinct()
         .ToDictionary(directory => directory, directory => new SpaceReserve(inner, directory, mayReserve)));
+
+    /// <summary>Completes the results of <see cref="Space"/>.</summary>
+    public SpaceLedger Ledger { get; } = new(inner, reserve);
 
     /// <summary>The reserve for a database. One outside the known directories gets a reserve beside it.</summary>
     public SpaceReserve ReserveOf(string database) => Find(database) ?? _reserves.GetOrAdd(
@@ -38,7 +43,7 @@ public sealed class ReservingDisk(IDisk inner, IEnumerable<string> directories, 
 
     public IReadOnlyList<string> List(string directory) => inner.List(directory);
 
-    public DiskSpace Space(string path) => inner.Space(path);
+    public DiskSpace Space(string path) => Ledger.Measure(path);
 
     public long UsedBytes(string path) => inner.UsedBytes(path);
 

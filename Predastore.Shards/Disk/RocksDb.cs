@@ -10,6 +10,10 @@ namespace Predastore.Shards.Disk;
 /// </summary>
 internal sealed unsafe class RocksDb : IDisposable
 {
+    // RocksDB's kForceOptimized. Without it a file of deletions moves to the last level as it is.
+    private const byte RewritesLastLevel = 3;
+    private static readonly TimeSpan ViewAgeMax = TimeSpan.FromMinutes(1);
+
     // These never change, and all databases share them.
     private static readonly nint UnloggedWrite = WriteOptions(isLogged: false, isSynced: false);
     private static readonly nint LoggedWrite = WriteOptions(isLogged: true, isSynced: false);
@@ -23,6 +27,10 @@ internal sealed unsafe class RocksDb : IDisposable
     public nint Handle => _handle != 0 ? _handle : throw new ObjectDisposedException(nameof(RocksDb));
 
     public RocksOptions Options { get; }
+
+    /// <summary>An old view, such as that of a snapshot under way, still sees deleted rows, so compactions keep them.</summary>
+    public bool HasOldView => Number("rocksdb.oldest-snapshot-time") is > 0 and long oldest
+        && DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeSeconds(oldest) > ViewAgeMax;
 
     /// <summary>Opens a database. It takes ownership of the options, even if it fails.</summary>
     public static RocksDb Open(RocksOptions options, string directory, bool isReadOnly = false)
@@ -89,6 +97,21 @@ internal sealed unsafe class RocksDb : IDisposable
         nint error = 0;
         rocksdb_flush(Handle, WaitingFlush, ref error);
         RocksDbException.ThrowIfSet(error);
+    }
+
+    /// <summary>Rewrites a range without its deleted rows. Null stands for an end of the database.</summary>
+    public void Compact(byte[]? from, byte[]? to)
+    {
+        nint options = rocksdb_compactoptions_create();
+        try
+        {
+            rocksdb_compactoptions_set_bottommost_level_compaction(options, RewritesLastLevel);
+            rocksdb_compact_range_opt(Handle, options, from, (nuint)(from?.Length ?? 0), to, (nuint)(to?.Length ?? 0));
+        }
+        finally
+        {
+            rocksdb_compactoptions_destroy(options);
+        }
     }
 
     /// <summary>Flushes, and links the tables into a new directory.</summary>

@@ -51,6 +51,8 @@ public sealed class RocksKv : IOrderedKv
 
     internal DatabaseSpace? Space { get; init; }
 
+    internal RocksClaim? Claim { get; init; }
+
     internal RocksDb Db => _db;
 
     internal RocksSizing Sizing => _sizing;
@@ -87,7 +89,7 @@ public sealed class RocksKv : IOrderedKv
             if (loan is not null && Space!.IsFlushNear)
                 Flush();
             _db.Write(batch, _writeAheadLog, sync);
-            _upkeep.Request();
+            _upkeep.Request(isUrgent: Claim?.Update() == true);
         }
         catch (RocksDbException e)
         {
@@ -179,6 +181,7 @@ public sealed class RocksKv : IOrderedKv
             return;
         _db.Dispose();
         _sizing.Leave();
+        Claim?.Leave();
         RocksKvThreads.Exit();
     }
 

@@ -51,6 +51,9 @@ public sealed class RocksKvFactory : IOrderedKvFactory
     /// <summary>The disks whose indexes share the memory with the two databases of a replica.</summary>
     public int Disks { get; init; }
 
+    /// <summary>Keeps room on the disks for the databases to compact; null for none.</summary>
+    public SpaceLedger? Ledger { get; init; }
+
     /// <summary>Times the upkeep of its databases.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -73,6 +76,7 @@ public sealed class RocksKvFactory : IOrderedKvFactory
         // RocksDB syncs its own directory but not the ones above it: without this a power cut loses the whole database.
         _disk.CreateDurableDirectory(directory);
         RocksLogCheck.RequireOwnRecords(directory);
+        options = RocksClaim.Fit(options, _disk.Space(directory).TotalBytes);
         // On a full disk, preallocation would use up what the reserve lends.
         var preallocates = ReservesRoom && _disk.Space(directory).FreeBytes >= PreallocationFreeBytesMin;
         var native = new RocksOptions(
@@ -81,10 +85,14 @@ public sealed class RocksKvFactory : IOrderedKvFactory
         try
         {
             var db = RocksDb.Open(native, directory);
-            var sweep = options.SweepsDeletions ? new RocksSweep(db, () => _disk.Space(directory).FreeBytes) : null;
+            Func<string, DiskSpace> measure = Ledger is null ? _disk.Space : Ledger.Measure;
+            var sweep = options.SweepsDeletions ? new RocksSweep(db, () => new(measure(directory))) : null;
+            var claim = Ledger is null ? null : new RocksClaim(db, Ledger, directory, options, Time);
+            claim?.Update();
             return new RocksKv(db, options, new RocksSizing(db, options, _budget), sweep, Time)
             {
-                Space = space,
+                Space = space?.With(options.MemtableBytes),
+                Claim = claim,
             };
         }
         catch (Exception e)
@@ -130,6 +138,8 @@ public sealed class RocksKvFactory : IOrderedKvFactory
                 && message.Contains("LOCK", StringComparison.Ordinal) ? KvFailure.Locked
             : message.Contains("No space left", StringComparison.OrdinalIgnoreCase)
                 || message.Contains("quota exceeded", StringComparison.OrdinalIgnoreCase) ? KvFailure.NoSpace
+            : message.Contains("IO error", StringComparison.Ordinal)
+                && !message.Contains("No such file", StringComparison.OrdinalIgnoreCase) ? KvFailure.Io
             : message.StartsWith("Corruption", StringComparison.OrdinalIgnoreCase)
                 || message.Contains("No such file", StringComparison.OrdinalIgnoreCase)
                 || message.StartsWith("Invalid argument", StringComparison.OrdinalIgnoreCase) ? KvFailure.Damaged

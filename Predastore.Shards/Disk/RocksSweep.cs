@@ -7,7 +7,7 @@ namespace Predastore.Shards.Disk;
 /// the deleted keys, and the places where a cursor was slow. Scattered deletions cost a cursor little, so it leaves them to
 /// RocksDB. Any thread names suspects, and one at a time runs the sweep.
 /// </summary>
-internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
+internal sealed class RocksSweep(RocksDb db, Func<SpaceBudget> budget)
 {
     // A cursor needs about a microsecond for each deletion, and as much for the row behind it.
     private const ulong RunRowsMin = 2_000;
@@ -18,14 +18,7 @@ internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
     private const int SuspectsMax = 1024;
     private const int SlowMovesMax = 8;
 
-    // A compaction that fills the disk would stop all writes.
-    private const long FreeBytesEnough = 4L << 30;
-    private const long FreeBytesMin = 64L << 20;
-
-    // RocksDB's kForceOptimized. Without it a file of deletions moves to the last level as it is.
-    private const byte RewritesLastLevel = 3;
     private static readonly TimeSpan RoundMax = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan ViewAgeMax = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private readonly List<byte[]> _suspects = [];
@@ -80,7 +73,7 @@ internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
                 continue;
             var from = TryFindEnd(key, RunRowsMax, forward: false, out var first) ? first : key;
             var to = !isCancelled() && TryFindEnd(key, RunRowsMax, forward: true, out var last) ? last : key;
-            Compact(from, to);
+            db.Compact(from, to);
             swept.Add((from, to));
         }
     }
@@ -101,13 +94,10 @@ internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
 
     private bool CanHelp()
     {
-        // An old view, such as that of a snapshot under way, still sees the rows. So a compaction would keep them.
-        var oldest = db.Number("rocksdb.oldest-snapshot-time");
-        if (oldest > 0 && DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeSeconds(oldest) > ViewAgeMax)
-            return false;
         try
         {
-            return freeBytes() >= Math.Min(FreeBytesEnough, FreeBytesMin + (2 * db.Number("rocksdb.live-sst-files-size")));
+            // A compaction that fills the disk would stop all writes.
+            return !db.HasOldView && budget().AllowsCompaction(2 * db.Number("rocksdb.live-sst-files-size"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -145,20 +135,5 @@ internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
         // Leave damage to the readers, who report it.
         end = key;
         return !error.Message.Contains("incomplete", StringComparison.OrdinalIgnoreCase);
-    }
-
-    private void Compact(byte[]? from, byte[]? to)
-    {
-        var options = RocksOptionsApi.rocksdb_compactoptions_create();
-        try
-        {
-            RocksOptionsApi.rocksdb_compactoptions_set_bottommost_level_compaction(options, RewritesLastLevel);
-            RocksApi.rocksdb_compact_range_opt(
-                db.Handle, options, from, (UIntPtr)(from?.Length ?? 0), to, (UIntPtr)(to?.Length ?? 0));
-        }
-        finally
-        {
-            RocksOptionsApi.rocksdb_compactoptions_destroy(options);
-        }
     }
 }

@@ -1,11 +1,12 @@
 namespace Predastore.Shards.Disk;
 
 /// <summary>
-/// Sizes and sweeps a database a minute after somebody asked for it. An idle database has no timer and no thread. Thread-safe.
+/// Sizes and sweeps a database a minute after somebody asked for it, or sooner on a disk that is low on space.
+/// An idle database has no timer and no thread. Thread-safe.
 /// </summary>
 internal sealed class RocksUpkeep : IDisposable
 {
-    public static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan Pause = TimeSpan.FromMinutes(1), UrgentPause = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(30);
 
     private readonly RocksKv _kv;
@@ -19,27 +20,32 @@ internal sealed class RocksUpkeep : IDisposable
     private volatile bool _requested;
     private volatile bool _disposed;
     private bool _running;
+    private bool _isUrgent;
 
     public RocksUpkeep(RocksKv kv, RocksSizing sizing, RocksSweep? sweep, TimeProvider time)
     {
         (_kv, _sizing, _sweep) = (kv, sizing, sweep);
         _timer = time.CreateTimer(_ => Begin(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        sizing.Changed = Request;
+        sizing.Changed = () => Request();
     }
 
     /// <summary>The last round that began.</summary>
     public Task Round { get; private set; } = Task.CompletedTask;
 
+    private TimeSpan NextPause => _isUrgent ? UrgentPause : Pause;
+
     /// <summary>Asks for a round. Quick.</summary>
-    public void Request()
+    public void Request(bool isUrgent = false)
     {
-        if (_requested)
+        if (_requested && !isUrgent)
             return;
         lock (_lock)
         {
-            _requested = true;
+            if (_isUrgent)
+                return;
+            (_requested, _isUrgent) = (true, isUrgent);
             if (!_running && !_disposed)
-                _timer.Change(Pause, Timeout.InfiniteTimeSpan);
+                _timer.Change(NextPause, Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -65,10 +71,11 @@ internal sealed class RocksUpkeep : IDisposable
         {
             if (_disposed || _running)
                 return;
-            (_running, _requested) = (true, false);
+            var mayCompact = _isUrgent || _sweep is { HasSuspects: true };
+            (_running, _requested, _isUrgent) = (true, false, false);
 
             // A compaction can take minutes, and must not hold a thread of the pool.
-            var options = _sweep is { HasSuspects: true } ? TaskCreationOptions.LongRunning : TaskCreationOptions.None;
+            var options = mayCompact ? TaskCreationOptions.LongRunning : TaskCreationOptions.None;
             Round = Task.Factory.StartNew(Run, CancellationToken.None, options, TaskScheduler.Default);
         }
     }
@@ -80,6 +87,8 @@ internal sealed class RocksUpkeep : IDisposable
         try
         {
             _sizing.Adjust();
+            if (_kv.Claim?.Reclaim() == true)
+                Request(isUrgent: true);
             _sweep?.Run(() => _disposed);
         }
         finally
@@ -105,7 +114,7 @@ internal sealed class RocksUpkeep : IDisposable
                 _running = false;
                 _requested |= _sweep is { HasSuspects: true };
                 if (_requested && !_disposed)
-                    _timer.Change(Pause, Timeout.InfiniteTimeSpan);
+                    _timer.Change(NextPause, Timeout.InfiniteTimeSpan);
             }
         }
     }

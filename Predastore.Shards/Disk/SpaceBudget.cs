@@ -78,15 +78,17 @@ public readonly record struct SpaceBudget(DiskSpace Space)
     /// <summary>True if this use may take so many more bytes.</summary>
     public bool Allows(SpaceUse use, long bytes = 0) => Shortage(use, bytes) == SpaceShortage.None;
 
+    /// <summary>True if a database may rewrite so many bytes. It may go below all floors, which exist for its sake.</summary>
+    public bool AllowsCompaction(long bytes)
+        => Space.FreeBytes - (ReserveBytes / 10) >= Math.Min(bytes, WorkBytesMax) && !LacksInodes(8);
+
     /// <summary>What is lacking for this use to take so many more bytes.</summary>
     public SpaceShortage Shortage(SpaceUse use, long bytes = 0)
     {
         if (Space.FreeBytes - bytes < Floor(use))
             return SpaceShortage.Bytes;
-
-        // Without a reserve inodes are ignored, which helps on a file system that miscounts them.
         int inodes = use switch { SpaceUse.Maintenance => 16, SpaceUse.Metadata => 32, _ => 64 };
-        return Space.FreeInodes < inodes && ReserveBytes > 0 ? SpaceShortage.Inodes : SpaceShortage.None;
+        return LacksInodes(inodes) ? SpaceShortage.Inodes : SpaceShortage.None;
     }
 
     /// <summary>Why this use has to stop, and what to do. The text follows the name of a disk, and contains no path.</summary>
@@ -95,6 +97,9 @@ public readonly record struct SpaceBudget(DiskSpace Space)
             + "delete other files from its file system"
         : $"has {Text(Space.FreeBytes)} of {Text(Space.TotalBytes)} free, and {Text(Floor(use))} is reserved for deleting and "
             + "compacting: delete objects or other files, add disks, or lower the disk reserve";
+
+    // Without a reserve inodes are ignored, which helps on a file system that miscounts them.
+    private bool LacksInodes(int count) => Space.FreeInodes < count && ReserveBytes > 0;
 
     private static string Text(long bytes) => bytes < 1L << 30
         ? string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 20):0.#} MiB")

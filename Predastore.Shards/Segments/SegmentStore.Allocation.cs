@@ -214,7 +214,10 @@ public sealed partial class SegmentStore
     {
         if (end <= segment.AllocatedEnd)
             return;
-        var target = Math.Max(end, Math.Min(end + _options.PreallocateBytes, _options.SegmentBytesMax));
+        // Neither a few large shards nor the blocks reserved ahead may take the room of the metadata.
+        RefreshSpace();
+        var ahead = Math.Min(_options.PreallocateBytes, Budget.Room(SpaceUse.Shards) / 2);
+        var target = Math.Max(end, Math.Min(end + ahead, _options.SegmentBytesMax));
         try
         {
             segment.File.Allocate(segment.AllocatedEnd, target - segment.AllocatedEnd);

@@ -122,8 +122,7 @@ public sealed partial class SegmentStore
             return source.LiveBytes <= RoomForCopies();
     }
 
-    private long LastRoomForCopies
-        => Math.Max(0, _lastSpace.FreeBytes - (long)(_lastSpace.TotalBytes / 100.0 * _options.CompactionFloorPercent));
+    private long LastRoomForCopies => Budget.Room(SpaceUse.Maintenance);
 
     /// <summary>Bytes above the floor.</summary>
     private long RoomForCopies()

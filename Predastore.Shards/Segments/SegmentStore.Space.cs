@@ -2,7 +2,7 @@ using Predastore.Shards.Disk;
 
 namespace Predastore.Shards.Segments;
 
-/// <content>Free space: below the first limit the store asks for compaction, below the second it refuses new shards.</content>
+/// <content>Free space, by the <see cref="SpaceBudget"/> of the file system.</content>
 public sealed partial class SegmentStore
 {
     // While there is enough space, ask the file system only once in this many reservations.
@@ -18,17 +18,18 @@ public sealed partial class SegmentStore
     /// <summary>The result of the last <see cref="RefreshSpace"/>. Takes no lock, so a disk that hangs delays nobody.</summary>
     public SpaceState Space => _space;
 
+    private SpaceBudget Budget => new(_lastSpace);
+
     /// <summary>Asks the file system how full it is.</summary>
     public SpaceState RefreshSpace()
     {
         lock (_lock)
         {
-            var space = _lastSpace = _disk.Space(_options.Directory);
+            _lastSpace = _disk.Space(_options.Directory);
             _checksLeft = ChecksPerRefresh;
-            // Compared as products: a share in whole percent would round the limits.
-            return _space = space.FreeBytes * 100.0 < (double)space.TotalBytes * _options.FullSpacePercent ? SpaceState.Full
-                : space.FreeBytes * 100.0 < (double)space.TotalBytes * _options.LowSpacePercent ? SpaceState.Low
-                : SpaceState.Normal;
+            if (!Budget.Allows(SpaceUse.Shards))
+                return _space = SpaceState.Full;
+            return _space = Budget.Allows(SpaceUse.Garbage) ? SpaceState.Normal : SpaceState.Low;
         }
     }
 
@@ -38,7 +39,8 @@ public sealed partial class SegmentStore
         // Asks again at the next reservation, so that writes resume as soon as something was freed.
         lock (_lock)
             _checksLeft = 0;
-        return new StoreFullException($"disk {_options.StorageId} is full: {e.Message}", e);
+        return new StoreFullException(
+            $"disk {_options.StorageId} is full: its file system is out of space or inodes, or over its quota", e);
     }
 
     private void CheckSpace()
@@ -46,10 +48,6 @@ public sealed partial class SegmentStore
         if (_space != SpaceState.Normal || --_checksLeft < 0)
             RefreshSpace();
         if (_space == SpaceState.Full)
-        {
-            throw new StoreFullException(
-                $"disk {_options.StorageId} has {_lastSpace.FreeBytes} of {_lastSpace.TotalBytes} bytes free, "
-                + $"less than {_options.FullSpacePercent} %: delete objects or add disks");
-        }
+            throw new StoreFullException($"disk {_options.StorageId} {Budget.Explain(SpaceUse.Shards)}");
     }
 }

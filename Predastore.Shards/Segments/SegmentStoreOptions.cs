@@ -7,9 +7,6 @@ namespace Predastore.Shards.Segments;
 /// <param name="DiskUuid">From the identity file.</param>
 public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint StorageId, Guid DiskUuid)
 {
-    /// <summary>The default of <see cref="LowSpacePercent"/>.</summary>
-    public const int LowSpacePercentDefault = 15;
-
     private const long SegmentBytesLowest = 64L << 20;
     private const long SegmentBytesHighest = 4L << 30;
     private const long SegmentBytesOfTinyDisk = 1L << 20;
@@ -75,17 +72,6 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
 
     /// <summary>Segments with a smaller live share are compacted, in percent.</summary>
     public int CompactBelowLivePercent { get; init; } = 70;
-
-    /// <summary>
-    /// Compaction leaves this share of the disk free, in percent: deletes need room for their rows and their journal entries.
-    /// </summary>
-    public int CompactionFloorPercent { get; init; } = 2;
-
-    /// <summary>Below this share of free space the store asks for compaction, in percent.</summary>
-    public int LowSpacePercent { get; init; } = LowSpacePercentDefault;
-
-    /// <summary>Below this share of free space the store takes no new shards, in percent.</summary>
-    public int FullSpacePercent { get; init; } = 5;
 
     /// <summary>Shards being written at once, at most.</summary>
     public int ReservationsMax { get; init; } = 4096;

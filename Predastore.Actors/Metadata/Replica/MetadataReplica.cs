@@ -9,7 +9,7 @@ namespace Predastore.Actors.Metadata.Replica;
 /// The metadata group as seen from the replica of this process: proposals go to the leader wherever it is, queries are answered here
 /// after a read index. Thread-safe.
 /// </summary>
-public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine) : IMetadata
+public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine, MetadataSpace? space = null) : IMetadata
 {
     private const int EntryBytesMax = 256 << 10;
 
@@ -37,11 +37,14 @@ public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine) :
             return Unsupported($"the command needs feature level {command.FeatureLevel}, this replica knows levels up to {FeatureLevels.Max}");
         if (command.CalculateSize() > EntryBytesMax)
             return new CommandResult { Code = ResultCode.ResultEntityTooLarge, Message = $"a command has at most {EntryBytesMax} bytes" };
-        ProposeResult result = await group.Propose(command.ToByteArray(), timeout, MetadataSpace.Grows(command)).WaitAsync(cancel);
+        bool grows = MetadataSpace.Grows(command) && space?.Exempts(command) != true;
+        ProposeResult result = await group.Propose(command.ToByteArray(), timeout, grows).WaitAsync(cancel);
         return result.Outcome switch
         {
             ProposeOutcome.Applied => CommandResult.Parser.ParseFrom(result.Result.Span),
             ProposeOutcome.NotProposed => throw new StoreException(StoreFailure.Unavailable, result.Reason),
+            ProposeOutcome.Full when space?.Budget is { } budget && !budget.Allows(SpaceUse.Metadata)
+                => throw new StoreException(StoreFailure.Full, $"the metadata disk {budget.Explain(SpaceUse.Metadata)}"),
             ProposeOutcome.Full => throw new StoreException(StoreFailure.Full, result.Reason),
             _ => throw new StoreException(StoreFailure.Unknown, result.Reason),
         };

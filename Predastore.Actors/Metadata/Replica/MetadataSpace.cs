@@ -8,48 +8,54 @@ namespace Predastore.Actors.Metadata.Replica;
 /// </summary>
 public sealed class MetadataSpace(IDisk disk, string folder, TimeProvider time)
 {
-    /// <summary>Share of the file system that is kept.</summary>
-    public const double ReservePercent = 5;
+    // An inline object in the journal, the state, the copies and the room to compact them, with a wide margin.
+    private const long CommandBytesMax = 64 << 10, CommandsPerMeasurementMin = 16;
 
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(2), WaitMax = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
-    private long? _asked;
-    private bool _hasRoom = true;
+    private Task _measuring = Task.CompletedTask;
+    private DiskSpace _last;
+    private long _asked, _usesLeft;
 
     /// <summary>Names the file system, as <see cref="MountTable.FileSystemOf"/> does.</summary>
     public string FileSystem => field ??= MountTable.Read().FileSystemOf(folder);
 
-    /// <summary>The size and free space of the file system now; zeros if it cannot be asked.</summary>
-    public DiskSpace Measure()
-    {
-        try
-        {
-            return disk.Space(folder);
-        }
-        catch (IOException)
-        {
-            // Ignore the error, because the next write reports it.
-            return new DiskSpace(0, 0);
-        }
-    }
-
-    /// <summary>True while more than the reserve is free; at most two seconds old. A disk that cannot be asked has room.</summary>
-    public bool HasRoom
+    /// <summary>At most two seconds old, and newer if the commands since then could have used up the room.</summary>
+    public SpaceBudget Budget
     {
         get
         {
             lock (_lock)
             {
-                if (_asked is { } last && time.GetElapsedTime(last) < Fresh)
-                    return _hasRoom;
-                _asked = time.GetTimestamp();
-                DiskSpace space = Measure();
-                _hasRoom = space.FreeBytes * 100.0 >= space.TotalBytes * ReservePercent;
-                return _hasRoom;
+                if (--_usesLeft >= 0 && time.GetElapsedTime(_asked) < Fresh)
+                    return new SpaceBudget(_last);
             }
+
+            return new SpaceBudget(Measure());
         }
     }
+
+    /// <summary>True while new objects fit. A disk that cannot be asked has room.</summary>
+    public bool HasRoom => Budget.Allows(SpaceUse.Metadata);
+
+    /// <summary>The space now; zeros if the disk fails, and the last result while it hangs or is being measured.</summary>
+    public DiskSpace Measure()
+    {
+        Task? started = null;
+        lock (_lock)
+        {
+            if (_measuring.IsCompleted)
+                started = _measuring = DiskThread.Start(Ask);
+        }
+
+        started?.Wait(WaitMax);
+        lock (_lock)
+            return _last;
+    }
+
+    /// <summary>True for a rewind restore while it fits. It may use room that uploads must leave.</summary>
+    public bool Exempts(Command command) => command.ChangeRewind is not null && Budget.Allows(SpaceUse.Maintenance);
 
     /// <summary>True for commands that only add: uploads, tags, grants and buckets. Deleting, healing and membership are never refused.</summary>
     public static bool Grows(Command command) => command.OpCase is Command.OpOneofCase.PutVersion or Command.OpOneofCase.PutPart
@@ -58,4 +64,22 @@ public sealed class MetadataSpace(IDisk disk, string folder, TimeProvider time)
         || command.UpdateVersion is { Tags.Count: > 0 } or { Acl: not ("" or "private") } or { Grants.Items.Count: > 1 }
         || command.ChangeRewind is { Restore: not null } or { HasAdvance: true }
         || command.MergeOffer?.Items.Any(item => item.Version is not null) == true;
+
+    private DiskSpace Ask()
+    {
+        DiskSpace space = default;
+        try
+        {
+            space = disk.Space(folder);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // Ignore the error, because the next write reports it.
+        }
+
+        long commands = Math.Max(CommandsPerMeasurementMin, new SpaceBudget(space).Room(SpaceUse.Metadata) / CommandBytesMax);
+        lock (_lock)
+            (_last, _asked, _usesLeft) = (space, time.GetTimestamp(), commands);
+        return space;
+    }
 }

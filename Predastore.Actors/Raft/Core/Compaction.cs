@@ -14,6 +14,10 @@ public readonly record struct Compaction(int Entries, int Tail, long Bytes, long
     public Compaction Times(int scale)
         => scale <= 1 ? this : this with { Entries = Entries * scale, Bytes = Math.Min(Bytes, BytesMax / 2 / scale) * scale };
 
+    /// <summary>The rule for a disk of this size, which the journal must not fill; 0 stands for an unknown size.</summary>
+    public Compaction On(long diskBytes)
+        => diskBytes == 0 ? this : this with { Bytes = Math.Min(Bytes, Math.Max(1 << 20, diskBytes / 64)) };
+
     /// <summary>The last entry to drop; null if it is not time.</summary>
     /// <param name="log">The log.</param>
     /// <param name="applied">Last entry that the state machine holds.</param>

@@ -11,8 +11,6 @@ public sealed record HistoryLimits(long BytesMax, TimeSpan AgeMax)
 {
     private const string Section = "predastore.raft-history";
 
-    // The history leaves twice the reserve of the metadata free, so it is gone before the replica refuses writes.
-    private const int FreePercentMin = 10;
     private const int DiskPercentMax = 10;
 
     /// <summary>Reads the section <c>predastore.raft-history</c>.</summary>
@@ -28,8 +26,7 @@ public sealed record HistoryLimits(long BytesMax, TimeSpan AgeMax)
     /// <summary>The bytes that a history may have, if it has <paramref name="heldBytes"/> on this disk now.</summary>
     public long Room(DiskSpace space, long heldBytes)
     {
-        long percent = space.TotalBytes / 100;
-        long spare = heldBytes + space.FreeBytes - (percent * FreePercentMin);
-        return Math.Clamp(Math.Min(spare, percent * DiskPercentMax), 0, BytesMax);
+        var withoutHistory = new SpaceBudget(space with { FreeBytes = space.FreeBytes + heldBytes });
+        return Math.Min(withoutHistory.Room(SpaceUse.RaftHistory), Math.Min(space.TotalBytes / 100 * DiskPercentMax, BytesMax));
     }
 }

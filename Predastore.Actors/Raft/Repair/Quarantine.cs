@@ -13,9 +13,6 @@ internal sealed class Quarantine(IDisk disk, string parent)
     public const string DirectoryName = "quarantine";
     public const int EntriesMax = 2;
 
-    // Below this share of free space the replica refuses uploads.
-    private const double FreeShareMin = 0.05;
-
     private readonly string _root = Path.Combine(parent, DirectoryName);
 
     /// <summary>The directories of the entries, the oldest first.</summary>
@@ -52,7 +49,7 @@ internal sealed class Quarantine(IDisk disk, string parent)
             disk.DeleteDirectory(entries.Dequeue());
     }
 
-    private bool IsNearlyFull() => disk.Space(_root) is var space && space.FreeBytes < space.TotalBytes * FreeShareMin;
+    private bool IsNearlyFull() => !SpaceBudget.Of(disk, _root).Allows(SpaceUse.Shards);
 
     private IEnumerable<int> Numbers() => !disk.Exists(_root) ? [] : disk.List(_root)
         .Select(name => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0)

@@ -51,8 +51,6 @@ internal sealed class MemoryStores(string? folder = null) : IShardAccess, IDispo
     private SegmentStoreOptions Options(uint storageId) =>
         new(FolderOf(storageId), MaintenanceFixture.ClusterId, storageId, Guid.Parse($"00000000-0000-0000-0000-{storageId:d12}"))
         {
-            LowSpacePercent = 0,
-            FullSpacePercent = 0,
             PreallocateBytes = 0,
         };
 

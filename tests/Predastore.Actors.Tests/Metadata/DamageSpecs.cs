@@ -133,7 +133,7 @@ public sealed class DamageSpecs
         Assert.True(space.HasRoom);
 
         using (IDiskFile file = disk.Open("/replica/f", DiskOpenMode.CreateNew))
-            file.Write(0, new byte[960_000]);
+            file.Write(0, new byte[980_000]);
         Assert.True(space.HasRoom, "asked a moment ago");
         time.Now += TimeSpan.FromSeconds(3);
         Assert.False(space.HasRoom);

@@ -22,8 +22,9 @@ public sealed class LowSpaceSpecs
     [InlineData(3, 900, true, false)]
     public void Own_disk_should_count_by_its_current_state(uint disk, ulong registeredPerMille, bool isLow, bool expected)
     {
-        var options = new SegmentStoreOptions("/d", Guid.Empty, disk, Guid.Empty) { LowSpacePercent = isLow ? 101 : 15 };
-        using var store = SegmentStore.Open(new MemoryDisk(), new MemoryKvFactory(), options);
+        var options = new SegmentStoreOptions("/d", Guid.Empty, disk, Guid.Empty);
+        var memory = new MemoryDisk(capacityBytes: 100 << 20) { ReserveBytes = isLow ? 95 << 20 : null };
+        using var store = SegmentStore.Open(memory, new MemoryKvFactory(), options);
 
         Assert.Equal(expected, LowSpace.IsInRing(View(disk, registeredPerMille), [(disk, store)]));
     }

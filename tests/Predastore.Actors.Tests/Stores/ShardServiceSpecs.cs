@@ -28,8 +28,6 @@ public sealed class ShardServiceSpecs : IAsyncDisposable
         _service = new ShardService(_time);
         _store = SegmentStore.Open(_disk, new MemoryKvFactory(), new SegmentStoreOptions("/disk", Guid.NewGuid(), Id, Guid.NewGuid())
         {
-            LowSpacePercent = 0,
-            FullSpacePercent = 0,
             PreallocateBytes = 0,
             ReservationsMax = 1,
         });

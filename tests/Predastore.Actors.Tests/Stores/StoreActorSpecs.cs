@@ -19,8 +19,6 @@ public sealed class StoreActorSpecs : TestKit
 
     private static readonly SegmentStoreOptions Options = new("/d", Guid.Empty, 7, Guid.Empty)
     {
-        LowSpacePercent = 0,
-        FullSpacePercent = 0,
         PreallocateBytes = 0,
     };
 

@@ -10,9 +10,9 @@ public sealed class ImportSpaceSpecs
 
     // 100 GiB of objects, and all directories on one file system of 1,000 GiB.
     [Theory]
-    [InlineData(1, 0, 153)]
-    [InlineData(4, 0, 255)]
-    [InlineData(4, 100, 357)]
+    [InlineData(1, 0, 113)]
+    [InlineData(4, 0, 215)]
+    [InlineData(4, 100, 317)]
     public void Import_should_need_room_for_the_data_its_parity_and_the_floor(int disks, long smallGiB, long neededGiB)
     {
         long bytes = ImportSpace.BytesPerDisk(StoreNote.For(disks, null), 100 * GiB, smallGiB * GiB, versions: 1000);

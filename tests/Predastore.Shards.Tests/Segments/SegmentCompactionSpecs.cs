@@ -208,14 +208,12 @@ public sealed class SegmentCompactionSpecs : ModelledStore
     [Fact]
     public async Task Compaction_should_not_begin_on_what_does_not_fit_above_the_floor()
     {
-        Store.Dispose();
-        Store = Open(o => o with { CompactionFloorPercent = 20 });
         await MostlyDeadAsync();
         var files = Files();
         var space = Disk.Space("/d");
         var used = space.TotalBytes - space.FreeBytes;
         // Room for the living of a segment, but not above the floor.
-        Disk.CapacityBytes = used * 5 / 4;
+        (Disk.CapacityBytes, Disk.ReserveBytes) = (used * 5 / 4, used * 5 / 8);
         Assert.True(Disk.Space("/d").FreeBytes > 4 * 2048);
         Assert.Equal((0, false, true), Outcome(Store.CompactStep(1 << 20)));
         Assert.Equal(files, Files());

@@ -124,7 +124,7 @@ public sealed class SegmentFaultSpecs : ModelledStore
     [Fact]
     public async Task Full_disk_should_refuse_and_take_writes_again_once_something_is_deleted()
     {
-        Disk.CapacityBytes = 64 << 10;
+        (Disk.CapacityBytes, Disk.ReserveBytes) = (64 << 10, 0);
         var stored = new List<int>();
         var content = Content(1, 3000);
         var refused = 0;
@@ -151,9 +151,7 @@ public sealed class SegmentFaultSpecs : ModelledStore
     [Fact]
     public async Task Space_limits_should_say_low_and_then_refuse_shards_but_not_deletes()
     {
-        Store.Dispose();
-        Disk.CapacityBytes = 1 << 20;
-        Store = Open(o => o with { LowSpacePercent = 98, FullSpacePercent = 95 });
+        (Disk.CapacityBytes, Disk.ReserveBytes) = (1 << 20, 850_000);
         var content = Content(1, 3000);
         var states = new List<SpaceState>();
         var stored = 0;
@@ -170,7 +168,7 @@ public sealed class SegmentFaultSpecs : ModelledStore
             states.Add(SpaceState.Full);
         }
         Assert.Equal([SpaceState.Normal, SpaceState.Low, SpaceState.Full], states.Distinct());
-        Assert.Equal(Disk.CapacityBytes * 0.95, Disk.Space("/d").FreeBytes, 20_000.0);
+        Assert.Equal(850_000.0, Disk.Space("/d").FreeBytes, 20_000.0);
         for (var i = 0; i < stored; i++)
             Assert.Equal(DeleteOutcome.Deleted, Store.Delete(Key(i)));
         CompactAll();

@@ -22,8 +22,6 @@ internal static class StoreFixture
         StepBytesMax = 2048,
         PreallocateBytes = 2048,
         PunchBytesMin = 512,
-        LowSpacePercent = 0,
-        FullSpacePercent = 0,
     };
 
     public static ObjectHash Hash(int number)

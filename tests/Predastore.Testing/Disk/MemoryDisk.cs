@@ -34,6 +34,9 @@ public sealed partial class MemoryDisk : IDisk
     /// <summary>Size of the disk; may be changed.</summary>
     public long CapacityBytes { get; set; }
 
+    /// <summary>The reserve of its space budget; null for the default.</summary>
+    public long? ReserveBytes { get; set; }
+
     /// <summary>Asked before every call; an exception it returns is thrown. A sync that fails so drops the dirty bytes.</summary>
     public Func<DiskCall, Exception?>? Fault { get; set; }
 
@@ -149,7 +152,7 @@ public sealed partial class MemoryDisk : IDisk
     public DiskSpace Space(string path)
     {
         lock (_sync)
-            return new DiskSpace(CapacityBytes, Math.Max(0, CapacityBytes - Used()));
+            return new DiskSpace(CapacityBytes, Math.Max(0, CapacityBytes - Used())) { ReserveBytes = ReserveBytes };
     }
 
     /// <inheritdoc/>

@@ -1,0 +1,15 @@
+using System.Globalization;
+
+namespace Predastore.Shards.Disk;
+
+/// <summary>The configured reserve of each file system.</summary>
+/// <param name="Amount">Bytes or percent.</param>
+/// <param name="IsPercent">True for a share of the file system.</param>
+public sealed record DiskReserve(long Amount, bool IsPercent = false)
+{
+    /// <summary>The reserve of a file system of this size.</summary>
+    public long BytesOf(long totalBytes) => IsPercent ? totalBytes / 100 * Amount : Amount;
+
+    /// <summary>As the cluster file has it.</summary>
+    public override string ToString() => Amount.ToString(CultureInfo.InvariantCulture) + (IsPercent ? "%" : "");
+}
