@@ -23,9 +23,14 @@ public sealed class MetadataEndpoint(IMetadata replica, IRaftGroup? group = null
 
     private int _running;
 
+    /// <summary>Why the replica would only let a request time out, so that it should go to another; else null.</summary>
+    public Func<string?> Refusal { get; init; } = static () => null;
+
     /// <summary>Carries a request out. Never throws.</summary>
     public async Task<MetadataReply> HandleAsync(MetadataRequest request, CancellationToken cancel)
     {
+        if (Refusal() is { } why)
+            return Failed(StoreFailure.Unavailable, why);
         if (Interlocked.Increment(ref _running) > RequestsMax)
         {
             Interlocked.Decrement(ref _running);

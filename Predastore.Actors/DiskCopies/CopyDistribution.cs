@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Predastore.Actors.Client;
+using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.DiskCopies;
 
@@ -31,7 +32,8 @@ internal sealed class CopyDistribution(uint self, Func<uint, bool> hasReplica, T
 
     /// <summary>How many disks of this node should have a copy.</summary>
     public int ShareOf(ClusterView cluster, int usable) => CopyRules
-        .Place(cluster.Ring.Members, CopyRules.DisksWanted(cluster), node => node == self ? usable : UsableOn(node), hasReplica)
+        .Place(cluster.Ring.Members, CopyRules.DisksWanted(cluster), node => node == self ? usable : UsableOn(node), hasReplica,
+            avoidsReplicas: cluster.FeatureLevel >= Feature.VoterDisks)
         .Count(node => node == self);
 
     /// <summary>Records how many disks of this node have a current copy. Returns true if the cluster has enough.</summary>

@@ -19,18 +19,23 @@ internal static class CopyRules
         => keys.Where(key => key.State != MasterKeyState.MasterKeyRetired).Select(key => key.Id);
 
     /// <summary>
-    /// The node of each copy. Copies spread over hosts, zones and nodes, and prefer a node that has a replica.
+    /// The node of each copy. Copies spread over hosts, zones and nodes, and prefer a node that has a replica, which can
+    /// repair itself from its copy. With <paramref name="avoidsReplicas"/>, all but the first avoid the only disk of such a node.
     /// </summary>
     public static List<uint> Place(
-        IEnumerable<RingMember> ring, int wanted, Func<uint, int> usableDisks, Func<uint, bool> hasReplica)
+        IEnumerable<RingMember> ring, int wanted, Func<uint, int> usableDisks, Func<uint, bool> hasReplica,
+        bool avoidsReplicas = false)
     {
         List<RingMember> free = [.. ring.GroupBy(disk => disk.Node).SelectMany(node => node.Take(usableDisks(node.Key)))];
+        Dictionary<uint, int> disksOf = free.CountBy(disk => disk.Node).ToDictionary();
         List<RingMember> placed = [];
         while (placed.Count < wanted && free.Count > 0)
         {
             placed.Add(free.MinBy(disk => (
                 placed.Count(other => other.Host == disk.Host), placed.Count(other => other.Zone == disk.Zone),
-                placed.Count(other => other.Node == disk.Node), !hasReplica(disk.Node), disk.Node)));
+                placed.Count(other => other.Node == disk.Node),
+                avoidsReplicas && placed.Count > 0 && hasReplica(disk.Node) && disksOf[disk.Node] == 1,
+                !hasReplica(disk.Node), disk.Node)));
             free.Remove(placed[^1]);
         }
 

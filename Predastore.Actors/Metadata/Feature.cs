@@ -224,6 +224,9 @@ public static class Feature
     /// <summary>A node that reads a corrupted shard tells the node of that disk.</summary>
     public const uint CorruptionReports = 5;
 
+    /// <summary>Voters tell each other if their disk is full or failing, and metadata copies avoid a voter's only disk.</summary>
+    public const uint VoterDisks = 5;
+
     /// <summary>The history of deleted and overwritten objects, with point-in-time reads and restores.</summary>
     public const uint Rewind = 4;
 }

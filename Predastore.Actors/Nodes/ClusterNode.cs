@@ -108,7 +108,10 @@ public sealed class ClusterNode : IAsyncDisposable
         _replica = settings.ReplicaFolder is { } folder
             ? new NodeReplica(_settings, folder, _disk, databases, client, service, Listeners.Local, HistoryLimits.From(_hocon))
             : null;
-        var metadata = new NodeMetadata(_replica?.Local, () => _replica is { Answers: true }, _others, TimeProvider.System);
+        var metadata = new NodeMetadata(_replica?.Local, () => _replica is { Answers: true }, _others, TimeProvider.System)
+        {
+            HasFailed = () => _replica is { StopsRequests: true },
+        };
         var shards = new ShardAccess(Node, settings.StorageFolders.Count > 0 ? _guard : null, client, Topology, _addresses.Peers)
         {
             Plain = () => Store.FeatureLevel >= Feature.PlainReads ? _plain?.Client : null,

@@ -62,7 +62,7 @@ internal sealed class NodeCopySource : ICopySource
     {
         // What a replica has applied stays true after it has stopped, or has lost its leader.
         TailReply own = Recent.Read(request);
-        if (_replica?.Status is { Phase: RaftPhase.Running, Readable: true, Outside: false }
+        if (_replica is { IsOutOfService: false, Status: { Phase: RaftPhase.Running, Readable: true, Outside: false } }
             || own.Entries.Count > 0 || (request.All && own.State == TailState.Complete))
             return own;
         return await AskOthersAsync(request, cancel).ConfigureAwait(false) ?? own;

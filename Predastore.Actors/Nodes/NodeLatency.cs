@@ -27,6 +27,7 @@ internal sealed class NodeLatency(NodePeers peers, NodeDisks disks, IDisk files)
         {
             // Inline objects touch no disk but those of the mirror.
             replica.Raft.Group.SyncTimed = monitor.NoteSync;
+            copies.HasFailed = disks.HasFailed;
             copies.SlowDisks = () => [.. peers.Topology.Slow.Disks.Select(disks.FolderOf).OfType<string>()];
         }
 

@@ -15,6 +15,9 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
     private static readonly TimeSpan LookAfter = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan AskOthersAfterMax = TimeSpan.FromMilliseconds(400);
 
+    /// <summary>True while the only replica of the store is out of service.</summary>
+    public Func<bool> HasFailed { get; init; } = static () => false;
+
     private bool IsLocalNearest => local is not null && localAnswers();
 
     private IMetadata Nearest => IsLocalNearest ? local! : remote;
@@ -55,6 +58,13 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
                         othersAt = time.GetElapsedTime(started) + pause;
                         pause = ExponentialBackoff.Next(pause, LookAfter, AskOthersAfterMax);
                     }
+                }
+                catch (StoreException error) when (error.Failure == StoreFailure.Unavailable && HasFailed())
+                {
+                    throw new StoreException(error.Failure, error.Message, error)
+                    {
+                        Advice = "The metadata disk of the server cannot be used. 's3d status' shows the cause.",
+                    };
                 }
             }
 

@@ -39,6 +39,8 @@ internal sealed class NodeReadiness(
         if (clocks.RefusesClients)
             return "its clock differs from the other nodes by more than 15 minutes, so it would reject clients: "
                 + "synchronize the clock";
+        if (local is { StopsRequests: true })
+            return $"its metadata replica is out of service: {local.Reason}";
         if (Replica is { Phase: not RaftPhase.Running, Reason.Length: > 0 } stopped)
             return stopped.Reason;
         if (Replica is { Phase: RaftPhase.Bootstrapping })
@@ -72,8 +74,8 @@ internal sealed class NodeReadiness(
     // A starting replica will answer soon, so wait for it. If it cannot run, ask the replicas of other nodes.
     private bool HasMetadata() => Replica is not { } replica || replica.Phase switch
     {
+        RaftPhase.Running or RaftPhase.Recovering when local!.IsOutOfService => !local.StopsRequests,
         RaftPhase.Running => replica.Leader is not null || replica.Outside,
-        RaftPhase.Recovering => replica.Reason.Length > 0,
         _ => false,
     };
 }

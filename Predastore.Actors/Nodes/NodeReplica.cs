@@ -31,6 +31,7 @@ internal sealed class NodeReplica : IDisposable
     private readonly RaftMetrics _raftMetrics;
     private readonly MetadataSpace _space;
     private readonly MetadataEndpoint _endpoint;
+    private readonly ReplicaHealth _health = new(TimeProvider.System);
     private readonly FolderWatch _watch;
     private readonly ReplicaCopies? _copies;
     private readonly string? _sharedDisk;
@@ -47,9 +48,18 @@ internal sealed class NodeReplica : IDisposable
         (IDisk plainDisk, IOrderedKvFactory plainDatabases) = (disk, databases);
         RecoveryAdvice advice = AdviceOf(settings, folder);
         (disk, databases) = (_copies?.Mirror.Disk ?? disk, _copies?.Mirror.Databases ?? databases);
-        Machine = new MetadataMachine(ReplicaFolder.StateOf(folder), disk, databases, folder) { Listeners = listeners };
+        Machine = new MetadataMachine(ReplicaFolder.StateOf(folder), disk, databases, folder)
+        {
+            Listeners = listeners,
+            Guard = _copies is null ? null : _copies.Mirror.Apply,
+        };
         _space = new MetadataSpace(disk, folder, TimeProvider.System);
-        _watch = new FolderWatch(disk, databases, folder) { IsAlone = settings.System.Timing == TimingProfile.Alone };
+        _watch = new FolderWatch(disk, databases, folder)
+        {
+            IsAlone = settings.System.Timing == TimingProfile.Alone,
+            Health = _health,
+            Mirror = _copies?.Mirror,
+        };
         var raft = new RaftReplicaSettings
         {
             Node = settings.System.Node,
@@ -66,7 +76,7 @@ internal sealed class NodeReplica : IDisposable
                 ? null
                 : UsedDisk.Among(disk, settings.StorageFolders.Values),
             AcceptLoss = settings.NewReplica,
-            HasRoom = () => _space.HasRoom,
+            HasRoom = () => _space.HasRoom || _copies?.CanLeaveFullDisk == true,
             Metrics = _raftMetrics,
             Shell = shell => shell with
             {
@@ -83,14 +93,21 @@ internal sealed class NodeReplica : IDisposable
             BootstrapInterval = TimeSpan.FromMilliseconds(50),
             Shell = shell => raft.Shell(shell) with { TickInterval = TimeSpan.FromMilliseconds(400), Core = new() { ElectionTicks = 1 } },
         });
-        Scrub = new ReplicaScrub(Raft, Machine, _copies?.Mirror, plainDisk, plainDatabases, TimeProvider.System);
+        Scrub = new ReplicaScrub(Raft, Machine, _copies?.Mirror, plainDisk, plainDatabases, TimeProvider.System)
+        {
+            DiskCopies = () => DiskCopies,
+        };
+        Raft.Group.HasDiskFault = () => _health.Fault is not null;
+        Raft.Group.SharesDiskCondition = () => Machine.ClusterFeatureLevel >= Feature.VoterDisks;
+        Machine.DiskFailed += _health.Fail;
+        Machine.DiskFailed += _ => Scrub.BeginNow();
         Machine.Quarantined += _ => Scrub.BeginNow();
         _copies?.SourceDamaged += Scrub.BeginNow;
         _copies?.Begin(Raft);
         _copies?.Mirror.Moved += Raft.Group.Fail;
         _watch.Start(Raft, TimeProvider.System);
         Local = new MetadataReplica(Raft.Group, Machine, _space);
-        _endpoint = new MetadataEndpoint(Local, Raft.Group);
+        _endpoint = new MetadataEndpoint(Local, Raft.Group) { Refusal = Refusal };
         Machine.Damaged += Raft.Group.Fail;
         Raft.Serve(service.Handle);
         service.Handle(MetadataEndpoint.MessageKind, async (input, output, _, cancel) =>
@@ -119,9 +136,24 @@ internal sealed class NodeReplica : IDisposable
 
     public RaftStatus Status => Raft.Group.Status;
 
-    public bool Answers => Status is { Phase: RaftPhase.Running, Readable: true, Leader: not null };
+    /// <inheritdoc cref="MetadataSpace.Measure"/>
+    public DiskSpace Space => _space.Measure();
 
-    public bool Leads => Status.Role == RaftRole.Leader;
+    public bool Answers => Status is { Phase: RaftPhase.Running, Readable: true, Leader: not null } && !IsOutOfService;
+
+    public bool Leads => Status is { Phase: RaftPhase.Running, Role: RaftRole.Leader } && !_health.IsHung;
+
+    /// <summary>True if its disk or its files keep it from working. A leader serves what it can until it is replaced.</summary>
+    public bool IsOutOfService => Status is { Phase: RaftPhase.Recovering, Reason.Length: > 0 }
+        || (_health.Fault is not null && !Leads);
+
+    /// <summary>True if it is out of service, and no other node has a replica.</summary>
+    public bool StopsRequests => IsOutOfService && (Status.Members.Voters.Length == 1 || Raft.Settings.DbNodes.Count == 1);
+
+    /// <summary>What is wrong with it; empty if nothing is.</summary>
+    public string Reason => _health.Fault is { } fault && Status.Phase is RaftPhase.Running or RaftPhase.Recovering
+        ? $"its disk is failing ({fault}). Check the disk; the replica resumes by itself when the disk works again."
+        : Status.Reason;
 
     /// <summary>True if this replica helped to make the cluster in this run of the program.</summary>
     public bool MadeClusterNow => Raft.Identity is { Boots: 1 } identity && identity.Initial.IsVoter(identity.Id);
@@ -157,15 +189,15 @@ internal sealed class NodeReplica : IDisposable
         DiskSpace space = _space.Measure();
         var report = new ReplicaReport
         {
-            Role = RoleOf(replica),
+            Role = replica.Phase == RaftPhase.Running && IsOutOfService ? ReplicaRoles.Recovering : RoleOf(replica),
             Term = replica.Term,
             Commit = replica.Commit,
             Applied = replica.Applied,
             Incarnation = replica.Id.Incarnation,
-            Reason = replica.Reason,
+            Reason = Reason,
             LastIndex = replica.LastIndex,
             Members = replica.Members.ToWire(),
-            Readable = replica.Readable,
+            Readable = replica.Readable && !IsOutOfService,
             Full = !_space.HasRoom,
             BytesTotal = space.TotalBytes,
             BytesFree = space.FreeBytes,
@@ -184,7 +216,10 @@ internal sealed class NodeReplica : IDisposable
     public void Dispose()
     {
         _watch.Dispose();
-        Machine.Dispose();
+
+        // Closing flushes the state, and the journal has all that it would write.
+        if (!_health.IsHung)
+            Machine.Dispose();
         _copies?.Dispose();
         _raftMetrics.Dispose();
     }
@@ -198,6 +233,15 @@ internal sealed class NodeReplica : IDisposable
         HasCopyOnDisks = () => settings.StorageFolders.Values.Select(disk => Path.Combine(disk, StoredCopy.RootName))
             .Any(copies => Directory.Exists(copies) && StrayFiles.OtherNamesIn(copies).Any()),
     };
+
+    private string? Refusal()
+    {
+        if (IsOutOfService)
+            return $"the metadata replica of node {Raft.Self.Node} is out of service: {Reason}";
+        return Status is { Phase: RaftPhase.Running, Readable: false, Outside: false, Leader: not null }
+            ? RequestBook.CatchingUp
+            : null;
+    }
 
     private static RaftReplica Open(RecoveryAdvice advice, RaftReplicaSettings settings)
     {

@@ -28,6 +28,12 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
     /// <inheritdoc cref="MirrorWish.SlowDisks"/>
     public Func<string[]> SlowDisks { get; set; } = static () => [];
 
+    /// <summary>True if enough disks have room for all copies, so a full primary is about to be replaced.</summary>
+    public bool CanLeaveFullDisk => Wanted > 1 && mirror.PlacesWithRoom >= Wanted;
+
+    /// <summary>Tells by its ID whether a disk is out of service. Its copy moves as that of a slow disk does.</summary>
+    public Func<uint, bool> HasFailed { get; set; } = static _ => false;
+
     /// <summary>Null for a node that keeps no copies, and has none left.</summary>
     /// <exception cref="IOException">Nobody can tell which copy is current.</exception>
     public static ReplicaCopies? Open(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases)
@@ -102,6 +108,7 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
         int extra = settings.DiskOfReplica is null ? 1 : 0;
         _wanted = parity > 0 && MayCopy(settings) ? Math.Min(mirror.Places, parity + 1 + extra) : 1;
         var wish = new MirrorWish(replica.Self.Incarnation, replica.Identity?.ClusterId, Wanted, parity);
-        mirror.Keep(wish with { SlowDisks = SlowDisks() }, cancel);
+        IEnumerable<string> failed = settings.StorageFolders.Where(disk => HasFailed(disk.Key)).Select(disk => disk.Value);
+        mirror.Keep(wish with { SlowDisks = [.. SlowDisks(), .. failed] }, cancel);
     }
 }

@@ -32,6 +32,9 @@ internal sealed class ReplicaScrub(
     private (string What, int Count, long At)? _fault;
     private int _isRequested;
 
+    /// <summary>The copies on the data disks.</summary>
+    public required Func<IStateCopy?> DiskCopies { get; init; }
+
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Asks for a pass. Thread-safe.</summary>
@@ -94,8 +97,11 @@ internal sealed class ReplicaScrub(
         // The last member cannot be dropped. It should be one with a sound state, because the journal is in memory too.
         foreach (ReplicaCheck check in damaged.OrderBy(check => check.State is null))
         {
-            if (mirror?.Reject(check.Directory, check.Damage!) == true)
+            bool mayDrop = !check.IsUnreadable || damaged.Length < copies.Length;
+            if (mayDrop && mirror?.Reject(check.Directory, check.Damage!) == true)
                 continue;
+            if (check.IsUnreadable && !IsReplaceable(check))
+                throw new IOException(check.Damage);
 
             // The repair of a state reads the journal again, so it waits for the pass after that of the journal.
             if (check.Journal is not null)
@@ -107,6 +113,19 @@ internal sealed class ReplicaScrub(
         mirror?.RepairStamps();
         found ??= damaged.FirstOrDefault()?.Damage;
         return found is null ? null : $"a copy of the metadata is damaged, and is being repaired: {found}";
+    }
+
+    // A read error may pass. So it is repaired as a bad sector only if the other database is sound, and a replacement exists.
+    private bool IsReplaceable(ReplicaCheck check)
+    {
+        if (check.Journal is not null)
+            return check.State is null;
+        RaftStatus status = replica.Group.Status;
+        if (status.Leader is { } leader && leader != replica.Self.Node)
+            return true;
+        var needed = new LogPosition(status.BaseIndex, 0);
+        using ISnapshotSource? rebuilt = DiskCopies()?.Rebuild(needed, new(status.LastIndex, status.Term)).FirstOrDefault();
+        return rebuilt is not null;
     }
 
     private void RewriteJournal(ReplicaCheck check)

@@ -13,7 +13,7 @@ public interface IRaftGroup
     /// <summary>Proposes a command, at the leader wherever it is, and waits until this replica has applied it.</summary>
     /// <param name="command">At most <see cref="RaftSettings.EntryBytesMax"/>; not changed by the caller afterwards.</param>
     /// <param name="timeout">After it the answer is <see cref="ProposeOutcome.Unknown"/> or <see cref="ProposeOutcome.NotProposed"/>.</param>
-    /// <param name="grows">True for what is refused while the disk of this replica or of the leader keeps its reserve.</param>
+    /// <param name="grows">True for what is refused while no majority of the replicas has room.</param>
     /// <exception cref="ArgumentException">The command is too large.</exception>
     Task<ProposeResult> Propose(ReadOnlyMemory<byte> command, TimeSpan timeout, bool grows = false);
 

@@ -42,6 +42,11 @@ public interface IStateMachine : IDisposable
     /// <summary>Opens the state, and treats one that ends before the entry <paramref name="needed"/> as damaged.</summary>
     void Open(string folder, ulong needed) => Open(folder);
 
+    /// <summary>Releases the files until the next <see cref="Open(string)"/>, because their disk has failed.</summary>
+    void Close()
+    {
+    }
+
     /// <summary>Why the state was made anew when it was last opened; null if it was not.</summary>
     string? Damage => null;
 

@@ -96,6 +96,8 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
     /// <inheritdoc/>
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
+        // An open database would go on writing under its path, whatever is mounted there later.
+        _settings.Machine.Close();
         if (!GivesUp(reason, _settings.Nodes.Count == 1))
             base.OnRecoveryFailure(reason, message);
     }
@@ -114,7 +116,7 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
     // Trying again cannot repair damage. A node with peers goes on serving through them, and the only voter ends its node.
     private bool GivesUp(Exception error, bool isSoleVoter)
     {
-        _failure = error.Message;
+        _failure = error is Akka.Pattern.OpenCircuitException ? _group.Status.Reason : error.GetBaseException().Message;
         if (error.GetBaseException() is not ((JournalDamagedException or StateLostException) and var damage))
             return false;
         _failure = _settings.Advice.For(damage.Message, isSoleVoter);

@@ -28,6 +28,12 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <summary>Receives the duration of each journal write.</summary>
     internal Action<TimeSpan>? SyncTimed { get; set; }
 
+    /// <summary>True while the disk of the replica returns errors or hangs. Quick.</summary>
+    internal Func<bool> HasDiskFault { get; set; } = static () => false;
+
+    /// <summary>True once the cluster has the feature level for <see cref="DiskCondition"/>.</summary>
+    internal Func<bool> SharesDiskCondition { get; set; } = static () => true;
+
     /// <summary>Reads that wait for the next round.</summary>
     internal GatheredReads Reads { get; } = new();
 

@@ -7,6 +7,7 @@ namespace Predastore.Actors.Raft;
 /// <content>
 /// A leader hands over if its disk or its links are much slower than those of others, because every write of the cluster waits for them. A disk that
 /// hangs needs no measurement: the heartbeats stop soon, and the others elect a new leader.
+/// A leader also hands over if its disk is full or returns errors.
 /// </content>
 internal sealed partial class ReplicaLoop
 {
@@ -23,6 +24,8 @@ internal sealed partial class ReplicaLoop
     private static readonly TimeSpan PaceWindow = TimeSpan.FromSeconds(4);
 
     private readonly Reach _reach = new();
+    private readonly VoterDisks _voterDisks = new();
+    private TimeSpan? _leftDiskAt;
     private TimeSpan _pingedAt;
     private TimeSpan _windowFrom;
     private TimeSpan? _handedOverAt;
@@ -70,6 +73,27 @@ internal sealed partial class ReplicaLoop
         return true;
     }
 
+    private bool AllowsGrowth() => _voterDisks.AllowGrowth(_settings.HasRoom(), _node.Log.Membership, Now);
+
+    private DiskCondition OwnDisk()
+    {
+        if (_group.HasDiskFault())
+            return DiskCondition.Failing;
+        if (!_settings.HasRoom())
+            return DiskCondition.Full;
+        return IsBehind || _node.AwaitsState ? DiskCondition.Unknown : DiskCondition.Good;
+    }
+
+    private void LeaveBadDisk(ReplicaId heir)
+    {
+        if (Now - _leftDiskAt < RetryPause || OwnDisk() is not ((DiskCondition.Full or DiskCondition.Failing) and var disk)
+            || !_node.Transfer(heir))
+            return;
+        _leftDiskAt = Now;
+        _log.Warning("Transferring leadership to replica {0}: the metadata disk of this node is {1}",
+            heir, disk == DiskCondition.Full ? "full" : "failing");
+    }
+
     private void PingVoters()
     {
         Membership members = _node.Log.Membership;
@@ -90,6 +114,7 @@ internal sealed partial class ReplicaLoop
         {
             From = _settings.Self.ToWire(),
             Sent = ping.Sent,
+            Disk = _group.SharesDiskCondition() ? OwnDisk() : DiskCondition.Unknown,
             ReachUs = (uint)Math.Clamp(reach?.TotalMicroseconds ?? 0, reach is null ? 0 : 1, uint.MaxValue),
         });
     }
@@ -101,7 +126,11 @@ internal sealed partial class ReplicaLoop
         TimeSpan now = Now, roundTrip = now - new TimeSpan((long)pong.Sent);
         if (!members.IsVoter(from) || roundTrip < TimeSpan.Zero || roundTrip >= Reach.Window)
             return;
-        _reach.Take(from, roundTrip, pong.ReachUs == 0 ? null : TimeSpan.FromMicroseconds(pong.ReachUs), now);
+        bool isUnfit = pong.ReachUs == 0 || pong.Disk is DiskCondition.Full or DiskCondition.Failing;
+        _reach.Take(from, roundTrip, isUnfit ? null : TimeSpan.FromMicroseconds(pong.ReachUs), now);
+        _voterDisks.Take(from, pong.Disk, now);
+        if (_node.Role == RaftRole.Leader && pong.Disk == DiskCondition.Good)
+            LeaveBadDisk(from);
         if (_node.Role != RaftRole.Leader
             || _reach.Better(_settings.Self, members, now) is not { Heir.Node: > 0 } better || !MayHandOver() || !_node.Transfer(better.Heir))
             return;

@@ -49,7 +49,7 @@ internal sealed partial class ReplicaLoop
         _cut = new CutTransfers<Outgoing>(settings.Time);
         RaftSettings core = settings.Core with { HasHistory = _history is not null, IsBulk = _state.IsBulk };
         _node = new RaftNode(settings.Self, settings.ClusterId, recovered, Applied, core, settings.Seed);
-        _book = new RequestBook(_node, settings.Self, SendOfBook, settings.PendingMax, () => Applied, settings.HasRoom);
+        _book = new RequestBook(_node, settings.Self, SendOfBook, settings.PendingMax, () => Applied, AllowsGrowth);
         group.Attach(host.Offer, settings.PendingMax);
         Publish();
         _log.Info("Replica {0} is at term {1}, log ({2}, {3}], applied {4}: {5}",

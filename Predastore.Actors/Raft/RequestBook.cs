@@ -21,7 +21,7 @@ internal sealed partial class RequestBook(
     public const string CatchingUp = "this replica is still catching up";
 
     private const int ForwardTicksMax = 50;
-    private const string NoRoom = "the metadata disk has less than 5 % free space";
+    private const string NoRoom = "the metadata disk of the leader, or of most replicas, is full";
 
     private readonly SortedDictionary<ulong, (ulong Term, TaskCompletionSource<ProposeResult> Answer)> _proposed = [];
     private readonly SortedDictionary<ulong, List<TaskCompletionSource<ulong>>> _waitingForApply = [];
@@ -50,7 +50,7 @@ internal sealed partial class RequestBook(
         {
             message.Answer.TrySetResult(ProposeResult.NotProposed(TooMany));
         }
-        else if (message.Grows && !HasRoom)
+        else if (message.Grows && node.Role == RaftRole.Leader && !HasRoom)
         {
             message.Answer.TrySetResult(ProposeResult.Full(NoRoom));
         }
@@ -105,7 +105,7 @@ internal sealed partial class RequestBook(
     public void OnForwarded(ProposeRequest request)
     {
         ulong index = 0;
-        bool full = request.Grows && !HasRoom;
+        bool full = request.Grows && node.Role == RaftRole.Leader && !HasRoom;
         bool accepted = !full && node.Propose(request.Data, out index);
         send(request.From.Node, new ProposeReply
         {

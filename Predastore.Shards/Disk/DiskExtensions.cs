@@ -58,6 +58,28 @@ public static class DiskExtensions
         disk.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
     }
 
+    /// <summary>
+    /// As <see cref="IDisk.Exists"/>, which is also false on a failed file system. Use this where a missing file means damage.
+    /// </summary>
+    /// <exception cref="IOException">The disk cannot tell.</exception>
+    public static bool ExistsOrThrow(this IDisk disk, string path)
+    {
+        if (disk.Exists(path))
+            return true;
+        try
+        {
+            if (Path.GetDirectoryName(path) is not { Length: > 0 } parent || !disk.ExistsOrThrow(parent)
+                || !disk.List(parent).Contains(Path.GetFileName(path)))
+                return false;
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return false;
+        }
+
+        return disk.Exists(path) ? true : throw new IOException($"{path} exists, but cannot be accessed");
+    }
+
     /// <summary>Reads a whole small file.</summary>
     /// <exception cref="InvalidDataException">It is longer than <paramref name="bytesMax"/>.</exception>
     public static byte[] ReadFile(this IDisk disk, string path, int bytesMax)

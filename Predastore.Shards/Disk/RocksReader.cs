@@ -24,7 +24,7 @@ internal sealed class RocksReader : IKvView
     public static RocksReader? Open(string directory, bool opensTables = true)
     {
         string mark = RocksKvFactory.MarkOf(directory);
-        if (!File.Exists(mark))
+        if (!new FileDisk().ExistsOrThrow(mark))
             return HasRows(directory) ? throw new KvException(KvFailure.Damaged, $"{mark} is missing") : null;
 
         RocksLogCheck.RequireOwnRecords(directory);

@@ -21,7 +21,7 @@ internal static class RocksVerifier
                 return null;
             }
             catch (IOException error) when (error is KvException { Failure: KvFailure.Damaged } or FileNotFoundException
-                or DirectoryNotFoundException || error.Message.Contains("Input/output error", StringComparison.Ordinal))
+                or DirectoryNotFoundException || IsReadError(error.Message))
             {
                 confirmed = IsMissingFile(error) && error.Message != last ? 1 : confirmed + 1;
                 last = error.Message;
@@ -33,6 +33,9 @@ internal static class RocksVerifier
             }
         }
     }
+
+    /// <summary>True for a result of <see cref="FindDamage"/> that may be a bad sector, or a fault that passes.</summary>
+    public static bool IsReadError(string? damage) => damage?.Contains("Input/output error", StringComparison.Ordinal) == true;
 
     /// <summary>Reads all tables of a database.</summary>
     /// <param name="directory">Has the database.</param>

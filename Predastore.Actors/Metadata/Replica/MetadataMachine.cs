@@ -41,6 +41,9 @@ public sealed class MetadataMachine : IStateMachine
     /// <summary>Called, from any thread, when rows cannot be read any more: the replica has to open the machine anew.</summary>
     public event Action<string>? Damaged;
 
+    /// <summary>Called, from any thread, when the disk returns an error. The rows may be intact.</summary>
+    public event Action<string>? DiskFailed;
+
     /// <summary>Called with the reason when a state has gone into the quarantine.</summary>
     public event Action<string>? Quarantined;
 
@@ -67,6 +70,9 @@ public sealed class MetadataMachine : IStateMachine
 
     /// <inheritdoc/>
     public string? Damage { get; private set; }
+
+    /// <summary>Runs the work of <see cref="Apply"/>. It may throw instead of waiting for a disk that hangs.</summary>
+    internal Action<Action>? Guard { get; init; }
 
     /// <summary>The directory name of the open state.</summary>
     internal string Name => Current().Name;
@@ -136,7 +142,10 @@ public sealed class MetadataMachine : IStateMachine
         }
 
         StateLease lease = Current();
-        CommandResult[] results = Watch(lease, () => lease.Store.Apply(batch));
+        CommandResult[] results = [];
+        void Run() => results = Watch(lease, () => lease.Store.Apply(batch));
+        if (Guard is null) Run();
+        else Guard(Run);
         Applied = new LogPosition(lease.Store.AppliedIndex, lease.Store.AppliedTerm);
         var bytes = new ReadOnlyMemory<byte>[entries.Length];
         for (int i = 0; i < bytes.Length; i++)
@@ -288,6 +297,11 @@ public sealed class MetadataMachine : IStateMachine
             Report(lease, error);
             throw;
         }
+        catch (KvException error) when (error.Failure == KvFailure.Io)
+        {
+            DiskFailed?.Invoke(error.Message);
+            throw;
+        }
     }
 
     private void Report(StateLease lease, KvException error)
@@ -341,7 +355,8 @@ public sealed class MetadataMachine : IStateMachine
         lock (_lock) _current = lease;
     }
 
-    private void Close()
+    /// <inheritdoc/>
+    public void Close()
     {
         StateLease? old;
         lock (_lock)

@@ -68,7 +68,7 @@ public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine, M
         {
             return machine.Answer(query, index);
         }
-        catch (KvException e)
+        catch (Exception e) when (e is KvException || (e is InvalidOperationException && !group.Status.Readable))
         {
             throw new StoreException(StoreFailure.Unavailable, "cannot read the metadata replica of this node", e);
         }

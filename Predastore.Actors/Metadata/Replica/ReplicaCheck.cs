@@ -12,6 +12,9 @@ internal sealed record ReplicaCheck(string Directory, string? Journal, string? S
 
     public string? Damage => Journal ?? State;
 
+    /// <summary>True if the disk returned an error, so the files may be intact.</summary>
+    public bool IsUnreadable => RocksVerifier.IsReadError(Journal) || RocksVerifier.IsReadError(State);
+
     /// <summary>Reads journal and state from the disk, and changes nothing. The replica may be running.</summary>
     /// <param name="directory">The replica's own directory, or that of a mirror member.</param>
     /// <param name="expected">Tells the state in use, and the last entry that the journal has dropped.</param>

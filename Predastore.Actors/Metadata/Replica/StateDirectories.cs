@@ -42,7 +42,7 @@ internal sealed class StateDirectories(string root, IDisk disk, IOrderedKvFactor
     {
         // A state is deleted only after the journal has named its successor.
         string[] others = [.. Names().Where(other => other != name)];
-        return !disk.Exists(PathOf(name))
+        return !disk.ExistsOrThrow(PathOf(name))
             && Array.Find(others, other => NumberOf(other) > NumberOf(name) && Tables(other) > 0) is { } newer
             ? throw new JournalDamagedException($"it is outdated, because it names {name}, which {PathOf(newer)} has replaced")
             : others;
@@ -50,7 +50,7 @@ internal sealed class StateDirectories(string root, IDisk disk, IOrderedKvFactor
 
     /// <summary>How many files with rows a directory has.</summary>
     public int Tables(string name)
-        => disk.Exists(PathOf(name)) ? disk.List(PathOf(name)).Count(file => Path.GetExtension(file) == ".sst") : 0;
+        => disk.ExistsOrThrow(PathOf(name)) ? disk.List(PathOf(name)).Count(file => Path.GetExtension(file) == ".sst") : 0;
 
     /// <summary>Quarantines a directory, and returns where it is now. One without any rows is deleted.</summary>
     /// <param name="name">The directory.</param>

@@ -1,11 +1,13 @@
 using Predastore.Actors.Raft.Journal;
+using Predastore.Actors.Raft.Mirror;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Raft.Bootstrap;
 
 /// <summary>
 /// Ends a replica whose folder vanishes while it runs. Its open journal would go on taking votes and entries that no later start
-/// finds. So the replica opens its journal through this class, which looks for the folder after every sync. Thread-safe.
+/// finds. So the replica opens its journal through this class, which looks for the folder after every sync. It also
+/// feeds the <see cref="ReplicaHealth"/>. A disk that has failed first is being remounted, so its replica waits. Thread-safe.
 /// </summary>
 internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, string folder) : IOrderedKvFactory, IDisposable
 {
@@ -13,6 +15,18 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
 
     private volatile RaftReplica? _replica;
     private ITimer? _timer;
+    private volatile Probe? _probe;
+
+    // Intervals since the running journal write began; negative without one. A process that stands still counts none.
+    private int _writeTicks = int.MinValue;
+
+    // True from a disk fault until the next durable write.
+    private volatile bool _hasFailed;
+
+    public required ReplicaHealth Health { get; init; }
+
+    /// <summary>The mirror behind the disk; null if there is none.</summary>
+    public ReplicaMirror? Mirror { get; init; }
 
     /// <summary>True if the node knows no others. It could only wait for ever with a folder that has become part of a cluster.</summary>
     public bool IsAlone { get; init; }
@@ -21,7 +35,7 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
     public void Start(RaftReplica replica, TimeProvider time)
     {
         _replica = replica;
-        _timer = time.CreateTimer(_ => Look(ReplicaFolder.JournalOf(folder)), null, Interval, Interval);
+        _timer = time.CreateTimer(_ => OnTimer(), null, Interval, Interval);
     }
 
     public IOrderedKv Open(string directory, OrderedKvOptions options)
@@ -33,6 +47,47 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
     public void Delete(string directory) => databases.Delete(directory);
 
     public void Dispose() => _timer?.Dispose();
+
+    // One probe at a time, because each would leave a thread behind on a disk that hangs.
+    private void OnTimer()
+    {
+        string directory = Mirror?.MemberDirectories[0] ?? folder;
+        Probe probe = _probe = _probe is { Running.IsCompleted: false } last && last.Directory == directory
+            ? last with { Ticks = last.Ticks + 1 }
+            : new Probe(directory, Task.Run(() => Look(ReplicaFolder.JournalOf(folder))), 0);
+        Health.Update(Interval * Math.Max(probe.Ticks, Interlocked.Increment(ref _writeTicks) - 1));
+        if (Health.Fault is not null)
+            _hasFailed = true;
+    }
+
+    private void Fail(string why)
+    {
+        _hasFailed = true;
+        Health.Fail(why);
+    }
+
+    private void Write(IOrderedKv journal, KvBatch batch, bool sync, string mark)
+    {
+        Volatile.Write(ref _writeTicks, 0);
+        try
+        {
+            journal.Write(batch, sync);
+
+            // A mirror looks for each of its members, and does not wait for one that hangs.
+            if (sync && Mirror is not { Copies: > 1 })
+                Require(mark);
+            _hasFailed = Health.Fault is not null;
+        }
+        catch (KvException error) when (error.Failure == KvFailure.Io)
+        {
+            Fail(error.Message);
+            throw;
+        }
+        finally
+        {
+            Volatile.Write(ref _writeTicks, int.MinValue);
+        }
+    }
 
     private void Require(string path)
     {
@@ -46,8 +101,14 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
             return null;
         if (replica.Refused.IsCompleted)
             return replica.Group.Status.Reason;
-        string? gone = IdentityFile.WhyGone(disk, folder, found => found.Incarnation == identity.Id.Incarnation)
-            ?? (Exists(path) ? null : $"{path} is missing");
+        string? gone = WhyGone(path, identity);
+        if (gone is not null && _hasFailed)
+        {
+            gone += ": mount the disk again, or restart the node if you have replaced it";
+            Fail(gone);
+            return gone;
+        }
+
         string? why = gone is not null
             ? $"the metadata directory disappeared while the node was running ({gone}): "
                 + "mount it, or restore it, and start the node again"
@@ -59,24 +120,48 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
         return why;
     }
 
+    private string? WhyGone(string path, ReplicaIdentity identity)
+    {
+        try
+        {
+            if (IdentityFile.TryRead(disk, folder) is not { } found)
+                path = Path.Combine(folder, IdentityFile.Name);
+            else if (found.Incarnation != identity.Id.Incarnation)
+                return $"{folder} is another disk now";
+            return Exists(path) ? null : $"{path} is gone";
+        }
+        catch (IdentityException)
+        {
+            // The scrub rewrites a damaged identity.
+            return null;
+        }
+        catch (IOException error)
+        {
+            Fail(error.Message);
+            return null;
+        }
+    }
+
     // While a damaged journal is replaced, only its successor exists for a moment.
     private bool Exists(string path)
-        => disk.Exists(path) || disk.Exists(JournalRewrite.NextOf(ReplicaFolder.JournalOf(folder))) || disk.Exists(path);
+        => disk.Exists(path) || disk.Exists(JournalRewrite.NextOf(ReplicaFolder.JournalOf(folder))) || disk.ExistsOrThrow(path);
+
+    private sealed record Probe(string Directory, Task Running, int Ticks);
 
     private sealed class Journal(FolderWatch watch, IOrderedKv inner, string mark) : IOrderedKv
     {
         public byte[]? Get(ReadOnlySpan<byte> key) => inner.Get(key);
 
-        public void Write(KvBatch batch, bool sync)
-        {
-            inner.Write(batch, sync);
-            if (sync)
-                watch.Require(mark);
-        }
+        public void Write(KvBatch batch, bool sync) => watch.Write(inner, batch, sync, mark);
 
         public void Flush() => inner.Flush();
 
-        public IKvView View() => inner.View();
+        // The replica reads its journal just before it opens its state, which must not be created in an empty mount point.
+        public IKvView View()
+        {
+            watch.Require(mark);
+            return inner.View();
+        }
 
         public void Dispose() => inner.Dispose();
     }

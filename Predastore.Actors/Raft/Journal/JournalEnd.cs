@@ -42,7 +42,7 @@ internal sealed class JournalEnd : IDisposable
     {
         string path = Path.Combine(folder, FileName);
         Require(disk, folder, batches, Read(disk, folder));
-        if (!disk.Exists(path))
+        if (!disk.ExistsOrThrow(path))
         {
             byte[] slots = new byte[Slots * SlotBytes];
             for (int slot = 0; slot < Slots; slot++)
@@ -57,7 +57,7 @@ internal sealed class JournalEnd : IDisposable
     public static long? Read(IDisk disk, string folder)
     {
         string path = Path.Combine(folder, FileName);
-        if (!disk.Exists(path))
+        if (!disk.ExistsOrThrow(path))
             return null;
         using IDiskFile file = disk.Open(path, DiskOpenMode.ReadOnly);
         return Read(file);
@@ -69,7 +69,7 @@ internal sealed class JournalEnd : IDisposable
         string path = Path.Combine(folder, FileName);
         if (batches < synced)
             throw new JournalDamagedException($"it ends after batch {batches}, but {synced} batches were synced");
-        if (synced is null && disk.Exists(path) is var exists && (exists || batches > 0))
+        if (synced is null && disk.ExistsOrThrow(path) is var exists && (exists || batches > 0))
         {
             throw new JournalDamagedException(
                 $"{path} is {(exists ? "damaged" : "missing")}; it records how much of the journal was synced");

@@ -21,7 +21,7 @@ internal sealed class JournalRewrite(IDisk disk, IOrderedKvFactory databases, st
     {
         if (!disk.Exists(NextOf(journal)))
             return;
-        if (disk.Exists(journal))
+        if (disk.ExistsOrThrow(journal))
             disk.DeleteDirectory(NextOf(journal));
         else
             disk.Rename(NextOf(journal), journal);

@@ -14,6 +14,9 @@ internal sealed class JournalStore : IDisposable
     private const int QueueMax = 4096;
     private const int BatchBytesMax = 8 << 20;
 
+    // A disk that hangs must not keep the node from ending.
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(20);
+
     private readonly IOrderedKvFactory _factory;
     private readonly string _folder;
     private readonly ParkingQueue<Work> _queue = new();
@@ -61,7 +64,7 @@ internal sealed class JournalStore : IDisposable
     public void Dispose()
     {
         _queue.End();
-        _thread.Join();
+        _thread.Join(CloseTimeout);
     }
 
     private async Task EnqueueAsync(Work work)
@@ -138,7 +141,12 @@ internal sealed class JournalStore : IDisposable
     private void Open()
     {
         _kv = _factory.Open(_folder, _disk is null ? JournalCheck.Options with { Precheck = null } : JournalCheck.Options);
-        _batches = JournalRows.BatchesOf(_kv.Get(JournalRows.BatchesKey));
+        long found = JournalRows.BatchesOf(_kv.Get(JournalRows.BatchesKey));
+
+        // A disk that was mounted again may be an older image, which has forgotten votes.
+        if (found < _batches)
+            throw new JournalDamagedException($"it ends after batch {found}, but {_batches} batches were synced");
+        _batches = found;
         if (_disk is not null)
             _end = JournalEnd.Open(_disk, _folder, _batches);
     }

@@ -16,6 +16,11 @@ internal sealed class MirrorDatabases(MirrorSet set, IOrderedKvFactory databases
     /// <summary>The states that are open. There are two while one takes the place of the other.</summary>
     public MirroredState[] States => [.. _states.Where(state => state.IsOpen)];
 
+    public MirroredState Newest => _states[^1];
+
+    /// <summary>The state of the primary; null while it changes. A dropped member that hangs may still have one.</summary>
+    public MirroredState? Running => Array.FindAll(States, state => state.Place == set.Primary) is [var only] ? only : null;
+
     /// <summary>
     /// Drops a member whose database has failed, and returns what to throw. While there is another member that is never damage,
     /// because the replica would give up a damaged state, and stop for good at a damaged journal.

@@ -24,6 +24,8 @@ internal sealed record MirrorWish(ulong Replica, Guid? Cluster, int Copies, int 
 /// </summary>
 internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, TimeSpan patience, TimeProvider time)
 {
+    private const string ProbeName = CopyStamp.FileName + ".probe";
+
     private static readonly TimeSpan RetryMax = TimeSpan.FromMinutes(10);
 
     // A disk that fails again and again would otherwise get a whole copy each time.
@@ -46,15 +48,17 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
         set.Check(place => Look(place, wish));
         MirrorPlace[] used = wish.Copies == 1 && set.Members.Contains(Own) ? [Own] : [.. set.Places];
         Enlist(used, wish);
-        foreach (MirrorPlace place in used.Where(place => place.Id != 0 && !set.Members.Contains(place)).OrderBy(wish.Avoids))
+        MirrorPlace[] roomy = wish.Copies > 1 ? MirrorSpace.WithRoom(set) : [.. set.Places];
+        bool IsUnfit(MirrorPlace place) => wish.Avoids(place) || !roomy.Contains(place);
+        foreach (MirrorPlace place in used.Where(place => place.Id != 0 && !set.Members.Contains(place)).OrderBy(IsUnfit))
         {
-            if (NeedsCopy(place, wish) && IsDue(place))
+            if (NeedsCopy(place, wish, IsUnfit) && IsDue(place))
                 Build(place, wish, cancel);
         }
 
         while (set.Members.Count > wish.Copies)
         {
-            MirrorPlace extra = set.Members.LastOrDefault(wish.Avoids) ?? set.Members.Last(place => place != Own);
+            MirrorPlace extra = set.Members.FirstOrDefault(IsUnfit) ?? set.Members.Last(place => place != Own);
             set.DropSurplus(extra, wish.Copies);
         }
 
@@ -62,10 +66,10 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
             Tidy(used, wish, cancel);
     }
 
-    // A slow member is dropped only after its replacement is complete. A slow disk gets a copy if no other disk can take it.
-    private bool NeedsCopy(MirrorPlace place, MirrorWish wish) => wish.Avoids(place)
+    // A slow or full member is dropped only after its replacement is complete. Such a disk gets a copy if no other can take it.
+    private bool NeedsCopy(MirrorPlace place, MirrorWish wish, Func<MirrorPlace, bool> isUnfit) => isUnfit(place)
         ? set.Members.Count < wish.Copies
-        : place == Own || set.Members.Count(member => !wish.Avoids(member)) < wish.Copies;
+        : place == Own || set.Members.Count(member => !isUnfit(member)) < wish.Copies;
 
     private void Look(MirrorPlace place, MirrorWish wish)
     {
@@ -75,7 +79,7 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
         bool isWhole = wish.Cluster is null || !set.Members.Contains(place)
             || (Disk.Exists(place[IdentityFile.Name]) && Disk.Exists(RocksKvFactory.MarkOf(place[CopyFiles.Journal])));
         if (!isWhole || CopyStamp.Read(Disk, place.Folder)?.Self != place.Id)
-            throw new IOException($"{place.Folder} has disappeared");
+            throw new IOException($"{place.Folder} has disappeared, or cannot be read");
     }
 
     // A place gets a stamp before anything else changes in it, so that half a copy never counts as an old whole one.
@@ -100,14 +104,22 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
     // Only a disk that the node has accepted has an identity. So nothing goes into the mount point of a missing disk.
     private bool Prepare(MirrorPlace place, MirrorWish wish)
     {
-        bool isThere = false;
+        bool isThere = false, isRetry = _tries.ContainsKey(place) || place.Trouble is not null;
         return Run(place, patience, () =>
         {
             isThere = place.Disk is not { } disk ? Disk.Exists(Path.GetDirectoryName(place.Folder)!)
                 : wish.Cluster is { } cluster ? IdentityFile.TryRead(Disk, disk)?.ClusterId == cluster
                 : Disk.Exists(disk);
-            if (isThere)
-                Disk.CreateDurableDirectory(place.Folder);
+            if (!isThere)
+                return;
+            Disk.CreateDurableDirectory(place.Folder);
+
+            // A stamp that fails holds up the journal, and delays the next try by up to minutes.
+            if (isRetry)
+            {
+                Disk.ReplaceFile(place[ProbeName], [0]);
+                Disk.DeleteFile(place[ProbeName]);
+            }
         }) && isThere;
     }
 
@@ -120,7 +132,7 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
             return;
         }
 
-        if (databases.States is not [var state] || state.Place != set.Primary || !IsFree(place))
+        if (databases.Running is not { } state || !IsFree(place))
             return;
         Count(place);
         OldCopies.VerifySuccessor(state, cancel);
@@ -149,8 +161,7 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
         lock (set.Gate)
         {
             MirroredJournal? journal = databases.Journal;
-            bool isSameReplica = state is null
-                || (journal is not null && databases.States is [var open] && open == state && state.Place == set.Primary);
+            bool isSameReplica = state is null || (journal is not null && databases.Running == state);
             if (!isSameReplica || place.Id == 0)
                 return;
             bool isWhole = Run(place, 4 * patience, () =>
@@ -177,7 +188,7 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
                 continue;
             if (hasCopy && verified is null)
             {
-                if (databases.States is not [var state] || state.Place != set.Primary || !IsDue(place))
+                if (databases.Running is not { } state || !IsDue(place))
                     continue;
                 Count(place);
                 OldCopies.VerifySuccessor(state, cancel);

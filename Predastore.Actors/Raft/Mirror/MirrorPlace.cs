@@ -1,5 +1,3 @@
-using Predastore.Actors.Hosting;
-
 namespace Predastore.Actors.Raft.Mirror;
 
 /// <summary>
@@ -10,9 +8,9 @@ namespace Predastore.Actors.Raft.Mirror;
 /// <param name="disk">The folder of the storage disk that it lies on; null if it lies on none.</param>
 internal sealed class MirrorPlace(string folder, string? disk) : IDisposable
 {
-    private readonly ParkingQueue<Task> _queue = new();
+    private readonly MirrorThread _thread = new("metadata-copy");
+    private readonly Lock _lock = new();
     private volatile Task _abandoned = Task.CompletedTask;
-    private int _hasThread;
 
     public string Folder => folder;
 
@@ -36,34 +34,17 @@ internal sealed class MirrorPlace(string folder, string? disk) : IDisposable
     public string this[string relative] => Path.Combine(folder, relative);
 
     /// <summary>Runs short work on the thread of the place, behind all earlier work.</summary>
-    public Task Start(Action work)
-    {
-        if (Interlocked.Exchange(ref _hasThread, 1) == 0)
-            new Thread(Serve) { IsBackground = true, Name = "metadata-copy" }.Start();
-        var task = new Task(work);
-        // Files must be closed even after the end.
-        if (!_queue.TryAdd(task))
-            task.RunSynchronously(TaskScheduler.Default);
-        return task;
-    }
+    public Task Start(Action work) => _thread.Start(work);
 
     /// <summary>The error of work that has ended, or null. Work that still runs is given up, and counts as failed.</summary>
     public Exception? Outcome(Task work)
     {
         if (work.IsCompleted)
             return work.Exception?.InnerException;
-        _abandoned = Task.WhenAll(_abandoned, work).ContinueWith(static ended => ended.Exception, TaskScheduler.Default);
+        lock (_lock)
+            _abandoned = Task.WhenAll(_abandoned, work).ContinueWith(static ended => ended.Exception, TaskScheduler.Default);
         return new IOException($"{folder} does not respond");
     }
 
-    public void Dispose() => _queue.End();
-
-    private void Serve()
-    {
-        while (_queue.Wait())
-        {
-            while (_queue.TryTake(static _ => true, out Task? task))
-                task.RunSynchronously(TaskScheduler.Default);
-        }
-    }
+    public void Dispose() => _thread.Dispose();
 }

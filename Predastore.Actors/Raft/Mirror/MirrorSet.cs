@@ -109,6 +109,13 @@ internal sealed class MirrorSet : IDisposable
         }
     }
 
+    /// <summary>As <see cref="Drop"/>, for a member whose work does not end. The new stamps do not wait for it.</summary>
+    public bool DropHung(MirrorPlace place, Task work)
+    {
+        lock (Gate)
+            return _members.Length > 1 && place.Outcome(work) is { } error && Drop(place, error.Message);
+    }
+
     /// <summary>Drops a working member, unless a failure has meanwhile left no more than the wanted copies.</summary>
     public void DropSurplus(MirrorPlace place, int wanted)
     {

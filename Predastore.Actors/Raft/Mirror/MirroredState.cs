@@ -28,6 +28,8 @@ internal sealed class MirroredState(MirrorSet set, MirrorPlace place, string nam
 
     public MirrorPlace Place => place;
 
+    public PrimaryCalls Calls { get; } = new(set, place, patience);
+
     public string Name => name;
 
     public bool IsOpen => !_isClosed;
@@ -68,7 +70,7 @@ internal sealed class MirroredState(MirrorSet set, MirrorPlace place, string nam
             RequirePrimary();
             try
             {
-                inner.Flush();
+                Calls.RunLong(inner.Flush);
             }
             catch (KvException error)
             {
@@ -95,12 +97,13 @@ internal sealed class MirroredState(MirrorSet set, MirrorPlace place, string nam
         string folder = Path.Combine(place[Outgoing], $"{MirrorSet.NewId():x}");
         try
         {
-            TableCopy.AtSource(() =>
+            AtSource(() =>
             {
                 set.Disk.CreateDirectory(place[Outgoing]);
                 RocksCheckpoint.Save((RocksKv)inner, folder);
             });
-            TableCopy[] copies = [.. others.Select(other => new TableCopy(set.Disk, folder, other, name, areMembers, cancel))];
+            TableCopy[] copies =
+                [.. others.Select(other => new TableCopy(set.Disk, folder, AtSource, other, name, areMembers, cancel))];
             List<(MirrorPlace Place, Exception Error)> failed = [];
             foreach ((TableCopy copy, MirrorPlace other) in copies.Zip(others))
             {
@@ -116,14 +119,36 @@ internal sealed class MirroredState(MirrorSet set, MirrorPlace place, string nam
         }
         finally
         {
-            set.Disk.DeleteDirectory(folder);
+            Calls.RunLong(() => set.Disk.DeleteDirectory(folder));
         }
     }
 
     public void Dispose()
     {
-        inner.Dispose();
-        _isClosed = true;
+        Calls.Dispose();
+        if (set.Members.Contains(place))
+            Close();
+        else
+            Task.WaitAny([DiskThread.Start(Close)], place.IsStuck ? TimeSpan.Zero : patience);
+
+        bool Close()
+        {
+            inner.Dispose();
+            return _isClosed = true;
+        }
+    }
+
+    // A failure of the primary is a KvException, which no other place throws during a copy.
+    private void AtSource(Action work)
+    {
+        try
+        {
+            Calls.RunLong(work);
+        }
+        catch (IOException error) when (error is not KvException)
+        {
+            throw new KvException(KvFailure.Io, error.Message, error);
+        }
     }
 
     private KvException Failed(KvException error) => MirrorDatabases.Failed(set, place, error);

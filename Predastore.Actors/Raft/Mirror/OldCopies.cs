@@ -15,11 +15,11 @@ internal static class OldCopies
     /// <exception cref="KvException">It is damaged.</exception>
     public static void VerifySuccessor(MirroredState state, CancellationToken cancel)
     {
-        string? damage = RocksVerifier.FindDamage(() =>
+        string? damage = RocksVerifier.FindDamage(() => state.Calls.RunLong(() =>
         {
             JournalCheck.Read(state.Place[CopyFiles.Journal]);
             RocksVerifier.VerifyTables(state.Place[state.Name], _ => cancel.ThrowIfCancellationRequested());
-        });
+        }));
         if (damage is not null)
             throw new KvException(KvFailure.Damaged, damage);
     }

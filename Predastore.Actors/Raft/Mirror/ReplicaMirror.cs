@@ -84,11 +84,17 @@ internal sealed class ReplicaMirror : IDisposable
     /// <summary>How many there can be.</summary>
     public int Places => _set.Places.Count;
 
+    /// <inheritdoc cref="MirrorSpace.WithRoom"/>
+    public int PlacesWithRoom => MirrorSpace.WithRoom(_set).Length;
+
     /// <summary>Why places have no copy.</summary>
     public IEnumerable<string> Troubles => _set.Places.Select(place => place.Trouble).OfType<string>();
 
     /// <summary>The directories of the current copies.</summary>
     public string[] MemberDirectories => [.. _set.Members.Select(place => place.Folder)];
+
+    /// <summary>Runs a change of the state that was opened last. If its disk hangs, the next member takes over.</summary>
+    public void Apply(Action change) => _databases.Newest.Calls.RunShort(change);
 
     /// <summary>Drops a damaged copy, so that it is rebuilt from a sound one. False if it is the last.</summary>
     public bool Reject(string directory, string damage)

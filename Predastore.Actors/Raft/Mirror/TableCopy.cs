@@ -22,27 +22,19 @@ internal sealed class TableCopy
     private readonly MirrorPlace _place;
     private readonly CancellationToken _cancel;
     private readonly Task _running;
+    private readonly Action<Action> _atSource;
+    private volatile bool _isAtSource;
     private long _steps;
 
     /// <summary>Begins to copy. The tables of a member are never overwritten, because its database must stay whole.</summary>
-    public TableCopy(IDisk disk, string checkpoint, MirrorPlace place, string name, bool isMember, CancellationToken cancel)
+    public TableCopy(
+        IDisk disk, string checkpoint, Action<Action> atSource, MirrorPlace place, string name, bool isMember,
+        CancellationToken cancel)
     {
+        _atSource = atSource;
         (_disk, _source, _place, _target, _cancel) = (disk, checkpoint, place, place[name], cancel);
         _running = Task.Factory.StartNew(
             () => Run(isMember), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-    }
-
-    /// <summary>Runs work on the primary. Its failure is a <see cref="KvException"/>, which no other place throws here.</summary>
-    public static void AtSource(Action work)
-    {
-        try
-        {
-            work();
-        }
-        catch (IOException error) when (error is not KvException)
-        {
-            throw new KvException(KvFailure.Io, error.Message, error);
-        }
     }
 
     /// <summary>Waits for the end, or until there is no progress. Returns the error, or null.</summary>
@@ -51,11 +43,20 @@ internal sealed class TableCopy
         long seen;
         do
             seen = Volatile.Read(ref _steps);
-        while (Task.WaitAny([_running], patience) < 0 && seen != Volatile.Read(ref _steps));
+        while (Task.WaitAny([_running], patience) < 0 && (_isAtSource || seen != Volatile.Read(ref _steps)));
         return _place.Outcome(_running);
     }
 
     private static bool IsTable(string name) => Path.GetExtension(name) is ".sst" or ".blob";
+
+    // A primary that hangs must not be blamed on the place that waits for it.
+    private void AtSource(Action work)
+    {
+        _isAtSource = true;
+        _atSource(work);
+        Interlocked.Increment(ref _steps);
+        _isAtSource = false;
+    }
 
     private void Run(bool isMember)
     {

@@ -27,6 +27,8 @@ internal sealed class ReplicaNodes(int count, bool mirrors = false) : IAsyncDisp
 
     public string this[string name] => Path.Combine(_folder.Path, name);
 
+    public FaultDisk Disk { get; } = new(new FileDisk());
+
     public bool HasLogged(string text) => _cluster.Logs.Lines.Any(line => line.Contains(text, StringComparison.Ordinal));
 
     public async Task LaunchAsync()
@@ -43,6 +45,7 @@ internal sealed class ReplicaNodes(int count, bool mirrors = false) : IAsyncDisp
                 Peers = _cluster.Nodes.Keys
                     .ToDictionary(one => one, one => new Peer(one, $"{_cluster.Net}.{one}", _cluster.Port + 1)),
                 Hub = _hub,
+                Disk = Disk,
                 ReplicaFolder = this[$"db-{node}"],
                 StorageFolders = node == 1 ? first.StorageFolders : new Dictionary<uint, string>(),
                 CopiesReplica = mirrors,

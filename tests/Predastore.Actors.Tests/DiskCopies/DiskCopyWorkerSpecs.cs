@@ -204,6 +204,16 @@ public sealed class DiskCopyWorkerSpecs
         Assert.Equal(nodes, string.Join(' ', placed));
     }
 
+    [Theory]
+    [InlineData(false, "1 2")]
+    [InlineData(true, "1 4")]
+    public void Further_copies_should_avoid_the_only_disk_of_a_replica(bool hasLevel, string nodes)
+    {
+        IEnumerable<Shards.Placement.RingMember> ring = Enumerable.Range(1, 4)
+            .Select(id => new Shards.Placement.RingMember((uint)id, (uint)id, $"host-{id}", "", 1));
+        Assert.Equal(nodes, string.Join(' ', CopyRules.Place(ring, 2, _ => int.MaxValue, node => node < 4, hasLevel)));
+    }
+
     [Fact]
     public async Task Node_should_stand_in_for_a_silent_one_until_that_has_a_copy_again()
     {

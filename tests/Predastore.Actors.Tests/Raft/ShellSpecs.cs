@@ -1,4 +1,5 @@
 using Predastore.Actors.Raft;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Raft;
@@ -153,14 +154,30 @@ public sealed class ShellSpecs
     }
 
     [Fact]
-    public async Task Full_disk_of_the_leader_should_refuse_what_grows_and_nothing_else()
+    public async Task Leader_with_a_full_disk_should_hand_over_and_forward_what_grows()
     {
         uint full = 0;
-        await using var cluster = new ShellCluster(3, shell => shell with { HasRoom = () => shell.Self.Node != Volatile.Read(ref full) });
+        await using var cluster = new ShellCluster(
+            3, shell => shell with { HasRoom = () => shell.Self.Node != Volatile.Read(ref full) });
+        cluster.StartAll();
+        ShellNode first = await cluster.LeaderAsync();
+        Volatile.Write(ref full, first.Replica.Self.Node);
+
+        await Poll.UntilAsync(
+            () => first.Group.Status.Leader is { } leader && leader != full, TimeSpan.FromSeconds(30), "another leader");
+
+        ProposeResult taken = await first.Group.Propose("grows"u8.ToArray(), TimeSpan.FromSeconds(20), grows: true);
+        Assert.Equal(ProposeOutcome.Applied, taken.Outcome);
+    }
+
+    [Fact]
+    public async Task Full_disks_of_all_replicas_should_refuse_what_grows_and_nothing_else()
+    {
+        bool hasRoom = false;
+        await using var cluster = new ShellCluster(3, shell => shell with { HasRoom = () => Volatile.Read(ref hasRoom) });
         cluster.StartAll();
         ShellNode leader = await cluster.LeaderAsync();
         ShellNode other = cluster.Running.First(node => node != leader);
-        Volatile.Write(ref full, leader.Replica.Self.Node);
 
         foreach (ShellNode node in new[] { leader, other })
         {
@@ -169,9 +186,12 @@ public sealed class ShellSpecs
             await ShellCluster.ProposeAsync(node, "frees");
         }
 
-        Volatile.Write(ref full, 0u);
-        ProposeResult taken = await other.Group.Propose("grows"u8.ToArray(), TimeSpan.FromSeconds(20), grows: true);
-        Assert.Equal(ProposeOutcome.Applied, taken.Outcome);
+        // The leader learns of the others' room with its next ping.
+        Volatile.Write(ref hasRoom, true);
+        await Poll.UntilAsync(
+            async () => await other.Group.Propose("grows"u8.ToArray(), TimeSpan.FromSeconds(20), grows: true)
+                is not { Outcome: ProposeOutcome.Full },
+            TimeSpan.FromSeconds(30), () => "room");
         Assert.Equal(["frees", "frees", "grows"], await ShellCluster.ReadAsync(other));
     }
 

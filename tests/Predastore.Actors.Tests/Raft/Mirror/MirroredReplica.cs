@@ -43,6 +43,10 @@ internal sealed class MirroredReplica : IDisposable
 
     public int[] SlowDisks { get; set; } = [];
 
+    public int[] FullDisks { get; set; } = [];
+
+    public ReplicaMirror Mirror => _mirror!;
+
     /// <summary>The disks with a current copy.</summary>
     public IEnumerable<int> Members
         => Enumerable.Range(0, 4).Where(disk => _mirror!.MemberDirectories.Contains(MirrorSettings.CopyOn(this[disk])));
@@ -65,7 +69,7 @@ internal sealed class MirroredReplica : IDisposable
             SharedDisk = this[0],
             Patience = Patience,
         };
-        _mirror = new ReplicaMirror(settings, Disk, new RocksKvFactory { ReservesRoom = false }, new Hasty());
+        _mirror = new ReplicaMirror(settings, new Sized(this), new RocksKvFactory { ReservesRoom = false }, new Hasty());
         _mirror.Moved += _ => _hasMoved = true;
         _folder = ReplicaFolder.Open(_mirror.Disk, _mirror.Databases, Own, 1);
         if (_folder.Identity is null)
@@ -135,6 +139,12 @@ internal sealed class MirroredReplica : IDisposable
         events.ForEach(one => Apply(one.SequenceNr));
         for (long number = 1; number <= Acked; number++)
             Assert.True(_state.Get(BitConverter.GetBytes(number)) is not null, $"number {number} of {Acked} is lost");
+    }
+
+    private sealed class Sized(MirroredReplica replica) : DiskWrapper(replica.Disk)
+    {
+        public override DiskSpace Space(string path) => new(
+            1 << 30, replica.FullDisks.Any(disk => path.StartsWith(replica[disk], StringComparison.Ordinal)) ? 0 : 1 << 30);
     }
 
     // Every pause between two tries is over at once.

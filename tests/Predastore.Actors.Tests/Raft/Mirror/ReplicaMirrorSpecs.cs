@@ -146,6 +146,41 @@ public sealed class ReplicaMirrorSpecs : IDisposable
     }
 
     [Fact]
+    public void Full_primary_should_give_its_copy_to_a_disk_with_room()
+    {
+        Begin(_replica);
+        _replica.FullDisks = [0, 3];
+        _replica.Keep();
+        Assert.Equal([0, 1, 2], _replica.Members);
+
+        _replica.FullDisks = [0];
+        _replica.Keep();
+        Work(_replica);
+        _replica.Keep();
+        Assert.Equal([1, 2, 3], _replica.Members);
+        Assert.False(Directory.Exists(Path.Combine(MirrorSettings.CopyOn(_replica[0]), CopyFiles.State)));
+
+        _replica.FullDisks = [];
+        _replica.Keep();
+        Assert.Contains(0, _replica.Members);
+    }
+
+    [Fact]
+    public void Primary_that_hangs_in_an_apply_should_give_way_to_the_next_member()
+    {
+        using var replica = new MirroredReplica { Patience = TimeSpan.FromSeconds(8) };
+        var answers = new TaskCompletionSource();
+        Begin(replica);
+
+        Assert.Throws<KvException>(() => replica.Mirror.Apply(() => SpinWait.SpinUntil(() => answers.Task.IsCompleted, 60_000)));
+
+        Work(replica);
+        replica.Keep();
+        Assert.Equal([1, 2, 3], replica.Members);
+        answers.SetResult();
+    }
+
+    [Fact]
     public void New_copy_should_get_what_is_flushed_while_it_is_built()
     {
         Begin(_replica);
