@@ -55,8 +55,12 @@ internal sealed class Segment
     /// <summary>Footprint of committed extents. Guarded by the store's lock.</summary>
     public long LiveBytes { get; set; }
 
-    /// <summary>Dead bytes whose blocks the file system has got back since the store was opened.</summary>
-    public long FreedBytes => Volatile.Read(ref _freedBytes);
+    /// <summary>Dead bytes whose blocks the file system has got back. Set only while the store opens.</summary>
+    public long FreedBytes
+    {
+        get => Volatile.Read(ref _freedBytes);
+        set => _freedBytes = value;
+    }
 
     /// <summary>Dead bytes whose holes wait for a reader, or for the next compaction step.</summary>
     public long UnpunchedBytes

@@ -94,6 +94,18 @@ public sealed partial class SegmentStore
         return found;
     }
 
+    /// <summary>The number of the newest commit. A shard keeps its number when compaction moves it.</summary>
+    public ulong CommitSequence => Volatile.Read(ref _commitSequence);
+
+    /// <summary>The directory of the index, if it is not in the directory of the store; else null.</summary>
+    public string? ExternalIndex => Path.GetRelativePath(_options.Directory, _options.IndexPath) == IndexFolder
+        ? null
+        : _options.IndexPath;
+
+    /// <summary>True if a shard exists, and did so at a <see cref="CommitSequence"/>.</summary>
+    public bool ExistedAt(ulong sequence, ShardKey shard, Guid attemptId)
+        => Find(shard, attemptId) is [var row] && row.CommitSequence <= sequence;
+
     /// <summary>Rows of a shard, newest first.</summary>
     private List<IndexRow> Find(ShardKey shard, Guid? attemptId)
     {

@@ -226,6 +226,9 @@ public sealed partial class SegmentStore
         if (mayCut && file.Length > end)
             file.SetLength(end);
         segment.Tail = segment.AllocatedEnd = Math.Max(end, SegmentHeader.Bytes);
+
+        // Holes of earlier runs must not count as dead space, or compaction would copy the segment and free nothing.
+        segment.FreedBytes = Math.Max(0, segment.Tail - Math.Max(_disk.UsedBytes(path), SegmentHeader.Bytes + liveBytes));
         return segment;
     }
 

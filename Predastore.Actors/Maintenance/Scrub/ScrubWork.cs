@@ -34,6 +34,9 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
     private readonly ScrubState _state = cursor.Read();
     private long _saved = parts.Time.GetTimestamp();
 
+    // The pass covers all shards up to this commit, wherever compaction moves them. After a restart it covers some more.
+    private ulong _sequenceEnd = store.CommitSequence;
+
     /// <summary>Where it stands.</summary>
     public ScrubState State
     {
@@ -50,9 +53,12 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
         get
         {
             MaintenanceSettings settings = parts.Settings;
-            if (State.Urgent)
-                return settings.ScrubBytesPerSecondMax;
             double seconds = settings.ScrubPeriod.TotalSeconds * ShareOfPeriod;
+            ScrubState state = State;
+
+            // Shards that compaction moves may be read twice, so a pass that is late has to catch up.
+            if (state.Urgent || (state.Running && parts.Time.GetUtcNow().ToUnixTimeSeconds() - (state.BeganMs / 1000) > seconds))
+                return settings.ScrubBytesPerSecondMax;
             return Math.Clamp(
                 (long)(store.LiveBytes / seconds), settings.ScrubBytesPerSecondMin, settings.ScrubBytesPerSecondMax);
         }
@@ -120,8 +126,12 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
     // Checks the next shards of the files, and returns what moves the position past them.
     private async Task<Action> ReadAsync(ScrubState at, CancellationToken cancel)
     {
-        var page = store.ScanFiles(at.Segment, at.Offset, PagesOfStep * (int)parts.Settings.PageRows)
-            .TakeWhile(shard => shard.Segment < at.SegmentEnd).ToArray();
+        int limit = PagesOfStep * (int)parts.Settings.PageRows;
+        var listed = store.ScanFiles(at.Segment, at.Offset, limit);
+        var page = listed.Where(one => one.Segment < at.SegmentEnd || store.ExistedAt(_sequenceEnd, one.Shard, one.AttemptId))
+            .ToArray();
+        if (page.Length == 0 && listed.Count == limit)
+            return () => (_state.Segment, _state.Offset) = (listed[^1].Segment, listed[^1].Offset + 1);
         if (page.Length == 0)
             return await MayLackShardsAsync(at, cancel).ConfigureAwait(false) ? () => _state.Reads = false : End;
 
@@ -186,6 +196,7 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
         _state.Shards = _state.Bytes = _state.Faults = 0;
         (_state.Reads, _state.Segment, _state.Offset) = (true, 0, 0);
         (_state.SegmentEnd, _state.ShardsBegun) = (store.NextSegment, (ulong)store.Shards);
+        _sequenceEnd = store.CommitSequence;
     }
 
     private void End()

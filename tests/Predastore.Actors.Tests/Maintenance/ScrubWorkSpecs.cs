@@ -108,6 +108,29 @@ public sealed class ScrubWorkSpecs
         Assert.Equal(40ul, second.State.LastShards);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Pass_should_follow_shards_that_compaction_moves_and_skip_newer_ones(bool restarts)
+    {
+        await using var fixture = new MaintenanceFixture(2, 1, 3);
+        DataRow dead = await fixture.PutAsync("dead", 60_000), row = await fixture.PutAsync("key", 20_000);
+        fixture.Stores.Flip(2, MaintenanceFixture.KeyOf(row, (uint)row.Placement.IndexOf(2)), 500);
+        fixture.Lose(dead, (uint)dead.Placement.IndexOf(2));
+        fixture.Stores.Reopen(2, () => { });
+        ScrubWork scrub = Scrub(fixture, 2);
+        scrub.BeginNow();
+        scrub = restarts ? Scrub(fixture, 2) : scrub;
+        for (int i = 0; i < 10; i++)
+            await fixture.PutAsync($"new{i}", 5000, i);
+        Assert.True(fixture.Stores[2].CompactStep(1 << 20).CopiedBytes > 0);
+
+        await PassAsync(scrub, fixture);
+
+        Assert.Equal(1ul, scrub.State.LastShards);
+        Assert.Contains(fixture.Metadata.Applied, command => command.QueueHeal?.Reason == "damaged");
+    }
+
     [Fact]
     public async Task Damaged_cursor_should_only_begin_the_pass_again()
     {

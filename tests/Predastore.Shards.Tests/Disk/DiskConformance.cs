@@ -37,6 +37,21 @@ public abstract class DiskConformance
     }
 
     [Fact]
+    public void Used_bytes_should_leave_out_holes()
+    {
+        byte[] noise = System.Security.Cryptography.RandomNumberGenerator.GetBytes(256 << 10);
+        Disk.CreateDirectory(At("inner"));
+        Fill("inner/.hidden", noise);
+        Fill("a", noise);
+        using var file = Disk.Open(At("a"), DiskOpenMode.Existing);
+        long left = file.PunchHole(0, 128 << 10) ? 128 << 10 : noise.Length;
+
+        Assert.InRange(Disk.UsedBytes(At("a")), left, left + 8192);
+        Assert.InRange(Disk.UsedBytes(Root) - noise.Length, left, left + 16384);
+        Assert.Equal(0, Disk.UsedBytes(At("missing")));
+    }
+
+    [Fact]
     public async Task Async_calls_should_do_as_the_others()
     {
         using var file = Disk.Open(At("a"), DiskOpenMode.CreateNew);

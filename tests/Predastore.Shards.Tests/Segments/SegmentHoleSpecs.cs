@@ -1,3 +1,4 @@
+using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
 using Predastore.Testing.Disk;
 using Xunit;
@@ -21,6 +22,7 @@ public sealed class SegmentHoleSpecs
     };
 
     private readonly MemoryDisk _disk = new();
+    private readonly MemoryKvFactory _indexes = new();
     private readonly List<DiskCallKind> _calls = [];
 
     [Theory]
@@ -38,6 +40,46 @@ public sealed class SegmentHoleSpecs
         Assert.Equal(Content(0, Bytes), store.Read(Key(0)));
         Assert.Equal(Content(PerSegment - 1, Bytes), store.Read(Key(PerSegment - 1)));
         Assert.InRange(store.Stats().DeadBytes, 0, 8 << 10);
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 2)]
+    public async Task Restart_should_compact_only_dead_space_that_is_not_a_hole(bool unpunched, int copied)
+    {
+        using (SegmentStore first = await OpenWithAsync(Options with { PunchesWait = unpunched }, PerSegment))
+        {
+            foreach (int number in Enumerable.Range(1, PerSegment - 2))
+                first.Delete(Key(number));
+        }
+
+        using SegmentStore store = await OpenWithAsync(Options, 0);
+        Assert.Equal(copied * (64L << 10), store.CompactStep(1 << 20).CopiedBytes);
+        Assert.InRange(store.Stats().DeadBytes, 0, 8 << 10);
+    }
+
+    [Fact]
+    public async Task Small_deleted_shards_should_give_their_space_back_when_the_disk_fills_up()
+    {
+        const int Small = 12 << 10, Shards = 400;
+        SegmentStoreOptions options = Options with { SegmentBytesMax = 104 << 10, SparseSegmentsMax = 256, PreallocateBytes = 0 };
+        using SegmentStore store = await OpenWithAsync(options, Shards, Small);
+        for (int number = 0; number < Shards; number += 4)
+            store.Delete(Key(number));
+        Assert.Equal(0, store.CompactStep(1 << 20).CopiedBytes);
+        _disk.CapacityBytes = _disk.UsedBytes("/") * 105 / 100;
+        Assert.Equal(SpaceState.Full, store.RefreshSpace());
+
+        int added = 0;
+        for (int step = 0; step < Shards / 2; step++)
+        {
+            store.CompactStep(1 << 20);
+            if (SpaceBudget.Of(_disk, "/").Allows(SpaceUse.Shards, 2 * Small))
+                await store.PutAsync(Key(Shards + added), Content(added++, Small));
+        }
+
+        Assert.InRange(added, Shards / 5, Shards / 3);
+        Assert.Equal(Content(1, Small), store.Read(Key(1)));
     }
 
     [Fact]
@@ -137,11 +179,11 @@ public sealed class SegmentHoleSpecs
         return null;
     };
 
-    private async Task<SegmentStore> OpenWithAsync(SegmentStoreOptions options, int shards)
+    private async Task<SegmentStore> OpenWithAsync(SegmentStoreOptions options, int shards, int bytes = Bytes)
     {
-        var store = SegmentStore.Open(_disk, new MemoryKvFactory(), options);
+        var store = SegmentStore.Open(_disk, _indexes, options);
         for (int number = 0; number < shards; number++)
-            Assert.Equal(CommitOutcome.Committed, (await store.PutAsync(Key(number), Content(number, Bytes))).Outcome);
+            Assert.Equal(CommitOutcome.Committed, (await store.PutAsync(Key(number), Content(number, bytes))).Outcome);
         return store;
     }
 }
