@@ -41,7 +41,7 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
         {
             ObserveRaft(meter);
             ObserveCluster(meter);
-            new WorkWatch(node.Reports, RowsOfLeader).Observe(meter);
+            new WorkWatch(node.Reports, node.Space, RowsOfLeader).Observe(meter);
         }
 
         return meter;

@@ -13,6 +13,7 @@ internal static class QuestionKinds
     public const uint Listen = 43;
     public const uint Load = 44;
     public const uint Latency = 45;
+    public const uint Space = 48;
     public const uint Renew = 50;
     public const uint Corruption = 51;
     public const uint CopyTail = 60;

@@ -80,7 +80,8 @@ internal sealed record UploadPlan(
     public static bool IsFullWidth(ClusterView cluster, Func<uint, bool> usable)
         => Apart(cluster, cluster.Ring.Members.Select(member => member.StorageId).Where(usable), cluster.Geometry).Count == cluster.Geometry.Total;
 
-    private static List<uint> Apart(ClusterView cluster, IEnumerable<uint> candidates, Geometry full)
+    /// <summary>The first candidates that are far enough apart, up to the full width.</summary>
+    public static List<uint> Apart(ClusterView cluster, IEnumerable<uint> candidates, Geometry full)
     {
         List<uint> apart = [];
         foreach (uint storageId in candidates)

@@ -22,6 +22,8 @@ internal static class StatusSummary
         console.WriteLine();
         foreach (string line in Overview(status).Concat(RewindSummaryText.Lines(status.Rewind)).Concat(BackgroundWork(status)))
             console.WriteLine(SafeText.Line(line));
+        foreach (string line in SpaceText.Lines(status.Space))
+            console.WriteLine(line);
         if (isVerbose)
         {
             StatusTable.Write(console, status);

@@ -25,6 +25,8 @@ internal static class StatusTable
         if (status.Nodes.Any(node => node.LevelMax is not null))
             console.Write(Programs(status));
         console.Write(Storages(status));
+        if (status.Space is { } space)
+            SpaceText.WriteDetails(console, space);
         if (status.Maintenance.Nodes.Count > 0)
             console.Write(Maintenance(status));
         if (status.Nodes.Any(node => node.Jobs is not null))

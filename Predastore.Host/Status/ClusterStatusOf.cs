@@ -39,6 +39,7 @@ internal static class ClusterStatusOf
         Redundancy = RedundancyStatusOf.Make(inputs),
         Replication = inputs.Replication,
         Rewind = RewindStatusOf.Make(inputs.Rewind),
+        Space = SpaceStatusOf.Make(inputs.Space),
         Sessions = [.. (inputs.Rows?.Sessions ?? []).Where(session => !session.Closed)
             .Select(session => new SessionStatus(session.Id, session.Node, session.Low, session.Epoch))],
         Warnings = [],

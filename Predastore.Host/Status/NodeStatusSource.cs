@@ -23,6 +23,7 @@ internal sealed class NodeStatusSource(CurrentFile current, ClusterNode node)
         Task<QueryResult?> rows = RowsAsync(cancel);
         Task<ReplicationReport?> replication = ReplicationAsync(cancel);
         Task<RewindTotals?> rewind = RewindAsync(cancel);
+        Task<IReadOnlyDictionary<uint, SpaceReport>> surveys = node.Space.AllAsync(cancel);
         NodeReport?[] answers = await Task.WhenAll(file.Nodes.Select(number => node.Reports.OfAsync(number, cancel)));
         Dictionary<uint, NodeReport> reports = answers.OfType<NodeReport>().ToDictionary(report => report.Node);
         var inputs = new StatusInputs
@@ -31,6 +32,7 @@ internal sealed class NodeStatusSource(CurrentFile current, ClusterNode node)
             Rows = await rows,
             LastSeen = node.Reports.LastSeen,
             Reports = reports,
+            Surveys = await surveys,
             Topology = node.Topology.View,
             ClocksAheadMs = node.ClocksAhead.ToDictionary(clock => clock.Key, clock => (long)clock.Value.TotalMilliseconds),
             Files = await FilesAsync(file, reports, cancel),

@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Rewind;
+using Predastore.Actors.Space;
 using Predastore.Actors.Topology;
 using Predastore.Http.Admin.Replication;
 
@@ -25,6 +26,12 @@ internal sealed record StatusInputs
 
     /// <summary>What the nodes say of themselves; those that do not answer are missing.</summary>
     public required IReadOnlyDictionary<uint, NodeReport> Reports { get; init; }
+
+    /// <summary>What the nodes have measured in their directories.</summary>
+    public IReadOnlyDictionary<uint, SpaceReport> Surveys { get; init; } = new Dictionary<uint, SpaceReport>();
+
+    /// <summary>Null if the metadata group does not answer.</summary>
+    public SpaceUsage? Space => field ??= View is null ? null : SpaceUsage.Of(Rows!, View, [.. Reports.Values], Surveys);
 
     /// <summary>Membership.</summary>
     public required TopologyView Topology { get; init; }

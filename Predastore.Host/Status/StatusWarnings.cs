@@ -17,7 +17,8 @@ internal static class StatusWarnings
 
     public static IEnumerable<string> Of(ClusterFile file, StatusInputs inputs) =>
     [
-        .. Group(inputs), .. Restored(inputs), .. Nodes(file, inputs), .. Clocks(inputs), .. Replicas(inputs.Reports), .. Disks(inputs.Reports), .. FileWarnings.Of(inputs),
+        .. Group(inputs), .. Restored(inputs), .. Nodes(file, inputs), .. Clocks(inputs), .. Replicas(inputs),
+        .. Disks(inputs), .. FileWarnings.Of(inputs),
         .. Slow(inputs.Reports),
         .. RecoveryWarnings.Of(inputs.Rows, inputs.Now),
         .. SingleCopy(file, inputs),
@@ -113,24 +114,25 @@ internal static class StatusWarnings
         }
     }
 
-    private static IEnumerable<string> Replicas(IReadOnlyDictionary<uint, NodeReport> reports)
+    private static IEnumerable<string> Replicas(StatusInputs inputs)
     {
+        IReadOnlyDictionary<uint, NodeReport> reports = inputs.Reports;
         foreach ((uint number, NodeReport report) in reports.Where(report => report.Value.Replica is not null).OrderBy(report => report.Key))
         {
             if (report.Replica.Reason.Length > 0)
                 yield return $"The metadata replica of node {number} is {report.Replica.Role}: {report.Replica.Reason}";
             if (report.Replica.Full)
-                yield return $"The disk of the metadata replica of node {number} has less than 5 % free space, "
-                    + "so uploads are refused on that node: free some space.";
+                yield return $"The metadata disk of node {number} is full, so its replica refuses uploads: "
+                    + SpaceStatusOf.Cause(inputs.Space, volume => volume.Replicas.Contains(number));
             if (report.Replica.Role is ReplicaRoles.Waiting or ReplicaRoles.Removed)
                 yield return $"The metadata replica of node {number} is not a member of the metadata group: "
                     + "check 's3d admin replica list'. After 's3d grow', run 's3d grow finish'.";
         }
     }
 
-    private static IEnumerable<string> Disks(IReadOnlyDictionary<uint, NodeReport> reports)
+    private static IEnumerable<string> Disks(StatusInputs inputs)
     {
-        foreach (StorageReport disk in reports.Values.SelectMany(report => report.Storages).OrderBy(disk => disk.Id))
+        foreach (StorageReport disk in inputs.Reports.Values.SelectMany(report => report.Storages).OrderBy(disk => disk.Id))
         {
             if (disk.Failure.Length > 0)
                 yield return $"Disk {disk.Id} has failed: {disk.Failure}";
@@ -138,8 +140,8 @@ internal static class StatusWarnings
                 yield return $"Disk {disk.Id} has {disk.FencedSegments} segments that are read-only, because a sync failed: "
                     + "check the disk.";
             else if (disk.Space != DiskStates.Normal)
-                yield return disk.Space == DiskStates.Full ? $"Disk {disk.Id} is full: free some space or add disks."
-                    : $"Disk {disk.Id} is low on space: add disks.";
+                yield return $"Disk {disk.Id} is {(disk.Space == DiskStates.Full ? "full" : "low on space")}: "
+                    + SpaceStatusOf.Cause(inputs.Space, volume => volume.Disks.Contains(disk.Id));
         }
     }
 

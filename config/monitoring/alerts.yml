@@ -218,6 +218,16 @@ groups:
           summary: "The locked rewind window of {{ $value }} buckets is about to be unlocked or shortened"
           description: "The change takes effect after one window. If nobody intended it, an administrator key may be stolen."
 
+      - alert: PredastoreGarbageBacklog
+        expr: |
+          max by (job) (predastore_garbage_backlog_bytes) / sum by (job) (max by (job, use) (predastore_space_bytes)) > 0.05
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Uncollected garbage takes {{ $value | humanizePercentage }} of the disks"
+          description: "Deleted data is not being removed. Check for offline nodes, long backups and paused jobs."
+
       - alert: PredastoreRewindEvicted
         expr: max by (job) (predastore_rewind_evicted_buckets) > 0
         for: 15m

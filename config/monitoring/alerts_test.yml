@@ -233,6 +233,28 @@ tests:
           - labels: '{job="forgotten"}'
             value: 1
 
+  - name: garbage is reported if it is large and stays
+    interval: 1m
+    input_series:
+      - series: predastore_garbage_backlog_bytes{job="stuck", instance="a"}
+        values: "10x40"
+      - series: predastore_space_bytes{job="stuck", instance="a", use="free"}
+        values: "100x40"
+      - series: predastore_garbage_backlog_bytes{job="small", instance="a"}
+        values: "2x40"
+      - series: predastore_space_bytes{job="small", instance="a", use="free"}
+        values: "100x40"
+      - series: predastore_garbage_backlog_bytes{job="brief", instance="a"}
+        values: "0x25 50x15"
+      - series: predastore_space_bytes{job="brief", instance="a", use="free"}
+        values: "100x40"
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertstate="firing", alertname="PredastoreGarbageBacklog"})
+        eval_time: 35m
+        exp_samples:
+          - labels: '{job="stuck"}'
+            value: 1
+
   - name: an unlock is reported at once, and an eviction if it lasts
     interval: 1m
     input_series:

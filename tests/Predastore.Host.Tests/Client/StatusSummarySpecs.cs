@@ -11,6 +11,7 @@ namespace Predastore.Host.Tests.Client;
 public sealed class StatusSummarySpecs
 {
     private const int Columns = 80, Rows = 24;
+    private const long Wide = 999L << 30;
 
     private static readonly JobStatus Idle = new("lifecycle", "leader", "idle", null, 5, 0, null, null);
 
@@ -24,12 +25,14 @@ public sealed class StatusSummarySpecs
         {
             Replication = new([dr], [], []) { Site = new("primary", 1, "dr", DateTimeOffset.UnixEpoch) },
             Rewind = new(0, false),
+            Space = new(Wide, true, new(7 * Wide, Wide, Wide, Wide, Wide, Wide, Wide, Wide, 0, 0, 0), []),
         };
 
         string[] lines = Print(status);
 
         Assert.Equal(["health: ok", "", "cluster: predastore, version 0.4.0+843ac48, reported by node 1"], lines[..3]);
         Assert.True(lines.Length <= Rows && lines.All(line => line.Length <= Columns), string.Join('\n', lines));
+        Assert.Contains("space: about 999.0 GiB more can be uploaded; of 6.8 TiB on disk:", lines);
         Assert.Contains("replication to dr: 12 buckets, current, lag 0 seconds", lines);
         Assert.DoesNotContain(lines, line => line.Contains(Idle.Name, StringComparison.Ordinal));
         Assert.Contains(Print(status, isVerbose: true), line => line.Contains(Idle.Name, StringComparison.Ordinal));

@@ -21,6 +21,8 @@ public abstract class ThreeNodeStatus
 
     private protected Dictionary<uint, NodeReport> Reports { get; } = [];
 
+    private protected Dictionary<uint, SpaceReport> Surveys { get; } = [];
+
     private protected QueryResult? Rows { get; set; } = NewRows();
 
     private protected RewindTotals? Rewind { get; set; }
@@ -88,6 +90,7 @@ public abstract class ThreeNodeStatus
             Rewind = Rewind,
             LastSeen = null,
             Reports = Reports,
+            Surveys = Surveys,
             Topology = new TopologyView(
                 1, 1,
                 File.Nodes.Select(node => new NodeView(

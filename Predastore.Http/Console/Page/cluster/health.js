@@ -1,7 +1,7 @@
 // Nodes, disks, space and healing.
 import { send } from '../api/client.js';
 import { standbyText } from '../safety/checks.js';
-import { meter } from '../ui/charts.js';
+import { meter, ring as ringChart } from '../ui/charts.js';
 import { el } from '../ui/dom.js';
 import { count, number, size, sum, time } from '../ui/format.js';
 import { badge, card, facts, heading, live, named, table, tile } from '../ui/layout.js';
@@ -24,7 +24,8 @@ export async function healthView(page) {
   const { pause, content } = await live(page, REFRESH_MS, async () => {
     status = (await send('GET', '/_/status', { signal: page.signal })).json();
     const moves = status.raft.leader ? await moveCards(page.signal) : [];
-    return [verdict(status), tiles(status), moves, nodes(status), disks(status), redundancy(status), healing(status.maintenance)];
+    return [verdict(status), tiles(status), moves, nodes(status), disks(status), space(status.space), redundancy(status),
+      healing(status.maintenance)];
   });
   return [heading('Health', { about: `Cluster ${status.cluster}, as node ${status.answeredBy} sees it.`, actions: pause }), content];
 }
@@ -69,6 +70,24 @@ const disks = status => card('Disks', null, table('Disks', [
     scrub.percent !== null ? `running, ${scrub.percent} %` : time(scrub.ended) || 'not yet', ' ', scrub.faults > 0 && badge(count(scrub.faults, 'fault'), 'warn'),
   ], 'extra.soft.number'],
 ], status.storages));
+
+const USES = [
+  ['objects', 'Objects'], ['history', 'Rewind history'], ['garbage', 'Garbage'], ['metadata', 'Metadata'], ['reserve', 'Reserve'],
+  ['other', 'Other files'], ['free', 'Free'],
+];
+
+const space = usage => usage?.bytes.total > 0 && el('div.halves', {},
+  card('Space on disk', null,
+    ringChart(USES.map(([use, name], index) => ({ name, value: usage.bytes[use], colour: `series${index}` })), size)),
+  card('Capacity', null, el('div.padded.stack', {},
+    facts([
+      ['Can be uploaded', `about ${size(usage.usableBytes)}`],
+      ['Uncollected garbage', size(usage.bytes.garbageBacklog)],
+      ['Metadata copies', size(usage.bytes.metadataCopies)],
+      ['Raft log history', size(usage.bytes.raftHistory)],
+    ]),
+    el('p.hint', {}, 'The estimate is for large objects. Garbage and unlocked history make room for more as the disks fill up.'),
+    !usage.complete && el('p.hint', {}, 'The figures are incomplete: some disks or nodes are offline, slow or not upgraded.'))));
 
 const workFact = ({ kind, left, ends }) => [
   { healing: 'Left to heal', moving: 'Left to rebalance', rewriting: 'Left to re-encode' }[kind] ?? kind,
