@@ -229,4 +229,7 @@ public static class Feature
 
     /// <summary>The history of deleted and overwritten objects, with point-in-time reads and restores.</summary>
     public const uint Rewind = 4;
+
+    /// <summary>Nodes ask each other what takes space in their directories.</summary>
+    public const uint SpaceReports = 5;
 }

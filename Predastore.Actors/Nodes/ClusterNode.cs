@@ -143,6 +143,7 @@ public sealed class ClusterNode : IAsyncDisposable
         };
         Disks = new NodeDisks(opener, service, Scrubs, Jobs, () => _keeper.Current, _log, _stopping.Token);
         DiskChanges = new DiskChanges(Disks, peers);
+        Space = new NodeSpace(_disk, Disks, _replica, peers, service);
         Masters = new NodeMasterKeys(masters, _objects, _replica, peers, _log);
         Backups = new NodeBackups(Node, _replica, _objects, masters);
         Reports = new NodeReports(peers, _objects, _addresses, Report);
@@ -183,6 +184,9 @@ public sealed class ClusterNode : IAsyncDisposable
 
     /// <inheritdoc cref="NodeReports"/>
     public NodeReports Reports { get; }
+
+    /// <inheritdoc cref="NodeSpace"/>
+    public NodeSpace Space { get; }
 
     /// <inheritdoc cref="NodeLevels"/>
     public NodeLevels Levels { get; }

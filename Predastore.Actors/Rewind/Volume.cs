@@ -48,11 +48,7 @@ internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedByte
 
         Volume OfDisk(StorageReport disk)
         {
-            // While one disk is offline, garbage rows stay although the other disks have deleted their shards.
-            double unreferenced = Math.Max(0, disk.Shards - (long)used.GetValueOrDefault(disk.Id));
-            double garbageBytes = garbage.Disks.TryGetValue(disk.Id, out DiskGarbage? listed)
-                ? Math.Min(disk.BytesLive, listed.Bytes * Math.Min(1, unreferenced / listed.Shards))
-                : 0;
+            double garbageBytes = GarbageOn(disk, used, garbage);
             double share = (disk.BytesLive - garbageBytes) / storedBytes;
             double pending = disk.BytesReclaimable
                 + Math.Max(garbageBytes + (share * garbage.UploadBytes), garbage.Sampled ? share * evicted.DataBytes : 0);
@@ -61,8 +57,7 @@ internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedByte
 
         void Add(uint node, string fileSystem, Volume part)
         {
-            // Directories of one file system may have quotas of their own. Only Linux names its file systems.
-            string key = $"{(fileSystem.Length > 0 ? fileSystem : node)} {part.TotalBytes}";
+            string key = KeyOf(node, fileSystem, part.TotalBytes);
             volumes[key] = !volumes.TryGetValue(key, out Volume? other) ? part : part with
             {
                 FreeBytes = Math.Min(part.FreeBytes, other.FreeBytes),
@@ -72,6 +67,20 @@ internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedByte
                 Replicas = part.Replicas + other.Replicas,
             };
         }
+    }
+
+    /// <summary>Directories of one file system may have quotas of their own. Only Linux names its file systems.</summary>
+    public static string KeyOf(uint node, string fileSystem, long totalBytes)
+        => $"{(fileSystem.Length > 0 ? fileSystem : node)} {totalBytes}";
+
+    /// <summary>The bytes of a disk that wait for garbage collection.</summary>
+    public static double GarbageOn(StorageReport disk, IReadOnlyDictionary<uint, ulong> dataRows, GarbageSize garbage)
+    {
+        // While one disk is offline, garbage rows stay although the other disks have deleted their shards.
+        double unreferenced = Math.Max(0, disk.Shards - (long)dataRows.GetValueOrDefault(disk.Id));
+        return garbage.Disks.TryGetValue(disk.Id, out DiskGarbage? listed)
+            ? Math.Min(disk.BytesLive, listed.Bytes * Math.Min(1, unreferenced / listed.Shards))
+            : 0;
     }
 
     /// <summary>The part of a history that is stored on this file system.</summary>

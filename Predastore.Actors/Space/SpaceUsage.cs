@@ -29,8 +29,8 @@ public sealed record SpaceUsage(IReadOnlyList<VolumeUsage> Volumes, long UsableB
             .SelectMany(node => PartsOf(node, surveys.GetValueOrDefault(node.Node) ?? new()))
             .GroupBy(part => Volume.KeyOf(part.Node, part.Use.FileSystem, part.Use.BytesTotal)).Select(Sum)];
 
-        // Every upload needs room for its metadata.
-        bool isMetadataFull = nodes.Any(node => node.Replica is not null) && nodes.All(node => node.Replica?.Full != false);
+        // Every upload needs room for its metadata on most replicas.
+        bool isMetadataFull = nodes.Count(node => node.Replica?.Full == true) * 2 > nodes.Count(node => node.Replica is not null);
         bool isComplete = volumes.All(volume => volume.IsMeasured) && (garbage is not null || cluster.Counters.GarbageRows == 0)
             && !cluster.Ring.Nodes.Keys.Except(volumes.SelectMany(volume => volume.Disks)).Any();
         return new(volumes, isMetadataFull ? 0 : UsableSpace.Of(cluster, volumes), isComplete);

@@ -122,7 +122,7 @@ internal static class StatusWarnings
             if (report.Replica.Reason.Length > 0)
                 yield return $"The metadata replica of node {number} is {report.Replica.Role}: {report.Replica.Reason}";
             if (report.Replica.Full)
-                yield return $"The metadata disk of node {number} is full, so its replica refuses uploads: "
+                yield return $"The metadata disk of node {number} is full (uploads fail if most metadata disks are): "
                     + SpaceStatusOf.Cause(inputs.Space, volume => volume.Replicas.Contains(number));
             if (report.Replica.Role is ReplicaRoles.Waiting or ReplicaRoles.Removed)
                 yield return $"The metadata replica of node {number} is not a member of the metadata group: "

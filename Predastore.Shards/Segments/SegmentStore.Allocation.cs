@@ -243,8 +243,8 @@ public sealed partial class SegmentStore
 
     private void Punch(Segment segment, long from, long to, bool later = false)
     {
-        // A full disk may have no space for compaction, so small ranges cannot be left to it.
-        var bytesMin = _space == SpaceState.Full ? 1 : Math.Max(1, _options.PunchBytesMin);
+        // A disk that is low on space cannot leave small ranges to compaction.
+        var bytesMin = _space != SpaceState.Normal ? 1 : Math.Max(1, _options.PunchBytesMin);
         // After a failure nobody knows which rows are durable, so keep the bytes that they may name.
         if (to - from >= bytesMin && _failure is null)
             segment.Punch(from, to - from, later);

@@ -23,6 +23,9 @@ public sealed partial class SegmentStore
 {
     private const int CopyBufferBytes = 1 << 20;
 
+    // Even a full disk copies no more than about 30 bytes to free one.
+    private const int FullDiskLivePercent = 97;
+
     private readonly Lock _compactLock = new();
     private Segment? _source;
     private long _sourceOffset;
@@ -102,7 +105,7 @@ public sealed partial class SegmentStore
             var room = sources.Count == 0 ? 0 : RoomForCopies();
             var source = sources.Where(s => s.LiveBytes <= room)
                 .OrderBy(s => s.Fence is null ? 1 : 0)
-                .ThenBy(s => (double)s.LiveBytes / Math.Max(1, s.Tail))
+                .ThenBy(s => (double)s.LiveBytes / Math.Max(1, s.Tail - s.FreedBytes))
                 .ThenBy(s => s.Number)
                 .FirstOrDefault();
             noRoom = source is null && sources.Count > 0;
@@ -137,8 +140,17 @@ public sealed partial class SegmentStore
     // Holes take no space, so copying around them only saves a file.
     private bool IsWorthIt(Segment segment)
     {
-        var holes = _segments.Count > _options.SparseSegmentsMax ? 0 : segment.FreedBytes;
-        return segment.LiveBytes * 100 < (segment.Tail - SegmentHeader.Bytes - holes) * _options.CompactBelowLivePercent;
+        var bytes = segment.Tail - SegmentHeader.Bytes;
+        return segment.LiveBytes * 100 < (bytes - segment.FreedBytes) * LivePercentMax()
+            || (_segments.Count > _options.SparseSegmentsMax
+                && segment.LiveBytes * 100 < bytes * _options.CompactBelowLivePercent);
+    }
+
+    // The less room is left for shards, the less dead space is worth a copy.
+    private double LivePercentMax()
+    {
+        var roomPercent = 100.0 * new SpaceBudget(_lastSpace).Room(SpaceUse.Shards) / Math.Max(1, _lastSpace.TotalBytes);
+        return Math.Max(_options.CompactBelowLivePercent, FullDiskLivePercent - (2 * roomPercent));
     }
 
     private enum GatherEnd

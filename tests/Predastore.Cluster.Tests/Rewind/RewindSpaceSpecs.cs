@@ -70,7 +70,7 @@ public sealed class RewindSpaceSpecs(ITestOutputHelper output)
         disk.FillUp(leftBytes: ShardBytes);
         await s3.DeleteObjectAsync("unlocked", "k");
         await server.WaitForAsync("status --json", "\"evictedBuckets\": 1");
-        await server.WaitForAsync("status --json", "its replica refuses uploads");
+        await server.WaitForAsync("status --json", "The metadata disk of node 1 is full");
         await server.WaitForAsync("status --json", "Locked rewind history holds 20");
         AmazonS3Exception refused = await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => PutAsync(s3, 1, 0));
         Assert.Equal(HttpStatusCode.InsufficientStorage, refused.StatusCode);
