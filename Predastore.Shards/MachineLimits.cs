@@ -42,7 +42,10 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
     public long DatabaseBytes => SpareBytes / 4;
 
     /// <summary>For the unused arrays of <see cref="TransferArrays"/>.</summary>
-    public long PooledBytes => Math.Min(SpareBytes / 2, AmpleBytes);
+    public long PooledBytes => Math.Min(UploadBytes, AmpleBytes);
+
+    /// <summary>The resident size at which unused memory is returned: 84 % of a container. Null if memory is ample.</summary>
+    public long? TrimAtBytes => SpareBytes < AmpleBytes ? HeapBytes / 8 * 9 : null;
 
     /// <summary>How much of a request body is buffered before the client must wait.</summary>
     public int BodyBufferBytes => 1 << BitOperations.Log2((ulong)Math.Clamp(SpareBytes >> 12, 32 << 10, 1 << 20));

@@ -22,6 +22,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
     public async Task<IRunningNode> StartAsync(NodeOptions options, CancellationToken cancellation)
     {
         RuntimeTuning.FitThreads(options.Storages.Count);
+        MemoryWatch.Start();
         ILoggerFactory loggers = NodeLogging.Create(options);
         ClusterTrust? trust = options.Tls is { } tls
             ? ClusterTrust.LoadFiles(tls.CaFile, tls.CertFile, tls.KeyFile)
