@@ -20,6 +20,7 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
 
     private readonly ConcurrentDictionary<uint, long> _since = [];
     private readonly ConcurrentDictionary<uint, long> _asked = [];
+    private readonly ConcurrentDictionary<uint, bool> _failed = [];
     private long _askedAll = time.GetTimestamp() - (long)(AskAllInterval.TotalSeconds * time.TimestampFrequency);
 
     /// <summary>
@@ -47,6 +48,16 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
     /// <summary>True if a storage id was seen out of reach, and has not answered since. This starts no clock.</summary>
     public bool IsAway(uint storageId) => _since.ContainsKey(storageId);
 
+    /// <summary>True if its node has said that the drive has failed, and it has not answered since.</summary>
+    public bool HasFailed(uint storageId) => _failed.ContainsKey(storageId);
+
+    /// <summary>Takes that news, and starts the clock.</summary>
+    public void NoteFailed(uint storageId)
+    {
+        _failed[storageId] = true;
+        _since.TryAdd(storageId, time.GetTimestamp());
+    }
+
     /// <summary>Asks disks that were out of reach and look usable again for a row of their index. A disk that answers is back.</summary>
     public async Task AskAsync(IShardAccess shards, CancellationToken cancel)
     {
@@ -59,8 +70,8 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
             _asked[storageId] = time.GetTimestamp();
             bool? answers = await AnswersAsync(storageId, shards, cancel).ConfigureAwait(false);
             waited |= answers is null;
-            if (answers == true)
-                _since.TryRemove(storageId, out _);
+            if (answers == true && _since.TryRemove(storageId, out _))
+                _failed.TryRemove(storageId, out _);
         }
     }
 

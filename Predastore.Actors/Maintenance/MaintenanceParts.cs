@@ -20,6 +20,9 @@ internal sealed record MaintenanceParts(
     /// <summary>Time for one metadata query.</summary>
     public static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10);
 
+    // A failed drive is not a host that reboots. This only lets a reset of its controller pass.
+    private static readonly TimeSpan RebuildFailedAfter = TimeSpan.FromMinutes(1);
+
     /// <summary>Rates and intervals.</summary>
     public MaintenanceSettings Settings { get; init; } = new();
 
@@ -57,7 +60,10 @@ internal sealed record MaintenanceParts(
     {
         ClusterView cluster = Cluster.Require();
         bool isExpected = cluster.Storages.GetValueOrDefault(storageId)?.MaintenanceUntilMs > Time.GetUtcNow().ToUnixTimeMilliseconds();
-        return PlacementPlan.ConditionOf(cluster, storageId, Away.Look(storageId), isExpected ? TimeSpan.MaxValue : Settings.RelocateAfter);
+        TimeSpan wait = Settings.RelocateAfter;
+        if (wait > RebuildFailedAfter && Away.HasFailed(storageId))
+            wait = RebuildFailedAfter;
+        return PlacementPlan.ConditionOf(cluster, storageId, Away.Look(storageId), isExpected ? TimeSpan.MaxValue : wait);
     }
 
     /// <summary>True if background work has given a storage id up.</summary>

@@ -221,8 +221,8 @@ public static class Feature
     /// <summary>Every version passes the rules of its bucket, and a replica keeps what its target set.</summary>
     public const uint Admission = 4;
 
-    /// <summary>A node that reads a corrupted shard tells the node of that disk.</summary>
-    public const uint CorruptionReports = 5;
+    /// <summary>Nodes tell each other about corrupted shards and failed disks.</summary>
+    public const uint DiskNews = 5;
 
     /// <summary>Voters tell each other if their disk is full or failing, and metadata copies avoid a voter's only disk.</summary>
     public const uint VoterDisks = 5;

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes.Wire;
 using Predastore.Shards.Disk;
@@ -9,50 +10,70 @@ namespace Predastore.Actors.Nodes;
 
 /// <summary>
 /// Drives the <see cref="DiskHealth"/> of each open disk: gives it the time, runs its probes, and tells it about the corrupted
-/// shards that any node has found. No round waits for a disk. Thread-safe.
+/// shards that any node has found. It tells all nodes about a failure. No round waits for a disk. Thread-safe.
 /// </summary>
 internal sealed class DiskHealthCheck
 {
     private const int ReportBytesMax = 1 << 10;
 
+    // Shorter than the time for which a node avoids a suspect disk.
+    private const int AnnounceTicks = 5;
+
     private readonly NodeDisks _disks;
     private readonly NodeScrubs _scrubs;
     private readonly NodePeers _peers;
     private readonly IDisk _files;
+    private readonly AwayClock _away;
     private readonly ILogger _log;
+    private long _ticks;
 
-    public DiskHealthCheck(NodeDisks disks, NodeScrubs scrubs, NodePeers peers, IDisk files, ILogger log)
+    public DiskHealthCheck(NodeDisks disks, NodeScrubs scrubs, NodePeers peers, AwayClock away, IDisk files, ILogger log)
     {
-        (_disks, _scrubs, _peers, _files, _log) = (disks, scrubs, peers, files, log);
-        peers.Serve(QuestionKinds.Corruption, CorruptedShard.Parser, ReportBytesMax, (_, shard) => Note(shard));
+        (_disks, _scrubs, _peers, _away, _files, _log) = (disks, scrubs, peers, away, files, log);
+        peers.Serve(QuestionKinds.DiskNews, DiskNews.Parser, ReportBytesMax, (_, news) => Take(news));
     }
 
     public Job Job => new("health of the disks", JobEffects.None, DiskHealth.TickInterval, _ =>
     {
+        _ticks++;
         foreach ((uint id, OpenDisk disk) in _disks.Open())
             Check(id, disk);
         return Task.CompletedTask;
     });
 
     /// <summary>Counts a corrupted shard against its disk. Only the reader sees it, because only the reader decrypts.</summary>
-    public async Task ReportAsync(DataRow row, int shard, CancellationToken cancel)
+    public Task ReportAsync(DataRow row, int shard, CancellationToken cancel)
+        => _peers.Topology.TryNodeOf(row.Placement[shard], out uint node)
+            ? TellAsync(node, new DiskNews { StorageId = row.Placement[shard], Corrupted = row.ObjectHash }, cancel)
+            : Task.CompletedTask;
+
+    private async Task TellAsync(uint node, DiskNews news, CancellationToken cancel)
     {
-        var report = new CorruptedShard { StorageId = row.Placement[shard], ObjectHash = row.ObjectHash };
-        if (!_peers.Topology.TryNodeOf(report.StorageId, out uint node) || node == _peers.Self)
-        {
-            Note(report);
-        }
-        else if (_peers.FeatureLevel() >= Feature.CorruptionReports)
-        {
-            await _peers.AskAsync(node, QuestionKinds.Corruption, report.ToByteArray(), CorruptedShard.Parser, cancel)
+        if (node == _peers.Self)
+            Take(news);
+        else if (_peers.FeatureLevel() >= Feature.DiskNews)
+            await _peers.AskAsync(node, QuestionKinds.DiskNews, news.ToByteArray(), DiskNews.Parser, cancel)
                 .ConfigureAwait(false);
-        }
     }
 
-    private CorruptedShard Note(CorruptedShard shard)
+    private DiskNews Take(DiskNews news)
     {
-        _disks.Open().GetValueOrDefault(shard.StorageId)?.Health.NoteCorruption(Convert.ToHexStringLower(shard.ObjectHash.Span));
-        return shard;
+        uint id = news.StorageId;
+        if (news.NewsCase == DiskNews.NewsOneofCase.Corrupted)
+        {
+            _disks.Open().GetValueOrDefault(id)?.Health.NoteCorruption(Convert.ToHexStringLower(news.Corrupted.Span));
+        }
+        else if (news.Failed)
+        {
+            _peers.Topology.SuspectStorage(id);
+            _away.NoteFailed(id);
+        }
+        else
+        {
+            _peers.Topology.AcquitStorage(id);
+        }
+
+        return news;
     }
 
     private void Check(uint id, OpenDisk disk)
@@ -65,14 +86,17 @@ internal sealed class DiskHealthCheck
         }
 
         DiskFailure? failure = disk.Health.Failure;
-        if (failure is not null)
-            _peers.Topology.SuspectStorage(id);
+        if (failure != disk.LoggedFailure || (failure is not null && _ticks % AnnounceTicks == 0))
+        {
+            foreach (uint node in _peers.All)
+                _ = TellAsync(node, new DiskNews { StorageId = id, Failed = failure is not null }, CancellationToken.None);
+        }
+
         if (failure == disk.LoggedFailure)
             return;
         disk.LoggedFailure = failure;
         if (failure is null)
         {
-            _peers.Topology.AcquitStorage(id);
             Log.InService(_log, id, disk.Folder);
             return;
         }

@@ -15,7 +15,7 @@ internal static class QuestionKinds
     public const uint Latency = 45;
     public const uint Space = 48;
     public const uint Renew = 50;
-    public const uint Corruption = 51;
+    public const uint DiskNews = 51;
     public const uint CopyTail = 60;
     public const uint CopySnapshot = 61;
     public const uint CopyCount = 62;
