@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Builds the program of an older state of this repository. Sourced, never run.
 
-# Version 0.3.0. Every run of the cluster tests upgrades from it.
-LAST_RELEASE=8fa66ff04daae3ac7a149d3d3eda1f18b812ff35
+# Version 0.4.0. Every run of the cluster tests upgrades from it.
+LAST_RELEASE=ccff4c1797f9946de28a86ff094cf8ddceb60e1f
 
 # True if this clone has the last release. A clone without history fetches that one commit, if it can.
 has_last_release() {

@@ -20,8 +20,8 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
     [MemberData(nameof(Releases))]
     public async Task Cluster_of_a_released_program_should_open_and_read_the_same(string release)
     {
-        // This state is no release, and the folders of 8fa66ff have the same feature level.
-        if (release.StartsWith("626bc06", StringComparison.Ordinal))
+        // These states are no releases, and the folders of 8fa66ff and ccff4c1 have the same feature levels.
+        if (release is "626bc06.tar.br" or "f182e8f.tar.br")
             ChaosOptions.RequireTime();
 
         // The open upload in these folders gets older every day.

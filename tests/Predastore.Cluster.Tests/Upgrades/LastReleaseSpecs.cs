@@ -31,8 +31,8 @@ public sealed class LastReleaseSpecs(ITestOutputHelper output)
 
             await UpgradeSpecs.LoadAsync(chaos, "after the upgrade was finished", new ClusterAdmin(cluster).FinishUpgradeAsync);
             await S3Cluster.WaitUntilAsync(
-                async () => (await cluster.StatusAsync()).Rewind is { DefaultKeepSeconds: 0, Buckets: 0, Versions: 0 },
-                TimeSpan.FromMinutes(1), "a status without rewind history");
+                async () => (await cluster.StatusAsync()).Rewind is { DefaultKeepSeconds: 24 * 3600 },
+                TimeSpan.FromMinutes(1), "the rewind window from before the upgrade");
             chaos.Say($"upgrade: {chaos.Workload.Acked} acknowledged, {chaos.Workload.Unknown} unknown, 0 lost, 0 wrong");
         });
     }
