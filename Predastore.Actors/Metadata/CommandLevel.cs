@@ -24,7 +24,8 @@ public static class CommandLevel
     {
         Op.InitCluster or Op.SetRing or Op.RegisterReplica or Op.RemoveStorage => 1,
         Op.RegisterStorage => From(Feature.DiskSpace, command.RegisterStorage.Space is not null),
-        Op.OpenSession or Op.ReportSession or Op.CloseSession or Op.DeleteBucket or Op.AbortUpload => 1,
+        Op.ReportSession => From(Feature.Pins, command.ReportSession.Pins is not null),
+        Op.OpenSession or Op.CloseSession or Op.DeleteBucket or Op.AbortUpload => 1,
         Op.PlaceShards or Op.QueueHeal or Op.CollectGarbage or Op.ExpandGarbage or Op.HealedPartition => 1,
         Op.UseMasterKey or Op.RetireMasterKeys => Feature.MasterKeys,
         Op.WrapAnew => Highest(
@@ -122,8 +123,9 @@ public static class CommandLevel
             ? Feature.VerifiedMoves
             : Feature.Moves;
 
-    private static uint Of(DataRow? data)
-        => Highest(From(Feature.Copies, data is { Copies: true }), From(Feature.Shapes, data is { Shape.IsEmpty: false }));
+    private static uint Of(DataRow? data) => Highest(
+        From(Feature.Copies, data is { Copies: true }), From(Feature.Shapes, data is { Shape.IsEmpty: false }),
+        From(Feature.Pins, data?.Written > 0));
 
     private static uint Of(DeleteVersions delete)
         => Highest(From(Feature.Events, delete.Origin is not null), From(Feature.QuickWrites, delete.DecidedOn is not null));

@@ -232,4 +232,7 @@ public static class Feature
 
     /// <summary>Nodes ask each other what takes space in their directories.</summary>
     public const uint SpaceReports = 5;
+
+    /// <summary>Long reads pin only the data that they need, and replaced shards wait for the metadata copies.</summary>
+    public const uint Pins = 5;
 }

@@ -136,9 +136,9 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
         // Feature level 3 cannot renew the origin, and only another origin makes the other site send everything again.
         Origin = IsOutdated ? ~Origin : Origin,
 
-        // The level that the settings need. A call with a setting of level 4 raises it; otherwise a standby of level 3 can
+        // The level that the settings need. A call with a newer setting raises it; otherwise a standby of level 3 can
         // follow.
-        Level = Result.Cluster.FeatureLevel == Feature.RollbackDetection ? Feature.Sites : Result.Cluster.FeatureLevel,
+        Level = Math.Min(Result.Cluster.FeatureLevel, Feature.Sites),
         Role = Row.Role,
         Era = Row.Era,
         Settings = Row.Settings,
