@@ -38,6 +38,9 @@ internal enum PlantedBug
     /// <summary>Garbage is collected under open reads.</summary>
     GarbageCollectedEarly,
 
+    /// <summary>The object that a long read has pinned is collected.</summary>
+    PinsIgnored,
+
     /// <summary>Results of write ids are not kept: a retry is applied again.</summary>
     ResultsForgotten,
 

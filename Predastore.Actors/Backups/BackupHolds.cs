@@ -12,24 +12,30 @@ internal sealed class BackupHolds(SessionHolder sessions, TimeProvider time)
     private const int HoldsMax = 8;
     private static readonly TimeSpan Lease = TimeSpan.FromMinutes(3);
 
-    private readonly Dictionary<Guid, (WriteSession Session, ulong Read, ITimer End)> _holds = [];
+    private readonly Dictionary<Guid, (WriteSession Session, OpenRead Read, ITimer End)> _holds = [];
 
+    /// <summary>Begins or renews a hold. Given the log index of the backup's snapshot, it keeps no newer data.</summary>
     /// <exception cref="StoreException">There is no session, or too many backups run.</exception>
-    public void Renew(Guid id)
+    public void Renew(Guid id, ulong? snapshotIndex)
     {
         lock (_holds)
         {
-            if (_holds.TryGetValue(id, out var hold) && !hold.Session.Closed)
+            if (!_holds.TryGetValue(id, out var hold) || hold.Session.Closed)
             {
-                hold.End.Change(Lease, Timeout.InfiniteTimeSpan);
-                return;
+                Release(id);
+                if (_holds.Count == HoldsMax)
+                    throw new StoreException(StoreFailure.Busy, $"{HoldsMax} backups are running already; try again later.");
+                WriteSession session = sessions.Require();
+                ITimer end = time.CreateTimer(_ => Release(id), null, Lease, Timeout.InfiniteTimeSpan);
+                _holds[id] = hold = (session, session.BeginRead(), end);
+
+                // Repairs do not yield to a backup.
+                session.SetPaused(hold.Read, true);
             }
 
-            Release(id);
-            if (_holds.Count == HoldsMax)
-                throw new StoreException(StoreFailure.Busy, $"{HoldsMax} backups are running already; try again later.");
-            WriteSession session = sessions.Require();
-            _holds[id] = (session, session.BeginRead(), time.CreateTimer(_ => Release(id), null, Lease, Timeout.InfiniteTimeSpan));
+            hold.End.Change(Lease, Timeout.InfiniteTimeSpan);
+            if (snapshotIndex is { } index)
+                hold.Read.PinSnapshot(index);
         }
     }
 

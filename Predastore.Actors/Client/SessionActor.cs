@@ -105,4 +105,11 @@ public sealed class SessionActor : ReceiveActor, IWithTimers
 /// <param name="Holder">Where the open session is published.</param>
 /// <param name="Epoch">Ring epoch that this process places with now.</param>
 public sealed record SessionSettings(
-    uint Node, SessionKind Kind, IMetadata Metadata, SessionHolder Holder, Func<ulong> Epoch);
+    uint Node, SessionKind Kind, IMetadata Metadata, SessionHolder Holder, Func<ulong> Epoch)
+{
+    /// <summary>The feature level of the cluster, as far as this process knows.</summary>
+    public Func<uint> FeatureLevel { get; init; } = static () => FeatureLevels.Min;
+
+    /// <summary>The log index that this node's metadata copies have; null if nothing should wait for them.</summary>
+    public Func<ulong?> Copied { get; init; } = static () => null;
+}

@@ -32,7 +32,7 @@ internal sealed class SessionReports(SessionSettings settings)
     // A nonce names one session for ever, so each session gets a new one. A delayed copy of the opening command then returns the same session and
     // opens no other.
     private byte[] _nonce = Entropy.NewGuid().ToByteArray();
-    private (ulong Changes, uint Low, ulong Epoch) _seen;
+    private (ulong Changes, uint Low, ulong Epoch, ulong? Copied) _seen;
     private int _quietTurns;
 
     /// <summary>
@@ -48,7 +48,7 @@ internal sealed class SessionReports(SessionSettings settings)
             return true;
         }
 
-        (ulong, uint, ulong) now = (news.Changes, session.Low, settings.Epoch());
+        (ulong, uint, ulong, ulong?) now = (news.Changes, session.Low, settings.Epoch(), settings.Copied());
         (_seen, _quietTurns) = (now, now == _seen ? _quietTurns + 1 : 0);
         return _quietTurns < ReportsAfterChange || _quietTurns % QuietTurnsMax == 0;
     }
@@ -108,14 +108,20 @@ internal sealed class SessionReports(SessionSettings settings)
         },
     };
 
-    private Command Report(WriteSession session) => new()
+    private Command Report(WriteSession session)
     {
-        ReportSession = new ReportSession
+        var report = new ReportSession { Session = session.Id, Low = session.Low, Epoch = settings.Epoch() };
+        if (settings.FeatureLevel() < Feature.Pins)
         {
-            Session = session.Id,
-            Low = session.Low,
-            Epoch = settings.Epoch(),
-            OldestRead = session.OldestRead,
-        },
-    };
+            report.OldestRead = session.OldestRead;
+            return new Command { ReportSession = report };
+        }
+
+        (report.OldestRead, report.Pins) = session.ReportReads();
+        if (settings.Copied() is { } copied)
+            (report.Pins ??= new()).Copied = copied;
+        var command = new Command { ReportSession = report };
+        command.FeatureLevel = CommandLevel.Of(command);
+        return command;
+    }
 }

@@ -24,11 +24,13 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
     private readonly Lock _lock = new();
     private readonly SortedSet<uint> _undecided = [];
     private readonly SortedSet<uint> _held = [];
-    private readonly SortedDictionary<ulong, int> _reads = [];
+    private readonly HashSet<OpenRead> _reads = [];
+    private int _pausedReads;
     private uint _next = first;
     private long _waitingSince;
     private TimeSpan _waited;
     private ulong _floor = openedAt;
+    private ulong _reportedFloor;
     private volatile bool _closed;
 
     /// <summary>Session id.</summary>
@@ -65,7 +67,7 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
         get
         {
             lock (_lock)
-                return _reads.Count > 0 ? Math.Min(_reads.First().Key, _floor) : _floor;
+                return _reads.Count > 0 ? _reads.Min(read => read.Index) : _floor;
         }
     }
 
@@ -75,11 +77,11 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
         get
         {
             lock (_lock)
-                return _reads.Values.Sum();
+                return _reads.Count;
         }
     }
 
-    /// <summary>For how long, in all, at least one read or write was open.</summary>
+    /// <summary>For how long, in all, at least one write was open, or one read that was not paused.</summary>
     public TimeSpan Waited
     {
         get
@@ -140,31 +142,64 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
             _floor = Math.Max(_floor, index);
     }
 
-    /// <summary>Registers a read before its query is sent. Returns the token for <see cref="EndRead"/>.</summary>
-    public ulong BeginRead()
+    /// <summary>Registers a read before its query is sent.</summary>
+    public OpenRead BeginRead()
     {
         lock (_lock)
         {
             Begin();
-            _reads[_floor] = _reads.GetValueOrDefault(_floor) + 1;
-            return _floor;
+            var read = new OpenRead(_floor);
+            _reads.Add(read);
+            return read;
         }
     }
 
-    /// <summary>Ends a read.</summary>
-    public void EndRead(ulong token)
+    /// <summary>Says whether a read waits for its client. That time is no reason to slow down repairs.</summary>
+    public void SetPaused(OpenRead read, bool isPaused)
     {
         lock (_lock)
         {
-            if (_reads[token] == 1)
-                _reads.Remove(token);
-            else
-                _reads[token]--;
+            if (read.IsPaused == isPaused || !_reads.Contains(read))
+                return;
+            Begin();
+            read.IsPaused = isPaused;
+            _pausedReads += isPaused ? 1 : -1;
             End();
         }
     }
 
-    private bool IsIdle => _undecided.Count + _reads.Count == 0;
+    /// <summary>Ends a read.</summary>
+    public void EndRead(OpenRead read)
+    {
+        lock (_lock)
+        {
+            if (!_reads.Remove(read))
+                return;
+            if (read.IsPaused)
+                _pausedReads--;
+            else
+                End();
+        }
+    }
+
+    /// <summary>
+    /// The reads for the next report. Those that were already open at the previous report get pins. A report covers all reads
+    /// that are open or begin later, so it stays safe if it is applied after a newer one.
+    /// </summary>
+    public (ulong OldestRead, Pins? Pins) ReportReads()
+    {
+        OpenRead[] reads;
+        ulong floor, before;
+        lock (_lock)
+        {
+            reads = [.. _reads];
+            (floor, before, _reportedFloor) = (_floor, _reportedFloor, _floor);
+        }
+
+        return OpenRead.Summarize(reads, floor, longBefore: before + 1);
+    }
+
+    private bool IsIdle => _undecided.Count + _reads.Count == _pausedReads;
 
     private void Begin()
     {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Queries;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 
@@ -20,6 +21,10 @@ internal sealed class GarbageWork(MaintenanceParts parts, ILogger log)
     private const int ShardsOfRequest = 512;
     private const int RowsOfCommand = 512;
 
+    // A backup can pin millions of rows. After a page full of pinned rows, rounds look only at newer rows for this long.
+    private static readonly TimeSpan PinnedPause = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentDictionary<uint, long> _pinnedAt = [];
     private readonly ConcurrentDictionary<uint, ByteString> _after = [];
     private readonly ConcurrentDictionary<uint, bool> _foundRows = [];
 
@@ -41,16 +46,26 @@ internal sealed class GarbageWork(MaintenanceParts parts, ILogger log)
                 var walk = new WalkGarbage { Partition = partition, Limit = parts.Settings.PageRows, After = after };
                 page = await parts.QueryAsync(new Query { WalkGarbage = walk }, cancel).ConfigureAwait(false);
                 batch.AddRange(page.Garbage);
-                after = page.Truncated ? page.NextCursor : ByteString.Empty;
+                after = page.NextCursor.IsEmpty ? after : page.NextCursor;
+                if (page.Truncated && page.Garbage.Count < Math.Min(walk.Limit, MetadataQueries.RowsMax))
+                    _pinnedAt.TryAdd(partition, parts.Time.GetTimestamp());
             }
             while (page.Truncated && batch.Count < PagesOfBatch * parts.Settings.PageRows && !parts.IsOver(started));
 
             _foundRows[partition] = batch.Count > 0;
             await CollectAsync(batch, cancel).ConfigureAwait(false);
-            _after[partition] = after;
+            _after[partition] = page.Truncated || SkipsPinned(partition) ? after : ByteString.Empty;
         }
         while (page.Truncated && !parts.IsOver(started));
         return page.Truncated;
+    }
+
+    private bool SkipsPinned(uint partition)
+    {
+        if (_pinnedAt.TryGetValue(partition, out long at) && parts.Time.GetElapsedTime(at) < PinnedPause)
+            return true;
+        _pinnedAt.TryRemove(partition, out _);
+        return false;
     }
 
     private async Task CollectAsync(IReadOnlyList<GarbageRow> garbage, CancellationToken cancel)

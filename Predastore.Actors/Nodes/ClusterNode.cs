@@ -411,7 +411,8 @@ public sealed class ClusterNode : IAsyncDisposable
         {
             Disks.StartActors(system);
             system.ActorOf(ClusterWatch.Props(_objects.Metadata, _objects.Cluster, Topology), "cluster-watch");
-            system.ActorOf(SessionActor.Props(_objects.SessionOf(SessionKind.SessionGate)), "gate-session");
+            SessionSettings session = _objects.SessionOf(SessionKind.SessionGate) with { Copied = _copies.CopiedIndex };
+            system.ActorOf(SessionActor.Props(session), "gate-session");
         });
         if (_settings.StorageFolders.Count > 0)
             Maintenance.Compose(builder, Jobs, _settings.LifecycleDay);

@@ -57,12 +57,12 @@ public sealed class NodeBackups
 
     /// <summary>Begins, renews or ends a hold: while it lasts, data that is deleted stays on the disks.</summary>
     /// <exception cref="StoreException">This node cannot hold now.</exception>
-    public void Hold(Guid id, bool release)
+    public void Hold(Guid id, bool release, ulong? snapshotIndex)
     {
         if (release)
             _holds.Release(id);
         else
-            _holds.Renew(id);
+            _holds.Renew(id, snapshotIndex);
     }
 
     /// <summary>Writes one piece of data. It is verified, and computed from parity where a shard is missing.</summary>

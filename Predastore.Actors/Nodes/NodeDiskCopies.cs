@@ -23,6 +23,7 @@ internal sealed class NodeDiskCopies : IStateCopy, IDisposable
     private readonly ClusterViewHolder _cluster;
     private readonly CopyDistribution _distribution;
     private readonly DiskCopyWorker _worker;
+    private readonly CopyProgress _progress;
     private readonly SemaphoreSlim _lock = new(1);
     private readonly Dictionary<uint, (long BeganMs, Task Read)> _scrubbed = [];
     private readonly long _startedMs;
@@ -37,6 +38,7 @@ internal sealed class NodeDiskCopies : IStateCopy, IDisposable
         _startedMs = services.Time.GetUtcNow().ToUnixTimeMilliseconds();
         _distribution = new CopyDistribution(peers.Self, node => addresses.DbNodes.Contains(node), services.Time);
         _worker = new DiskCopyWorker(services, _distribution, stopping);
+        _progress = new CopyProgress(services.Time);
         peers.Serve(QuestionKinds.CopyCount, () => _worker.Count.ToByteArray());
     }
 
@@ -63,6 +65,9 @@ internal sealed class NodeDiskCopies : IStateCopy, IDisposable
             new("count of metadata copies", JobEffects.None, CountPause, CountAsync),
         ];
     }
+
+    /// <inheritdoc cref="CopyProgress.Measure"/>
+    public ulong? CopiedIndex() => _disks.Ids.Any() ? _progress.Measure(_worker.Disks) : null;
 
     public void Applied(IReadOnlyList<Entry> entries) => _source.Add(entries);
 

@@ -91,8 +91,12 @@ internal sealed class ObjectLayer : IDisposable
     private ITopology Topology => _below.Topology;
 
     /// <summary>What the keeper of one of the two sessions needs.</summary>
-    public SessionSettings SessionOf(SessionKind kind)
-        => new(_below.Node, kind, Metadata, kind == SessionKind.SessionGate ? Sessions : MaintenanceSessions, () => Cluster.Current?.Epoch ?? 0);
+    public SessionSettings SessionOf(SessionKind kind) => new(
+        _below.Node, kind, Metadata, kind == SessionKind.SessionGate ? Sessions : MaintenanceSessions,
+        () => Cluster.Current?.Epoch ?? 0)
+    {
+        FeatureLevel = () => Cluster.Current?.FeatureLevel ?? FeatureLevels.Min,
+    };
 
     public RewriteWork MakeRewrite(ILogger log)
         => new(Maintenance, Uploader(MaintenanceSessions, Maintenance.TakesWrites, isSlow: static _ => false), MakeReads(), log);

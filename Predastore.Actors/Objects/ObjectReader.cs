@@ -10,7 +10,8 @@ namespace Predastore.Actors.Objects;
 /// for large pieces, it reads one small piece after the other, so that many slow clients need little memory. Until it is disposed, the data of its
 /// rows is not deleted.
 /// </summary>
-internal sealed class ObjectReader(ReadContext context, QueryResult version, WriteSession session, ulong readToken) : IObjectReader
+internal sealed class ObjectReader(ReadContext context, QueryResult version, WriteSession session, OpenRead openRead)
+    : IObjectReader
 {
     /// <summary>Bytes of a small piece.</summary>
     public const int SmallPieceBytes = PacedOutput.SliceBytes;
@@ -21,6 +22,7 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
     // A client that accepts this many bytes in the time for one large piece counts as fast again.
     private const int QuickBytes = 512 << 10;
 
+    private readonly OpenRead _read = openRead.PinVersion(version);
     private readonly CancellationTokenSource _age = new(AgeMax, context.Hedge.Time);
     private IDisposable? _permit;
     private PieceList? _pieces;
@@ -78,7 +80,7 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
                     continue;
                 }
 
-                await paced.SettleAsync().ConfigureAwait(false);
+                await WaitForClientAsync(paced.SettleAsync()).ConfigureAwait(false);
                 if (_offset + paced.Written == _end)
                     return;
                 await TrickleAsync(paced, ending.Token).ConfigureAwait(false);
@@ -101,8 +103,18 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
         Interlocked.Exchange(ref _pieces, null)?.Dispose();
         Interlocked.Exchange(ref _permit, null)?.Dispose();
         _age.Dispose();
-        session.EndRead(readToken);
+        session.EndRead(_read);
         return ValueTask.CompletedTask;
+    }
+
+    private async Task WaitForClientAsync(Task sending)
+    {
+        bool waits = !sending.IsCompleted;
+        if (waits)
+            session.SetPaused(_read, true);
+        await sending.ConfigureAwait(false);
+        if (waits)
+            session.SetPaused(_read, false);
     }
 
     private PieceList List(long offset, bool small)
@@ -152,8 +164,8 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
         (long since, long from) = (time.GetTimestamp(), paced.Written);
         while (await pieces.NextAsync(cancel).ConfigureAwait(false) is { } read)
         {
-            await paced.WriteAsync(await read(cancel).ConfigureAwait(false)).ConfigureAwait(false);
-            await paced.SettleAsync().ConfigureAwait(false);
+            await WaitForClientAsync(paced.WriteAsync(await read(cancel).ConfigureAwait(false))).ConfigureAwait(false);
+            await WaitForClientAsync(paced.SettleAsync()).ConfigureAwait(false);
             if (paced.Written - from < QuickBytes)
                 continue;
             if (time.GetElapsedTime(since) <= PacedOutput.PieceTime)

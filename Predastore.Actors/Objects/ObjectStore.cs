@@ -198,7 +198,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         WriteSession session = parts.Sessions.Require();
 
         // Register the read before the query, so that the data it finds cannot be deleted between the answer and the registration.
-        ulong token = session.BeginRead();
+        OpenRead token = session.BeginRead();
         try
         {
             query.WithData = true;

@@ -5,6 +5,7 @@ using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Http.Admin.Backups;
 
 namespace Predastore.Host.Backups;
 
@@ -13,14 +14,16 @@ internal sealed class LocalBackupSource(ClusterFile file, ClusterNode node, Acti
     : IBackupSource
 {
     private readonly PieceFetcher _pieces = new(warn);
+    private readonly BackupLease _lease = new((hold, _) => Task.FromResult(Hold(node, hold)), warn, time);
 
     /// <summary>Runs a backup while this node holds back garbage collection.</summary>
     public Task<T> WithHoldAsync<T>(Func<CancellationToken, Task<T>> backup, CancellationToken cancel)
-        => BackupLease.RunAsync((id, release, _) => Task.FromResult(Hold(id, release)), backup, warn, time, cancel);
+        => _lease.RunAsync(backup, cancel);
 
     public async Task<CapturedMetadata> CaptureAsync(CancellationToken cancel)
     {
         byte[] text = file.IsAlone ? [] : await File.ReadAllBytesAsync(file.Source, cancel);
+        await _lease.WidenAsync(cancel);
         DateTimeOffset began = time.GetUtcNow();
         FileStream copy = PrivateFile.CreateTemporary();
         try
@@ -28,6 +31,7 @@ internal sealed class LocalBackupSource(ClusterFile file, ClusterNode node, Acti
             await node.Backups.WriteRowsAsync(copy, cancel);
             var snapshot = new SnapshotFile(copy);
             snapshot.Check();
+            await _lease.NarrowAsync(snapshot.Position.Index, cancel);
             return new CapturedMetadata(snapshot, began, file.Cluster.Name, node.Reports.Own().Version, text);
         }
         catch
@@ -48,11 +52,11 @@ internal sealed class LocalBackupSource(ClusterFile file, ClusterNode node, Acti
         return bytes.Length == bytes.Capacity ? bytes.GetBuffer() : bytes.ToArray();
     }, time, cancel);
 
-    private string? Hold(Guid id, bool release)
+    private static string? Hold(ClusterNode node, BackupHold hold)
     {
         try
         {
-            node.Backups.Hold(id, release);
+            node.Backups.Hold(hold.Id, hold.Release, hold.SnapshotIndex);
             return null;
         }
         catch (StoreException error)

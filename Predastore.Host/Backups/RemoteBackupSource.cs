@@ -22,6 +22,10 @@ internal sealed class RemoteBackupSource(StatusTarget cluster, string? clusterFi
     /// <summary>The status that <see cref="CaptureAsync"/> has seen.</summary>
     public ClusterStatus? Status { get; private set; }
 
+    private BackupLease Lease => field ??= new(
+        (hold, cancel) => _session.TellAllAsync(BackupActions.Hold, hold, cancel),
+        text => context.Error.WriteLine($"s3d: warning: {text}"), context.Time);
+
     /// <summary>Requests the key that encrypts the metadata of a snapshot.</summary>
     public static async Task<RowsKey> DeriveKeyAsync(AdminSession session, BackupKeyRequest request, CancellationToken cancel)
     {
@@ -33,21 +37,23 @@ internal sealed class RemoteBackupSource(StatusTarget cluster, string? clusterFi
     /// <summary>
     /// Runs a backup while garbage collection is held back. Every node has the hold, so that one may be restarted.
     /// </summary>
-    public Task<T> WithHoldAsync<T>(Func<CancellationToken, Task<T>> backup, CancellationToken cancel) => BackupLease.RunAsync(
-        (id, release, token) => _session.TellAllAsync(BackupActions.Hold, new BackupHold(id, release), token), backup,
-        text => context.Error.WriteLine($"s3d: warning: {text}"), context.Time, cancel);
+    public Task<T> WithHoldAsync<T>(Func<CancellationToken, Task<T>> backup, CancellationToken cancel)
+        => Lease.RunAsync(backup, cancel);
 
     public async Task<CapturedMetadata> CaptureAsync(CancellationToken cancel)
     {
         Status = await new StatusClient(context.Time).GetAsync(cluster, cancel);
         byte[] text = clusterFile is null ? await GeneratedFileAsync(cancel) : await File.ReadAllBytesAsync(clusterFile, cancel);
+        await Lease.WidenAsync(cancel);
         DateTimeOffset began = context.Time.GetUtcNow();
         FileStream file = PrivateFile.CreateTemporary();
         try
         {
             await new AdminClient(context.Time)
                 .DownloadAsync(cluster, BackupActions.Metadata, file, whole => new SnapshotFile(whole).Check(), cancel);
-            return new CapturedMetadata(new SnapshotFile(file), began, Status.Cluster, Status.Version, text);
+            var snapshot = new SnapshotFile(file);
+            await Lease.NarrowAsync(snapshot.Position.Index, cancel);
+            return new CapturedMetadata(snapshot, began, Status.Cluster, Status.Version, text);
         }
         catch
         {

@@ -28,7 +28,7 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
             => node.Backups.WritePieceAsync(ItemOf(piece), piece.Piece, output, cancel)),
         BackupActions.Hold.By((hold, _, _) =>
         {
-            node.Backups.Hold(hold.Id, hold.Release);
+            node.Backups.Hold(hold.Id, hold.Release, hold.SnapshotIndex);
             return Task.CompletedTask;
         }),
         BackupActions.Key.By((request, output, cancel)

@@ -24,7 +24,7 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultInvalidArgument, "two shards on one storage id");
 
         // The orphan rule rests on this: below low or in a closed session nothing is committed any more.
-        if (data.WriteId != _command.WriteId && SessionRefusal(data.WriteId) is { } refusal) return refusal;
+        if (data.WriteId != _command.WriteId && Sessions.Refusal(data.WriteId) is { } refusal) return refusal;
         if (_rows.DataByHash(data.ObjectHash) is not null || _rows.GarbageByHash(data.ObjectHash) is not null)
             return Refuse(ResultCode.ResultInvalidArgument, "this object hash was committed before");
         return StalePlacement(data.Placement);
@@ -47,6 +47,7 @@ internal sealed partial class CommandApplier
         data.DataId = data.ObjectHash;
         data.References = 1;
         data.Generation = 1;
+        if (_context.HasFeature(Feature.Pins)) data.Written = _index;
         Assign(data.Missing, Indexes(missing.Concat(data.Missing), data.Placement.Count));
         Assess(data, null);
         _rows.PutData(data);
@@ -155,6 +156,7 @@ internal sealed partial class CommandApplier
         data.DataId = old.DataId;
         data.References = old.References;
         data.Generation = old.Generation + 1;
+        if (_context.HasFeature(Feature.Pins)) data.Written = _index;
         Assign(data.Missing, Indexes([.. data.Missing], data.Placement.Count));
         Assess(data, null);
         _rows.PutData(data);

@@ -31,7 +31,7 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultNotFound);
 
         // A reader that opened the object earlier still pages through the part rows.
-        if (_rows.OldestRead() <= row.Index)
+        if (new PinnedData(_rows).Keeps(row))
             return Refuse(ResultCode.ResultConflict, "a session may still be reading this upload");
         int limit = expand.Limit == 0 ? ExpandDefault : (int)Math.Min(expand.Limit, ExpandMax);
         List<PartRow> parts = [];

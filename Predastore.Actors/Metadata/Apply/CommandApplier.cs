@@ -92,11 +92,13 @@ internal sealed partial class CommandApplier
     private static UnknownCommandException Unknown(ulong index, string reason, string? version = null) =>
         new($"this replica stops, because it cannot apply log entry {index}: {reason}; {FeatureLevels.Advice(version ?? "")}");
 
+    private SessionCommands Sessions => new(_rows, _index);
+
     private CommandResult Run()
     {
         if (_command.WriteId == 0) return Dispatch();
         if (_rows.Result(_command.WriteId) is { } kept) return kept;
-        if (SessionRefusal(_command.WriteId) is { } refusal) return refusal;
+        if (Sessions.Refusal(_command.WriteId) is { } refusal) return refusal;
         CommandResult result = Dispatch();
         result.Index = _index;
         if (!Planted.Has(PlantedBug.ResultsForgotten)) _rows.Put(KeySchema.Result(_command.WriteId), result);
@@ -119,9 +121,9 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.RegisterReplica => Register(_command.RegisterReplica),
             Command.OpOneofCase.RemoveStorage => Remove(_command.RemoveStorage),
             Command.OpOneofCase.RaiseLevel => Raise(_command.RaiseLevel),
-            Command.OpOneofCase.OpenSession => Open(_command.OpenSession),
-            Command.OpOneofCase.ReportSession => Report(_command.ReportSession),
-            Command.OpOneofCase.CloseSession => Close(_command.CloseSession),
+            Command.OpOneofCase.OpenSession => Sessions.Open(_command.OpenSession),
+            Command.OpOneofCase.ReportSession => Sessions.Report(_command.ReportSession),
+            Command.OpOneofCase.CloseSession => Sessions.Close(_command.CloseSession),
             Command.OpOneofCase.CreateBucket => Create(_command.CreateBucket),
             Command.OpOneofCase.UpdateBucket => Update(_command.UpdateBucket),
             Command.OpOneofCase.DeleteBucket => Delete(_command.DeleteBucket),

@@ -45,6 +45,9 @@ public sealed partial class MetadataQueries
         result.Storages.AddRange(storages);
         result.StorageUse.AddRange(uses);
         result.Sessions.AddRange(_rows.Sessions());
+
+        // Pins can be large, and only the replicas need them.
+        foreach (SessionRow session in result.Sessions) session.Pins = null;
         result.Replicas.AddRange(_rows.Replicas());
         return result;
     }

@@ -8,6 +8,8 @@ namespace Predastore.Actors.Metadata.Queries;
 /// <content>What maintenance walks: data, heal queue, garbage, and the question whether an extent is an orphan.</content>
 public sealed partial class MetadataQueries
 {
+    private const int PinnedRowsOfPage = 256;
+
     private QueryResult Answer(WalkData query)
     {
         var result = new QueryResult();
@@ -81,7 +83,8 @@ public sealed partial class MetadataQueries
         var result = new QueryResult();
         if (query.Partition >= KeySchema.Partitions) return Refuse(ResultCode.ResultInvalidArgument, "partition");
         int limit = Limit(query.Limit, RowsMax);
-        ulong? oldestRead = null;
+        int skipped = 0;
+        PinnedData? pinned = null;
         byte[] prefix = KeySchema.GarbagePartition((int)query.Partition);
         byte[] start = query.After.IsEmpty ? prefix : [.. prefix, .. query.After.Span, 0];
         using IKvCursor cursor = _view.CursorBefore(KeySchema.After(prefix));
@@ -90,17 +93,18 @@ public sealed partial class MetadataQueries
             GarbageRow row = GarbageRow.Parser.ParseFrom(cursor.Value);
 
             // Sessions are read only if there is garbage: their rows change all the time, and most partitions have none.
-            oldestRead ??= _rows.OldestRead();
+            pinned ??= new PinnedData(_rows);
 
             // A read at or above the index no longer sees the row's data named.
-            if (row.Index >= oldestRead && !Planted.Has(PlantedBug.GarbageCollectedEarly)) break;
-            if (result.Garbage.Count == limit)
+            if (row.Index >= pinned.OldestRead && !Planted.Has(PlantedBug.GarbageCollectedEarly)) break;
+            if (result.Garbage.Count == limit || skipped == PinnedRowsOfPage)
             {
                 result.Truncated = true;
                 break;
             }
 
-            result.Garbage.Add(row);
+            if (pinned.Keeps(row) && !Planted.Has(PlantedBug.GarbageCollectedEarly)) skipped++;
+            else result.Garbage.Add(row);
             result.NextCursor = ByteString.CopyFrom(cursor.Key[prefix.Length..]);
         }
 
@@ -111,12 +115,12 @@ public sealed partial class MetadataQueries
     {
         var result = new QueryResult { Holds = HoldRows.Read(_rows), Counters = _rows.Counters() };
         if (query.Extents.Count > RowsMax) return Refuse(ResultCode.ResultInvalidArgument, $"at most {RowsMax} extents");
-        ulong oldestRead = _rows.OldestRead();
-        result.Extents.AddRange(query.Extents.Select(extent => StateOf(query.StorageId, extent, oldestRead)));
+        var pinned = new PinnedData(_rows);
+        result.Extents.AddRange(query.Extents.Select(extent => StateOf(query.StorageId, extent, pinned)));
         return result;
     }
 
-    private ExtentState StateOf(uint storageId, ExtentName extent, ulong oldestRead)
+    private ExtentState StateOf(uint storageId, ExtentName extent, PinnedData pinned)
     {
         DataRow? data = _rows.DataByHash(extent.ObjectHash);
         if (data is not null && Names(data, storageId, extent.Shard)) return ExtentState.ExtentNamed;
@@ -131,7 +135,7 @@ public sealed partial class MetadataQueries
         if (data is not null && Names(data, storageId, extent.Shard)) return ExtentState.ExtentGarbage;
 
         // A read that began before the shard moved still looks for it in the old place, even if the object was deleted since.
-        return data is null || data.Placed < oldestRead ? ExtentState.ExtentOrphan : ExtentState.ExtentGarbage;
+        return data is null || !pinned.Keeps(data, data.Placed) ? ExtentState.ExtentOrphan : ExtentState.ExtentGarbage;
     }
 
     private static bool Names(DataRow row, uint storageId, uint shard) =>

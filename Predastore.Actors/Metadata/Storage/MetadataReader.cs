@@ -138,17 +138,6 @@ public partial class MetadataReader(IKvView view)
     /// <summary>All replicas, by node and incarnation.</summary>
     public List<ReplicaRow> Replicas() => Rows([KeySchema.ReplicaTable], ReplicaRow.Parser);
 
-    /// <summary>
-    /// The lowest log index that an open session may still read at, 2^64-1 without one: garbage of a lower index has no reader.
-    /// </summary>
-    public ulong OldestRead()
-    {
-        ulong oldest = ulong.MaxValue;
-        foreach (SessionRow session in Sessions())
-            if (!session.Closed) oldest = Math.Min(oldest, session.OldestRead);
-        return oldest;
-    }
-
     /// <summary>What a bucket uses.</summary>
     public UsageRow BucketUsage(ulong bucketId) => UsageAt(KeySchema.BucketUsage(bucketId));
 

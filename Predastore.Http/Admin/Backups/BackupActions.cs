@@ -112,7 +112,8 @@ public sealed record BackupSnapshot(
     long Number, DateTimeOffset Began, long DataBytes, bool Complete, string? Verification, DateTimeOffset? Verified);
 
 /// <summary>Starts, renews or releases a backup hold, which keeps deleted data on the disks.</summary>
-public sealed record BackupHold(Guid Id, bool Release);
+/// <param name="SnapshotIndex">The log index of the backup's metadata snapshot, once known. Newer data is not kept.</param>
+public sealed record BackupHold(Guid Id, bool Release, ulong? SnapshotIndex = null);
 
 /// <summary>
 /// One piece of an object. The request carries its metadata records in protobuf, because the cluster may have deleted them since

@@ -19,7 +19,7 @@ public sealed class GateLoadSpecs
         Assert.False(load.ClientsWait);
         for (int i = 0; i < 3 * perSecond; i++)
         {
-            ulong read = session.BeginRead();
+            OpenRead read = session.BeginRead();
             _time.Advance(TimeSpan.FromMilliseconds(ms));
             session.EndRead(read);
             _time.Advance(TimeSpan.FromMilliseconds((1000 / perSecond) - ms));

@@ -93,6 +93,9 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
     /// <summary>True if the rows come from a backup.</summary>
     public bool Restored { get; set; }
 
+    /// <summary>The log index that the metadata copies have, as the sessions report it.</summary>
+    public ulong? Copied { get; set; }
+
     public List<ShardFault> Faults { get; } = [];
 
     public RowKeeper Keeper => new(Parts, NullLogger.Instance);
@@ -189,16 +192,15 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
     public void Report()
     {
         // Twice, so that the first report itself is an entry that the second one stands above.
-        foreach (WriteSession session in new[] { _gate.Require(), _worker.Require(), _gate.Require(), _worker.Require() })
+        foreach (SessionHolder holder in new[] { _gate, _worker, _gate, _worker })
         {
-            session.Advance(Metadata.Index);
-            Metadata.Apply(new Command
+            holder.Require().Advance(Metadata.Index);
+            var settings = new SessionSettings(1, SessionKind.SessionGate, Metadata, holder, () => _view.Require().Epoch)
             {
-                ReportSession = new ReportSession
-                {
-                    Session = session.Id, Low = session.Low, Epoch = _view.Require().Epoch, OldestRead = session.OldestRead,
-                },
-            });
+                FeatureLevel = () => _view.Require().FeatureLevel,
+                Copied = () => Copied,
+            };
+            Metadata.Apply(new SessionReports(settings).Next().Command);
         }
     }
 

@@ -55,7 +55,7 @@ internal sealed class HealingLine : IScaleLine
         rack.IsBusy = () => load.ClientsWait;
         rack.Repeat(heads ? TimeSpan.FromSeconds(1) : TimeSpan.FromDays(1), async () =>
         {
-            ulong read = session.BeginRead();
+            OpenRead read = session.BeginRead();
             await rack.Time.WaitAsync(TimeSpan.FromMilliseconds(20));
             session.EndRead(read);
             return false;

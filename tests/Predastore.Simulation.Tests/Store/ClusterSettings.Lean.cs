@@ -12,12 +12,15 @@ internal sealed partial record ClusterSettings
     /// <summary>If not 0, half of all operations are copies to another bucket, which wait this long after they have read their source.</summary>
     public int CopyPauseMs { get; init; }
 
+    /// <summary>True if some downloads pause for so long that their sessions pin them.</summary>
+    public bool PausesDownloads { get; init; }
+
     private static ClusterSettings Lean(ClusterSettings drawn, SimRandom random)
     {
         if (drawn.Bug == nameof(Moves))
             return Moving(drawn);
         if (!Enum.TryParse(drawn.Bug, out PlantedBug bug))
-            return drawn;
+            return drawn with { PausesDownloads = drawn.Seed % 3 == 0 };
         int soon = 200 + random.Next(800);
         return bug switch
         {
@@ -72,6 +75,7 @@ internal sealed partial record ClusterSettings
             },
 
             // Rules of the highest feature level.
+            PlantedBug.PinsIgnored => drawn with { RaisePerMille = 0, PausesDownloads = true, Keys = 3, MaintenanceMs = 300 },
             PlantedBug.TailNotReplayed => drawn with { Troubles = Crashes, TroubleMs = soon + 2_000, RaisePerMille = 0 },
             PlantedBug.UnwalkedKeysBelieved or PlantedBug.MoveTombstoneDropped or PlantedBug.ClockNotRaised => CalmMove(drawn),
             PlantedBug.LoneMarkerExpiredEarly => CalmMove(drawn),

@@ -18,6 +18,7 @@ internal sealed partial class ClusterSimulation
     private readonly HashSet<string> _deleting = [];
     private readonly Dictionary<string, (ulong Index, long Ms)> _modified = [];
     private readonly HashSet<ulong> _done = [];
+    private readonly OpenDownloads _downloads = new();
     private ulong _appliedTo;
     private uint _level = 1;
 
@@ -33,7 +34,9 @@ internal sealed partial class ClusterSimulation
             return;
         Command command = Command.Parser.ParseFrom(entry.Command.Span);
         if (command.OpCase == Command.OpOneofCase.CollectGarbage)
-            CheckCollected(command.CollectGarbage, replica);
+            CheckCollected([.. command.CollectGarbage.Rows], replica);
+        else if (command.ExpandGarbage is { } expand && CommandResult.Parser.ParseFrom(result).Code == ResultCode.ResultOk)
+            CheckCollected([expand.Row], replica);
         else if (command.OpCase is Command.OpOneofCase.PlaceShards or Command.OpOneofCase.ReplaceData)
             CheckGeneration(command, CommandResult.Parser.ParseFrom(result));
         foreach (PlaceShards place in command.PlaceMany is null ? [] : PlacesOf(command, CommandResult.Parser.ParseFrom(result)))
@@ -105,9 +108,12 @@ internal sealed partial class ClusterSimulation
     }
 
     // What is collected may be seen by no read that is open anywhere.
-    private void CheckCollected(CollectGarbage collect, SimReplica replica)
+    private void CheckCollected(GarbageKey[] rows, SimReplica replica)
     {
         HashSet<uint> open = [.. replica.Machine.Peek(new Query { GetCluster = new GetCluster() }).Sessions.Where(s => !s.Closed).Select(s => s.Id)];
+        Array.ForEach(rows, row => _downloads.CheckUnused(row, open));
+        if (_level >= Feature.Pins)
+            return;
         foreach (SimProcess process in Hosts.Select(h => h.Process).OfType<SimProcess>())
         {
             foreach (Predastore.Actors.Client.WriteSession session in
@@ -115,7 +121,7 @@ internal sealed partial class ClusterSimulation
             {
                 if (!open.Contains(session.Id))
                     continue;
-                foreach (GarbageKey row in collect.Rows)
+                foreach (GarbageKey row in rows)
                     InvariantException.Check(row.Index < session.OldestRead,
                         $"garbage of {row.Index} was collected while session {session.Id} of node {process.Node} reads at {session.OldestRead}");
             }

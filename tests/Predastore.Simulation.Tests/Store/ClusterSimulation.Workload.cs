@@ -80,7 +80,7 @@ internal sealed partial class ClusterSimulation
             < 30 => PutAsync(gate, bucket, key, null, false),
             < 38 => PutAsync(gate, bucket, key, null, true),
             < 46 => PutAsync(gate, bucket, key, _bodies.Newest($"{bucket}/{key}") ?? "none", false),
-            < 70 => GetAsync(gate, bucket, key),
+            < 70 => GetAsync(gate, bucket, key, Settings.PausesDownloads),
             < 78 => DeleteAsync(gate, bucket, key),
             < 86 => CopyAsync(gate, bucket, key, Buckets[_workRandom.Chance(700) ? 0 : 1], $"k{_workRandom.Next(Settings.Keys)}"),
             < 94 => UploadAsync(gate, bucket, key),
@@ -170,9 +170,10 @@ internal sealed partial class ClusterSimulation
         _pending.Clear();
     }
 
-    private async Task GetAsync(SimProcess gate, string bucket, string key)
+    private async Task GetAsync(SimProcess gate, string bucket, string key, bool mayPause = false)
     {
         long start = Clock.Now;
+        uint session = gate.Sessions.Current?.Id ?? 0;
         await using IObjectReader reader = await gate.Store.OpenAsync(new GetVersion { Bucket = bucket, Key = key }, CancellationToken.None);
         string? etag = reader.Version.Code == ResultCode.ResultOk ? reader.Version.Version.Etag : null;
         InvariantException.Check(reader.Version.Code is ResultCode.ResultOk or ResultCode.ResultNoSuchKey, $"a read answered {reader.Version.Code}");
@@ -183,6 +184,9 @@ internal sealed partial class ClusterSimulation
             return;
         InvariantException.Check((int)reader.Version.Version.Size == _bodies.Of(etag).Length, $"{key} has {reader.Version.Version.Size} bytes of {etag}");
         CheckDataRows(reader.Version);
+        using IDisposable download = _downloads.Add(session, reader.Version);
+        if (mayPause && _level >= Feature.Pins && start % 8 == 0)
+            await Task.Delay(TimeSpan.FromSeconds(9), gate.Time);
         int[] parts = _bodies.PartsOf(etag);
         await CheckRangeAsync(reader, etag, 0, parts.Sum());
 

@@ -1,0 +1,72 @@
+using Google.Protobuf;
+using Predastore.Actors.Client;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Tests.Golden;
+
+namespace Predastore.Actors.Tests.Metadata;
+
+public sealed class PinSpecs : IDisposable
+{
+    private readonly Bench _bench = new();
+
+    public void Dispose() => _bench.Dispose();
+
+    /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of pins.</summary>
+    [Fact]
+    public void Pins_should_end_with_their_session_but_the_wait_for_copies_should_survive_a_restart()
+    {
+        BucketRow bucket = _bench.Bucket();
+        _bench.Put(bucket, "old");
+        DataRow old = _bench.Get("b", "old", data: true).Data;
+        for (uint level = 2; level <= Feature.Pins; level++)
+            Run(new() { RaiseLevel = new() { Level = level, Origin = 7 } });
+        ByteString upload = Run(new() { CreateUpload = new() { Bucket = "b", Upload = new() { Key = "k" } } }).UploadId;
+        Run(new() { PutPart = new() { Bucket = "b", Key = "k", UploadId = upload, Part = new() { Number = 1 }, Data = Data() } });
+        var pins = new Pins { Since = _bench.Index, Uploads = { upload }, Copied = _bench.Index };
+        ulong aborted = Run(new() { AbortUpload = new() { Bucket = "b", Key = "k", UploadId = upload } }).Index;
+        CommandResult replaced = Run(new() { ReplaceData = new() { DataId = old.DataId, Generation = 1, Data = Data() } });
+        Assert.Equal((0ul, replaced.Index), (old.Written, replaced.Data.Written));
+
+        Run(new() { ReportSession = new() { Session = _bench.Session, OldestRead = _bench.Index + 1, Pins = pins } });
+        var expand = new Command { ExpandGarbage = new() { Row = new() { Index = aborted, Id = upload } } };
+        Assert.Equal(ResultCode.ResultConflict, Run(expand).Code);
+        Assert.Empty(Collectable());
+
+        uint next = Run(new() { OpenSession = new() { Node = 1, LevelMax = Feature.Pins } }).Session;
+        Assert.Equal([upload], Collectable());
+        Assert.Equal(ResultCode.ResultOk, Run(expand).Code);
+        Run(new() { CloseSession = new() { Session = next } });
+        Assert.Contains(old.DataId, Collectable());
+
+        next = Run(new() { OpenSession = new() { Node = 1, LevelMax = Feature.Pins } }).Session;
+        pins = new Pins { Data = { Pins.KeyOf(old.DataId) }, Snapshots = { new SnapshotPin { Since = 1, Until = aborted } } };
+        Run(new() { ReportSession = new() { Session = next, OldestRead = _bench.Index, Pins = pins } });
+        Assert.Empty(Collectable());
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "pins.log.gz"));
+
+        DataRow Data() => Bench.Data(_bench.NextWriteId(), bucket.Id);
+    }
+
+    [Fact]
+    public void Reads_that_are_new_or_beyond_the_limit_should_hold_back_everything()
+    {
+        var session = new WriteSession(1, 1);
+        for (ulong index = 1; index <= Pins.ObjectsMax + 5; session.Advance(++index))
+            session.BeginRead().PinVersion(new() { Data = new() { DataId = Bench.Data(index, 1).ObjectHash } });
+
+        Assert.Equal((1ul, null), session.ReportReads());
+        (ulong oldest, Pins? pins) = session.ReportReads();
+        Assert.Equal((Pins.ObjectsMax + 1ul, 1ul, Pins.ObjectsMax), (oldest, pins!.Since, pins.Data.Count));
+    }
+
+    private ByteString[] Collectable() => [.. Enumerable.Range(0, 64)
+        .SelectMany(partition => _bench.Ask(new() { WalkGarbage = new() { Partition = (uint)partition } }).Garbage)
+        .Select(row => row.Id)];
+
+    private CommandResult Run(Command command)
+    {
+        command.FeatureLevel = CommandLevel.Of(command);
+        return _bench.Execute(command);
+    }
+}
