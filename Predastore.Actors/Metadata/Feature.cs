@@ -235,4 +235,7 @@ public static class Feature
 
     /// <summary>Long reads pin only the data that they need, and replaced shards wait for the metadata copies.</summary>
     public const uint Pins = 5;
+
+    /// <summary>Every node accepts thousands of concurrent shards from one peer.</summary>
+    public const uint ManyShardsPerPeer = 5;
 }

@@ -102,6 +102,7 @@ public sealed class ClusterNode : IAsyncDisposable
             ReserveOf = _disk.ReserveOf,
             Ledger = _disk.Ledger,
             MemoryBytes = _hocon.SizeOf("predastore.database-memory"),
+            Disks = settings.StorageFolders.Count,
         };
         _others = new RemoteMetadata(Topology, peers.SendAsync);
         Listeners = new NodeListeners(peers, _addresses.DbNodes);

@@ -12,7 +12,7 @@ namespace Predastore.Actors.Objects;
 /// </summary>
 internal sealed class UploadAdmission(IShardAccess shards, UploadLimits limits)
 {
-    private const int ShardsPerOlderNodeMax = 128, ManyShardsLevel = 5;
+    private const int ShardsPerOlderNodeMax = 128;
 
     private readonly Permits _slots = new(limits.UploadsMax);
 
@@ -67,7 +67,7 @@ internal sealed class UploadAdmission(IShardAccess shards, UploadLimits limits)
             return known.Item2;
         int peers = cluster.Ring.Nodes.Where(disk => IsRemote(disk.Key)).DistinctBy(disk => disk.Value).Count();
         int limit = Math.Min(limits.ShardsPerNodeMax, limits.Machine.ShardsPerPeer(peers));
-        if (cluster.FeatureLevel < ManyShardsLevel)
+        if (cluster.FeatureLevel < Feature.ManyShardsPerPeer)
             limit = Math.Min(limit, ShardsPerOlderNodeMax);
         _peerLimit = new(cluster, limit);
         return limit;
