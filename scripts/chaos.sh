@@ -86,7 +86,7 @@ case $what in
     export CHAOS_FREEZE_SECONDS=${2:-15}
     ;;
   errors) filter='DiskErrorSpecs|FullyQualifiedName~UnknownOutcomeSpecs' ;;
-  disk) filter='FullDiskSpecs|FullyQualifiedName~NoSpaceSpecs' ;;
+  disk) filter='FullDiskSpecs|FullyQualifiedName~NoSpaceSpecs|FullyQualifiedName~RefillSpecs' ;;
   sweep) filter=DamageSweepSpecs.Every ;;
   hardware) filter=HardwareSweepSpecs.Every ;;
   damage) filter='JournalDamageSpecs|FullyQualifiedName~OldImageSpecs' ;;

@@ -35,8 +35,6 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
 
     public ImmutableList<ManagedCopy> Copies => _copies;
 
-    public long TotalBytes => Budget.Space.TotalBytes;
-
     /// <summary>As of the last operation.</summary>
     public SpaceBudget Budget { get; private set; }
 

@@ -1,5 +1,6 @@
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
+using Predastore.Shards.Disk;
 using RingMember = Predastore.Shards.Placement.RingMember;
 
 namespace Predastore.Actors.DiskCopies;
@@ -48,17 +49,21 @@ internal static class CopyRules
         CopyManifest manifest = copy.Stored.Manifest!;
         return manifest.Origin != cluster.Counters.Origin || manifest.Replica != replica
             || (cluster.MasterKeys.Count > 0 && manifest.NeededKeys.Except(KeysInUse(cluster.MasterKeys)).Any())
-            || IsWorthCompacting(copy.Stored, cluster.Counters.StoredVersions, copy.Disk.TotalBytes);
+            || IsWorthCompacting(copy.Stored, cluster.Counters.StoredVersions, copy.Disk.Budget);
     }
 
     // Each case needs changes in proportion to the snapshot, so the cost follows the rate of change. A log of new objects is as
     // compact as a snapshot, and is only replaced to bound the time of a restore.
-    private static bool IsWorthCompacting(StoredCopy copy, ulong versions, long diskBytes)
+    private static bool IsWorthCompacting(StoredCopy copy, ulong versions, SpaceBudget budget)
     {
         (long rows, long log, ulong before) = (copy.RowsBytes, copy.Log.Bytes, copy.Manifest!.Versions);
-        if (rows + log < Math.Clamp(diskBytes / 200, CompactedFromBytesMin, CompactedFromBytesMax))
+        if (rows + log < Math.Clamp(budget.Space.TotalBytes / 200, CompactedFromBytesMin, CompactedFromBytesMax))
             return false;
-        bool isMostlyOverwritten = log > rows && before + (copy.End.Index - copy.Start.Index) > 2 * versions;
+        ulong written = before + (copy.End.Index - copy.Start.Index);
+        bool isInTheWay = !budget.Allows(SpaceUse.Garbage) && budget.Room(SpaceUse.Shards) < 4 * (rows + log);
+        if (isInTheWay && versions < written / 8 * 7)
+            return true;
+        bool isMostlyOverwritten = log > rows && written > 2 * versions;
         bool isMostlyDeleted = versions < before / 4;
         bool isSlowToReplay = log > Math.Max(LongLogBytes, 4 * rows);
         return isMostlyOverwritten || isMostlyDeleted || isSlowToReplay;

@@ -37,7 +37,7 @@ public sealed record ClusterNodeSettings
     public TimeSpan LifecycleDay { get; init; } = TimeSpan.FromDays(1);
 
     /// <summary>What shards leave free on each file system; null for the default.</summary>
-    public DiskReserve? DiskReserve { get; init; }
+    public Shards.Disk.DiskReserve? DiskReserve { get; init; }
 
     /// <inheritdoc cref="Objects.UploadLimits.CopiesBytesMax"/>
     public int CopiesBytesMax { get; init; } = Objects.UploadLimits.CopiesBytesDefault;

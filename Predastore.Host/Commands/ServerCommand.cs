@@ -37,9 +37,9 @@ internal static class ServerCommand
         Option<bool> anonymous = new("--anonymous") { Description = "Do not print the generated root credentials." };
         var command = new Command("server", "Run a single server, or one host of a cluster. It uses plain HTTP by default, "
             + "and takes its root credentials from S3D_ROOT_USER and S3D_ROOT_PASSWORD. It also reads S3D_ADDRESS, "
-            + "S3D_CONSOLE_ADDRESS, S3D_CERTS_DIR, S3D_BUCKETS, S3D_REGION, S3D_DOMAINS, S3D_CORS_ORIGINS, S3D_PUBLIC_URL and "
-            + "S3D_PUBLIC_ACLS, and MinIO's variables, such as MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, MINIO_VOLUMES, MINIO_OPTS "
-            + "and MINIO_CONFIG_ENV_FILE.")
+            + "S3D_CONSOLE_ADDRESS, S3D_CERTS_DIR, S3D_BUCKETS, S3D_REGION, S3D_DOMAINS, S3D_CORS_ORIGINS, S3D_PUBLIC_URL, "
+            + "S3D_PUBLIC_ACLS and S3D_DISK_RESERVE, and MinIO's variables, such as MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, "
+            + "MINIO_VOLUMES, MINIO_OPTS and MINIO_CONFIG_ENV_FILE.")
         {
             directories, address, console, cert, key, certs, settings, import, masters, quiet, anonymous,
         };

@@ -1,4 +1,5 @@
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.SharedSettings;
@@ -60,10 +61,18 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
 
     public async Task<SettingsDocument> SetSettingsAsync(SettingsChange change, CancellationToken cancel)
     {
-        ClusterDefinition changed = await Store.ChangeAsync(
-            known => known with { Settings = known.Settings.Apply(change, member.Authority, known.Region) }, cancel);
+        ClusterDefinition changed = await Store.ChangeAsync(known => known with { Settings = Apply(known) }, cancel);
         await member.GossipAsync([], cancel);
         return DocumentOf(changed);
+
+        SharedSettings Apply(ClusterDefinition known)
+        {
+            SharedSettings next = known.Settings.Apply(change, member.Authority, known.Region);
+            return next.Parse(known.Region).S3.DiskReserve is null || _node!.Node.Store.FeatureLevel >= Feature.DiskReserve
+                ? next
+                : throw new AdminException(AdminFault.Refused, $"disk_reserve needs feature level {Feature.DiskReserve}. Run "
+                    + "'s3d admin upgrade finish' first, or set S3D_DISK_RESERVE on the upgraded hosts.");
+        }
     }
 
     public async Task<SavedKeys> ConfirmSavedAsync(SavedKeys keys, CancellationToken cancel)

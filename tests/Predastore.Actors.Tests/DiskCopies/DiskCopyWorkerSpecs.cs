@@ -1,6 +1,7 @@
 using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Crypto;
+using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
 using Xunit;
 
@@ -99,6 +100,33 @@ public sealed class DiskCopyWorkerSpecs
         bench.Memory.CapacityBytes = 1 << 20;
         await bench.SettleAsync();
         Assert.Equal(("d1 d1", 2, null), (bench.DisksWith(), bench.Copies.Length, bench.Distribution.Warning));
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Full_disk_should_replace_its_copies_one_at_a_time_and_keep_an_intact_one(int damaged)
+    {
+        using var bench = new CopyBench(1, 0);
+        await bench.SettleAsync();
+        for (int put = 0; put < 24; put++)
+            bench.Put($"{put % 16}", 50_000);
+        (bench.Memory.CapacityBytes, bench.Memory.ReserveBytes) = (2_600_000, 0);
+        if (damaged >= 0)
+            bench.Memory.ReplaceFile($"{bench.Worker.Disks[0].Copies[damaged].Stored.Directory}/manifest", [1]);
+
+        for (int round = 0; round < 6; round++)
+        {
+            await bench.Worker.RunRoundAsync(bench.View, bench.Open, default);
+            Assert.Contains(
+                bench.Worker.Disks[0].Copies, copy => StoredCopy.Open(bench.Memory, copy.Stored.Directory).Damage is null);
+            await bench.Worker.Snapshot;
+            bench.Time.Advance(TimeSpan.FromMinutes(1));
+        }
+
+        Assert.Equal("d1 d1", bench.DisksWith());
+        Assert.InRange(bench.Memory.Space("/d1").FreeBytes, 800_000, 1_000_000);
     }
 
     [Fact]

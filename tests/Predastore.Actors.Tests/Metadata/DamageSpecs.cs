@@ -133,10 +133,11 @@ public sealed class DamageSpecs
         Assert.True(space.HasRoom);
 
         using (IDiskFile file = disk.Open("/replica/f", DiskOpenMode.CreateNew))
-            file.Write(0, new byte[980_000]);
+            file.Write(0, new byte[977_000]);
         Assert.True(space.HasRoom, "asked a moment ago");
         time.Now += TimeSpan.FromSeconds(3);
         Assert.False(space.HasRoom);
+        Assert.True(space.Exempts(new Command { ChangeRewind = new() { Restore = new() } }));
         disk.DeleteFile("/replica/f");
         time.Now += TimeSpan.FromSeconds(3);
         Assert.True(space.HasRoom);

@@ -14,7 +14,6 @@ namespace Predastore.Cluster.Tests.Chaos;
 public sealed class FullDiskSpecs(ITestOutputHelper output)
 {
     private const int ObjectBytes = 2 << 20;
-    private const int InlineBytes = 1000;
     private const int Refusals = 12;
     private const string Bucket = "full";
 
@@ -36,7 +35,7 @@ public sealed class FullDiskSpecs(ITestOutputHelper output)
         int refused = 0, full = 0;
         for (int i = 0; refused < Refusals; i++)
         {
-            byte[] body = Content.Of(_options.Seed, i, refused % 4 == 3 ? InlineBytes : ObjectBytes);
+            byte[] body = Content.Of(_options.Seed, i, ObjectBytes);
             if (await RefusalAsync(chaos.Clients[i % 3], $"{i}", body) is not { } refusal)
             {
                 // Only what is refused in a row is a full cluster.

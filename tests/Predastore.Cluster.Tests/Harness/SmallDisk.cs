@@ -50,6 +50,10 @@ public sealed class SmallDisk : IDisposable
     public static SmallDisk Mount(string path, long bytes)
         => Mount(path, "-t", "tmpfs", "-o", $"size={bytes},mode=0700", "tmpfs");
 
+    /// <summary>The same with a limit on files.</summary>
+    public static SmallDisk Mount(string path, long bytes, int inodes)
+        => Mount(path, "-t", "tmpfs", "-o", $"size={bytes},nr_inodes={inodes},mode=0700", "tmpfs");
+
     /// <summary>
     /// Mounts this file system at a second folder. It can be unmounted there and mounted again, and keeps its files.
     /// </summary>

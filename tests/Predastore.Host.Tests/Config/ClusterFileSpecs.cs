@@ -113,6 +113,7 @@ public class ClusterFileSpecs
         { "display_name = \"a\"", "[s3]\ndomains = \"a\"", "x.toml:49:", "a list of strings" },
         { "display_name = \"a\"", "[transport]\nkind = \"udp\"", "x.toml:49:", "\"auto\", \"quic\" or \"tls\"" },
         { "display_name = \"a\"", "[s3]\ncopies_up_to_kib = 1025", "x.toml:49:", "between 0 and 1024" },
+        { "display_name = \"a\"", "[s3]\ndisk_reserve = \"51%\"", "x.toml:49:", "is not a disk reserve" },
         { "display_name = \"a\"", "[transport]\nplain_reads_port = 9991", "x.toml:26:", "plain_reads_port of [[storage]] id 1 has the same address as [[storage]] id 1" },
         { "display_name = \"a\"", "[transport]\nplain_reads_port = 8443", "x.toml:26:", "S3 and [transport] plain_reads_port" },
         { "display_name = \"a\"", "[[bucket]]\nname = \"No\"", "x.toml:48:", "not a valid bucket name" },

@@ -22,6 +22,7 @@ public sealed class SettingsHandoverSpecs : IDisposable
             vault = { address = "http://127.0.0.1:1", token_file = "vault.token" }
             """);
         (_server.Variables["S3D_CORS_ORIGINS"], _server.Variables["MINIO_DOMAIN"]) = ("off", "s3.example.com");
+        _server.Variables["S3D_DISK_RESERVE"] = "2GB";
         NodeOptions node = await _server.StartAsync(
             $"server @/d --config @/s.toml --access-log @/a.log --slow-request 2s --metrics {_server.Host}:9500");
         _server.Variables.Clear();
@@ -34,6 +35,7 @@ public sealed class SettingsHandoverSpecs : IDisposable
         Assert.Equal(("audit.log", node.AccessLog, node.SlowRequest), (file.S3.AuditLog, file.S3.AccessLog, file.S3.SlowRequest));
         Assert.Equal(node.Cluster.S3.TrustedProxies, file.S3.TrustedProxies);
         Assert.Equal(["s3.example.com"], file.S3.Domains);
+        Assert.Equal(2_000_000_000, file.S3.DiskReserve?.Amount);
         Assert.Empty(file.S3.CorsOrigins);
         Assert.Contains($"copy {node.Vault!.TokenFile} to every host", _server.Out);
         Assert.Contains($"listened only on {_server.Host}", _server.Out);

@@ -64,6 +64,21 @@ public sealed partial class RocksUpkeepSpecs : IDisposable
         Assert.Equal((Rows, 0), Files);
     }
 
+    [Theory]
+    [InlineData(100 << 20, Rows / 2)]
+    [InlineData(50 << 10, Rows * 3 / 2)]
+    public async Task Scattered_deletions_should_be_compacted_on_a_full_disk_if_that_fits(int freeBytes, int rows)
+    {
+        _kv.Dispose();
+        var ledger = new SpaceLedger(new MemoryDisk(capacityBytes: freeBytes), new DiskReserve(freeBytes + 1));
+        _kv = (RocksKv)new RocksKvFactory { Time = _time, Ledger = ledger }.Open(_folder.Path, Options);
+        Fill(flush: true);
+        Delete(row => row % 2 == 0);
+
+        await RoundAsync();
+        Assert.Equal(rows, StoredRows);
+    }
+
     [Fact]
     public async Task Deletions_of_an_earlier_start_should_be_compacted_once_a_cursor_meets_them()
     {

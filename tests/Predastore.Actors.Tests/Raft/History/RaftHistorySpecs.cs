@@ -123,7 +123,7 @@ public sealed class RaftHistorySpecs
         RaftHistory history = Open();
         Fill(history, 3);
         Assert.True(history.Takes);
-        _disk.ReplaceFile("/other", new byte[950_000]);
+        _disk.ReplaceFile("/other", new byte[820_000]);
 
         history.Trim(needed: 0);
         Append(history, 30, 40);
