@@ -166,7 +166,7 @@ public sealed class ClusterNode : IAsyncDisposable
         _healthJobs = [health.Job, new NodeLatency(peers, Disks, monitored)
             .Connect(SlowSettings.From(_hocon), _objects.Sessions, service, _replica, _log)];
         _readiness = new NodeReadiness(_settings.System, _keeper, _replica, _objects, _clocks);
-        _meter = new NodeMetrics(this, _settings, _disk, _replica, _objects.Maintenance.Progress).MakeMeter();
+        _meter = new NodeMetrics(this, _settings, _replica, _objects.Maintenance.Progress).MakeMeter();
         Jobs.Observe(_meter);
     }
 

@@ -10,7 +10,7 @@ using Predastore.Shards.Segments;
 namespace Predastore.Actors.Nodes;
 
 /// <summary>Numbers of this node that are read when somebody asks for them, and cost nothing otherwise.</summary>
-internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings, IDisk files, NodeReplica? replica, MaintenanceProgress done)
+internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings, NodeReplica? replica, MaintenanceProgress done)
 {
     // Bounds the work of a scrape while the heal queue is long.
     private const uint HealsPerPartitionMax = 50;
@@ -116,7 +116,7 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
             Gauge(meter, $"predastore.raft.{name}", null, what, () => One(value(replica!.Status)));
 
         void GaugeOfSpace(string name, string what, Func<DiskSpace, double> value) =>
-            Gauge(meter, $"predastore.metadata.{name}", "By", what, () => One(value(files.Space(settings.ReplicaFolder!))));
+            Gauge(meter, $"predastore.metadata.{name}", "By", what, () => One(value(replica!.Space)));
     }
 
     // Only the leader has them, or every node would repeat them and a sum would be wrong.
