@@ -238,4 +238,7 @@ public static class Feature
 
     /// <summary>Every node accepts thousands of concurrent shards from one peer.</summary>
     public const uint ManyShardsPerPeer = 5;
+
+    /// <summary>The shared settings may have <c>disk_reserve</c>, with which an older node would not start.</summary>
+    public const uint DiskReserve = 5;
 }
