@@ -1,4 +1,5 @@
 using Predastore.Simulation.Tests.Raft;
+using Predastore.Simulation.Tests.Store.Drives;
 
 namespace Predastore.Simulation.Tests.Store;
 
@@ -90,6 +91,9 @@ internal sealed partial record ClusterSettings
     /// <summary>Rewind is turned on as soon as the feature level allows it.</summary>
     public bool HasRewind { get; init; }
 
+    /// <summary>The lasting fault of one drive; null for none.</summary>
+    public DrivePlan? Drive { get; init; }
+
     /// <summary>What operators do.</summary>
     public static readonly Trouble[] Changes = [Trouble.NewDisk, Trouble.NewRing];
 
@@ -152,11 +156,21 @@ internal sealed partial record ClusterSettings
             return drawn with { HasRewind = true, RaisePerMille = random.Next(200) };
         if (drawn.Seed % 8 == 2)
             return Moving(drawn);
+        if (drawn.Seed % 8 == 6 || SeedRunner.Number("PREDA_DRIVES") == 1)
+            return drawn.With(random.Pick(DrivePlan.All)) with { RaisePerMille = random.Chance(750) ? 0 : null };
         if (drawn.Seed % 4 != 1)
             return drawn;
         drawn = drawn with { RaisePerMille = random.Next(1000) };
         return random.Chance(400) ? Returning(drawn) : drawn;
     }
+
+    /// <summary>Adds a lasting fault, and removes the troubles that would replace it or its disk.</summary>
+    public ClusterSettings With(DrivePlan drive) => this with
+    {
+        Drive = drive,
+        Troubles = [.. Troubles.Except([Trouble.DiskErrors, Trouble.NewDisk])],
+        TroubledMs = BadDrive.TroubledMs,
+    };
 
     // The clients of the move take the place of most others.
     private static ClusterSettings Moving(ClusterSettings drawn)
@@ -176,7 +190,8 @@ internal sealed partial record ClusterSettings
         + $"[{string.Join(' ', Troubles)}], {Clients} clients, {Keys} keys, {BytesMax} bytes, segments {SegmentBytes}, compact {CompactMs} ms, "
         + $"log {CompactEntries}+{CompactTail}, maintenance {MaintenanceMs}/{OrphanRounds}, until {TroubledMs}"
         + (RaisePerMille is { } raise ? $", level rises at {raise}" : "") + (DisksReturn ? ", disks return" : "")
-        + (Moves ? ", buckets move in" : "") + (HasLargeObjects ? ", large objects" : "") + (HasRewind ? ", rewind" : "");
+        + (Moves ? ", buckets move in" : "") + (HasLargeObjects ? ", large objects" : "") + (HasRewind ? ", rewind" : "")
+        + (Drive is null ? "" : $", {Drive}");
 }
 
 /// <summary>Kinds of faults.</summary>

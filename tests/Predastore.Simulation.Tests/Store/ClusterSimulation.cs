@@ -41,10 +41,12 @@ internal sealed partial class ClusterSimulation(ClusterSettings settings) : SimW
         StartWork();
         StartMaintenance();
         Clock.After(Settings.TroubleMs, Disturb);
+        Drive?.Schedule();
         RunUntil(_healsAt);
         Heal();
         RunUntil(Clock.Now + ConvergeMs);
         CheckConverged();
+        Drive?.CheckReturned();
     }
 
     private void Heal()

@@ -164,10 +164,18 @@ internal sealed class SimProcess
     {
         if (!Acts)
             return;
-        if (Frozen)
-            _frozen.Enqueue(action);
-        else
-            action();
+        try
+        {
+            if (Frozen)
+                _frozen.Enqueue(action);
+            else
+                action();
+        }
+        catch (IOException) when (_simulation.Drive?.FailsReplicaOf(Host) == true)
+        {
+            // The error would stop the replica's actor.
+            _simulation.RestartSoon(this);
+        }
     }
 
     public void After(long milliseconds, Action action) => _clock.After(milliseconds, () => Do(action));

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Predastore.Actors.Stores;
+using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Segments;
 using Predastore.Simulation.Tests.Raft;
@@ -26,6 +27,8 @@ internal sealed class SimStore : MinimalActorRef
         // A node opens a failed store anew. Here the whole process begins again.
         _upkeep = new StoreUpkeep(Store, storageId, null, _ => simulation.RestartSoon(process), RunAside, new FaultLog(simulation)) { MayReopen = true };
         _process.After(simulation.Settings.CompactMs, LookAfter);
+        if (simulation.Drive is not null)
+            CheckHealthSoon();
     }
 
     public uint StorageId { get; }
@@ -50,21 +53,33 @@ internal sealed class SimStore : MinimalActorRef
             MayStoreTotals = () => Level() >= Predastore.Actors.Metadata.Feature.SegmentTotals,
             MayRecordSequence = () => Level() >= Predastore.Actors.Metadata.Feature.RollbackDetection,
         };
+        DiskHealth? health = simulation.Drive is null ? null : new();
         try
         {
-            return SegmentStore.Open(host.DiskOf(storageId), host.Databases, options);
+            return SegmentStore.Open(host.DiskOf(storageId), host.Databases, options, health);
         }
         catch (IndexLostException)
         {
             SegmentStore.RebuildIndex(host.DiskOf(storageId), host.Databases, options);
-            return SegmentStore.Open(host.DiskOf(storageId), host.Databases, options);
+            return SegmentStore.Open(host.DiskOf(storageId), host.Databases, options, health);
         }
     }
 
-    private void RunAside(Action work, Action then) => _process.After(_simulation.DiskDelay(_process.Host, StorageId), () =>
+    private void RunAside(Action work, Action then)
     {
-        work();
-        _process.Do(then);
+        RunningCalls.Running call = Store.Health.Calls.Begin();
+        _process.After(_simulation.DiskDelay(_process.Host, StorageId), () =>
+        {
+            using (call)
+                work();
+            _process.Do(then);
+        });
+    }
+
+    private void CheckHealthSoon() => _process.After((long)DiskHealth.TickInterval.TotalMilliseconds, () =>
+    {
+        CheckHealthSoon();
+        _simulation.Drive!.CheckHealth(_process, this);
     });
 
     private IReadOnlyList<CommitResult> Commit(IReadOnlyList<CommitRequest> commits)

@@ -11,6 +11,7 @@ using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Segments;
 using Predastore.Simulation.Tests.Raft;
+using Predastore.Simulation.Tests.Store.Drives;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Simulation.Tests.Store;
@@ -71,6 +72,7 @@ internal abstract class SimWorld : IDisposable
 
         Founding = new Membership(Hosts.Where(h => h.HasReplica).Select(h => new ReplicaId(h.Node, 1)), []);
         Clock.AfterStep = AfterStep;
+        Drive = settings.Drive is { } plan ? new BadDrive(this, plan) : null;
     }
 
     private readonly Dictionary<uint, SimHost> _byNode = [];
@@ -83,6 +85,8 @@ internal abstract class SimWorld : IDisposable
     public SimNetwork Network { get; }
 
     public List<SimHost> Hosts { get; } = [];
+
+    public BadDrive? Drive { get; }
 
     public RaftSettings Raft { get; }
 
@@ -142,9 +146,10 @@ internal abstract class SimWorld : IDisposable
             SparseSegmentsMax = storageId % 2 == 0 ? 4 : 0,
         };
 
-    public int DiskDelay(SimHost host) => _diskRandom.Exponential(_healed ? Math.Min(host.DiskMs, HealedDiskMs) : host.DiskMs);
-
-    public int DiskDelay(SimHost host, uint storageId) => DiskDelay(host) + host.ExtraDiskMs.GetValueOrDefault(storageId);
+    /// <summary>How long a call to a data disk takes, or without an ID a call to the disk of the replica.</summary>
+    public int DiskDelay(SimHost host, uint? storageId = null)
+        => _diskRandom.Exponential(_healed ? Math.Min(host.DiskMs, HealedDiskMs) : host.DiskMs)
+        + (storageId is { } id ? host.ExtraDiskMs.GetValueOrDefault(id) : 0) + (Drive?.HangMs(host, storageId) ?? 0);
 
     /// <summary>Something is broken: the run ends after this step, wherever it was found.</summary>
     public void Fail(Exception violation) => _violation ??= violation;
