@@ -14,6 +14,7 @@ internal sealed class HealWork(MaintenanceParts parts, RowKeeper keeper, Rewrite
     private const uint PagesOfBatch = 4;
 
     private readonly ConcurrentDictionary<(uint Partition, uint ShardsMin), ByteString> _after = [];
+    private readonly ConcurrentDictionary<uint, ConcurrentDictionary<uint, long>> _unhealed = [];
     private readonly PostponedRewrites _postponed = new(parts);
 
     /// <summary>One round over a partition's queue, from where the one before stood. True if the time ran out.</summary>
@@ -31,6 +32,13 @@ internal sealed class HealWork(MaintenanceParts parts, RowKeeper keeper, Rewrite
         return await PassAsync(partition, 0, cancel).ConfigureAwait(false);
     }
 
+    /// <summary>Forgets the counts of a partition whose queue is empty, or that another node takes over.</summary>
+    public void Forget(uint partition)
+    {
+        _unhealed.TryRemove(partition, out _);
+        parts.Progress.Unhealed.TryRemove(partition, out _);
+    }
+
     private async Task<bool> PassAsync(uint partition, uint shardsMin, CancellationToken cancel)
     {
         long started = parts.Time.GetTimestamp();
@@ -44,20 +52,33 @@ internal sealed class HealWork(MaintenanceParts parts, RowKeeper keeper, Rewrite
 
             // A rewrite needs the row as the heal has left it, so it follows in a batch of its own.
             ConcurrentQueue<RowTask> rewrites = [];
-            IEnumerable<RowTask> heals = due.Select(
-                heal => new RowTask(heal.DataId, parity - heal.Shards.Count, turn => HealAsync(heal, turn, rewrites, cancel)));
+            ConcurrentQueue<uint> unhealed = [];
+            IEnumerable<RowTask> heals = due.Select(heal => new RowTask(
+                heal.DataId, parity - heal.Shards.Count, turn => HealAsync(heal, turn, rewrites, unhealed, cancel)));
             int begun = (await RowBatch.RunAsync(parts, heals, started, cancel).ConfigureAwait(false)).Length;
             await RowBatch.RunAsync(parts, rewrites, parts.Time.GetTimestamp(), cancel).ConfigureAwait(false);
 
             bool hasMore = begun < due.Count || page.Truncated;
             _after[(partition, shardsMin)] = begun < due.Count ? (begun == 0 ? walk.After : due[begun - 1].DataId)
                 : hasMore ? page.NextCursor : ByteString.Empty;
+            if (shardsMin == 0)
+                Count(partition, unhealed, hasMore);
             if (!hasMore || begun < due.Count || parts.IsOver(started))
                 return hasMore;
         }
     }
 
-    private async Task<bool> HealAsync(HealRow heal, RowTurn turn, ConcurrentQueue<RowTask> rewrites, CancellationToken cancel)
+    private void Count(uint partition, IEnumerable<uint> disks, bool hasMore)
+    {
+        ConcurrentDictionary<uint, long> counts = _unhealed.GetOrAdd(partition, static _ => []);
+        foreach (uint disk in disks)
+            counts[disk] = counts.GetValueOrDefault(disk) + 1;
+        if (!hasMore && _unhealed.TryRemove(partition, out _))
+            parts.Progress.Unhealed[partition] = counts;
+    }
+
+    private async Task<bool> HealAsync(
+        HealRow heal, RowTurn turn, ConcurrentQueue<RowTask> rewrites, ConcurrentQueue<uint> unhealed, CancellationToken cancel)
     {
         DataRow row = turn.Row!;
         if (await parts.BucketAsync(row, cancel).ConfigureAwait(false) is not { } bucket)
@@ -69,6 +90,8 @@ internal sealed class HealWork(MaintenanceParts parts, RowKeeper keeper, Rewrite
             return !heal.Rewrite || await rewrite.RunAsync(row, bucket, contradicts: false, cancel).ConfigureAwait(false);
 
         (row, bool done, bool contradicts) = await keeper.HealAsync(turn, bucket, wanted, queued: true, cancel).ConfigureAwait(false);
+        foreach (uint shard in done ? [] : wanted)
+            unhealed.Enqueue(row.Placement[(int)shard]);
         if (contradicts || (heal.Rewrite && row.Missing.Count == 0))
             rewrites.Enqueue(new RowTask(row.DataId, (int)row.ParityShards, _ => rewrite.RunAsync(row, bucket, contradicts, cancel)));
         return done;

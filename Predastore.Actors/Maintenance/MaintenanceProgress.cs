@@ -58,6 +58,13 @@ internal sealed class MaintenanceProgress(TimeProvider time)
     /// <summary>For each partition of this node, about how many rows still have shards to move after a change of the ring.</summary>
     public ConcurrentDictionary<uint, long> MovesLeft { get; } = [];
 
+    /// <summary>For each partition of this node, the shards of each disk that the last pass left in the heal queue.</summary>
+    public ConcurrentDictionary<uint, IReadOnlyDictionary<uint, long>> Unhealed { get; } = [];
+
+    /// <summary>The sum of <see cref="Unhealed"/> for each disk.</summary>
+    public Dictionary<uint, long> UnhealedByDisk() => Unhealed.Values.SelectMany(disks => disks)
+        .AggregateBy(disk => disk.Key, 0L, (sum, disk) => sum + disk.Value).ToDictionary();
+
     public void Healed(long bytes)
     {
         Interlocked.Increment(ref _healedShards);

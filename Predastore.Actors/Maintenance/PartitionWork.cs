@@ -49,8 +49,10 @@ internal sealed class PartitionWork : IPartitionWork
             await _parts.Away.AskAllAsync(cluster.NodesOfStorages, _parts.Shards, cancellation).ConfigureAwait(false);
             await _parts.Away.AskAsync(_parts.Shards, cancellation).ConfigureAwait(false);
             _news.Look();
-            bool more = _parts.Metadata.News is not { HasHeals: false }
-                && await _heal.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
+            bool hasHeals = _parts.Metadata.News is not { HasHeals: false };
+            if (!hasHeals)
+                _heal.Forget((uint)partition);
+            bool more = hasHeals && await _heal.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             more |= await _disks.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             _news.Look();
             more |= await _rebalance.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
@@ -79,6 +81,7 @@ internal sealed class PartitionWork : IPartitionWork
     /// <inheritdoc/>
     public void HandOver(int partition)
     {
+        _heal.Forget((uint)partition);
         _disks.Forget((uint)partition);
         _rebalance.Forget((uint)partition);
     }

@@ -19,18 +19,21 @@ public static class Redundancy
     /// </summary>
     /// <param name="cluster">Has the counts.</param>
     /// <param name="lacking">How many of its shards each disk cannot give now.</param>
-    public static IReadOnlyList<RedundancyLevel>? Levels(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking)
+    /// <param name="nodes">Their reports tell on which disks the shards of the heal queue are.</param>
+    public static IReadOnlyList<RedundancyLevel>? Levels(
+        ClusterView cluster, IReadOnlyDictionary<uint, long> lacking, IEnumerable<NodeReport>? nodes = null)
         => cluster.Shapes is null ? null :
         [
-            .. Left(cluster, lacking).GroupBy(group => group.Shape.HostsSpared, group => group.Rows).OrderBy(level => level.Key)
+            .. Left(cluster, lacking, nodes ?? [])
+                .GroupBy(group => group.Shape.HostsSpared, group => group.Rows).OrderBy(level => level.Key)
                 .Select(level => new RedundancyLevel(level.Key, Math.Max(1, (long)Math.Round(level.Sum())))),
         ];
 
     /// <summary>
     /// How many more disks every object can lose; negative if one may not be readable, and null without counted rows.
     /// </summary>
-    public static int? DisksSpared(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking)
-        => Left(cluster, lacking).Min(group => (int?)(group.Shape.Code.M - group.Shape.Lacks));
+    public static int? DisksSpared(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking, IEnumerable<NodeReport> nodes)
+        => Left(cluster, lacking, nodes).Min(group => (int?)(group.Shape.Code.M - group.Shape.Lacks));
 
     /// <summary>How many hosts a new object of a code could lose on this ring.</summary>
     public static int HostsSpared(Ring ring, Shards.Striping.Geometry code)
@@ -61,15 +64,22 @@ public static class Redundancy
             .Sum(host => Math.Min(host.Value, cluster.Spread.PerHost ?? host.Value)));
 
     // The shapes without the shards that disks lack.
-    private static IEnumerable<(DataShape Shape, double Rows)> Left(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking)
+    private static IEnumerable<(DataShape Shape, double Rows)> Left(
+        ClusterView cluster, IReadOnlyDictionary<uint, long> lacking, IEnumerable<NodeReport> nodes)
     {
         IReadOnlyList<ShapeCount> shapes = cluster.Shapes ?? [];
         long all = shapes.Sum(rows => rows.Rows);
         IEnumerable<(DataShape Shape, double Rows)> groups = shapes.Select(rows => (rows.Shape, (double)rows.Rows));
+
+        // A shape already lacks its queued shards. If all of those are on these disks, they must not be subtracted twice.
+        long queuedThere = nodes.Sum(node => lacking.Keys.Sum(id => node.Maintenance?.UnhealedShards.GetValueOrDefault(id) ?? 0));
+        int lacksMax = queuedThere == shapes.Sum(rows => rows.Rows * rows.Shape.Lacks) ? lacking.Count : int.MaxValue;
         foreach (var host in lacking.Where(disk => disk.Value > 0).GroupBy(disk => HostOf(cluster, disk.Key)))
         {
+            int disks = host.Count();
             double hit = Math.Min(1, (double)host.Sum(disk => disk.Value) / all);
-            groups = [.. groups.SelectMany(group => Split(group.Shape, group.Rows, hit, host.Count()))
+            groups = [.. groups
+                .SelectMany(group => Split(group.Shape, group.Rows, hit, Math.Clamp(lacksMax - group.Shape.Lacks, 0, disks)))
                 .Where(group => group.Rows > 0)
                 .GroupBy(group => group.Shape.ToBytes(), (_, same) => (same.First().Shape, same.Sum(group => group.Rows)))];
         }

@@ -97,6 +97,7 @@ public sealed class NodeMaintenance
             Rows = (uint)Parts.Pace.Rows,
             Yields = Parts.Pace.IsBusy,
             MovesLeft = (ulong)done.MovesLeft.Values.Sum(),
+            UnhealedShards = { done.UnhealedByDisk() },
             LostDisks = { Parts.Cluster.Current?.Storages.Keys.Where(Parts.IsLost) ?? [] },
             HealedRate = done.HealedRate.PerSecond,
             MovedRate = done.MovedRate.PerSecond,

@@ -45,7 +45,7 @@ internal sealed class WorkWatch(NodeReports reports, NodeSpace space, Func<Metad
     // Every level up to that of a new object has a value, so that an alert sees a level become empty.
     private static IEnumerable<Measurement<double>> Levels(ClusterView cluster, NodeReport[] nodes)
     {
-        if (Redundancy.Levels(cluster, WorkLeft.Lacking(cluster, nodes)) is not { } levels)
+        if (Redundancy.Levels(cluster, WorkLeft.Lacking(cluster, nodes), nodes) is not { } levels)
             return [];
         int most = levels.Select(level => level.Hosts).Append(cluster.Geometry.M).Max();
         return Enumerable.Range(-1, most + 2)

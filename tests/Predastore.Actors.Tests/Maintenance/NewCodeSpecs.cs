@@ -1,3 +1,4 @@
+using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Striping;
@@ -114,6 +115,24 @@ public sealed class NewCodeSpecs
         await fixture.RoundAsync();
         fixture.Delete("k3");
         Assert.Equal([new RedundancyLevel(2, 3)], Levels(fixture));
+    }
+
+    [Fact]
+    public async Task Queued_shard_of_an_absent_disk_should_count_once()
+    {
+        await using var fixture = new MaintenanceFixture(2, 2, 4);
+        fixture.RaiseLevel();
+        DataRow row = await fixture.PutAsync("k", 200_000);
+        fixture.Stores.Down[row.Placement[1]] = true;
+        fixture.Queue(row, 1);
+        await fixture.RoundAsync();
+        NodeReport[] nodes = [new() { Maintenance = new() { UnhealedShards = { fixture.Parts.Progress.UnhealedByDisk() } } }];
+        Dictionary<uint, long> lacking = new() { [row.Placement[1]] = 1 };
+
+        Assert.Equal(1, Redundancy.DisksSpared(fixture.Refresh(), lacking, nodes));
+
+        fixture.Queue(row, 2);
+        Assert.True(Redundancy.DisksSpared(fixture.Refresh(), lacking, nodes) < 1);
     }
 
     private static int SizeOf(int i) => 5_000 + (i * 30_000);
