@@ -19,7 +19,7 @@ public sealed class ShardFanOutSpecs : IDisposable
     private static readonly BatchShape Shape = new(new Geometry(3, 1));
 
     private readonly ActorSystem _system = ActorSystem.Create("fan-out");
-    private readonly BatchScope _batches = new();
+    private readonly BatchScope _batches = new(new Permits(long.MaxValue));
 
     public void Dispose()
     {
@@ -54,7 +54,8 @@ public sealed class ShardFanOutSpecs : IDisposable
     private Probe[] Run(int batches)
     {
         Probe[] probes = [.. Enumerable.Range(0, Shards).Select(_ => new Probe())];
-        Source<ShardBatch, Akka.NotUsed> source = Source.From(Enumerable.Range(0, batches)).Select(number => _batches.Rent(Shape, number * Shape.Stripes));
+        Source<ShardBatch, Akka.NotUsed> source = Source.From(Enumerable.Range(0, batches))
+            .Select(number => _batches.RentAsync(Shape, number * Shape.Stripes, default).AsTask().Result);
         RunnableGraph.FromGraph(GraphDsl.Create(source, (builder, from) =>
         {
             UniformFanOutShape<ShardBatch, ShardBatch> fanOut = builder.Add(new ShardFanOut(Shards, Quorum));
