@@ -52,6 +52,17 @@ internal static class CopyRules
             || IsWorthCompacting(copy.Stored, cluster.Counters.StoredVersions, copy.Disk.Budget);
     }
 
+    /// <summary>True if a new snapshot would probably fit on the disk once this complete copy is gone.</summary>
+    public static bool MakesEnoughRoom(ManagedCopy copy, ClusterView cluster)
+    {
+        double deadShare = 1 - Math.Min(1, cluster.Counters.StoredVersions / (WrittenTo(copy.Stored) + 1.0));
+        long freedBytes = (long)(deadShare * (copy.Stored.RowsBytes + copy.Stored.Log.Bytes));
+        return copy.Disk.Budget.Allows(SpaceUse.Maintenance, -freedBytes);
+    }
+
+    // An upper bound of the versions in a copy, including those that were deleted since.
+    private static ulong WrittenTo(StoredCopy copy) => copy.Manifest!.Versions + (copy.End.Index - copy.Start.Index);
+
     // Each case needs changes in proportion to the snapshot, so the cost follows the rate of change. A log of new objects is as
     // compact as a snapshot, and is only replaced to bound the time of a restore.
     private static bool IsWorthCompacting(StoredCopy copy, ulong versions, SpaceBudget budget)
@@ -59,9 +70,9 @@ internal static class CopyRules
         (long rows, long log, ulong before) = (copy.RowsBytes, copy.Log.Bytes, copy.Manifest!.Versions);
         if (rows + log < Math.Clamp(budget.Space.TotalBytes / 200, CompactedFromBytesMin, CompactedFromBytesMax))
             return false;
-        ulong written = before + (copy.End.Index - copy.Start.Index);
+        ulong written = WrittenTo(copy);
         bool isInTheWay = !budget.Allows(SpaceUse.Garbage) && budget.Room(SpaceUse.Shards) < 4 * (rows + log);
-        if (isInTheWay && versions < written / 8 * 7)
+        if (isInTheWay && versions < (log > rows / 8 ? written : before) / 8 * 7)
             return true;
         bool isMostlyOverwritten = log > rows && written > 2 * versions;
         bool isMostlyDeleted = versions < before / 4;

@@ -111,6 +111,7 @@ internal sealed class DiskCopyWorker(CopyServices services, CopyDistribution dis
             return;
         plan.InTheWay.AddRange(disk.Copies.Except(kept)
             .Where(copy => IsOfRunningHistory(copy, cluster) && disk.Copies.Exists(other => other != copy && other.IsCurrent))
+            .Where(copy => !copy.IsHealthy || CopyRules.MakesEnoughRoom(copy, cluster))
             .OrderBy(copy => copy.IsCurrent).Take(1));
     }
 

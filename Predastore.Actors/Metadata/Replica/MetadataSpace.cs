@@ -43,10 +43,18 @@ public sealed class MetadataSpace(IDisk disk, string folder, TimeProvider time)
     public DiskSpace Measure()
     {
         Task? started = null;
-        lock (_lock)
+        try
         {
-            if (_measuring.IsCompleted)
-                started = _measuring = DiskThread.Start(Ask);
+            lock (_lock)
+            {
+                if (_measuring.IsCompleted)
+                    started = _measuring = DiskThread.Start(Ask);
+            }
+        }
+        catch (TaskSchedulerException)
+        {
+            // A process that can start no thread must not lose its replica too.
+            return Ask();
         }
 
         started?.Wait(WaitMax);

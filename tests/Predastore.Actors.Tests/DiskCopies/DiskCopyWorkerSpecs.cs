@@ -130,6 +130,20 @@ public sealed class DiskCopyWorkerSpecs
     }
 
     [Fact]
+    public async Task Full_disk_should_keep_both_copies_if_no_new_one_would_fit()
+    {
+        using var bench = new CopyBench(1, 0);
+        await bench.SettleAsync();
+        for (int put = 0; put < 32; put++)
+            bench.Put($"{put % 27}", 35_000);
+        (bench.Memory.CapacityBytes, bench.Memory.ReserveBytes) = (2_400_000, 1_200_000);
+
+        await bench.SettleAsync();
+
+        Assert.Equal("d1 d1", bench.DisksWith());
+    }
+
+    [Fact]
     public async Task Copies_should_follow_the_parity_and_leave_a_drained_disk()
     {
         using var bench = new CopyBench(4, 1);

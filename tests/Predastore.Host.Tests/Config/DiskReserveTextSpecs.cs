@@ -7,10 +7,11 @@ public sealed class DiskReserveTextSpecs
 {
     [Theory]
     [InlineData("20GiB", 20L << 30)]
-    [InlineData("2%", 20)]
+    [InlineData("1TB", 50_000_000_000)]
+    [InlineData("2%", 2_000_000_000)]
     [InlineData("0%", 0)]
     public void Reserve_should_be_a_size_or_a_percentage(string text, long bytes)
-        => Assert.Equal(bytes, Parse(text).BytesOf(1000));
+        => Assert.Equal(bytes, Parse(text).BytesOf(100_000_000_000));
 
     [Fact]
     public void Random_text_should_be_refused_or_survive_being_written_again()

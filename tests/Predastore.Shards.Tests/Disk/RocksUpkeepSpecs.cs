@@ -70,7 +70,7 @@ public sealed partial class RocksUpkeepSpecs : IDisposable
     public async Task Scattered_deletions_should_be_compacted_on_a_full_disk_if_that_fits(int freeBytes, int rows)
     {
         _kv.Dispose();
-        var ledger = new SpaceLedger(new MemoryDisk(capacityBytes: freeBytes), new DiskReserve(freeBytes + 1));
+        var ledger = new SpaceLedger(new MemoryDisk(capacityBytes: freeBytes) { ReserveBytes = freeBytes + 1 });
         _kv = (RocksKv)new RocksKvFactory { Time = _time, Ledger = ledger }.Open(_folder.Path, Options);
         Fill(flush: true);
         Delete(row => row % 2 == 0);
