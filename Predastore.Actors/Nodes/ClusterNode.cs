@@ -159,7 +159,7 @@ public sealed class ClusterNode : IAsyncDisposable
         _replica?.DiskCopies = _copies;
         Reports.AddWarnings(() => _copies.Warnings);
         Levels = new NodeLevels(metadata, peers, Reports, Maintenance.Clock, _log);
-        var health = new DiskHealthCheck(Disks, Scrubs, peers, _objects.Maintenance.Away, monitored, _log);
+        var health = new DiskHealthCheck(Disks, Scrubs, peers, _objects.Maintenance, monitored, _log);
         _objects.Maintenance.Corrupted = health.ReportAsync;
         _reporter = new HealReporter(_objects.Proposer, _log, Jobs) { Corrupted = health.ReportAsync };
         _clocks = new ClockWatch(peers, _objects.Clock, _log);

@@ -23,13 +23,13 @@ internal sealed class DiskHealthCheck
     private readonly NodeScrubs _scrubs;
     private readonly NodePeers _peers;
     private readonly IDisk _files;
-    private readonly AwayClock _away;
+    private readonly MaintenanceParts _parts;
     private readonly ILogger _log;
     private long _ticks;
 
-    public DiskHealthCheck(NodeDisks disks, NodeScrubs scrubs, NodePeers peers, AwayClock away, IDisk files, ILogger log)
+    public DiskHealthCheck(NodeDisks disks, NodeScrubs scrubs, NodePeers peers, MaintenanceParts parts, IDisk files, ILogger log)
     {
-        (_disks, _scrubs, _peers, _away, _files, _log) = (disks, scrubs, peers, away, files, log);
+        (_disks, _scrubs, _peers, _parts, _files, _log) = (disks, scrubs, peers, parts, files, log);
         peers.Serve(QuestionKinds.DiskNews, DiskNews.Parser, ReportBytesMax, (_, news) => Take(news));
     }
 
@@ -66,7 +66,7 @@ internal sealed class DiskHealthCheck
         else if (news.Failed)
         {
             _peers.Topology.SuspectStorage(id);
-            _away.NoteFailed(id);
+            _parts.Away.NoteFailed(id);
         }
         else
         {
@@ -78,6 +78,8 @@ internal sealed class DiskHealthCheck
 
     private void Check(uint id, OpenDisk disk)
     {
+        disk.Health.CanBeSpared = _parts.Cluster.Current is { Geometry.M: > 0 and int parity } cluster
+            && cluster.Ring.Nodes.Keys.Where(other => other != id && _parts.TakesWrites(other)).Skip(parity).Any();
         if (disk.Health.Tick() && disk.Probe.IsCompleted)
         {
             disk.Probe = Task.Factory.StartNew(

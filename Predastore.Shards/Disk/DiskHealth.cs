@@ -59,6 +59,9 @@ public sealed class DiskHealth
     /// <summary>Every blocking call to the disk is counted here while it runs.</summary>
     public RunningCalls Calls { get; } = new();
 
+    /// <summary>False while uploads need this disk. Scattered damage then leaves it in service, as it still works.</summary>
+    public bool CanBeSpared { get; set; } = true;
+
     /// <summary>Null while the disk is in service. A failed disk serves only reads.</summary>
     public DiskFailure? Failure => _failure;
 
@@ -113,6 +116,8 @@ public sealed class DiskHealth
         {
             _now++;
             Calls.Tick();
+            if (!CanBeSpared && _failure?.Kind == DiskFailureKind.Damage)
+                _failure = null;
             if (Calls.OldestTicks >= HungTicks)
                 Fail(DiskFailureKind.Hang, $"it hangs (an I/O call has not returned for {HungTicks} seconds)");
             return _inDoubt || _failure is not null;
@@ -160,7 +165,8 @@ public sealed class DiskHealth
                 return;
             _goodProbes = 0;
             _newPlacesAt.Enqueue(_now);
-            if (_newPlacesAt.Count == BadPlacesMax && _now - _newPlacesAt.Dequeue() < BadPlaceTicks && _failure is null)
+            bool isBurst = _newPlacesAt.Count == BadPlacesMax && _now - _newPlacesAt.Dequeue() < BadPlaceTicks;
+            if (isBurst && CanBeSpared && _failure is null)
                 Fail(DiskFailureKind.Damage, $"it has I/O errors or checksum failures in {BadPlacesMax} places ({what})");
         }
     }

@@ -82,16 +82,27 @@ public sealed class DiskQueue(string name, int threadsMax, TimeProvider time)
     private LinkedListNode<Action> Add(Action work)
     {
         if (_threads < threadsMax && _waiting.Count >= _threads - _running)
+            StartThread();
+        else if (_idle > 0)
+            Monitor.Pulse(_waiting);
+        return _waiting.AddLast(work);
+    }
+
+    private void StartThread()
+    {
+        _threads++;
+        try
         {
             new Thread(Work) { IsBackground = true, Name = name }.UnsafeStart();
-            _threads++;
         }
-        else if (_idle > 0)
+        catch (OutOfMemoryException)
         {
-            Monitor.Pulse(_waiting);
+            // The process may start no more threads. Borrow one only if the queue has none.
+            if (_threads == 1)
+                ThreadPool.UnsafeQueueUserWorkItem(_ => Work(), null);
+            else
+                _threads--;
         }
-
-        return _waiting.AddLast(work);
     }
 
     private void Work()

@@ -13,7 +13,8 @@ public sealed class DiskThreads(uint storageId, TimeProvider time)
     // Commit, deletion, compaction, verification, inspection and report: at most one of each runs at a time.
     private const int UpkeepThreads = 6;
 
-    private static readonly int TransferThreads = Math.Clamp(Environment.ProcessorCount, 8, 32);
+    private static readonly int TransferThreads =
+        MachineLimits.Current.Scaled(Math.Clamp(Environment.ProcessorCount, 8, 32), 2);
 
     [ThreadStatic]
     private static byte[]? s_buffer;

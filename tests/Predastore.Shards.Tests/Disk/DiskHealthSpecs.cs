@@ -67,6 +67,16 @@ public sealed class DiskHealthSpecs
     }
 
     [Fact]
+    public void Damage_should_not_take_away_a_disk_that_uploads_need()
+    {
+        Corrupt("first", ticksApart: 0);
+        _health.CanBeSpared = false;
+        Assert.Equal(1, TicksToReturn());
+        Corrupt("second", ticksApart: 0);
+        Assert.True(_health.TakesWrites);
+    }
+
+    [Fact]
     public void Relapses_should_double_the_time_out_of_service_until_an_hour_has_been_quiet()
     {
         Assert.Equal([10, 20, 40, 10], new[] { Relapse(0), Relapse(5), Relapse(5), Relapse(3600) });
