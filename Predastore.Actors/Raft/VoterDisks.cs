@@ -23,7 +23,8 @@ internal sealed class VoterDisks
             full += disk == DiskCondition.Full ? 1 : 0;
         }
 
-        return (leaderHasRoom ? members.Voters.Length - full : good) >= members.Quorum;
+        // A silent voter is no substitute for a full one: it may have stopped for lack of space.
+        return leaderHasRoom ? full == 0 || good + 1 >= members.Quorum : good >= members.Quorum;
     }
 
     private DiskCondition Of(ReplicaId voter, TimeSpan now)

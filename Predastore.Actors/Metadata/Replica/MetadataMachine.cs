@@ -297,7 +297,7 @@ public sealed class MetadataMachine : IStateMachine
             Report(lease, error);
             throw;
         }
-        catch (KvException error) when (error.Failure == KvFailure.Io)
+        catch (KvException error) when (error.Failure == KvFailure.Io && DiskHealth.IsDriveFault(error))
         {
             DiskFailed?.Invoke(error.Message);
             throw;

@@ -78,7 +78,7 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
                 Require(mark);
             _hasFailed = Health.Fault is not null;
         }
-        catch (KvException error) when (error.Failure == KvFailure.Io)
+        catch (KvException error) when (error.Failure == KvFailure.Io && DiskHealth.IsDriveFault(error))
         {
             Fail(error.Message);
             throw;
@@ -137,7 +137,8 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
         }
         catch (IOException error)
         {
-            Fail(error.Message);
+            if (DiskHealth.IsDriveFault(error))
+                Fail(error.Message);
             return null;
         }
     }

@@ -6,13 +6,20 @@ namespace Predastore.Actors.Raft.Mirror;
 internal sealed class MirrorThread(string name) : IDisposable
 {
     private readonly ParkingQueue<Task> _queue = new();
-    private int _hasThread;
+    private readonly Lock _lock = new();
+    private bool _hasThread;
 
     /// <summary>Runs work behind all earlier work.</summary>
     public Task Start(Action work)
     {
-        if (Interlocked.Exchange(ref _hasThread, 1) == 0)
-            new Thread(Serve) { IsBackground = true, Name = name }.Start();
+        lock (_lock)
+        {
+            // If the process cannot start a thread now, the next call tries again.
+            if (!_hasThread)
+                new Thread(Serve) { IsBackground = true, Name = name }.Start();
+            _hasThread = true;
+        }
+
         var task = new Task(work);
         // Files must be closed even after the end.
         if (!_queue.TryAdd(task))

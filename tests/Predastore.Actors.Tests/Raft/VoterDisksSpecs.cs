@@ -7,7 +7,8 @@ namespace Predastore.Actors.Tests.Raft;
 public sealed class VoterDisksSpecs
 {
     [Theory]
-    [InlineData(true, DiskCondition.Full, DiskCondition.Unknown, true)]
+    [InlineData(true, DiskCondition.Full, DiskCondition.Good, true)]
+    [InlineData(true, DiskCondition.Full, DiskCondition.Unknown, false)]
     [InlineData(true, DiskCondition.Full, DiskCondition.Full, false)]
     [InlineData(false, DiskCondition.Good, DiskCondition.Good, true)]
     [InlineData(false, DiskCondition.Good, DiskCondition.Failing, false)]
