@@ -42,7 +42,7 @@ internal sealed class RequestPipeline
     private readonly Gate _gate;
     private readonly S3EndpointOptions _options;
     private readonly RequestWatch _watch;
-    private readonly RequestAdmission _admission;
+    private readonly RequestAdmission _signed, _unsigned;
     private readonly KeyUse _keys;
     private readonly ILogger _log;
     private readonly AdminDoor _admin;
@@ -58,7 +58,9 @@ internal sealed class RequestPipeline
     {
         (_gate, _options, _watch, _keys, _links, _site) = (gate, options, watch, keys, links, site);
         _log = options.Loggers.CreateLogger<RequestPipeline>();
-        _admission = new RequestAdmission(options.Limits);
+
+        // Admission comes before authorization, so anonymous callers must not hold what the others need.
+        (_signed, _unsigned) = (new(options.Limits.Machine, divisor: 1), new(options.Limits.Machine, divisor: 2));
         _admin = new AdminDoor(options.Admin(gate), gate.Authenticator);
         _minio = new MinioPaths(gate, () => options.Health.IsReady);
         _mc = new McDoor(gate, options.Health.StatusAsync);
@@ -89,7 +91,7 @@ internal sealed class RequestPipeline
                 record.Operation = RequestRecord.Website;
                 record.Name = new ResourceName(site, "", VirtualHost: true);
                 await RequireReadyAsync(http.RequestAborted);
-                using IDisposable admitted = await _admission.EnterAsync(S3Operation.GetObject, 0, http.RequestAborted);
+                using IDisposable? admitted = await _unsigned.EnterAsync(S3Operation.GetObject, 0, http.RequestAborted);
                 await _websites.HandleAsync(http, new ResourceName(site, ResourceName.DecodeKey(target.Path.AsSpan(1)), VirtualHost: true));
                 return;
             }
@@ -167,7 +169,7 @@ internal sealed class RequestPipeline
         if (_site is not null && !HttpMethods.IsGet(http.Request.Method) && !HttpMethods.IsHead(http.Request.Method))
             await _site.AwaitStartupCheckAsync(http.RequestAborted);
 
-        using IDisposable admitted = await _admission.EnterAsync(
+        using IDisposable? admitted = await (auth.Key is null ? _unsigned : _signed).EnterAsync(
             request.Route.Operation, http.Request.ContentLength, http.RequestAborted);
         await OperationTable.RunAsync(request);
     }

@@ -79,8 +79,8 @@ public sealed class VolumeSurvey
         if (_damagedCount > 0)
         {
             throw new MinioVolumeException($"{Plural.Count(_damagedCount, "file")} of MinIO cannot be read, such as "
-                + $"{string.Join(", ", _damaged)}; restore them, move the xl.meta files of these objects out of the volume "
-                + $"to go without them, or {MinioVolumeException.MigrateOnline}");
+                + $"{string.Join(", ", _damaged)}; restore them, delete the affected versions in MinIO, move an xl.meta out of "
+                + $"the volume to go without all versions of its key, or {MinioVolumeException.MigrateOnline}");
         }
 
         _ = Translate(null, DateTimeOffset.UnixEpoch);

@@ -68,6 +68,21 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
         Assert.DoesNotContain("OutOfMemory", await File.ReadAllTextAsync(_server["log"]));
     }
 
+    [Fact]
+    public async Task Stalled_anonymous_forms_should_not_hold_up_signed_uploads()
+    {
+        using AmazonS3Client s3 = await StartAsync(ContainerBytes);
+        for (int form = 0; form < 400; form++)
+        {
+            await BeginAsync($"POST /files HTTP/1.1\r\nHost: {_server.Host}\r\nContent-Length: {Mib}\r\n"
+                + "Content-Type: multipart/form-data; boundary=b\r\n\r\n--b\r\n");
+        }
+
+        Assert.Equal("503", await await Task.WhenAny(_uploads.Select(StatusAsync)));
+        await s3.WriteAsync("files", "other", "text");
+        Assert.Equal("text", await s3.TextAsync("files", "other"));
+    }
+
     [SkippableFact]
     public async Task S5cmd_should_upload_two_gibibytes_into_256_mebibytes_of_memory()
     {
@@ -133,10 +148,14 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
         for (int key = 0; key < count; key++)
         {
             Uri url = await TlsWire.PresignedAsync(s3, HttpVerb.PUT, "files", $"{key}");
-            _uploads.Add(new TcpClient(url.Host, url.Port));
-            await _uploads[^1].GetStream().WriteAsync(Encoding.ASCII.GetBytes(
-                $"PUT {url.PathAndQuery} HTTP/1.1\r\nHost: {url.Authority}\r\nContent-Length: {size}\r\n\r\n"));
+            await BeginAsync($"PUT {url.PathAndQuery} HTTP/1.1\r\nHost: {url.Authority}\r\nContent-Length: {size}\r\n\r\n");
         }
+    }
+
+    private ValueTask BeginAsync(string request)
+    {
+        _uploads.Add(new TcpClient(_server.Host, 9000));
+        return _uploads[^1].GetStream().WriteAsync(Encoding.ASCII.GetBytes(request));
     }
 
     private Task SendAsync(ReadOnlyMemory<byte> bytes)
