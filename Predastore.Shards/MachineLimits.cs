@@ -35,7 +35,7 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
     /// <summary>For the connection buffers of uploads, running or queued. Few of them are full at the same time.</summary>
     public long UploadRequestBytes => SpareBytes;
 
-    /// <summary>For reads and listings. Copies and large request documents get as much again.</summary>
+    /// <summary>For each of downloads, copies with large request documents, and the remaining requests.</summary>
     public long OtherRequestBytes => SpareBytes / 2;
 
     /// <summary>For the caches and in-memory tables of RocksDB, which are outside the heap.</summary>
@@ -43,6 +43,9 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
 
     /// <summary>For the unused arrays of <see cref="TransferArrays"/>.</summary>
     public long PooledBytes => Math.Min(UploadBytes, AmpleBytes);
+
+    /// <summary>Large pieces of downloads, of about 1 MiB each. More than the pool keeps would become garbage.</summary>
+    public int DownloadPieces => (int)(PooledBytes / 2 / (1 << 20));
 
     /// <summary>The resident size at which unused memory is returned: 84 % of a container. Null if memory is ample.</summary>
     public long? TrimAtBytes => SpareBytes < AmpleBytes ? HeapBytes / 8 * 9 : null;

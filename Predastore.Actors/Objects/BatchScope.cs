@@ -10,7 +10,7 @@ namespace Predastore.Actors.Objects;
 internal sealed class BatchScope(Permits memory) : IDisposable
 {
     private readonly HashSet<ShardBatch> _live = [];
-    private readonly Stack<Permits.Lease> _extras = [];
+    private readonly Stack<IDisposable> _extras = [];
     private TaskCompletionSource? _returned;
 
     /// <summary>Rents a batch with one reference. One caller at a time; the timeouts of the sinks bound its wait.</summary>
@@ -51,7 +51,7 @@ internal sealed class BatchScope(Permits memory) : IDisposable
         lock (_live)
         {
             _live.Remove(batch);
-            if (_extras.TryPop(out Permits.Lease? extra))
+            if (_extras.TryPop(out IDisposable? extra))
                 extra.Dispose();
             _returned?.TrySetResult();
         }

@@ -19,7 +19,7 @@ public sealed class Permits(long most, int queuedMax = int.MaxValue)
     public async Task<IDisposable> TakeAsync(int count, CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();
-        return TryTake(count)
+        return TryLease(count)
             ?? await WaitAsync(count, Timeout.InfiniteTimeSpan, TimeProvider.System, cancel).ConfigureAwait(false)
             ?? throw new InvalidOperationException("A bounded queue is entered with QueueAsync.");
     }
@@ -30,14 +30,16 @@ public sealed class Permits(long most, int queuedMax = int.MaxValue)
     /// </summary>
     public async ValueTask<Lease?> QueueAsync(long count, TimeSpan stallMax, TimeProvider time, CancellationToken cancel)
     {
-        if (TryTake(count) is { } lease)
+        if (TryLease(count) is { } lease)
             return lease;
         using Phase? phase = RequestTrace.Begin("wait turn");
         return await WaitAsync(count, stallMax, time, cancel).ConfigureAwait(false);
     }
 
     /// <summary>Takes permits if so many are free now and nobody waits; null if not.</summary>
-    public Lease? TryTake(long count)
+    public IDisposable? TryTake(long count) => TryLease(count);
+
+    private Lease? TryLease(long count)
     {
         lock (_lock)
         {

@@ -40,10 +40,10 @@ internal sealed record ReadContext(
     public bool PrefersNear { get; init; } = true;
 
     /// <summary>The bound on <see cref="PiecesMax"/>, shared by the downloads of a gate.</summary>
-    public Permits Pieces { get; init; } = new(MachineLimits.Current.Scaled(PiecesMax));
+    public Permits Pieces { get; init; } = new(Math.Min(PiecesMax, MachineLimits.Current.DownloadPieces));
 
     /// <summary>The bound on <see cref="BeginningsMax"/>, shared likewise.</summary>
-    public Permits Beginnings { get; init; } = new(MachineLimits.Current.Scaled(BeginningsMax, least: 8));
+    public Permits Beginnings { get; init; } = new(MachineLimits.Current.Scaled(BeginningsMax));
 
     /// <summary>The bound on <see cref="StreamsMax"/>, shared likewise.</summary>
     public Permits Streams { get; init; } = new(MachineLimits.Current.Scaled(StreamsMax, least: 8));

@@ -13,7 +13,7 @@ internal static partial class MemoryWatch
 {
     // M_MMAP_THRESHOLD and M_ARENA_MAX of glibc.
     private const int MapThreshold = -3, ArenasMax = -8;
-    private const int GrowthBytesMin = 8 << 20, RestPerPause = 5;
+    private const int GrowthBytesMin = 8 << 20, RestPerPause = 3;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
     private static int s_started;

@@ -22,7 +22,7 @@ internal sealed class BlockPool : MemoryPool<byte>
     public const int BlockBytes = 32 << 10;
 
     /// <summary>Blocks that wait for their next use, at most. The garbage collector gets the others.</summary>
-    public static readonly int KeptMax = MachineLimits.Current.Scaled(16 << 20, least: 8 << 20) / BlockBytes;
+    public static readonly int KeptMax = MachineLimits.Current.Scaled(16 << 20, least: 12 << 20) / BlockBytes;
 
     private readonly ConcurrentQueue<Block> _free = new();
     private volatile bool _closed;

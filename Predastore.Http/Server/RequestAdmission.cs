@@ -1,6 +1,5 @@
 using Predastore.Actors.Objects;
 using Predastore.Http.Protocol;
-using Predastore.Http.Routing;
 using Predastore.Shards;
 
 namespace Predastore.Http.Server;
@@ -13,8 +12,8 @@ namespace Predastore.Http.Server;
 /// <param name="divisor">Makes all shares so many times smaller.</param>
 internal sealed class RequestAdmission(MachineLimits machine, int divisor)
 {
-    // The connection with its TLS state, the request, and one slice of the response.
-    private const int RequestBytes = 160 << 10;
+    // The connection with its TLS state and the request, and the slices that a download holds for a slow client.
+    private const int RequestBytes = 160 << 10, ResponseBytes = 96 << 10;
     private const int ListingBytes = 1 << 20, CopyBytes = 1 << 20, DocumentBytesMax = 1 << 20, DocumentCopies = 8;
 
     private static readonly TimeSpan StallMax = TimeSpan.FromSeconds(10);
@@ -38,7 +37,7 @@ internal sealed class RequestAdmission(MachineLimits machine, int divisor)
         {
             S3Operation.PutObject or S3Operation.PostObject or S3Operation.UploadPart
                 => (_uploads, Math.Min(length ?? long.MaxValue, machine.BodyBufferBytes)),
-            S3Operation.GetObject => (_downloads, 0),
+            S3Operation.GetObject => (_downloads, ResponseBytes),
             S3Operation.CopyObject or S3Operation.UploadPartCopy => (_bulk, CopyBytes),
             S3Operation.CompleteMultipartUpload or S3Operation.DeleteObjects
                 => (_bulk, DocumentCopies * Math.Min(length ?? DocumentBytesMax, DocumentBytesMax)),

@@ -124,7 +124,7 @@ public sealed class UploadPermitsSpecs
     {
         var permits = new Permits(10, queuedMax: 2);
         using var cancel = new CancellationTokenSource();
-        Permits.Lease held = permits.TryTake(6)!;
+        Permits.Lease held = (await QueueAsync(6, default))!;
         Task<Permits.Lease?> large = QueueAsync(8, cancel.Token), small = QueueAsync(1, default);
 
         Assert.Null(permits.TryTake(1));

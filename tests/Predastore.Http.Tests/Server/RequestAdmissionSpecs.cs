@@ -1,4 +1,4 @@
-using Predastore.Http.Routing;
+using Predastore.Http.Protocol;
 using Predastore.Http.Server;
 using Predastore.Shards;
 
