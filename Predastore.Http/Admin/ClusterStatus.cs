@@ -142,7 +142,7 @@ public sealed record JobStatus(
 public sealed record ReplicaStatus(string Role, ulong Term, ulong CommitIndex, ulong AppliedIndex);
 
 /// <summary>One disk.</summary>
-/// <param name="State"><c>ok</c>, <c>low</c> (under 15 % free), <c>full</c> (under 5 %), <c>fenced</c>, <c>healing</c>, <c>draining</c>,
+/// <param name="State"><c>ok</c>, <c>low</c> (on space), <c>full</c>, <c>fenced</c>, <c>healing</c>, <c>draining</c>,
 /// <c>removed</c>, <c>unreachable</c>.</param>
 /// <param name="BytesTotal">The size of its file system; null if the disk is unreachable.</param>
 /// <param name="BytesFree">Free bytes of its file system.</param>
