@@ -85,7 +85,7 @@ internal sealed partial class NodeDisks
             return new RenewReply { Failure = "its node does not have it. Copy the same cluster file to every node" };
         lock (_opened)
         {
-            bool serves = _opened.ContainsKey(id);
+            bool serves = _opened.GetValueOrDefault(id) is { Store.Vanished: null };
             DiskTries tries = TriesOf(id);
             if (request.Begins && !serves)
                 tries.Renew();

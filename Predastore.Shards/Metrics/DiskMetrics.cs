@@ -17,7 +17,7 @@ public sealed class DiskMetrics : IDisposable
     {
         _meter = meters.Create("Disks");
         _durations = _meter.CreateHistogram(
-            "predastore.disk.io.duration", "s", "Time of one read, write or sync of a segment file.", null, DurationBounds.Disks);
+            "predastore.disk.io.duration", "s", "Time of one read, write or sync on a data disk.", null, DurationBounds.Disks);
         _meter.CreateObservableCounter(
             "predastore.disk.errors", () => _storages.Values.SelectMany(storage => storage.Errors()), null,
             "Failed reads, writes and syncs (io), writes rejected for lack of space (full), and corrupted shards (checksum).");
