@@ -17,7 +17,8 @@ internal static class RedundancyStatusOf
         Dictionary<uint, long> lacking = WorkLeft.Lacking(cluster, inputs.Reports.Values);
         IEnumerable<NodeReport> staying = inputs.Reports.Values.Where(report => report.Node != inputs.Node && !report.Stopping);
         return new RedundancyStatus(
-            Redundancy.Levels(cluster, lacking, inputs.Reports.Values)!, Exact: lacking.Count == 0, Redundancy.Hosts(cluster.Ring),
+            Redundancy.Levels(cluster, lacking, inputs.Reports.Values)!, Exact: lacking.Count == 0,
+            Redundancy.Hosts(cluster.Ring),
             Redundancy.HostsSpared(cluster.Ring, cluster.Geometry), Redundancy.OfOtherCodes(cluster).Rows
                 + Redundancy.CrowdedRows(cluster),
             SparesAnswerer: Redundancy.Levels(cluster, WorkLeft.Lacking(cluster, staying)) is not [{ Hosts: < 0 }, ..])

@@ -16,9 +16,20 @@ public sealed class BadDriveSpecs
         DrivePlan plan = DrivePlan.All.Single(one => $"{one}" == name);
         ClusterSettings settings = ClusterSettings.Draw(6).With(plan) with
         {
-            Nodes = 4, Replicas = 3, DisksPerNode = 1, DataShards = 2, ParityShards = 1,
-            Troubles = [], LossPerMille = 0, DelayMs = 2, DiskMs = 2, CompactMs = 5_000,
-            BytesMax = 20_000, SegmentBytes = 16 << 10, HasLargeObjects = false, Operations = 100,
+            Nodes = 4,
+            Replicas = 3,
+            DisksPerNode = 1,
+            DataShards = 2,
+            ParityShards = 1,
+            Troubles = [],
+            LossPerMille = 0,
+            DelayMs = 2,
+            DiskMs = 2,
+            CompactMs = 5_000,
+            BytesMax = 20_000,
+            SegmentBytes = 16 << 10,
+            HasLargeObjects = false,
+            Operations = 100,
         };
 
         using ClusterSimulation simulation = Seeds.Run(settings);
