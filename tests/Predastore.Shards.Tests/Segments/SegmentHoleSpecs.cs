@@ -55,7 +55,9 @@ public sealed class SegmentHoleSpecs
 
         using SegmentStore store = await OpenWithAsync(Options, 0);
         Assert.Equal(copied * (64L << 10), store.CompactStep(1 << 20).CopiedBytes);
-        Assert.InRange(store.Stats().DeadBytes, 0, 8 << 10);
+
+        // Each hole leaves a partial block.
+        Assert.InRange(store.Stats().DeadBytes, 0, PerSegment * 4096);
     }
 
     [Fact]
