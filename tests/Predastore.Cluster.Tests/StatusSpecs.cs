@@ -43,6 +43,9 @@ public sealed class StatusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
     {
         ClusterStatus whole = await ReachAsync(ClusterHealth.Ok);
         Assert.InRange((await StatusAsync()).Output.TrimEnd().Split('\n').Length, 10, 24);
+        await S3Cluster.WaitUntilAsync(
+            async () => await Cluster.TryStatusAsync() is { Space: { Complete: true, UsableBytes: > 0 } },
+            TimeSpan.FromSeconds(60), "the space of all nodes");
         Assert.All(whole.Storages, storage => Assert.NotNull(storage.Shards));
         Assert.All(whole.Nodes, node => Assert.True(node.CertificateEnds > DateTimeOffset.UtcNow.AddYears(1)));
         await Cluster.WaitStoppableAsync(1, HttpStatusCode.OK);
