@@ -62,7 +62,7 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
 
     private TimeSpan SinceCall => _calledAt is { } at ? services.Time.GetElapsedTime(at) : TimeSpan.MaxValue;
 
-    /// <summary>Finds the copies on the disk: once at the start, and again after a failure. Each call updates the budget.</summary>
+    /// <summary>Finds the copies on the disk: once at the start, and again after a failure. Updates the budget.</summary>
     public Task ScanAsync(CancellationToken cancel)
     {
         if (SinceCall < RetryAfter)

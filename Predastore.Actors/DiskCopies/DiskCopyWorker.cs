@@ -9,7 +9,7 @@ namespace Predastore.Actors.DiskCopies;
 /// in the background. One caller at a time, except for the properties. Invariants:
 /// <list type="bullet">
 /// <item>a copy is only appended to, and only with entries of its own history;</item>
-/// <item>it is deleted only after complete, current copies have replaced it, or to make room for them beside a verified one;</item>
+/// <item>it is deleted only after complete, current copies have replaced it, or to make room beside a verified one;</item>
 /// <item>a copy of another or an unknown history is also kept as long as a safety hold keeps unknown shards.</item>
 /// </list>
 /// </summary>

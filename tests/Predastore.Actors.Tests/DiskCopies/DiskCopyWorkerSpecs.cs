@@ -112,7 +112,7 @@ public sealed class DiskCopyWorkerSpecs
         await bench.SettleAsync();
         for (int put = 0; put < 24; put++)
             bench.Put($"{put % 16}", 50_000);
-        (bench.Memory.CapacityBytes, bench.Memory.ReserveBytes) = (2_600_000, 0);
+        (bench.Memory.CapacityBytes, bench.Memory.ReserveBytes) = (2_600_000, 400_000);
         if (damaged >= 0)
             bench.Memory.ReplaceFile($"{bench.Worker.Disks[0].Copies[damaged].Stored.Directory}/manifest", [1]);
 
