@@ -83,8 +83,7 @@ internal sealed class DiskHealthCheck
         if (disk.Health.Tick() && disk.Probe.IsCompleted)
         {
             disk.Probe = Task.Factory.StartNew(
-                () => disk.Health.NoteProbe(Probe(disk.Folder)), CancellationToken.None, TaskCreationOptions.LongRunning,
-                TaskScheduler.Default);
+                () => Probe(disk), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
 
         DiskFailure? failure = disk.Health.Failure;
@@ -110,16 +109,21 @@ internal sealed class DiskHealthCheck
             _scrubs.Hurry(id);
     }
 
-    private Exception? Probe(string directory)
+    private void Probe(OpenDisk disk)
     {
         try
         {
-            DiskProbe.RequireWorking(_files, directory);
-            return null;
+            DiskProbe.RequireWorking(_files, disk.Folder);
+
+            // A drive that has returned as another device passes the probe, but the files that are open stay dead.
+            if (MountTable.Read().FileSystemOf(disk.Folder) is { Length: > 0 } now && now != disk.FileSystem)
+                disk.Store.NoteVanished($"{disk.Folder} is on another device now");
+            else
+                disk.Health.NoteProbe(null);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            return error;
+            disk.Health.NoteProbe(error);
         }
     }
 }

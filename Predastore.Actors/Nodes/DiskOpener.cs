@@ -161,7 +161,7 @@ internal sealed class DiskOpener(
         {
             Folder = closed.Folder,
             Uuid = closed.Uuid,
-            FileSystem = closed.FileSystem,
+            FileSystem = MountTable.Read().FileSystemOf(closed.Folder),
         };
 
     private SegmentStore OpenAnew(string folder, StoreTrouble trouble, DiskHealth health)

@@ -18,6 +18,9 @@ public sealed partial class SegmentStore
     /// <summary>Looks for the identity, the index and all segments by their paths, and returns <see cref="Vanished"/>.</summary>
     public string? LookForFiles() => LookFor(_segments.Values);
 
+    /// <summary>Takes the owner's finding that the open files are no longer those at the paths.</summary>
+    public void NoteVanished(string why) => _failure = _vanished = why;
+
     private string? LookFor(IEnumerable<Segment> segments)
     {
         if (!_options.WatchesFolder || _vanished is not null)
