@@ -50,9 +50,16 @@ internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedByte
         {
             double garbageBytes = GarbageOn(disk, used, garbage);
             double share = (disk.BytesLive - garbageBytes) / storedBytes;
-            double pending = disk.BytesReclaimable
-                + Math.Max(garbageBytes + (share * garbage.UploadBytes), garbage.Sampled ? share * evicted.DataBytes : 0);
-            return new(disk.BytesTotal, disk.BytesFree, disk.BytesReserved) { DataShare = share, PendingBytes = pending };
+            var volume = new Volume(disk.BytesTotal, disk.BytesFree, disk.BytesReserved) { DataShare = share };
+
+            // Pinned garbage is not about to be freed. But a backup also pins the oldest history, so all of that must be
+            // evicted before any space returns. That is worth it only shortly before uploads would stop.
+            bool isNearlyFull = disk.BytesFree < 2 * volume.Budget.Floor(SpaceUse.Shards);
+            if (garbage.Disks.TryGetValue(disk.Id, out DiskGarbage? listed))
+                garbageBytes *= 1 - listed.DownloadShare - (isNearlyFull ? listed.BackupShare : 0);
+            garbageBytes += share * (garbage.UploadBytes - garbage.PinnedUploadBytes);
+            double pending = disk.BytesReclaimable + Math.Max(garbageBytes, garbage.Sampled ? share * evicted.DataBytes : 0);
+            return volume with { PendingBytes = pending };
         }
 
         void Add(uint node, string fileSystem, Volume part)

@@ -11,6 +11,7 @@ internal static class GarbageSample
     public static GarbageSize Measure(IKvView view, ulong garbageRows)
     {
         var size = new GarbageSize();
+        var pinned = new PinnedData(new MetadataReader(view));
         ulong seen = 0;
         for (int partition = 0; partition < KeySchema.Partitions && seen < garbageRows; partition++)
         {
@@ -22,36 +23,50 @@ internal static class GarbageSample
                 GarbageRow row = GarbageRow.Parser.ParseFrom(cursor.Value);
                 (seen, read) = (seen + 1, read + 1);
                 if (row.Data is { } data)
-                    AddShards(size, data);
+                    AddShards(size, data, pinned.IsDownloaded(row), pinned.IsInBackup(data, row.Index));
                 else
-                    read += AddParts(size, view, KeySchema.Parts(row.UploadId.Span));
+                    read += AddParts(size, view, KeySchema.Parts(row.UploadId.Span), pinned.IsDownloaded(row));
             }
         }
 
         double scale = (double)garbageRows / Math.Max(1, seen);
         (size.Sampled, size.UploadBytes) = (seen < garbageRows, size.UploadBytes * scale);
+        size.PinnedUploadBytes *= scale;
         foreach (DiskGarbage disk in size.Disks.Values)
+        {
+            disk.DownloadShare /= Math.Max(1, disk.Bytes);
+            disk.BackupShare /= Math.Max(1, disk.Bytes);
             (disk.Shards, disk.Bytes) = (disk.Shards * scale, disk.Bytes * scale);
+        }
+
         return size;
     }
 
-    private static void AddShards(GarbageSize size, DataRow data)
+    private static void AddShards(GarbageSize size, DataRow data, bool isDownloaded, bool isInBackup)
     {
+        double bytes = (double)data.Size / data.DataShards;
         foreach (uint id in data.Placement)
         {
             if (!size.Disks.TryGetValue(id, out DiskGarbage? disk))
                 size.Disks[id] = disk = new DiskGarbage();
             disk.Shards++;
-            disk.Bytes += (double)data.Size / data.DataShards;
+            disk.Bytes += bytes;
+            if (isDownloaded)
+                disk.DownloadShare += bytes;
+            else if (isInBackup)
+                disk.BackupShare += bytes;
         }
     }
 
-    private static int AddParts(GarbageSize size, IKvView view, byte[] prefix)
+    private static int AddParts(GarbageSize size, IKvView view, byte[] prefix, bool isDownloaded)
     {
+        double before = size.UploadBytes;
         int parts = 0;
         using IKvCursor cursor = view.CursorBefore(KeySchema.After(prefix));
         for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next(), parts++)
             size.UploadBytes += PartRow.Parser.ParseFrom(cursor.Value).Size;
+        if (isDownloaded)
+            size.PinnedUploadBytes += size.UploadBytes - before;
         return parts;
     }
 }

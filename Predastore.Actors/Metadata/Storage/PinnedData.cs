@@ -46,13 +46,20 @@ internal sealed class PinnedData
     /// <summary>True if the shards of a garbage row, or the part rows of its upload, must stay.</summary>
     public bool Keeps(GarbageRow row) => row.Data is { } data
         ? Keeps(data, row.Index)
-        : row.Index >= OldestRead || Covers(_uploadsSince, row.UploadId, row.Index);
+        : row.Index >= OldestRead || IsDownloaded(row);
+
+    /// <summary>True if a long read has pinned the data or the upload of a garbage row.</summary>
+    public bool IsDownloaded(GarbageRow row)
+        => row.Data is null ? Covers(_uploadsSince, row.Id, row.Index) : Covers(_dataSince, Pins.KeyOf(row.Id), row.Index);
+
+    /// <summary>True if the snapshot of a running backup can name shards that were dropped at a log index.</summary>
+    public bool IsInBackup(DataRow data, ulong dropped)
+        => _snapshots.Exists(snapshot => dropped >= snapshot.Since && data.Written <= snapshot.Until);
 
     /// <summary>True if the shards that a data row named until a log index must stay.</summary>
     public bool Keeps(DataRow data, ulong dropped)
     {
-        if (dropped >= OldestRead || Covers(_dataSince, Pins.KeyOf(data.DataId), dropped)
-            || _snapshots.Exists(snapshot => dropped >= snapshot.Since && data.Written <= snapshot.Until))
+        if (dropped >= OldestRead || Covers(_dataSince, Pins.KeyOf(data.DataId), dropped) || IsInBackup(data, dropped))
             return true;
 
         // The rest protects live data only: a pinned upload keeps its references, and a deletion never waits for a copy.

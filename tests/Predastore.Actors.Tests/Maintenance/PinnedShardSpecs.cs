@@ -4,6 +4,7 @@ using Predastore.Actors.Backups;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Actors.Rewind;
 using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Maintenance;
@@ -137,6 +138,32 @@ public sealed class PinnedShardSpecs : IAsyncLifetime
         Fixture.GateSession.EndRead(backup);
         await CollectAsync();
         Assert.Equal(0ul, Fixture.GarbageBacklog());
+    }
+
+    [Theory]
+    [InlineData("download", 15, 1)]
+    [InlineData("multipart download", 15, 1)]
+    [InlineData("backup", 15, 2)]
+    [InlineData("backup", 6, 1)]
+    public async Task Rewind_eviction_should_not_wait_for_pinned_garbage(string reader, int freePercent, int pendingShards)
+    {
+        DataRow own = await Fixture.PutAsync("own", Size);
+        if (reader == "multipart download")
+            await TurnIntoSharedPartAsync("own", own);
+        await using IObjectReader? download = reader == "backup" ? null : await OpenAsync("own");
+        if (download is null)
+            Fixture.GateSession.BeginRead().PinSnapshot(Fixture.Metadata.Index);
+        await Fixture.PutAsync("other", Size);
+        Fixture.Delete("own");
+        Fixture.Delete("other");
+        Fixture.Report();
+
+        var disk = new StorageReport { Id = 1, Shards = 2, BytesLive = Size, BytesTotal = 100L << 30 };
+        disk.BytesFree = (long)freePercent << 30;
+        Volume[] volumes = Volume.Of(
+            [new NodeReport { Storages = { disk } }], Fixture.Metadata.Ask(new() { GetCluster = new() }),
+            Fixture.Metadata.Ask(new() { MeasureGarbage = new() }).GarbageSize, new Footprint(0, 0));
+        Assert.Equal(pendingShards * Size / 2, (int)Assert.Single(volumes).PendingBytes);
     }
 
     private Task<IObjectReader> OpenAsync(string key) => Fixture.Store.OpenAsync(new() { Bucket = "bucket", Key = key }, default);
