@@ -133,7 +133,8 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
     {
         Task<bool> call = DiskThread.Start(() =>
         {
-            if (!SpaceBudget.Of(services.Disk, disk.Directory).Allows(SpaceUse.Maintenance, bytes))
+            SpaceBudget budget = Budget = SpaceBudget.Of(services.Disk, disk.Directory);
+            if (!budget.Allows(SpaceUse.Maintenance, bytes))
                 throw new IOException($"{disk.Directory} has too little free space for a new metadata copy");
             write();
             return true;
