@@ -15,7 +15,6 @@ using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Raft.History;
-using Predastore.Actors.Rewind;
 using Predastore.Actors.Stores;
 using Predastore.Actors.Systems;
 using Predastore.Actors.Topology;
@@ -348,60 +347,10 @@ public sealed class ClusterNode : IAsyncDisposable
         _ = _keeper.Ended.ContinueWith(
             ended => _ended.TrySetException(ended.Exception!.InnerExceptions),
             CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
-        _running = Task.Run(() => RunAsync(_stopping.Token), CancellationToken.None);
-    }
+        var run = new NodeRun(this, _settings, _disk, _objects, _replica, _others, _readiness, _log);
+        _running = Task.Run(() => run.RunAsync(PartJobs, _ended, _stopping.Token), CancellationToken.None);
 
-    // Joins the cluster, and then runs the jobs of the parts until the node stops.
-    private async Task RunAsync(CancellationToken cancel)
-    {
-        List<Task> loops = [];
-        try
-        {
-            // The replica may also be refused later, when peers start that know that it is outdated.
-            _ = _replica?.Raft.Refused.ContinueWith(
-                refused => _ended.TrySetException(new NodeRefusedException(refused.Result)),
-                cancel, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
-            var rollbacks = new RollbackGuard(_settings, _disk, _objects.Cluster, () => _readiness.Joined, _log);
-            var registrar = new Registrar(_settings, _disk, _objects, _others, rollbacks, _log);
-            Guid clusterId = await new NodeJoin(_settings, registrar, Masters, _log).RunAsync(_replica?.Raft, cancel)
-                .ConfigureAwait(false);
-            if (_replica is { MadeClusterNow: true } || _readiness.LacksLevel)
-                loops.Add(Jobs.RunAsync(Levels.RaiseNewCluster(), cancel));
-            else if (_settings.System.Trust is null && Store.FeatureLevel < Feature.MetadataOnDisks)
-                Log.UpgradeUnfinished(_log);
-            await Disks.OpenAsync(clusterId, registrar).ConfigureAwait(false);
-            for (int attempt = 0; _objects.Cluster.Current is null; attempt++)
-                await Task.Delay(StartupPolling.Pause(attempt, Registrar.Pause), cancel).ConfigureAwait(false);
-            _readiness.Joined = true;
-            Log.Joined(_log, Node);
-            if (_replica is not null)
-                loops.Add(Jobs.RunAsync(_replica.Scrub.JobOf(_objects.Maintenance.Settings), cancel));
-            var counts = new BootCounts(_disk, Disks, registrar, TimeOf("predastore.count-interval"), _log);
-            Disks.RunForEach(id => [counts.OfDisk(id), rollbacks.JobOf(id, Disks.FolderOf)]);
-            Job[] jobs = [.. counts.Jobs(_replica?.Raft, refused => _ended.TrySetException(refused)), _clocks.Job, .. Masters.Jobs()];
-            loops.Add(Jobs.RunAsync([.. jobs, Maintenance.Clock.Job, .. _healthJobs, .. _copies.Start(), .. RewindJobs()], cancel));
-        }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-        {
-            _ended.TrySetResult();
-        }
-        catch (Exception error)
-        {
-            Log.NotJoined(_log, Node, error.Message);
-            _ended.TrySetException(error as NodeRefusedException ?? new NodeRefusedException(error.Message, error));
-        }
-
-        await Task.WhenAll(loops).ConfigureAwait(false);
-    }
-
-    private Job[] RewindJobs()
-    {
-        if (LeaderRows is not { } rows)
-            return [];
-        var parts = new ExpiryParts(
-            rows, () => _replica!.Machine.News?.Changes ?? 0, Reports.AllAsync, Maintenance.MakeClockGuard(),
-            TimeProvider.System);
-        return [RestoreJob.Of(rows, Store.ExecuteAsync), new ExpiryJob(parts).Job];
+        Job[] PartJobs() => [_clocks.Job, .. Masters.Jobs(), Maintenance.Clock.Job, .. _healthJobs, .. _copies.Start()];
     }
 
     // Called for every actor system: for the first one, and for each that follows after the cluster has removed this node.
