@@ -22,7 +22,7 @@ internal sealed partial class FolderLocks : IDisposable
 
     private static readonly string[] Databases = ["journal", "index"];
 
-    private readonly List<FileStream> _held = [];
+    private readonly List<HeldLock> _held = [];
 
     /// <summary>Takes the folders of a node.</summary>
     /// <exception cref="StartupException">Another process has one of them.</exception>
@@ -43,7 +43,8 @@ internal sealed partial class FolderLocks : IDisposable
             {
                 new FileDisk().CreateDurableDirectory(folder);
                 string file = Path.Combine(folder, FileName);
-                _held.Add(TryLock(file, FileMode.OpenOrCreate) ?? throw Taken(node, folder, file));
+                FileStream locked = TryLock(file, FileMode.OpenOrCreate) ?? throw Taken(node, folder, file);
+                _held.Add(new HeldLock(locked, () => TryLock(file, FileMode.Open), TimeProvider.System));
                 foreach (string database in Databases.Select(name => Path.Combine(folder, name, DatabaseLock)).Where(File.Exists))
                 {
                     // Given back at once: the database takes it when it is opened.
@@ -78,7 +79,7 @@ internal sealed partial class FolderLocks : IDisposable
 
     public void Dispose()
     {
-        foreach (FileStream file in _held)
+        foreach (HeldLock file in _held)
             file.Dispose();
     }
 
