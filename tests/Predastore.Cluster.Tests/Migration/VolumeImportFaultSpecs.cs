@@ -160,9 +160,13 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
                 await old.WriteAsync(bucket, $"{size}", new string('x', size));
                 await old.CopyObjectAsync(new CopyObjectRequest
                 {
-                    SourceBucket = bucket, SourceKey = $"{size}", DestinationBucket = bucket, DestinationKey = $"{size}",
+                    SourceBucket = bucket,
+                    SourceKey = $"{size}",
+                    DestinationBucket = bucket,
+                    DestinationKey = $"{size}",
                     SourceVersionId = (await old.GetObjectMetadataAsync(bucket, $"{size}")).VersionId,
-                    MetadataDirective = S3MetadataDirective.REPLACE, ContentType = "text/changed",
+                    MetadataDirective = S3MetadataDirective.REPLACE,
+                    ContentType = "text/changed",
                 });
             }
         }
