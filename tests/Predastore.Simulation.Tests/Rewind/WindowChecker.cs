@@ -23,7 +23,7 @@ internal sealed class WindowChecker(RewindWorld world)
     {
         ChangeRewind? change = entry.Result.Code == ResultCode.ResultOk ? entry.Command.ChangeRewind : null;
         _times.Add((Math.Min(world.NowMs, entry.Command.TimeMs), change?.Tick is null ? _times[^1].TickMs : world.NowMs));
-        if (entry.Command.RaiseLevel is { } raise)
+        if (entry.Command.RaiseLevel is { Level: Feature.Rewind } raise)
             _default = new RewindSetting { KeepSeconds = raise.RewindSeconds };
         else if (change?.Set is { BucketId: 0 })
             _default = change.Set.Setting;
