@@ -55,7 +55,10 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
         Probe probe = _probe = _probe is { Running.IsCompleted: false } last && last.Directory == directory
             ? last with { Ticks = last.Ticks + 1 }
             : new Probe(directory, Task.Run(() => Look(ReplicaFolder.JournalOf(folder))), 0);
-        Health.Update(Interval * Math.Max(probe.Ticks, Interlocked.Increment(ref _writeTicks) - 1));
+        TimeSpan waited = Interval * Math.Max(probe.Ticks, Interlocked.Increment(ref _writeTicks) - 1);
+
+        // A mirror drops a hung member by itself, and requests survive that wait.
+        Health.Update(Mirror is { Copies: > 1 } mirror ? waited - mirror.Patience : waited);
         if (Health.Fault is not null)
             _hasFailed = true;
     }

@@ -73,7 +73,7 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
 
     private void Look(MirrorPlace place, MirrorWish wish)
     {
-        // Journal writes wait for this check.
+        // A slow disk would delay the replacement of a lost copy.
         if (wish.Avoids(place) && !set.Members.Contains(place))
             return;
         bool isWhole = wish.Cluster is null || !set.Members.Contains(place)

@@ -150,9 +150,12 @@ internal sealed class MirrorSet : IDisposable
     /// <summary>Lets every place with an id look at itself. One that fails is dropped, and gets no more stamps.</summary>
     public void Check(Action<MirrorPlace> look)
     {
+        // Journal writes wait for the gate, and must not wait for a hung disk that has no copy.
+        Dictionary<MirrorPlace, Exception> failedSpares = Try([.. Stamped().Except(_members)], look);
         lock (Gate)
         {
-            Forget(Try(Stamped(), look));
+            Forget(Try([.. Stamped().Intersect(_members)], look));
+            Forget(failedSpares);
             if (_isStampOld)
                 Stamp();
         }

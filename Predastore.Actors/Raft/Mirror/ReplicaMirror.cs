@@ -59,6 +59,7 @@ internal sealed class ReplicaMirror : IDisposable
             place.IsSuspect = stamp is null && newest is not null;
         }
 
+        Patience = settings.Patience;
         _set = new MirrorSet(disk, places, newest, settings.Patience);
         _databases = new MirrorDatabases(_set, databases, settings.Patience);
         _keeper = new MirrorKeeper(_set, _databases, settings.Patience, time);
@@ -70,6 +71,9 @@ internal sealed class ReplicaMirror : IDisposable
         };
         Level(disk, databases);
     }
+
+    /// <summary>How long it waits for a member that hangs.</summary>
+    public TimeSpan Patience { get; }
 
     /// <summary>Called if the copy that runs the state is dropped. The replica must then open its state anew.</summary>
     public event Action<string>? Moved;

@@ -181,6 +181,27 @@ public sealed class ReplicaMirrorSpecs : IDisposable
     }
 
     [Fact]
+    public void Hung_disk_without_a_copy_should_not_hold_up_the_journal()
+    {
+        Begin(_replica);
+        bool? wroteMeanwhile = null;
+        _replica.Disk.Fault = call =>
+        {
+            if (wroteMeanwhile is null && call.Path.StartsWith(_replica[3], StringComparison.Ordinal))
+            {
+                Task write = Task.Run(() => _replica.Write());
+                wroteMeanwhile = SpinWait.SpinUntil(() => write.IsCompletedSuccessfully, 20_000);
+            }
+
+            return null;
+        };
+
+        _replica.Keep();
+
+        Assert.True(wroteMeanwhile);
+    }
+
+    [Fact]
     public void New_copy_should_get_what_is_flushed_while_it_is_built()
     {
         Begin(_replica);
