@@ -8,6 +8,8 @@ namespace Predastore.Actors.Stores;
 /// <summary>A range of a shard on a local disk. The caller's thread reads only what is in memory. One caller at a time.</summary>
 internal sealed class ShardSource(StoreHandle store, ShardRange range) : IShardSource
 {
+    private static readonly TimeSpan VerdictMax = TimeSpan.FromSeconds(5);
+
     public Guid AttemptId => range.Reader.Row.Shard.AttemptId;
 
     public long Length => range.Reader.Length;
@@ -47,6 +49,13 @@ internal sealed class ShardSource(StoreHandle store, ShardRange range) : IShardS
         try
         {
             return await range.ReadAsync(offset, buffer, cancel).ConfigureAwait(false);
+        }
+        catch (ExtentDamagedException error) when (error.InnerException is not null && store.Threads is not null)
+        {
+            // A bad sector has destroyed the shard, and a failing drive has not. Meanwhile the reader uses other shards.
+            await store.Store.Health.VerdictAsync().WaitAsync(VerdictMax, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw ShardErrors.Of(error, store)!;
         }
         catch (Exception error) when (ShardErrors.Of(error, store) is { } refusal)
         {

@@ -48,6 +48,7 @@ public sealed class DiskHealth
     private readonly Queue<long> _newPlacesAt = [];
     private volatile DiskFailure? _failure;
     private volatile bool _inDoubt;
+    private TaskCompletionSource? _verdict;
     private long _now;
     private long _returnedAt = -RelapseTicks;
     private int _failedProbes;
@@ -109,6 +110,17 @@ public sealed class DiskHealth
             return _indexErrors >= IndexErrorsMax && Interlocked.Exchange(ref _indexErrors, 0) > 0;
     }
 
+    /// <summary>Ends once the probes have told whether the errors so far mean a failed disk.</summary>
+    public Task VerdictAsync()
+    {
+        lock (_lock)
+        {
+            return _inDoubt && _failure is null
+                ? (_verdict ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task
+                : Task.CompletedTask;
+        }
+    }
+
     /// <summary>Call this every <see cref="TickInterval"/>. Returns true if a probe is due.</summary>
     public bool Tick()
     {
@@ -148,6 +160,7 @@ public sealed class DiskHealth
     {
         _indexErrors += _indexFailed ? 1 : 0;
         (_failedProbes, _indexFailed, _inDoubt) = (0, false, false);
+        GiveVerdict();
         if (_failure is null || ++_goodProbes < _goodProbesNeeded)
             return;
         (_failure, _returnedAt) = (null, _now);
@@ -178,5 +191,8 @@ public sealed class DiskHealth
         if (_failure?.Kind != kind)
             _failure = new DiskFailure(kind, cause);
         _goodProbes = 0;
+        GiveVerdict();
     }
+
+    private void GiveVerdict() => Interlocked.Exchange(ref _verdict, null)?.SetResult();
 }

@@ -18,8 +18,10 @@ public sealed class DiskHealthSpecs
         Assert.False(_health.Tick());
         _health.NoteError(error, "a");
         Pass(1, error);
-        Assert.Equal((true, false), (_health.TakesWrites, _health.IsSound));
+        Task verdict = _health.VerdictAsync();
+        Assert.Equal((true, false, false), (_health.TakesWrites, _health.IsSound, verdict.IsCompleted));
         Pass(1, error);
+        Assert.True(verdict.IsCompleted);
         Assert.Contains(cause, _health.Failure!.Cause);
         Assert.False(_health.TakesWrites);
         Assert.Equal(DiskHealth.GoodProbesMin, TicksToReturn());
