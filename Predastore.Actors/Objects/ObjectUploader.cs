@@ -27,7 +27,21 @@ internal sealed class ObjectUploader(
     {
         using Permits.Lease slot = await _admission.TakeSlotAsync(cancel).ConfigureAwait(false);
         using Permits.Lease memory = await _admission.TakeMemoryAsync(sizeHint, cancel).ConfigureAwait(false);
-        var tries = new UploadTries(limits);
+        var tries = new UploadTries(limits) { MayReadBack = true };
+        StagedShards staged = await TryUntilStagedAsync(bucket, body, sizeHint, memory, tries, cancel).ConfigureAwait(false);
+        if (staged.HasQuorum)
+            return staged;
+
+        var reader = new DataReader(shards, staged.Row, keys.Unwrap(bucket, staged.Row.Keys), new(limits.Time), static _ => { });
+        await using var stored = new StagedBody(staged, reader);
+        var again = new UploadTries(limits);
+        again.Avoid(tries.Avoided);
+        return await TryUntilStagedAsync(bucket, stored, staged.Size, memory, again, cancel).ConfigureAwait(false);
+    }
+
+    private async Task<StagedShards> TryUntilStagedAsync(
+        BucketRow bucket, Stream body, long sizeHint, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
+    {
         while (true)
         {
             tries.Begin();
@@ -99,21 +113,21 @@ internal sealed class ObjectUploader(
                 first.Retain(1);
             using var sealer = new ObjectSealer(write.Key, write.ObjectHash, write.WriteId, write.Plan.Geometry);
             using var digests = new Digests(write.Plan.Geometry.Total);
+            int needed = !first.IsLast && tries.MayReadBack ? write.Plan.Geometry.K : write.Plan.Quorum;
             if (first.IsLast)
                 await SendOneAsync(first, sealer, digests, targets).ConfigureAwait(false);
             else
                 await UploadGraph.RunAsync(
-                    materializer(), first, filler, sealer, digests, targets, write.Plan.Quorum, cancel).ConfigureAwait(false);
+                    materializer(), first, filler, sealer, digests, targets, needed, cancel).ConfigureAwait(false);
 
             byte[][] all = digests.Finish();
             await Task.WhenAll(targets.Select(target => target.CommitAsync(all[target.Shard]))).ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();
-            if (targets.Count(target => target.Committed) < write.Plan.Quorum)
-            {
+            int committed = targets.Count(target => target.Committed);
+            if (committed < write.Plan.Quorum)
                 tries.Avoid(targets.Where(target => !target.Committed).Select(target => target.Request.StorageId));
+            if (committed < needed)
                 throw Lost(targets, first.IsLast && !tries.IsLast ? write.Unseal(first) : null, tries);
-            }
-
             return write.Stage(shards, filler.PlainBytes, all, targets, limits.Time);
         }
         finally

@@ -20,6 +20,9 @@ internal sealed class StagedShards(
     /// <inheritdoc/>
     public long Size => (long)row.Size;
 
+    /// <summary>False if too few shards are durable for the row to be committed.</summary>
+    public bool HasQuorum => durable.Count >= UploadPlan.QuorumOf(new((int)row.DataShards, (int)row.ParityShards));
+
     /// <summary>The row to commit.</summary>
     public DataRow Row => row;
 

@@ -13,6 +13,9 @@ internal sealed class UploadTries(UploadLimits limits)
     /// <summary>True if no attempt follows this one.</summary>
     public bool IsLast { get; private set; }
 
+    /// <summary>True if a streamed body may end with only K shards, to be written again as a <see cref="StagedBody"/>.</summary>
+    public bool MayReadBack { get; init; }
+
     /// <summary>Storage ids that failed an earlier attempt.</summary>
     public IReadOnlySet<uint> Avoided => _avoided;
 

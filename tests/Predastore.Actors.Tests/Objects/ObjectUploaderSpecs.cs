@@ -192,11 +192,28 @@ public sealed class ObjectUploaderSpecs
         Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task Streamed_upload_that_loses_its_only_parity_should_be_written_again_with_redundancy(int disks)
+    {
+        await using var fixture = new StreamFixture(disks - 1, 1, disks);
+        fixture.Shards.FailAfterBytes[3] = 600_000;
+        byte[] body = StreamFixture.Bytes(3_000_001, 9);
+        await using StagedShards staged = await fixture.UploadAsync(body);
+        staged.HandOver();
+        Assert.Empty(staged.Row.Missing);
+        Assert.Equal(disks - 1, fixture.Shards.Keys.ToArray().Length);
+        Assert.Equal(2u, fixture.Session.Low);
+        fixture.Shards.Down[1] = fixture.Shards.Down[3] = true;
+        Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
+    }
+
     [Fact]
     public async Task Upload_below_the_quorum_should_fail_and_decide_its_write_id()
     {
         await using var fixture = new StreamFixture(2, 1, 3);
-        fixture.Shards.FailAfterBytes[3] = 600_000;
+        fixture.Shards.FailAfterBytes[2] = fixture.Shards.FailAfterBytes[3] = 600_000;
         await Assert.ThrowsAsync<StoreException>(() => fixture.UploadAsync(StreamFixture.Bytes(6_000_000, 9)));
         Assert.Equal(2u, fixture.Session.Low);
     }

@@ -17,7 +17,7 @@ public sealed class TornStreamSpecs
     public async Task Upload_that_lost_its_quorum_should_not_end_before_the_read_of_its_body()
     {
         await using var fixture = new StreamFixture(2, 1, 3);
-        fixture.Shards.FailAfterBytes[3] = 100;
+        fixture.Shards.FailAfterBytes[2] = fixture.Shards.FailAfterBytes[3] = 100;
         var body = new StallingBody(600_000);
         StoreException error = await Assert.ThrowsAsync<StoreException>(
             () => fixture.Uploader.UploadAsync(fixture.Bucket, body, -1, CancellationToken.None).WaitAsync(Patience));
