@@ -15,7 +15,7 @@ internal static partial class MemoryWatch
     private const int MapThreshold = -3, ArenasMax = -8;
     private const int GrowthBytesMin = 8 << 20, RestPerPause = 3;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private static int s_started;
 
     /// <summary>Starts the watch of this process, unless it is running, or memory is ample.</summary>
@@ -34,6 +34,8 @@ internal static partial class MemoryWatch
 
     private static void Watch(long limit, bool isGlibc)
     {
+        ProgramPages? program = isGlibc ? new() : null;
+        program?.Release();
         for (long lowest = 0; ; Thread.Sleep(Interval))
         {
             // A process that needs all of its memory must not spend its time on collections.
@@ -42,6 +44,7 @@ internal static partial class MemoryWatch
             if (resident < Math.Max(limit, lowest + GrowthBytesMin))
                 continue;
             long started = Stopwatch.GetTimestamp();
+            program?.Release();
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
             if (isGlibc)
                 _ = TrimMalloc(0);
