@@ -241,4 +241,19 @@ public static class Feature
 
     /// <summary>The shared settings may have <c>disk_reserve</c>, with which an older node would not start.</summary>
     public const uint DiskReserve = 5;
+
+    /// <summary>Eviction takes single versions and counts shared data once. The history can have a size limit.</summary>
+    public const uint RewindByNeed = 5;
+
+    /// <summary>A restore protects what it replaces from eviction, and reports the keys that it leaves out.</summary>
+    public const uint UndoableRestores = 5;
+
+    /// <summary>The changes of a bucket are grouped into incidents, and include overwrites in versioned buckets.</summary>
+    public const uint RewindIncidents = 5;
+
+    /// <summary>A former primary keeps its unreplicated writes until both sites have them.</summary>
+    public const uint SafeRejoin = 5;
+
+    /// <summary>Running replicas compare a hash of their state at one log index.</summary>
+    public const uint ReplicaHashes = 5;
 }
