@@ -64,8 +64,14 @@ public sealed partial class RewindBucket
 /// <content>What a history row costs.</content>
 public sealed partial class PastRow
 {
+    /// <summary>How long eviction spares what a restore has replaced or deleted. A shorter window still expires it.</summary>
+    public const uint RestoreProtectionSeconds = 60 * 60;
+
+    /// <summary>True if the row only records a change for the log. It has no data, and is visible at no log index.</summary>
+    public bool IsLogOnly => Cause is PastCause.DeleteMarker or PastCause.NewVersion;
+
     /// <summary>After an update, a rename or a copy onto itself, a later version has the same shards.</summary>
-    internal long CountedBytes => (long)(SharesData || Cause is PastCause.Updated or PastCause.Renamed or PastCause.DeleteMarker
+    internal long CountedBytes => (long)(SharesData || IsLogOnly || Cause is PastCause.Updated or PastCause.Renamed
         ? Version.Inline?.Size ?? 0
         : Version.Size);
 }

@@ -3,6 +3,23 @@ namespace Predastore.Actors.Metadata;
 /// <content>How replication identifies a version.</content>
 public sealed partial class VersionRow
 {
+    /// <summary>What a listing shows of this version, without its data, attributes, tags and keys.</summary>
+    internal VersionRow WithoutContent() => new()
+    {
+        BucketId = BucketId,
+        Key = Key,
+        Position = Position,
+        IsNull = IsNull,
+        DeleteMarker = DeleteMarker,
+        Size = Size,
+        Etag = Etag,
+        ModifiedMs = ModifiedMs,
+        Owner = Owner,
+        ForeignId = ForeignId,
+        Since = Since,
+        Attributes = new Attributes(),
+    };
+
     /// <summary>Its position; null for the null version, of which a key has only one.</summary>
     public Position? Slot => IsNull ? null : Position;
 

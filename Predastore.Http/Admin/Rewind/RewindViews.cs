@@ -82,6 +82,7 @@ internal static class RewindViews
         PastCause.Expired => "expired",
         PastCause.Renamed => "renamed",
         PastCause.DeleteMarker => "delete-marker",
+        PastCause.NewVersion => "new-version",
         _ => "updated",
     };
 

@@ -56,12 +56,17 @@ internal sealed class HistoryRecorder(ApplyContext context)
     /// <summary>Call it before a new version is stored.</summary>
     public void OnVersionInserting(BucketRow bucket, VersionRow row, VersionRow? replaced)
     {
-        if (BeginState(bucket, row) is not { IsRecording: true } state || !row.DeleteMarker)
+        if (BeginState(bucket, row) is not { IsRecording: true } state)
             return;
-        // A delete marker ends no version, but users look for it in the log. The row is visible at no index.
-        if (_rows.Newest(bucket, row.Key) is { DeleteMarker: false } hidden && Stamp.IsBelow(hidden.Position, row.Position)
-            && (replaced is null || Stamp.IsBelow(replaced.Position, hidden.Position)))
-            Keep(state, new VersionRow(row) { Size = hidden.Size }, PastCause.DeleteMarker);
+        if (!row.DeleteMarker && (bucket.Versioning == Versioning.Off || !context.HasFeature(Feature.RewindIncidents)))
+            return;
+        // Hiding a version does not end it, but users look for that change in the log. The row is visible at no index.
+        if (_rows.Newest(bucket, row.Key) is not { DeleteMarker: false } hidden || !Stamp.IsBelow(hidden.Position, row.Position)
+            || (replaced is not null && !Stamp.IsBelow(replaced.Position, hidden.Position)))
+            return;
+        VersionRow logged = row.DeleteMarker ? row.Clone() : row.WithoutContent();
+        logged.Size = hidden.Size;
+        Keep(state, logged, row.DeleteMarker ? PastCause.DeleteMarker : PastCause.NewVersion);
     }
 
     /// <summary>Call it before a version is stored with other tags, ACL, locks or storage class.</summary>
