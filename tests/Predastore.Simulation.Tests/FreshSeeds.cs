@@ -13,9 +13,11 @@ internal sealed record FreshSeeds(ulong First, string Origin)
     private static readonly TimeSpan GitMax = TimeSpan.FromMinutes(1);
     private static readonly Lazy<FreshSeeds> OfThisRun = new(() => SeedRunner.Number("PREDA_FIRST_SEED") is { } first
         ? new FreshSeeds(first, "from PREDA_FIRST_SEED")
-        : Of(RootOf(new DirectoryInfo(AppContext.BaseDirectory))));
+        : Of(Root));
 
     public static FreshSeeds Current => OfThisRun.Value;
+
+    public static string Root => RootOf(new DirectoryInfo(AppContext.BaseDirectory));
 
     /// <summary>The seeds of the commit that is checked out in a folder. Without a commit they begin at 1.</summary>
     public static FreshSeeds Of(string root) => TreeOf(root) is { } tree

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Predastore.Simulation.Tests.Raft;
 
@@ -6,6 +7,12 @@ namespace Predastore.Simulation.Tests;
 /// <summary>The seeds [First, Last] of a test. It fails unless at least <paramref name="Least"/> of them ran.</summary>
 internal sealed record SeedRange(ulong First, ulong Last, int Least, string Origin)
 {
+    private readonly ConcurrentQueue<string> _usedLimits = new();
+
+    /// <summary>A line for the test's output: how many seeds have needed each <see cref="KnownLimit"/>.</summary>
+    public string UsedLimits => "Seeds by allowed exception: " + string.Join(", ", _usedLimits.Order(StringComparer.Ordinal)
+        .CountBy(name => name).Select(count => $"{count.Key} {count.Value}").DefaultIfEmpty("none"));
+
     /// <summary>The seeds that the variables name, or else a fixed number of this commit's fresh seeds.</summary>
     public static SeedRange Choose(int inTests, int inCi)
     {
@@ -37,7 +44,9 @@ internal sealed record SeedRange(ulong First, ulong Last, int Least, string Orig
         {
             try
             {
-                ulong digest = digestOf(seed);
+                ulong digest = 0;
+                foreach (string name in KnownLimit.UsedBy(() => digest = digestOf(seed)))
+                    _usedLimits.Enqueue(name);
                 InvariantException.Check(seed % 100 != 0 || digest == digestOf(seed), $"seed {seed} ran twice and took two ways");
                 Interlocked.Add(ref sum, digest);
             }
