@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Predastore.Actors.Metadata.Apply.Replication;
 using Predastore.Actors.Metadata.Storage;
 
@@ -17,7 +16,7 @@ internal sealed class RestoreWriter(ApplyContext context, ReplicationApplier rep
     public void Add(VersionRow row, bool needsVersionId)
     {
         if (row.BucketId != target.Id)
-            ShareKeys(row);
+            SharedKeys.Add(_rows, row, target);
         (row.Retention, row.LegalHold, row.LegalHoldKnown) = (null, false, false);
         context.Core.AddReference(row);
         context.Core.AddVersion(Target(needsVersionId), row, _rows.Newest(target, row.Key));
@@ -41,24 +40,4 @@ internal sealed class RestoreWriter(ApplyContext context, ReplicationApplier rep
     public void Announce(VersionRow row) => context.Core.EmitEvent(target, row, origin, EventNames.OfNewVersion(row));
 
     private BucketRow Target(bool needsVersionId) => needsVersionId ? new(target) { Versioning = Versioning.Enabled } : target;
-
-    private void ShareKeys(VersionRow row)
-    {
-        row.Inline?.Key?.BucketId = target.Id;
-        IEnumerable<ByteString> dataIds = row.UploadId.IsEmpty
-            ? [row.DataId]
-            : _rows.Page(KeySchema.Parts(row.UploadId.Span), [], int.MaxValue)
-                .Select(part => PartRow.Parser.ParseFrom(part.Value).DataId);
-        foreach (DataRow data in dataIds.Where(id => !id.IsEmpty).Select(_rows.Data).OfType<DataRow>())
-        {
-            if (data.Keys.Any(key => key.BucketId == target.Id))
-                continue;
-            // Each clone adds a key, so those of buckets that are gone are dropped here.
-            List<WrappedKey> keys = [.. data.Keys.Where(key => _rows.View.Get(KeySchema.BucketById(key.BucketId)) is not null)];
-            IEnumerable<WrappedKey> copy =
-                keys.Where(key => key.BucketId == row.BucketId).Select(key => new WrappedKey(key) { BucketId = target.Id });
-            RowRules.Assign(data.Keys, keys.Concat(copy));
-            _rows.PutData(data);
-        }
-    }
 }
