@@ -25,9 +25,9 @@ public static class RewindActions
         "rewind/restore", AdminEffect.Changes, RewindJson.Default.RewindRestoreRequest, RewindJson.Default.RewindRestore,
         "Restore keys, a prefix, a bucket or a deleted bucket to a point in time, or clone a bucket. No data is copied.");
 
-    public static readonly AdminContract<RewindRestoreId, RewindRestore> Progress = new(
-        "rewind/progress", AdminEffect.Reads, RewindJson.Default.RewindRestoreId, RewindJson.Default.RewindRestore,
-        "Show the progress or the result of a restore.");
+    public static readonly AdminContract<RewindProgressRequest, RewindRestore> Progress = new(
+        "rewind/progress", AdminEffect.Reads, RewindJson.Default.RewindProgressRequest, RewindJson.Default.RewindRestore,
+        "Show the progress or the result of a restore, with the keys that it left out.");
 
     public static readonly AdminContract<RewindRestoreId, RewindRestore> Cancel = new(
         "rewind/cancel", AdminEffect.Converges, RewindJson.Default.RewindRestoreId, RewindJson.Default.RewindRestore,
@@ -47,6 +47,7 @@ public static class RewindActions
 [JsonSerializable(typeof(RewindLog))]
 [JsonSerializable(typeof(RewindPlanRequest))]
 [JsonSerializable(typeof(RewindPlan))]
+[JsonSerializable(typeof(RewindProgressRequest))]
 [JsonSerializable(typeof(RewindRestoreId))]
 [JsonSerializable(typeof(RewindPurgeRequest))]
 [JsonSerializable(typeof(RewindPurged))]

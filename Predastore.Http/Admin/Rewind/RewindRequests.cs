@@ -34,7 +34,7 @@ public sealed record RewindLogRequest(
 /// <summary>What to restore. Unknown fields are rejected, because a misspelt filter would restore the whole bucket.</summary>
 /// <param name="Bucket">The bucket that had this name at the given time.</param>
 /// <param name="BucketId">Instead of the name. If both are given, they must match.</param>
-/// <param name="At">An age by the server's clock like <c>10m</c>, or a timestamp.</param>
+/// <param name="At">An age by the server's clock like <c>10m</c>, or a timestamp. <c>0s</c> is the current state.</param>
 /// <param name="BeforeChange">Instead of a time: a change number from the log.</param>
 /// <param name="Deleted">Only brings back what was deleted, since the given time or in the whole window.</param>
 /// <param name="Exact">Also deletes the keys that were created since the given time.</param>
@@ -42,15 +42,32 @@ public sealed record RewindLogRequest(
 /// <param name="To">The name of a clone, or the new name of a deleted bucket.</param>
 /// <param name="AllowUnverified">Includes versions that were deleted before the metadata was restored or rolled back.</param>
 /// <param name="PlannedChange">Set by a dry run. Objects written after this change are skipped, not replaced or deleted.</param>
+/// <param name="Incident">Instead of a time: undoes these changes, except for keys that were changed afterwards.</param>
+/// <param name="KeepSettings">A deleted bucket comes back with its policy, CORS rules and other settings.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RewindRestoreRequest(
     string? Bucket = null, string? BucketId = null, string? At = null, ulong? BeforeChange = null, bool Deleted = false,
     bool Exact = false, string? Prefix = null, IReadOnlyList<string>? Keys = null, string? To = null,
-    bool AllowUnverified = false, ulong? PlannedChange = null);
+    bool AllowUnverified = false, ulong? PlannedChange = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] RewindIncidentScope? Incident = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool KeepSettings = false);
+
+/// <summary>The changes of one principal in a range of change numbers, including both ends.</summary>
+/// <param name="Principal">As in the log, where it may be empty.</param>
+/// <param name="Kind">Only one kind of change: deleted, overwritten, updated or renamed.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record RewindIncidentScope(ulong FirstChange, ulong LastChange, string Principal, string? Kind = null);
 
 /// <summary>Requests a dry run. To continue one, send the <c>request</c> and <c>next</c> of the previous response.</summary>
+/// <param name="ListKeys">Also lists the keys that would change.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record RewindPlanRequest(RewindRestoreRequest? Request = null, string? After = null);
+public sealed record RewindPlanRequest(
+    RewindRestoreRequest? Request = null, string? After = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool ListKeys = false);
+
+/// <summary>Requests the state of a restore.</summary>
+/// <param name="After"><see cref="RewindRestore.Next"/> of the previous response.</param>
+public sealed record RewindProgressRequest(ulong Id, string? After = null);
 
 /// <summary>Names a restore.</summary>
 public sealed record RewindRestoreId(ulong Id);

@@ -57,8 +57,10 @@ public sealed record RewindLog(
 /// <param name="Change">The change number. The keys of one request share it.</param>
 /// <param name="Cause">deleted, overwritten, updated, expired, renamed or delete-marker.</param>
 /// <param name="Principal">Who made the change; empty if that is not known.</param>
+/// <param name="Evicted">True if its data was freed for space, so that it cannot be restored.</param>
 public sealed record RewindLogEntry(
-    ulong Change, DateTimeOffset Time, string Cause, string Key, string VersionId, long Size, string Principal, string Address);
+    ulong Change, DateTimeOffset Time, string Cause, string Key, string VersionId, long Size, string Principal, string Address,
+    bool Evicted = false);
 
 /// <summary>The result of a dry run so far.</summary>
 /// <param name="Request">With the bucket ID and the time fixed. Send it to <c>rewind/restore</c> to run this plan.</param>
@@ -66,18 +68,40 @@ public sealed record RewindLogEntry(
 /// <param name="UndeletesBucket">True if the bucket itself is deleted and comes back.</param>
 /// <param name="Warnings">To show before the restore starts. They are complete in the last response.</param>
 /// <param name="Next">Null when the counts are complete.</param>
+/// <param name="Keys">The keys of this page that would be left out, and with <c>listKeys</c> those that would change.</param>
+/// <param name="Settings">The settings of a deleted bucket.</param>
+/// <param name="UndoSeconds">How long the restore can be undone even on full disks. Null for a new bucket.</param>
+/// <param name="UndoNote">Says for how long the restore can be undone. Null if a warning says that it may not be.</param>
 public sealed record RewindPlan(
     RewindRestoreRequest Request, string Bucket, string Target, bool UndeletesBucket, RewindCounts Counts,
-    IReadOnlyList<string> Warnings, string? Next);
+    IReadOnlyList<string> Warnings, string? Next, IReadOnlyList<RewindKey>? Keys = null,
+    IReadOnlyList<RewindBucketSetting>? Settings = null, long? UndoSeconds = null, string? UndoNote = null);
+
+/// <summary>What a restore does with one key.</summary>
+/// <param name="Outcome">
+/// restored, replaced, deleted or versions-restored; if it is left out: changed, refused, evicted, versions-evicted, recreated or
+/// renamed.
+/// </param>
+/// <param name="Reason">Why it is left out, in words; otherwise null.</param>
+public sealed record RewindKey(string Key, string Outcome, string? Reason);
+
+/// <summary>A setting that a bucket had when it was deleted.</summary>
+/// <param name="Value">Its document, or a description.</param>
+/// <param name="Kept">True if the planned restore brings it back unchanged.</param>
+public sealed record RewindBucketSetting(string Name, string Value, bool Kept);
 
 /// <summary>A restore. It runs in the background until its state is done or failed.</summary>
 /// <param name="Id">Also the change number of its start.</param>
 /// <param name="State">running, done or failed. A cancelled restore has failed.</param>
 /// <param name="Error">Why it failed.</param>
 /// <param name="Target">The bucket that is written to.</param>
+/// <param name="Undo">The restore that undoes this one and all later changes. Null for a clone or an undeleted bucket.</param>
+/// <param name="LeftOut">A page of the keys that it left out. Null while it runs, and in <c>rewind/status</c>.</param>
+/// <param name="Next">Send it to <c>rewind/progress</c> for more of those keys. Null on the last page.</param>
 public sealed record RewindRestore(
     ulong Id, string State, string? Error, RewindRestoreRequest Request, string Bucket, string Target, bool UndeletesBucket,
-    RewindCounts Counts, DateTimeOffset Started, DateTimeOffset? Ended)
+    RewindCounts Counts, DateTimeOffset Started, DateTimeOffset? Ended, RewindRestoreRequest? Undo = null,
+    IReadOnlyList<RewindKey>? LeftOut = null, string? Next = null)
 {
     public const string Running = "running", Done = "done", Failed = "failed";
 }
@@ -88,13 +112,14 @@ public sealed record RewindRestore(
 /// <param name="Overwritten">Those of the restored keys that had another current object.</param>
 /// <param name="Versions">Permanently deleted versions and delete markers that came back with their IDs.</param>
 /// <param name="Deleted">Keys that did not exist at the given time.</param>
-/// <param name="Skipped">Keys that a client changed after the dry run or the start, or that the bucket refuses.</param>
+/// <param name="Skipped">Keys that are left out because they were changed meanwhile, refused or evicted.</param>
 /// <param name="SkippedKeys">The first 20 of them.</param>
 /// <param name="MadePrivate">Versions that lost a public ACL.</param>
 /// <param name="Unverified">Versions that were deleted before the metadata was restored or rolled back.</param>
+/// <param name="Kept">Keys that are left out because they were recreated or renamed.</param>
 public sealed record RewindCounts(
     long Keys, long Restored, long RestoredBytes, long Overwritten, long Versions, long Deleted, long Skipped,
-    IReadOnlyList<string> SkippedKeys, long MadePrivate, long Unverified);
+    IReadOnlyList<string> SkippedKeys, long MadePrivate, long Unverified, long Kept = 0);
 
 /// <summary>What one purge request erased.</summary>
 /// <param name="Next">Null when the purge is complete. Otherwise repeat the request with this as <c>after</c>.</param>

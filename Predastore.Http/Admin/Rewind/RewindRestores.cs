@@ -63,18 +63,18 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
         return RewindViews.Of(page.Restores[0]);
     }
 
-    private async Task<RewindRestore> ProgressAsync(RewindRestoreId restore, CancellationToken cancel) => RewindViews.Of(
+    private async Task<RewindRestore> ProgressAsync(RewindProgressRequest restore, CancellationToken cancel) => RewindViews.Of(
         (await _metadata.RestoresAsync(cancel)).FirstOrDefault(row => row.Id == restore.Id) ?? throw new AdminException(
             AdminFault.NotFound, $"There is no restore {restore.Id}. 's3d admin rewind status' lists the recent ones."));
 
     private async Task<RewindRestore> CancelAsync(RewindRestoreId id, CancellationToken cancel)
     {
-        RewindRestore restore = await ProgressAsync(id, cancel);
+        RewindRestore restore = await ProgressAsync(new(id.Id), cancel);
         if (restore.State != RewindRestore.Running)
             return restore;
         var stop = new ChangeRewind { Stop = new StopRestore { Id = id.Id, Error = "An administrator cancelled it." } };
         await _metadata.ChangeAsync(stop, "CancelRewindRestore", $"restore {id.Id} of bucket {restore.Bucket}", cancel);
-        return await ProgressAsync(id, cancel);
+        return await ProgressAsync(new(id.Id), cancel);
     }
 
     // The state machine checks all of this again. These checks exist to tell the user what would work.

@@ -46,7 +46,7 @@ internal static class RewindViews
 
     public static RewindLogEntry Of(PastRow row) => new(
         row.Until, Time(row.Time.WallMs), Of(row.Cause), row.Version.Key, VersionId.Format(row.Version), (long)row.Version.Size,
-        row.Principal, row.Address);
+        row.Principal, row.Address, row.Evicted);
 
     public static RewindRestore Of(RestoreRow row) => new(
         row.Id, Of(row.State), row.Error.Length == 0 ? null : Sentence(row.Error), Of(row.Request, row.BucketId), row.Bucket,

@@ -44,7 +44,7 @@ internal sealed class RewindRestoreCommand(RewindRun run)
         });
     }
 
-    private async Task RunAsync(RewindRestoreRequest request, bool isDryRun, bool isConfirmed)
+    public async Task RunAsync(RewindRestoreRequest request, bool isDryRun, bool isConfirmed)
     {
         RewindPlan plan = await run.AskAsync(RewindActions.Plan, new(request));
         while (plan.Next is not null)
