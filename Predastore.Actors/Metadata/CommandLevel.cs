@@ -37,12 +37,13 @@ public static class CommandLevel
         Op.ChangeLink => Of(command.ChangeLink),
         Op.ShareTarget => Feature.TargetClaims,
         Op.MergeOffer => Highest(
-            [Feature.Links, .. command.MergeOffer.Items.Select(item => Highest(Of(item.Version), Of(item.Removed)))]),
+            Feature.Links, From(Feature.CarriedTokens, command.MergeOffer.Token is not null),
+            Highest([.. command.MergeOffer.Items.Select(item => Highest(Of(item.Version), Of(item.Removed)))])),
         Op.ChangeRewind => Feature.Rewind,
         Op.RecordClock => Feature.ClockChecks,
         Op.MarkRollback => Feature.RollbackDetection,
         Op.ChangeSite => Of(command.ChangeSite),
-        Op.ChangeHistory => Feature.RollbackDetection,
+        Op.ChangeHistory => command.ChangeHistory.Token?.Window is null ? Feature.RollbackDetection : Feature.CarriedTokens,
         Op.PutRemote => Highest(Feature.Moves, From(Feature.RemoteOptions, command.PutRemote.HasOptions)),
         Op.RemoveRemote => Feature.Moves,
         Op.ChangeMove => Of(command.ChangeMove),
@@ -94,6 +95,7 @@ public static class CommandLevel
     private static uint Of(ChangeLink change) => Highest(
         Feature.Links,
         OfForeignCopies(change),
+        From(Feature.CarriedTokens, change.TokenNonce != 0),
         From(Feature.FullComparisons, change.Check is { Repair: true } or { Skipped: not null }),
         From(Feature.FullComparisons, change.Compared is { } range
             && (range.Skipped is not null || range.Findings.Any(one => one is not { Outrank: null, Displaced: null }))));

@@ -256,4 +256,7 @@ public static class Feature
 
     /// <summary>Running replicas compare a hash of their state at one log index.</summary>
     public const uint ReplicaHashes = 5;
+
+    /// <summary>Replication offers carry the tokens of the rollback check, and several tokens may be unconfirmed.</summary>
+    public const uint CarriedTokens = 5;
 }

@@ -53,7 +53,15 @@ internal sealed class SettingsSender(SiteContext context)
     {
         SiteView? replicated;
         while ((replicated = _lastReplicated) is null || replicated.Result.ReadIndex < index)
-            await SendAsync(cancel).ConfigureAwait(false);
+        {
+            // A run may be a mere heartbeat, and objects need not wait for its round trips.
+            replicated = await context.ReadAsync(new GetSite(), cancel).ConfigureAwait(false);
+            RequireSending(replicated);
+            if (!replicated.Row.HasUnconfirmed)
+                _lastReplicated = replicated;
+            else
+                await SendAsync(cancel).ConfigureAwait(false);
+        }
 
         return index >= replicated.Row.LeadsFrom
             ? replicated.Row.Era

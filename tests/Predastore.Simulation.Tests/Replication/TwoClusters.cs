@@ -104,6 +104,8 @@ internal abstract class TwoClusters : IDisposable
             $"{applied.Cluster.Name} reports a rollback, and there was none");
         if (applied.Command.ChangeHistory?.Begin is { } begun)
             _freshTokens.Add(begun.Nonce);
+        if (applied.Command.ChangeLink is { TokenNonce: not 0 and var nonce })
+            _freshTokens.Add(nonce);
         if (applied.Command.ChangeHistory?.Confirm is { } confirmed && _freshTokens.Contains(confirmed.Nonce))
             East.IsSecretlyBehind = West.IsSecretlyBehind = false;
     }
