@@ -30,6 +30,10 @@ public sealed class RewindTotals(long nowMs)
     /// <summary>Their bytes.</summary>
     public long LockedBytes { get; private set; }
 
+    /// <summary>By how much the unlocked history may still grow; null without a size limit.</summary>
+    public long? RoomBelowLimit => Counters.LimitBytes == 0 ? null
+        : Math.Max(0, Counters.LimitBytes - RewindRow.WeightOf(Counters.Bytes - LockedBytes, Counters.Rows - LockedRows));
+
     /// <summary>Buckets whose window is shorter than their setting, because history was evicted.</summary>
     public int EvictedBuckets { get; private set; }
 
@@ -72,8 +76,9 @@ public sealed class RewindTotals(long nowMs)
             _pending.Add(row);
 
         long seconds = row.Setting.KeepSeconds;
+        long completeSecond = Math.Max(earliestSecond, row.EvictedChangeMs / 1000);
         if (WasEvicted(row))
-            seconds = earliestSecond == 0 ? 0 : Math.Clamp((nowMs / 1000) - earliestSecond, 0, seconds);
+            seconds = earliestSecond == 0 ? 0 : Math.Clamp((nowMs / 1000) - completeSecond, 0, seconds);
         if (seconds < row.Setting.KeepSeconds)
             EvictedBuckets++;
         if (ShortestSeconds is null || seconds < ShortestSeconds)

@@ -14,6 +14,7 @@ internal static class RewindSummaryText
         if (rewind is null)
             yield break;
         string history = $"{StatusTable.Bytes(rewind.Bytes)} of history"
+            + (rewind.LimitBytes is { } limit ? $" (limit {StatusTable.Bytes(limit)})" : "")
             + (rewind.DeletedBuckets > 0 ? $", {Plural.Count(rewind.DeletedBuckets, "deleted bucket")}" : "");
         yield return rewind switch
         {

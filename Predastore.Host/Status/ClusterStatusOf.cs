@@ -38,7 +38,7 @@ internal static class ClusterStatusOf
         Maintenance = MaintenanceStatusOf.Make(inputs.Rows, inputs.Reports) with { Work = RedundancyStatusOf.Work(inputs) },
         Redundancy = RedundancyStatusOf.Make(inputs),
         Replication = inputs.Replication,
-        Rewind = RewindStatusOf.Make(inputs.Rewind),
+        Rewind = RewindStatusOf.Make(inputs.Rewind, inputs.Space?.UsableBytes),
         Space = SpaceStatusOf.Make(inputs.Space),
         Sessions = [.. (inputs.Rows?.Sessions ?? []).Where(session => !session.Closed)
             .Select(session => new SessionStatus(session.Id, session.Node, session.Low, session.Epoch))],

@@ -12,7 +12,7 @@ internal static class RewindStatusOf
 {
     private const int PendingShownMax = 3;
 
-    public static RewindSummary? Make(RewindTotals? totals) => totals is null ? null
+    public static RewindSummary? Make(RewindTotals? totals, long? usableBytes = null) => totals is null ? null
         : new(totals.Counters.DefaultSetting?.KeepSeconds ?? 0, totals.Counters.DefaultSetting is { Locked: true })
         {
             Buckets = totals.Buckets,
@@ -20,6 +20,8 @@ internal static class RewindStatusOf
             Versions = totals.Counters.Rows,
             Bytes = totals.Counters.Bytes,
             LockedBytes = totals.LockedBytes,
+            LimitBytes = totals.Counters.LimitBytes > 0 ? totals.Counters.LimitBytes : null,
+            RoomBytes = new[] { usableBytes, totals.RoomBelowLimit }.Min(),
             ShortestWindowSeconds = totals.ShortestSeconds,
             ShortestWindowBucket = totals.ShortestBucket,
             EvictedBuckets = totals.EvictedBuckets,

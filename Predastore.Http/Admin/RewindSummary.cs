@@ -20,6 +20,12 @@ public sealed record RewindSummary(long DefaultKeepSeconds, bool DefaultLocked)
     /// <summary>The part of that size that is locked, and so is never evicted.</summary>
     public long LockedBytes { get; init; }
 
+    /// <summary>The size limit of the unlocked history; null if there is none.</summary>
+    public long? LimitBytes { get; init; }
+
+    /// <summary>How much can be uploaded or overwritten before history is evicted; null if that is not known.</summary>
+    public long? RoomBytes { get; init; }
+
     /// <summary>The shortest window of any bucket, after evictions; null if no bucket has a window.</summary>
     public long? ShortestWindowSeconds { get; init; }
 
