@@ -18,7 +18,7 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
     // So many of the longest keys fit into one entry of the log.
     private const int BatchMax = 200;
 
-    private static readonly EventOrigin Origin = new() { Cause = EventCause.Lifecycle, Principal = "s3.amazonaws.com" };
+    private static readonly EventOrigin Origin = new() { Cause = EventCause.Lifecycle, Principal = PastRow.LifecyclePrincipal };
 
     /// <summary>Walks now and then, if the clock can be relied on. One in the cluster; two do no harm.</summary>
     public Job JobOf(ClockGuard guard)

@@ -39,6 +39,8 @@ public static class CommandLevel
         Op.MergeOffer => Highest(
             Feature.Links, From(Feature.CarriedTokens, command.MergeOffer.Token is not null),
             Highest([.. command.MergeOffer.Items.Select(item => Highest(Of(item.Version), Of(item.Removed)))])),
+        Op.ChangeRewind when command.ChangeRewind.Restore is { Incident: not null } or { KeepSettings: true }
+            => Feature.UndoableRestores,
         Op.ChangeRewind => Feature.Rewind,
         Op.RecordClock => Feature.ClockChecks,
         Op.MarkRollback => Feature.RollbackDetection,

@@ -64,6 +64,9 @@ public sealed partial class RewindBucket
 /// <content>What a history row costs.</content>
 public sealed partial class PastRow
 {
+    /// <summary>The principal of the changes that lifecycle rules make.</summary>
+    public const string LifecyclePrincipal = "s3.amazonaws.com";
+
     /// <summary>How long eviction spares what a restore has replaced or deleted. A shorter window still expires it.</summary>
     public const uint RestoreProtectionSeconds = 60 * 60;
 

@@ -10,7 +10,7 @@ namespace Predastore.Actors.Metadata.Queries;
 /// <summary>Answers the queries about the rewind history, and reads at a point in time.</summary>
 internal sealed class RewindQueries(MetadataReader rows)
 {
-    private const int LogScanMax = 10_000, PlanStepsMax = 25;
+    private const int LogScanMax = 10_000;
 
     private readonly RewindWindow _window = new(rows, rows.Applied().Index);
 
@@ -34,7 +34,10 @@ internal sealed class RewindQueries(MetadataReader rows)
                 Resolve(query.Resolve, result);
                 break;
             case What.Plan:
-                AddPlan(result, query.Plan);
+                RestoreQueries.AddPlan(rows, result, query.Plan);
+                break;
+            case What.LeftOut:
+                RestoreQueries.AddLeftOut(rows, result, query.LeftOut);
                 break;
             case What.Restores:
                 result.Rewind.Restores.AddRange(rows.Restores());
@@ -161,26 +164,4 @@ internal sealed class RewindQueries(MetadataReader rows)
         => row.Cause != PastCause.Renamed
             && (rows.Newest(bucket, row.Version.Key) is not { } newest || (newest.DeleteMarker && newest.Since > state.Horizon))
             && rows.Page(KeySchema.PastOf(bucket.Id, row.Version.Key), [.. KeySchema.Past(row), 0], 1).Count == 0;
-
-    private void AddPlan(QueryResult result, PlanRestore query)
-    {
-        if (query.Cursor?.Open is { Best.Version: null } or { Best.Version.Position: null } or { Top.Position: null })
-        {
-            (result.Code, result.Message) = (ResultCode.ResultInvalidArgument, "The cursor is not that of a previous page.");
-            return;
-        }
-
-        ulong index = rows.Applied().Index;
-        if (RestorePlan.Create(rows, index, query.Request ?? new StartRestore(), out CommandResult refusal) is not { } plan)
-        {
-            (result.Code, result.Message) = (refusal.Code, refusal.Message);
-            return;
-        }
-
-        (plan.Job.Cursor, plan.Job.Counts) = (query.Cursor?.Clone() ?? new(), query.Counts?.Clone() ?? new());
-        for (int step = 0; step < PlanStepsMax && plan.Job.State == RestoreState.Running; step++)
-            new RestoreStep(rows, index, plan, writer: null).Run();
-        result.Bucket = plan.Source.Bucket;
-        result.Rewind.Restores.Add(plan.Job);
-    }
 }

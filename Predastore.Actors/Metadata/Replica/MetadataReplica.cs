@@ -66,7 +66,10 @@ public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine, M
         if (!group.Status.Readable) throw new StoreException(StoreFailure.Unavailable, "the metadata replica of this node is still catching up");
         try
         {
-            return machine.Answer(query, index);
+            QueryResult result = machine.Answer(query, index);
+            if (result.Rewind?.Findings is { } findings && space?.Budget is { Space.TotalBytes: > 0 } budget)
+                findings.RoomBytes = budget.Room(SpaceUse.Maintenance);
+            return result;
         }
         catch (Exception e) when (e is KvException || (e is InvalidOperationException && !group.Status.Readable))
         {

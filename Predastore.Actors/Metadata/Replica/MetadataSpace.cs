@@ -62,8 +62,12 @@ public sealed class MetadataSpace(IDisk disk, string folder, TimeProvider time)
             return _last;
     }
 
-    /// <summary>True for a rewind restore while it fits. It may use room that uploads must leave.</summary>
-    public bool Exempts(Command command) => command.ChangeRewind is not null && Budget.Allows(SpaceUse.Maintenance);
+    /// <summary>
+    /// True for a step of a rewind restore while it fits. It may use room that uploads must leave. A step can write megabytes, so
+    /// the disk is measured for each. A replica with plenty of space exempts nothing, because it would fill the smaller disks.
+    /// </summary>
+    public bool Exempts(Command command) => command.ChangeRewind is not null && new SpaceBudget(Measure()) is var budget
+        && budget.Allows(SpaceUse.Maintenance) && !budget.Allows(SpaceUse.Garbage);
 
     /// <summary>True for commands that only add: uploads, tags, grants and buckets. Deleting, healing and membership are never refused.</summary>
     public static bool Grows(Command command) => command.OpCase is Command.OpOneofCase.PutVersion or Command.OpOneofCase.PutPart

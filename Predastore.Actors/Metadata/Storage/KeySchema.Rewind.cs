@@ -10,6 +10,7 @@ public static partial class KeySchema
     internal const byte TimeMarkTable = 0xB2;
     internal const byte RewindTable = 0xB3;
     internal const byte RestoreTable = 0xB4;
+    internal const byte LeftOutTable = 0xB6;
 
     /// <summary>The row of a deleted bucket is stored under this prefix, its name, a slash and its id.</summary>
     internal const string DeletedBucketPrefix = "deleted/";

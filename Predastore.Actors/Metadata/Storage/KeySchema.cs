@@ -76,6 +76,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// B2 second 8                                       time mark        -> TimeMark
 /// B3 bucket 8                                       rewind state     -> RewindRow
 /// B4 id 8                                           restore          -> RestoreRow
+/// B6 restore 8, log index of its step 8             keys left out    -> LeftOutRow
 ///
 /// key* = UTF-8 of the key with 00 -> 00 FF, then the terminator 00 01: the raw byte order of keys holds, and a key never
 ///        runs into what follows it. FF never occurs in UTF-8, so a search for escaped text cannot match misaligned.

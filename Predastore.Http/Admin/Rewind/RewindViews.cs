@@ -50,15 +50,30 @@ internal static class RewindViews
 
     public static RewindRestore Of(RestoreRow row) => new(
         row.Id, Of(row.State), row.Error.Length == 0 ? null : Sentence(row.Error), Of(row.Request, row.BucketId), row.Bucket,
-        row.Target, row.UndeletesBucket, Of(row.Counts ?? new RestoreCounts()), Time(row.StartedMs), TimeOrNull(row.EndedMs));
+        row.Target, row.UndeletesBucket, Of(row.Counts ?? new RestoreCounts()), Time(row.StartedMs), TimeOrNull(row.EndedMs),
+        row.UndeletesBucket || row.TargetId != row.BucketId ? null : UndoOf(row));
+
+    public static RewindKey Of(RestoreKey one) => one.Result switch
+    {
+        KeyResult.Restored => new(one.Key, "restored", null),
+        KeyResult.Replaced => new(one.Key, "replaced", null),
+        KeyResult.Deleted => new(one.Key, "deleted", null),
+        KeyResult.VersionsRestored => new(one.Key, "versions-restored", null),
+        KeyResult.Changed => new(one.Key, "changed", "changed meanwhile"),
+        KeyResult.Evicted => new(one.Key, "evicted", "evicted for space"),
+        KeyResult.VersionsEvicted => new(one.Key, "versions-evicted", "some deleted versions were evicted for space"),
+        KeyResult.Recreated => new(one.Key, "recreated", "recreated after the deletion"),
+        KeyResult.Renamed => new(one.Key, "renamed", "renamed, so the object stays under its new key"),
+        _ => new(one.Key, "refused", "refused by the bucket"),
+    };
 
     /// <summary>The request that means the same bucket and time whenever it is sent.</summary>
     public static RewindRestoreRequest Of(StartRestore start, ulong bucketId) => new(
         BucketId: Id(bucketId),
         At: start.Point.HasSecond ? Timestamp(start.Point.Second) : null,
-        BeforeChange: start.Point.HasBeforeChange ? start.Point.BeforeChange : null,
+        BeforeChange: start.Point.HasBeforeChange && start.Incident is null ? start.Point.BeforeChange : null,
         Deleted: start.Mode == RestoreMode.Undelete,
-        Exact: start.Mode == RestoreMode.Exact,
+        Exact: start.Mode == RestoreMode.Exact && start.Incident is null,
         Prefix: start.Prefix.Length == 0 ? null : start.Prefix,
         Keys: start.Keys.Count == 0 ? null : [.. start.Keys.Order(StringComparer.Ordinal)],
         To: start.To.Length == 0 ? null : start.To,
@@ -66,7 +81,14 @@ internal static class RewindViews
 
     public static RewindCounts Of(RestoreCounts counts) => new(
         counts.Keys, counts.Restored, counts.RestoredBytes, counts.Overwritten, counts.Versions, counts.Deleted, counts.Skipped,
-        [.. counts.SkippedKeys], counts.MadePrivate, counts.Unverified);
+        [.. counts.SkippedKeys], counts.MadePrivate, counts.Unverified, counts.Kept);
+
+    // With the ID, because a deleted bucket may have had the same name.
+    private static RewindRestoreRequest UndoOf(RestoreRow row)
+    {
+        RewindRestoreRequest done = Of(row.Request, row.BucketId);
+        return new(row.Target, done.BucketId, BeforeChange: row.Id, Exact: true, Prefix: done.Prefix, Keys: done.Keys);
+    }
 
     private static string Of(RestoreState state) => state switch
     {

@@ -36,6 +36,8 @@ internal sealed class RestoreWriter(ApplyContext context, ReplicationApplier rep
     public void Delete(string key, bool needsVersionId) => context.Core.DeleteCurrent(
         Target(needsVersionId), new DeleteVersions { Owner = target.Owner, Origin = origin }, new() { Key = key });
 
+    public void Remove(VersionRow marker) => context.Core.RemoveVersion(target, marker);
+
     /// <summary>Emits the event for a version that has become current.</summary>
     public void Announce(VersionRow row) => context.Core.EmitEvent(target, row, origin, EventNames.OfNewVersion(row));
 

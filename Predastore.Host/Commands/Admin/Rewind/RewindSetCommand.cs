@@ -80,7 +80,9 @@ internal static class RewindSetCommand
         if (shortens)
             yield return $"{(next.KeepSeconds == 0 ? "All" : "Older")} history is permanently erased, including deleted buckets.";
         if (change.OverrideLock)
-            yield return "The lock is overridden, so the change takes effect at once.";
+            yield return "The lock is overridden, so the change takes effect at once." + (next.Locked ? "" : " If the disks "
+                + "are short of space, history is then evicted, including the originals of overwritten objects. "
+                + "Restore first: a restore needs no override, and works on full disks.");
         else if (current.Locked && (shortens || !next.Locked))
             yield return "Because of the lock, the change takes effect only after one whole window."
                 + (change.Default ? " New buckets get the new default at once." : "");
