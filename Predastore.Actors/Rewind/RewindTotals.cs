@@ -21,6 +21,9 @@ public sealed class RewindTotals(long nowMs)
     /// <summary>Existing buckets that have a window.</summary>
     public int Buckets { get; private set; }
 
+    /// <summary>Those of them that record no history, because they are being imported or migrated.</summary>
+    public int SuspendedBuckets { get; private set; }
+
     /// <summary>Deleted buckets that can be restored.</summary>
     public int DeletedBuckets { get; private set; }
 
@@ -70,6 +73,8 @@ public sealed class RewindTotals(long nowMs)
             Buckets++;
         else
             DeletedBuckets++;
+        if (row is { IsMigrating: true, Deleted: null })
+            SuspendedBuckets++;
         if (row.Setting.Locked)
             (LockedRows, LockedBytes) = (LockedRows + row.Rows, LockedBytes + row.Bytes);
         if (row.Pending is not null)

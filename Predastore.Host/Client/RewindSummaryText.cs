@@ -9,6 +9,9 @@ internal static class RewindSummaryText
     public const string TurnOn = "s3d admin rewind set --default --keep 24h";
     public const string TurnOff = "s3d admin rewind set --default --keep 0";
 
+    public static string Suspended(int buckets)
+        => $"suspended for {Plural.Count(buckets, "bucket")}, where deletions are final until the import or migration ends";
+
     public static IEnumerable<string> Lines(RewindSummary? rewind)
     {
         if (rewind is null)
@@ -23,6 +26,8 @@ internal static class RewindSummaryText
             { Buckets: 0, DeletedBuckets: 0, Versions: 0 } => $"rewind: off; turn it on with '{TurnOn}'",
             _ => $"rewind: off by default, on for {Plural.Count(rewind.Buckets, "bucket")}, {history}",
         };
+        if (rewind.SuspendedBuckets > 0)
+            yield return $"rewind: {Suspended(rewind.SuspendedBuckets)}";
         if (rewind is { EvictedBuckets: > 0, ShortestWindowSeconds: long shortest })
         {
             yield return $"rewind: history of {Plural.Count(rewind.EvictedBuckets, "bucket")} was evicted; "

@@ -2,6 +2,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Client;
+using Predastore.Host.Status;
 using Predastore.Shards;
 
 namespace Predastore.Host.Nodes;
@@ -13,7 +14,7 @@ internal static class RewindBanner
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2), PollMax = TimeSpan.FromMilliseconds(100);
 
-    public static async Task<string> ReadAsync(ClusterNode node, CancellationToken cancel)
+    public static async Task<string> ReadAsync(ClusterNode node, NodeStatusSource status, CancellationToken cancel)
     {
         // A new cluster gets its default a moment after its last node has started.
         long started = TimeProvider.System.GetTimestamp();
@@ -21,7 +22,10 @@ internal static class RewindBanner
             await Task.Delay(StartupPolling.Pause(attempt, PollMax), cancel);
         try
         {
-            return Of(await node.Reports.ClusterRowsAsync(cancel));
+            string setting = Of(await node.Reports.ClusterRowsAsync(cancel));
+            return await status.RewindAsync(cancel) is { SuspendedBuckets: > 0 and int suspended }
+                ? $"{RewindSummaryText.Suspended(suspended)}; otherwise {setting}"
+                : setting;
         }
         catch (StoreException)
         {

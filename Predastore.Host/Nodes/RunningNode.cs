@@ -114,7 +114,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     public bool TellReady() => _readiness.Tell(IsReady);
 
-    public Task<string> DescribeRewindAsync(CancellationToken cancel) => RewindBanner.ReadAsync(_node, cancel);
+    public Task<string> DescribeRewindAsync(CancellationToken cancel) => RewindBanner.ReadAsync(_node, _status, cancel);
 
     public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => _status.GetAsync(cancel);
 

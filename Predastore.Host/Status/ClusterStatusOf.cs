@@ -25,6 +25,12 @@ internal static class ClusterStatusOf
     private static ClusterStatus Figures(ClusterFile file, StatusInputs inputs, IReadOnlyList<TransportStatus> transports) => new()
     {
         Cluster = file.Cluster.Name,
+        StartedAs = file switch
+        {
+            { IsAlone: true } => "server",
+            { IsGenerated: true } => "server-cluster",
+            _ => "cluster-file",
+        },
         ClusterId = ClusterId(inputs),
         AnsweredBy = inputs.Node,
         Version = Version,

@@ -72,7 +72,7 @@ internal sealed class NodeStatusSource(CurrentFile current, ClusterNode node)
         }
     }
 
-    private async Task<RewindTotals?> RewindAsync(CancellationToken cancel)
+    public async Task<RewindTotals?> RewindAsync(CancellationToken cancel)
     {
         if (node.Store.FeatureLevel < Feature.Rewind)
             return null;

@@ -16,6 +16,7 @@ internal static class RewindStatusOf
         : new(totals.Counters.DefaultSetting?.KeepSeconds ?? 0, totals.Counters.DefaultSetting is { Locked: true })
         {
             Buckets = totals.Buckets,
+            SuspendedBuckets = totals.SuspendedBuckets,
             DeletedBuckets = totals.DeletedBuckets,
             Versions = totals.Counters.Rows,
             Bytes = totals.Counters.Bytes,

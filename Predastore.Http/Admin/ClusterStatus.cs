@@ -64,6 +64,9 @@ public sealed record ClusterStatus
 
     /// <summary>The use of disk space; null if unknown.</summary>
     public SpaceStatus? Space { get; init; }
+
+    /// <summary>server, server-cluster (formed by <c>s3d server</c>) or cluster-file. Null from older versions.</summary>
+    public string? StartedAs { get; init; }
 }
 
 /// <summary>

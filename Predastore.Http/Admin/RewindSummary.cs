@@ -8,6 +8,9 @@ public sealed record RewindSummary(long DefaultKeepSeconds, bool DefaultLocked)
     /// <summary>Existing buckets that have a window.</summary>
     public int Buckets { get; init; }
 
+    /// <summary>Those of them that record no history, because they are being imported or migrated.</summary>
+    public int SuspendedBuckets { get; init; }
+
     /// <summary>Deleted buckets that can be restored.</summary>
     public int DeletedBuckets { get; init; }
 
