@@ -48,6 +48,12 @@ internal sealed record RightsQuestion(IReadOnlyList<string> Actions, string Reso
 /// <summary>Asks which folders of a bucket the caller may list.</summary>
 internal sealed record FoldersQuestion(string Bucket);
 
+/// <summary>Under which name can the caller read this bucket as it was at that time?</summary>
+internal sealed record AliasQuestion(string Bucket, DateTimeOffset At);
+
+/// <summary>Null if the bucket does not exist, or the caller is certain to lack <c>rewind:Read</c> in all of it.</summary>
+internal sealed record AliasAnswer(string? Alias);
+
 /// <summary>Asks what is wrong with a policy.</summary>
 /// <param name="Bucket">The bucket that it is for; null for a policy of users and groups.</param>
 internal sealed record PolicyQuestion(string Text, string? Bucket = null);
@@ -71,6 +77,8 @@ internal sealed record PolicyProblem(int Line, int Column, string Message, bool 
 [JsonSerializable(typeof(ConsoleCaller))]
 [JsonSerializable(typeof(RightsQuestion))]
 [JsonSerializable(typeof(FoldersQuestion))]
+[JsonSerializable(typeof(AliasQuestion))]
+[JsonSerializable(typeof(AliasAnswer))]
 [JsonSerializable(typeof(PolicyQuestion))]
 [JsonSerializable(typeof(PolicyProblem[]))]
 [JsonSerializable(typeof(string[]))]

@@ -41,13 +41,14 @@ internal sealed class ConsoleQuestions(Gate gate)
                 new ConsoleCaller(caller.Arn, caller.Account, caller.UserName, AdminRights.Allows(key)), json.ConsoleCaller),
             "refused" => WriteAsync(await RefusedAsync(caller, isSecure, Read(body, json.RightsQuestion), cancel), json.StringArray),
             "folders" => WriteAsync(await FoldersAsync(caller, isSecure, Read(body, json.FoldersQuestion).Bucket, cancel), json.StringArray),
+            "alias" => WriteAsync(await AliasAsync(caller, isSecure, Read(body, json.AliasQuestion), cancel), json.AliasAnswer),
             "policy" => WriteAsync(Check(Read(body, json.PolicyQuestion)), json.PolicyProblemArray),
             "public" => WriteAsync(await PublicAsync(caller, Read(body, json.PublicQuestion).Buckets, cancel), json.StringArray),
             "exposure" => WriteAsync(
                 await new VisibleExposure(gate, caller, http).OfAsync(Read(body, json.ExposureQuestion), cancel),
                 json.ExposureAnswerArray),
             _ => throw S3Error.InvalidRequest.Because(
-                "There is no such console query. Valid queries: caller, refused, folders, policy, public, exposure."),
+                "There is no such console query. Valid queries: caller, refused, folders, alias, policy, public, exposure."),
         });
 
         Task WriteAsync<T>(T answer, JsonTypeInfo<T> form) => http.Response.WriteAsJsonAsync(answer, form, cancellationToken: cancel);
@@ -91,6 +92,18 @@ internal sealed class ConsoleQuestions(Gate gate)
 
     private async Task<string[]> FoldersAsync(PolicyPrincipal caller, bool isSecure, string bucket, CancellationToken cancel)
         => (await RightsAsync(caller, isSecure, bucket, cancel)).Folders(bucket);
+
+    // The alias grants nothing. The page cannot build it, because that of a long name has the ID of the bucket.
+    private async Task<AliasAnswer> AliasAsync(
+        PolicyPrincipal caller, bool isSecure, AliasQuestion asked, CancellationToken cancel)
+    {
+        if (await FindAsync(asked.Bucket, cancel) is not { } row || row.Owner != caller.Account)
+            return new(Alias: null);
+        var rights = new OwnRights(caller, (row, gate.Rules.Of(row)), isSecure);
+        bool isRefused = rights.IsRefused(RewindAction.Read, S3Arn.Bucket(row.Name), isPrefix: false)
+            && rights.IsRefused(RewindAction.Read, S3Arn.Object(row.Name, ""), isPrefix: true);
+        return new(isRefused ? null : RewindAlias.Format(row.Name, row.Id, isDeleted: false, asked.At.ToUnixTimeSeconds()));
+    }
 
     private async Task<OwnRights> RightsAsync(PolicyPrincipal caller, bool isSecure, string bucket, CancellationToken cancel)
     {

@@ -15,6 +15,7 @@ import { trafficView } from './cluster/traffic.js';
 import { usageView } from './cluster/usage.js';
 import { markMenu, showMenu } from './menu.js';
 import { rewindView } from './rewind/browse.js';
+import { changesView } from './rewind/changes.js';
 import { deletedView } from './rewind/deleted.js';
 import { undeleteView } from './rewind/undelete.js';
 import { backupsView } from './safety/backups.js';
@@ -31,7 +32,8 @@ const VIEWS = {
   buckets: bucketsView, objects: objectsView, versions: versionsView, settings: settingsView,
   users: usersView, user: userView, groups: groupsView, group: groupView, policies: policiesView, check: checkView, keys: ownKeysView,
   health: healthView, traffic: trafficView, usage: usageView, events: eventsView, replication: replicationView,
-  rewind: rewindView, undelete: undeleteView, deleted: deletedView, safety: safetyView, backups: backupsView, audit: auditView,
+  rewind: rewindView, changes: changesView, undelete: undeleteView, deleted: deletedView,
+  safety: safetyView, backups: backupsView, audit: auditView,
 };
 const main = document.getElementById('view');
 let leaving = new AbortController();
@@ -69,4 +71,5 @@ addEventListener('hashchange', () => {
   clearErrors();
   show();
 });
+addEventListener('reload', () => show(true));
 show();

@@ -7,7 +7,7 @@ import { el, fill, href } from './ui/dom.js';
 import { icon } from './ui/icons.js';
 
 const PARENTS = {
-  objects: 'buckets', versions: 'buckets', rewind: 'buckets', undelete: 'buckets', settings: 'buckets',
+  objects: 'buckets', versions: 'buckets', rewind: 'buckets', changes: 'buckets', undelete: 'buckets', settings: 'buckets',
   user: 'users', group: 'groups',
 };
 const bar = document.getElementById('bar');

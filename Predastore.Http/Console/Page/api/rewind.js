@@ -1,5 +1,5 @@
 // The rewind actions of the admin API. docs/admin-api.md describes their fields.
-import { admin } from './client.js';
+import { admin, consoleAsk } from './client.js';
 
 /** @typedef {{ keepSeconds: number, locked: boolean }} RewindWindow */
 /**
@@ -10,18 +10,28 @@ import { admin } from './client.js';
 /**
  * @typedef {{ now: string, default: RewindWindow, buckets: RewindBucket[], restores: Restore[], notes: string[] }} RewindStatus
  */
-/** @typedef {{ time: string, cause: string, key: string, size: number, principal: string, address: string }} Change */
+/**
+ * @typedef {{ change: number, time: string, cause: string, key: string, size: number, principal: string, address: string,
+ *   evicted: boolean }} Change
+ * @typedef {{ id: string, summary: string, kind: string, address: string, prefix: string, started: string, ended: string,
+ *   lastChange: number, bytes: number, evicted: number, undoneBy: ?number, warnings: string[], undo: ?RestoreRequest }} Incident
+ * @typedef {{ incidents: Incident[], notes: string[], next: ?string }} IncidentList
+ */
 /**
  * @typedef {{ bucketId: string, at?: string, deleted?: boolean, exact?: boolean, prefix?: string, keys?: string[], to?: string,
- *   allowUnverified?: boolean }} RestoreRequest
+ *   beforeChange?: number, incident?: object, keepSettings?: boolean, allowUnverified?: boolean }} RestoreRequest
  */
 /**
  * @typedef {'keys' | 'restored' | 'restoredBytes' | 'overwritten' | 'versions' | 'deleted' | 'skipped' | 'madePrivate'
- *   | 'unverified'} Figure
- * @typedef {Record<Figure, number> & { skippedKeys: string[] }} Counts
+ *   | 'unverified' | 'kept'} Figure
+ * @typedef {Record<Figure, number>} Counts
+ * @typedef {{ key: string, outcome: string, reason: ?string }} RestoreKey
+ * @typedef {{ name: string, value: string, kept: boolean }} BucketSetting
  * @typedef {{ request: RestoreRequest, bucket: string, target: string, undeletesBucket: boolean, counts: Counts }} Outcome
- * @typedef {Outcome & { warnings: string[], next: ?string }} Plan
- * @typedef {Outcome & { id: number, state: string, error: ?string, started: string }} Restore
+ * @typedef {Outcome & { warnings: string[], next: ?string, keys: ?RestoreKey[], settings: ?BucketSetting[],
+ *   undoNote: ?string }} Plan
+ * @typedef {Outcome & { id: number, state: string, error: ?string, started: string, undo: ?RestoreRequest,
+ *   leftOut: ?RestoreKey[], next: ?string }} Restore
  */
 
 /**
@@ -48,3 +58,15 @@ export const readRewindBucket = async (name, id) => {
 
 /** @type {(request: object, signal: AbortSignal) => Promise<{ changes: Change[], next: ?string }>} */
 export const readChanges = (request, signal) => admin('rewind/log', request, signal);
+
+/** @type {(request: object, signal: AbortSignal) => Promise<IncidentList>} */
+export const readIncidents = (request, signal) => admin('rewind/incidents', request, signal);
+
+/**
+ * The bucket alias for a time, for any key. Null if the key lacks rewind:Read in the bucket.
+ * @type {(bucket: string, at?: string) => Promise<?string>}
+ */
+export const readAlias = async (bucket, at = new Date().toISOString()) => (await consoleAsk('alias', { bucket, at })).alias;
+
+/** @type {(bucket: RewindBucket, now: string) => boolean} */
+export const wasEvicted = ({ evicted, window }, now) => Date.parse(now) - Date.parse(`${evicted}`) < window.keepSeconds * 1000;

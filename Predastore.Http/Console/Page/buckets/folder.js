@@ -19,8 +19,10 @@ export class Folder {
    * @param {string} bucket
    * @param {string} path With its last slash; empty for the top of the bucket.
    * @param {AbortSignal} signal
+   * @param {string} [realBucket] If the bucket is an alias.
    */
-  constructor(bucket, path, signal) {
+  constructor(bucket, path, signal, realBucket = bucket) {
+    this.realBucket = realBucket;
     this.bucket = bucket;
     this.path = path;
     this.signal = signal;
@@ -69,7 +71,7 @@ export class Folder {
 
   async #own() {
     /** @type {string[]} */
-    const own = await consoleAsk('folders', { bucket: this.bucket });
+    const own = await consoleAsk('folders', { bucket: this.realBucket });
     const names = own.filter(prefix => prefix.startsWith(this.path) && prefix !== this.path)
       .map(prefix => prefix.slice(this.path.length).replace(/\/.*/s, '/'));
     return [...new Set(names)].sort().map(name => ({ key: this.path + name, isFolder: true }));

@@ -1,5 +1,6 @@
 // What the pages of one bucket have in common.
 import { session } from '../api/client.js';
+import { readAlias } from '../api/rewind.js';
 import { iconButton, searchBox } from '../ui/controls.js';
 import { el, fill, href } from '../ui/dom.js';
 import { badge, heading } from '../ui/layout.js';
@@ -10,12 +11,14 @@ const publicBadge = () => Object.assign(badge('public', 'warn'),
   { title: 'Anyone can access all or part of this bucket without a key.' });
 
 export async function bucketHeading(view, bucket, folder, actions) {
-  const [open, showsSettings] = await Promise.all([publicAmong([bucket]), hasSettings(bucket)]);
+  const [open, showsSettings, showsRewind] = await Promise.all([
+    publicAmong([bucket]), hasSettings(bucket), session.isAdmin || readAlias(bucket).catch(() => null),
+  ]);
   const tab = (name, label, ...names) => el('a', { href: href(name, bucket, ...names), ariaCurrent: name === view ? 'page' : null }, label);
   return [
     heading(bucket, { parent: ['Buckets', href('buckets')], actions, mark: open.has(bucket) && publicBadge() }),
     el('nav.tabs', { ariaLabel: 'Bucket' }, tab('objects', 'Objects', folder), tab('versions', 'Versions', folder),
-      session.isAdmin && [tab('rewind', 'Rewind', folder), tab('undelete', 'Deleted objects', folder)],
+      showsRewind && tab('rewind', 'Rewind', folder), session.isAdmin && tab('undelete', 'Deleted objects', folder),
       (showsSettings || view === 'settings') && tab('settings', 'Settings')),
   ];
 }

@@ -1,8 +1,9 @@
 // The objects and folders of one folder.
-import { send } from '../api/client.js';
+import { send, session } from '../api/client.js';
 import { copyObject } from '../api/multipart.js';
 import { refusals, s3Arn } from '../api/rights.js';
 import { deleteObjects, folderOf, pathOf } from '../api/s3.js';
+import { emptiedOffer } from '../rewind/incidents.js';
 import { downloadAll } from '../transfers/download.js';
 import { acceptDrops, pickFiles } from '../transfers/files.js';
 import { startUpload } from '../transfers/panel.js';
@@ -52,13 +53,18 @@ export async function objectsView(page, bucket, place = '', text = '') {
   ];
   const list = await listCard('objects', bucket, folder, place.slice(folder.length) + text, prefix => {
     chosen.clear();
-    return {
-      label: 'Objects', noun: 'item', columns: columnsOf(prefix),
-      load: async after => (order ? { items: await content.whole(prefix, order) } : content.page(prefix, after)),
-      ifEmpty: prefix === folder
-        ? empty('folder', 'No objects yet', !no('s3:PutObject') && 'Drop files or folders here to upload them.')
-        : empty('search', 'No name has this prefix', 'The search is case-sensitive.'),
-    };
+    const ifEmpty = el('div', {}, prefix === folder
+      ? empty('folder', 'No objects', !no('s3:PutObject') && 'Drop files or folders here to upload them.')
+      : empty('search', 'No name has this prefix', 'The search is case-sensitive.'));
+    async function load(after) {
+      const part = order ? { items: await content.whole(prefix, order) } : await content.page(prefix, after);
+      // The list must also work without rewind, as during an upgrade.
+      const offer = session.isAdmin && prefix === folder && !after && part.items.length === 0
+        && await emptiedOffer(page, bucket, folder).catch(() => null);
+      if (offer) fill(ifEmpty, offer);
+      return part;
+    }
+    return { label: 'Objects', noun: 'item', columns: columnsOf(prefix), load, ifEmpty };
   });
 
   // Above her own folders a user has rights below the path, and yet none in it.

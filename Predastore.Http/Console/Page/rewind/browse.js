@@ -1,39 +1,56 @@
-// A folder as it was at a point in time. It is read through the bucket alias, as any S3 client would.
-import { readChanges, readRewind, readRewindBucket } from '../api/rewind.js';
+// The Rewind tab: the incidents, and a folder at a point in time. That is read through the bucket alias, as any S3 client would.
+import { session } from '../api/client.js';
+import { readAlias, readIncidents, readRewind, readRewindBucket } from '../api/rewind.js';
 import { Folder } from '../buckets/folder.js';
-import { listCard } from '../buckets/frame.js';
+import { bucketHeading, listCard } from '../buckets/frame.js';
 import { selection } from '../buckets/objects.js';
 import { downloadAll } from '../transfers/download.js';
 import { button, field, iconButton } from '../ui/controls.js';
 import { el, go, href } from '../ui/dom.js';
 import { moment, size, time } from '../ui/format.js';
-import { empty, named } from '../ui/layout.js';
+import { card, empty, locked, named } from '../ui/layout.js';
 import { notice, problem } from '../ui/messages.js';
-import { askToRestoreBucket, RESTORE_BUCKET_FIRST, rewindHeading, whyNoHistory } from './frame.js';
+import { askToRestoreBucket, evictionNotice, RESTORE_BUCKET_FIRST, rewindHeading, whyNoHistory } from './frame.js';
+import { incidentCard } from './incidents.js';
 import { secondOf, timePicker } from './picker.js';
 import { requestsFor, restore, restoreWithOptions } from './restore.js';
 
-/** @import { RewindBucket } from '../api/rewind.js' */
+/** @import { Incident, RewindBucket } from '../api/rewind.js' */
 /** @import { Item } from '../buckets/folder.js' */
 /** @typedef {{ signal: AbortSignal, reload: () => void }} Page */
-/** @typedef {{ bucket: RewindBucket, alias: string, at: string, folder: string }} Place */
+/** @typedef {{ bucket: Pick<RewindBucket, 'name' | 'id' | 'deleted'>, alias: string, at: string, folder: string }} Place */
+
+const READER_AGE_MS = 600_000;
+
+const isAdmin = () => /** @type {{ isAdmin?: boolean }} */ (session).isAdmin;
 
 /**
  * @param {Page} page
  * @param {string} name
  */
 export async function rewindView(page, name, folder = '', text = '', id = '', picked = '') {
+  if (!isAdmin()) return readerView(page, name, folder, text, picked);
   const { bucket, now } = await readRewindBucket(name, id);
   const { earliest } = bucket;
   if (!earliest) {
     const reason = whyNoHistory(bucket) ?? empty('restore', 'No history yet');
-    return [await rewindHeading('rewind', bucket, folder), el('div.card', {}, reason)];
+    return [await rewindHeading('rewind', bucket, folder), evictionNotice(bucket, now), el('div.card', {}, reason)];
   }
-  const { changes } = await readChanges({ bucketId: bucket.id, prefix: folder, limit: 1000 }, page.signal);
-  // Without a choice, show the second before the last change.
-  const at = secondOf(picked || Math.max(Date.parse(earliest), Date.parse(changes[0]?.time ?? bucket.deleted ?? now)));
-  if (!page.signal.aborted) history.replaceState(null, '', href('rewind', name, folder, text, bucket.id, at));
-  const picker = timePicker({ at, earliest, now, changes }, next => go('rewind', name, folder, '', bucket.id, next));
+  const list = await readIncidents({ bucketId: bucket.id, prefix: folder }, page.signal);
+  const { incidents } = list;
+  const [last] = incidents;
+  const beforeLast = last ? last.undo && last.started : bucket.deleted ?? now;
+  const at = secondOf(picked || Math.max(Date.parse(earliest), Date.parse(beforeLast ?? earliest)));
+  const picker = timePicker({ at, earliest, now, incidents }, next => go('rewind', name, folder, '', bucket.id, next));
+  if (!picked) {
+    return [
+      await rewindHeading('rewind', bucket, folder),
+      bucket.migrating && el('div.card', {}, whyNoHistory(bucket)),
+      evictionNotice(bucket, now),
+      incidentCard(page, bucket, folder, list),
+      card('Browse, clone or restore a point in time', null, el('div.padded', {}, picker)),
+    ];
+  }
   let alias;
   try {
     [{ alias }] = (await readRewind({ bucketId: bucket.id, at }, page.signal)).buckets;
@@ -48,16 +65,53 @@ export async function rewindView(page, name, folder = '', text = '', id = '', pi
   return [
     await rewindHeading('rewind', bucket, folder, actions(place, page.reload)),
     picker,
-    notice('warn', 'restore', 'Read-only, as of ', el('strong', {}, moment(at)), '. ',
-      el('span.extra', {}, 'S3 clients can read it as ', el('code', {}, `s3://${alias}`))),
+    aliasNotice(place),
+    insideNotice(place, incidents),
     await objectList(page, place, text),
   ];
+}
+
+/**
+ * For a key with rewind:Read. It lists and downloads through the alias, and sees neither the log nor the restores.
+ * @type {(page: Page, name: string, folder: string, text: string, picked: string) => Promise<unknown[]>}
+ */
+async function readerView(page, name, folder, text, picked) {
+  const at = secondOf(picked || Date.now() - READER_AGE_MS);
+  const alias = await readAlias(name, at);
+  const top = await bucketHeading('rewind', name, folder);
+  if (!alias) return [top, locked('Your key may not read the history of this bucket. It needs rewind:Read.')];
+  // Such a key learns the start of the window only from this error. The list shows all other errors.
+  const earliest = await new Folder(alias, folder, page.signal, name).page(folder)
+    .then(() => null, error => error.code === 'OutsideRewindWindow' && /earliest time is (\S+Z)/.exec(error.message)?.[1]);
+  if (earliest && !picked) return readerView(page, name, folder, text, earliest);
+  const place = { bucket: { name, id: '', deleted: null }, alias, at, folder };
+  return [
+    top,
+    timePicker({ at, now: secondOf(Date.now()) }, next => go('rewind', name, folder, '', '', next)),
+    aliasNotice(place),
+    locked('Your key may browse and download earlier objects. Only an administrator can restore them in place.'),
+    await objectList(page, place, text),
+  ];
+}
+
+/** @param {Place} place */
+const aliasNotice = ({ at, alias }) => notice('warn', 'restore', 'Read-only, as of ', el('strong', {}, moment(at)), '. ',
+  el('span.extra', {}, 'S3 clients can read it as ', el('code', {}, `s3://${alias}`)));
+
+/** @type {(place: Place, incidents: Incident[]) => unknown} */
+function insideNotice({ bucket, at, folder }, incidents) {
+  const inside = incidents.find(one => Date.parse(one.started) < Date.parse(at) && Date.parse(at) <= Date.parse(one.ended));
+  return inside && notice('bad', 'bad', `This time is in the middle of an incident: ${inside.summary}. `,
+    el('a.link', { href: href('rewind', bucket.name, folder, '', bucket.id) }, 'Undo all of it instead'));
 }
 
 /** @type {(place: Place, done: () => void) => unknown} */
 function actions({ bucket, at, folder }, done) {
   const main = { kind: 'main', picture: 'restore' };
-  if (bucket.deleted) return button('Restore bucket', () => askToRestoreBucket(bucket, done, at), main);
+  if (bucket.deleted) {
+    const context = el('p', {}, `The bucket comes back with the objects of ${moment(at)}.`);
+    return button('Restore bucket', () => askToRestoreBucket(bucket, done, { at }, context), main);
+  }
   const common = { bucketId: bucket.id, at, prefix: folder || undefined };
   const path = folder ? `${bucket.name}/${folder}` : bucket.name;
   return [
@@ -74,7 +128,7 @@ function actions({ bucket, at, folder }, done) {
 
 /** @type {(page: Page, place: Place, text: string) => Promise<HTMLElement>} */
 async function objectList(page, { bucket, alias, at, folder }, text) {
-  const content = new Folder(alias, folder, page.signal);
+  const content = new Folder(alias, folder, page.signal, bucket.name);
   const refused = bucket.deleted && RESTORE_BUCKET_FIRST;
   /** @param {Item} item */
   const nameOf = item => item.key.slice(folder.length);
@@ -82,7 +136,7 @@ async function objectList(page, { bucket, alias, at, folder }, text) {
   const restoreItems = items => restore(requestsFor({ bucketId: bucket.id, at }, items), page.reload);
   const chosen = selection((/** @type {Item[]} */ items) => [
     button('Download', () => downloadAll(alias, folder, items), { picture: 'download' }),
-    button('Restore', () => restoreItems(items), { picture: 'restore', refused }),
+    isAdmin() && button('Restore', () => restoreItems(items), { picture: 'restore', refused }),
   ]);
   /** @type {(prefix: string) => [string, (item: Item) => unknown, string, unknown?][]} */
   const columnsOf = prefix => [
@@ -94,7 +148,7 @@ async function objectList(page, { bucket, alias, at, folder }, text) {
     ['Changed', item => time(item.changed), 'when.extra'],
     ['Actions', item => [
       iconButton('download', `Download ${nameOf(item)}`, () => downloadAll(alias, folder, [item])),
-      iconButton('restore', `Restore ${nameOf(item)}`, () => restoreItems([item]), { refused }),
+      isAdmin() && iconButton('restore', `Restore ${nameOf(item)}`, () => restoreItems([item]), { refused }),
     ], 'actions.extra'],
   ];
   const { element } = await listCard('rewind', bucket.name, folder, text, (/** @type {string} */ prefix) => {

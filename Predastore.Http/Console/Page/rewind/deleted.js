@@ -7,6 +7,8 @@ import { count, number, size, time } from '../ui/format.js';
 import { badge, card, empty, heading, named, table } from '../ui/layout.js';
 import { notice } from '../ui/messages.js';
 import { askToRestoreBucket } from './frame.js';
+import { leftOutKeys } from './outcome.js';
+import { undoButton } from './restore.js';
 import { windowDialog, windowText } from './setting.js';
 
 /** @import { Restore, RewindBucket } from '../api/rewind.js' */
@@ -18,7 +20,7 @@ const RESTORES_SHOWN = 10;
 const TONES = { running: 'warn', done: 'good', failed: 'bad' };
 /** @type {Column[]} */
 const COMMON = [
-  ['Bucket', ({ name, id }) => named('bucket', name, href('undelete', name, '', '', id))],
+  ['Bucket', ({ name, id }) => named('bucket', name, href('rewind', name, '', '', id))],
   ['Account', bucket => bucket.account, 'extra.soft'],
   ['History', ({ versions, bytes }) => `${count(versions, 'version')}, ${size(bytes)}`, 'number.extra'],
 ];
@@ -76,12 +78,11 @@ function restoreCard(restores, reload) {
   const columns = [
     ['Into', ({ target }) => named('bucket', target, href('objects', target))],
     ['State', ({ state, error }) => [badge(state, TONES[state]), error && el('p.hint', {}, error)]],
-    ['Restored', ({ counts }) => [
-      count(counts.restored, 'object'), counts.skipped > 0 && `, ${number(counts.skipped)} skipped`,
-    ], 'number'],
+    ['Restored', job => [count(job.counts.restored, 'object'), job.state !== 'running' && leftOutKeys([job], false)]],
     ['Started', job => time(job.started), 'number.extra.soft'],
-    ['Actions', ({ id, state }) => state === 'running' && button('Stop', () => admin('rewind/cancel', { id }).then(reload)),
-      'actions'],
+    ['Actions', job => (job.state === 'running'
+      ? button('Stop', () => admin('rewind/cancel', { id: job.id }).then(reload))
+      : undoButton([job], reload)), 'actions'],
   ];
   const shown = restores.toReversed().filter((job, index) => index < RESTORES_SHOWN || job.state === 'running');
   return card('Latest restores', button('Refresh', reload, { picture: 'refresh' }), table('Restores', columns, shown));

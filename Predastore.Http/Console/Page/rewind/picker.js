@@ -3,9 +3,9 @@ import { field, submit } from '../ui/controls.js';
 import { el } from '../ui/dom.js';
 import { clock, moment } from '../ui/format.js';
 
-/** @import { Change } from '../api/rewind.js' */
+/** @import { Incident } from '../api/rewind.js' */
 
-const CHANGES_SHOWN = 20;
+const INCIDENTS_SHOWN = 20;
 /** @type {[number, string][]} */
 const AGES = [[1, '1 minute'], [10, '10 minutes'], [60, '1 hour'], [360, '6 hours'], [1440, '1 day']];
 
@@ -16,19 +16,17 @@ export const secondOf = time => new Date(time).toISOString().replace(/\.\d+Z$/, 
 const localText = time => secondOf(Date.parse(time) - new Date(time).getTimezoneOffset() * 60_000).slice(0, -1);
 
 /**
- * @param {{ at: string, earliest: string, now: string, changes: Change[] }} state
+ * @param {{ at: string, earliest?: string, now: string, incidents?: Incident[] }} state
  * @param {(at: string) => void} pick
  */
-export function timePicker({ at, earliest, now, changes }, pick) {
-  // The log is newest first, so the map keeps the first change of each second.
-  const seconds = [...new Map(changes.map(change => [secondOf(change.time), change]))].slice(0, CHANGES_SHOWN);
+export function timePicker({ at, earliest, now, incidents = [] }, pick) {
   const jumps = [
-    ...seconds.map(([second, { key, cause }]) => [
-      second, `${clock(second)}, before ${key} was ${cause === 'delete-marker' ? 'deleted' : cause}`,
-    ]),
+    // The start of an incident is known only once it is fully counted.
+    ...incidents.filter(incident => incident.undo).slice(0, INCIDENTS_SHOWN)
+      .map(({ started, summary }) => [secondOf(started), `${clock(started)}, before ${summary}`]),
     ...AGES.map(([minutes, age]) => [secondOf(Date.parse(now) - minutes * 60_000), `${age} ago`]),
-    [secondOf(earliest), `The earliest time, ${moment(earliest)}`],
-  ].filter(([second]) => Date.parse(second) >= Date.parse(earliest));
+    ...(earliest ? [[secondOf(earliest), `The earliest time, ${moment(earliest)}`]] : []),
+  ].filter(([second]) => !earliest || Date.parse(second) >= Date.parse(earliest));
   /** @param {Event} event */
   function onsubmit(event) {
     event.preventDefault();
@@ -40,7 +38,7 @@ export function timePicker({ at, earliest, now, changes }, pick) {
       type: 'datetime-local', step: 1, required: true, value: localText(at), oninput: () => { made.elements.jump.value = ''; },
     }),
     field('Shortcuts', 'jump', {
-      choices: [['', 'Choose a change or an age'], ...jumps],
+      choices: [['', 'Choose a time'], ...jumps],
       onchange: () => { made.elements.time.value = localText(made.elements.jump.value || at); },
     }),
     submit('Show', ''));

@@ -3,18 +3,14 @@ import { admin, retried } from '../api/client.js';
 import { button, field } from '../ui/controls.js';
 import { dialog, formDialog, withProgress } from '../ui/dialogs.js';
 import { el, fill, href } from '../ui/dom.js';
-import { count, moment, number, size } from '../ui/format.js';
-import { facts } from '../ui/layout.js';
+import { count, number } from '../ui/format.js';
 import { fail, notice, problem, say } from '../ui/messages.js';
+import { changesOf, leftOutKeys, leftOutOf, plannedKeys, settingList, summary, total } from './outcome.js';
 
-/** @import { Figure, Outcome, Plan, Restore, RestoreRequest } from '../api/rewind.js' */
+/** @import { Plan, Restore, RestoreRequest } from '../api/rewind.js' */
 
 const KEYS_PER_RESTORE = 100;
-const SKIPPED_SHOWN = 20;
 const POLL_MS = 500;
-
-/** @type {(outcomes: Outcome[], figure: Figure) => number} */
-const total = (outcomes, figure) => outcomes.reduce((sum, { counts }) => sum + counts[figure], 0);
 
 /**
  * The requests that restore some objects and folders.
@@ -29,8 +25,24 @@ export function requestsFor(common, items) {
   return requests;
 }
 
-/** @type {(requests: RestoreRequest[], done: () => void) => Promise<void>} */
-export const restore = async (requests, done) => confirm(await dryRun(requests), done);
+/**
+ * `context` is shown above the result of the dry run.
+ * @type {(requests: RestoreRequest[], done: () => void, context?: unknown) => Promise<void>}
+ */
+export const restore = async (requests, done, context) => confirm(await dryRun(requests), done, context);
+
+/**
+ * False if there is nothing to undo, as for a clone.
+ * @type {(jobs: Restore[], done: () => void, before?: () => void) => HTMLElement | false}
+ */
+export function undoButton(jobs, done, before) {
+  const requests = jobs.toReversed().flatMap(job => job.undo ?? []);
+  return requests.length > 0 && changesOf(jobs) > 0 && button('Undo restore', () => {
+    before?.();
+    return restore(requests, done, notice('warn', 'bad',
+      'This returns to the state before the restore, which can also undo later changes by clients. Check the keys below.'));
+  }, { picture: 'restore' });
+}
 
 /**
  * Asks for options first. The form stays open if the dry run fails, such as for a bucket name that is taken.
@@ -64,43 +76,33 @@ const dryRun = requests => withProgress('Dry run', async (/** @type {Function} *
   return plans;
 });
 
-/** @param {Outcome[]} outcomes */
-function summary(outcomes, isPlan = false) {
-  const [{ target, request }] = outcomes;
-  /** @type {(figure: Figure, noun: string, rest: string) => string | false} */
-  const line = (figure, noun, rest) => total(outcomes, figure) > 0 && `${count(total(outcomes, figure), noun)} ${rest}`;
-  const skipped = outcomes.flatMap(({ counts }) => counts.skippedKeys).slice(0, SKIPPED_SHOWN);
-  return facts([
-    ['Bucket', target],
-    ['Prefix', outcomes.length === 1 && request.prefix],
-    [request.deleted ? 'Deleted since' : 'Point in time', moment(request.at)],
-    [isPlan ? 'Will restore' : 'Restored',
-      `${count(total(outcomes, 'restored'), 'object')}, ${size(total(outcomes, 'restoredBytes'))}`],
-    [isPlan ? 'Will overwrite' : 'Overwritten', line('overwritten', 'object', 'changed since that time')],
-    [isPlan ? 'Will delete' : 'Deleted', line('deleted', 'object', 'created since that time')],
-    ['Versions', line('versions', 'version', 'back with the original ID')],
-    [isPlan ? 'Will make private' : 'Made private', line('madePrivate', 'version', 'that had a public ACL')],
-    [isPlan ? 'Will skip' : 'Skipped', skipped.length > 0 && [
-      line('skipped', 'key', 'changed meanwhile, or refused by the bucket'), skipped.map(key => el('p.hint', {}, key)),
-    ]],
-  ]);
-}
-
-/** @type {(plans: Plan[], done: () => void) => void} */
-function confirm(plans, done) {
-  const [{ bucket, target, undeletesBucket }] = plans;
+/** @type {(plans: Plan[], done: () => void, context?: unknown) => void} */
+function confirm(plans, done, context) {
+  const [{ bucket, target, undeletesBucket, request, settings, undoNote }] = plans;
   const isClone = target !== bucket && !undeletesBucket;
   const warnings = [...new Set(plans.flatMap(plan => plan.warnings))].map(warning => notice('warn', 'bad', warning));
-  const changes = total(plans, 'restored') + total(plans, 'versions') + total(plans, 'deleted') + total(plans, 'skipped');
-  if (changes === 0 && !isClone && !undeletesBucket) {
-    dialog('Nothing to restore', [el('p', {}, 'This restore would not change any object.'), warnings]);
+  if (changesOf(plans) === 0 && !isClone && !undeletesBucket) {
+    dialog('Nothing to restore', [el('p', {}, 'This restore would not change any object.'), plannedKeys(plans), warnings]);
     return;
   }
   const unverified = total(plans, 'unverified');
-  formDialog(isClone ? `Clone ${bucket}?` : `Restore into ${target}?`, [
+  const keep = (request.keepSettings || settings?.some(({ kept }) => !kept)) && field('Keep the bucket settings', 'keep', {
+    type: 'checkbox', checked: Boolean(request.keepSettings),
+    hint: 'Read them first. Whoever deleted the bucket may have changed them, for example to make it public.',
+    onchange: () => {
+      made.close();
+      restore([{ ...request, keepSettings: !request.keepSettings }], done, context).catch(fail);
+    },
+  });
+  const made = formDialog(isClone ? `Clone ${bucket}?` : `Restore into ${target}?`, [
+    context,
     el('p.soft', {}, 'This is the result of a dry run. Nothing has changed yet.'),
     summary(plans, true),
+    plannedKeys(plans),
     warnings,
+    settingList(settings ?? []),
+    keep,
+    plans.every(plan => plan.undoNote) && el('p.hint', {}, undoNote),
     unverified > 0 && field(`Include ${count(unverified, 'unverified version')}`, 'unverified', {
       type: 'checkbox', required: true,
       hint: 'They were deleted before the metadata was restored or rolled back, so their data may be gone.',
@@ -138,7 +140,7 @@ async function run(plans, allowUnverified) {
       }
       if (jobs[index].state !== 'done') throw new Error(`${jobs[index].error}`);
     }
-    const missing = total(plans, 'restored') - total(jobs, 'restored') - total(jobs, 'skipped');
+    const missing = total(plans, 'restored') - total(jobs, 'restored') - Math.max(0, leftOutOf(jobs) - leftOutOf(plans));
     if (missing > 0) {
       throw new Error(`${count(missing, 'object')} of the dry run did not come back. `
         + 'Since the dry run, history has expired or was erased, or those keys were written again.');
@@ -151,7 +153,7 @@ async function run(plans, allowUnverified) {
   }
   const isWatched = progress.open;
   progress.close();
-  if (isWatched || total(jobs, 'skipped') > 0) showResult(jobs, failure);
+  if (isWatched || leftOutOf(jobs) > 0) showResult(jobs, failure);
   else if (failure) fail(failure);
   else say(`Restored ${count(total(jobs, 'restored'), 'object')} into ${plans[0].target}.`);
 }
@@ -162,11 +164,16 @@ function showResult(jobs, failure) {
   const advice = last && last.state !== 'running'
     ? 'What was restored stays. Repeat the restore to see what is left in the rewind history.'
     : 'The page “Recently deleted” shows whether a restore is running.';
-  const made = dialog(failure ? 'The restore is incomplete' : 'The restore is done', [
+  const title = leftOutOf(jobs) > 0 ? `The restore left out ${count(leftOutOf(jobs), 'key')}` : 'The restore is done';
+  // The page that started the restore has been drawn again, so its own reload no longer works.
+  const reload = () => dispatchEvent(new Event('reload'));
+  const made = dialog(failure ? 'The restore is incomplete' : title, [
     failure && [problem(failure), el('p', {}, advice)],
     last && summary(jobs),
+    leftOutKeys(jobs),
     el('div.buttons', {},
       button('Done', () => made.close()),
-      last && el('a.button.main', { href: href('objects', last.target) }, 'Open the bucket')),
+      undoButton(jobs, reload, () => made.close()),
+      last && el('a.button.main', { href: href('objects', last.target), onclick: () => made.close() }, 'Open the bucket')),
   ]);
 }

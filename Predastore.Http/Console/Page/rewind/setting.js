@@ -3,7 +3,7 @@ import { admin } from '../api/client.js';
 import { readRewindBucket } from '../api/rewind.js';
 import { settingCard } from '../settings/document.js';
 import { button, field } from '../ui/controls.js';
-import { formDialog } from '../ui/dialogs.js';
+import { confirmDialog, formDialog } from '../ui/dialogs.js';
 import { el } from '../ui/dom.js';
 import { count, moment, size } from '../ui/format.js';
 import { facts } from '../ui/layout.js';
@@ -35,7 +35,7 @@ export const rewindCard = name => settingCard(
         ['Earliest time', moment(bucket.earliest)],
         ['History', bucket.versions > 0 && `${count(bucket.versions, 'version')}, ${size(bucket.bytes)}`],
         ['Last evicted for space', moment(bucket.evicted)],
-        ['Suspended', bucket.migrating && 'Nothing is kept until the migration ends.'],
+        ['Suspended', bucket.migrating && 'Nothing is kept until the import or migration ends.'],
       ]),
       el('div.row', {}, button('Edit', () => windowDialog(bucket, standard, done))),
     ];
@@ -47,7 +47,8 @@ export const rewindCard = name => settingCard(
  * @param {() => void} done
  */
 export function windowDialog(bucket, standard, done) {
-  const { keepSeconds, locked } = bucket?.window ?? standard;
+  const current = bucket?.window ?? standard;
+  const { keepSeconds, locked } = current;
   const [length] = unitOf(keepSeconds);
   const own = el('fieldset.stack', { disabled: Boolean(bucket?.inherited) },
     el('div.pair', {},
@@ -66,10 +67,31 @@ export function windowDialog(bucket, standard, done) {
     }),
     own,
   ], {
-    work: (/** @type {Record<string, string>} */ { inherit, amount, unit, lock }) => admin('rewind/set', {
-      ...(bucket ? { bucketId: bucket.id } : { default: true }),
-      ...(inherit ? { inherit: true } : { keepSeconds: Number(amount) * Number(unit), locked: Boolean(lock) }),
-    }),
-    done,
+    work: async (/** @type {Record<string, string>} */ { inherit, amount, unit, lock }) => {
+      const next = inherit ? standard : { keepSeconds: Number(amount) * Number(unit), locked: Boolean(lock) };
+      const save = () => admin('rewind/set', {
+        ...(bucket ? { bucketId: bucket.id } : { default: true }), ...(inherit ? { inherit: true } : next),
+      }).then(done);
+      const risks = risksOf(current, next);
+      if (!risks) return save();
+      return confirmDialog(`Change the window from ${windowText(current)} to ${windowText(next)}?`,
+        `This applies to ${bucket ? `the bucket ${bucket.name}` : 'all buckets that follow the default'}. ${risks}`,
+        { action: next.keepSeconds < keepSeconds ? 'Erase history' : 'Change the lock', work: save });
+    },
   });
+}
+
+/**
+ * What cannot be taken back at once; empty if nothing.
+ * @type {(current: RewindWindow, next: RewindWindow) => string}
+ */
+function risksOf(current, next) {
+  const shortens = next.keepSeconds < current.keepSeconds;
+  const erased = next.keepSeconds === 0 ? 'All history' : `History older than ${windowText({ ...next, locked: false })}`;
+  return [
+    shortens && `${erased} is permanently erased, including deleted buckets.`,
+    current.locked && (shortens || !next.locked) && 'Because of the lock, the change takes effect only after one whole window.',
+    next.locked && (!current.locked || next.keepSeconds > current.keepSeconds)
+      && 'A locked history is never evicted, so uploads fail if it fills the disks. Unlocking takes one whole window.',
+  ].filter(Boolean).join(' ');
 }

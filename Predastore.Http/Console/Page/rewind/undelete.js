@@ -3,26 +3,22 @@ import { readChanges, readRewindBucket } from '../api/rewind.js';
 import { listCard } from '../buckets/frame.js';
 import { selection } from '../buckets/objects.js';
 import { button, iconButton } from '../ui/controls.js';
-import { el } from '../ui/dom.js';
 import { number, size, time } from '../ui/format.js';
-import { empty, named } from '../ui/layout.js';
-import { askToRestoreBucket, RESTORE_BUCKET_FIRST, rewindHeading, whyNoHistory } from './frame.js';
+import { empty } from '../ui/layout.js';
+import { nameCell, whoChanged, whyNotRestorable } from './changes.js';
+import { askToRestoreBucket, evictionNotice, RESTORE_BUCKET_FIRST, rewindHeading, whyNoHistory } from './frame.js';
 import { requestsFor, restore } from './restore.js';
 
 /** @import { Change } from '../api/rewind.js' */
 
 const SELECTED_MAX = 2000;
 
-/** @param {Change} change */
-const whoDeleted = ({ cause, principal, address }) => el('span.cut', { title: `${principal} ${address}` },
-  cause === 'expired' ? 'a lifecycle rule' : principal.split(/[:/]/).pop(), cause === 'renamed' && ' (renamed)');
-
 /**
  * @param {{ signal: AbortSignal, reload: () => void }} page
  * @param {string} name
  */
 export async function undeleteView(page, name, folder = '', text = '', id = '') {
-  const { bucket } = await readRewindBucket(name, id);
+  const { bucket, now } = await readRewindBucket(name, id);
   const common = { bucketId: bucket.id, deleted: true };
   const refused = bucket.deleted && RESTORE_BUCKET_FIRST;
   /** @type {(prefix: string, after: ?string) => Promise<{ items: Change[], next: ?string }>} */
@@ -51,12 +47,12 @@ export async function undeleteView(page, name, folder = '', text = '', id = '') 
   /** @type {(prefix: string) => [string, (item: Change) => unknown, string, unknown?][]} */
   const columnsOf = prefix => [
     ['Choose', item => chosen.box(item, nameOf(item)), 'choose', chosen.boxOfAll(() => loadAll(prefix))],
-    ['Name', item => named('file', [nameOf(item), el('span.brief', {}, time(item.time))]), 'name'],
+    ['Name', item => nameCell(item, nameOf(item)), 'name'],
     ['Size', item => size(item.size), 'number'],
     ['Deleted', item => time(item.time), 'when.extra'],
-    ['By', whoDeleted, 'by.extra'],
-    ['Actions', item => iconButton('restore', `Restore ${nameOf(item)}`, () => restoreItems([item]), { refused }),
-      'actions.extra'],
+    ['By', whoChanged, 'by.extra'],
+    ['Actions', item => iconButton('restore', `Restore ${nameOf(item)}`, () => restoreItems([item]),
+      { refused: whyNotRestorable(bucket, item) }), 'actions.extra'],
   ];
   let shownPrefix = '';
   const { element } = await listCard('undelete', bucket.name, folder, text, (/** @type {string} */ prefix) => {
@@ -65,8 +61,8 @@ export async function undeleteView(page, name, folder = '', text = '', id = '') 
     return {
       label: 'Deleted objects', noun: 'deleted object', columns: columnsOf(prefix),
       load: (/** @type {string} */ after) => load(prefix, after),
-      ifEmpty: whyNoHistory(bucket) ?? empty('trash', `No deleted objects${prefix && ' with this prefix'}`,
-        'To undo an overwrite, pick an earlier time under “Rewind”.'),
+      ifEmpty: whyNoHistory(bucket) ?? empty('trash', `No deleted objects${prefix && ' with this prefix'} in the history`,
+        'To undo an overwrite, open “Rewind”.'),
     };
   }, bucket.id);
   element.append(chosen.bar);
@@ -74,5 +70,5 @@ export async function undeleteView(page, name, folder = '', text = '', id = '') 
   const action = bucket.deleted
     ? button('Restore bucket', () => askToRestoreBucket(bucket, page.reload), main)
     : button('Restore all', () => restore([{ ...common, prefix: shownPrefix || undefined }], page.reload), main);
-  return [await rewindHeading('undelete', bucket, folder, action), element];
+  return [await rewindHeading('undelete', bucket, folder, action), evictionNotice(bucket, now), element];
 }

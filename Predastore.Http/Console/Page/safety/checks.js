@@ -1,21 +1,29 @@
 // Judges each protection from what the server reports. What is unknown is never good. These functions send no requests.
+import { wasEvicted } from '../api/rewind.js';
 import { windowText } from '../rewind/setting.js';
-import { count, moment, span, time } from '../ui/format.js';
+import { count, moment, size, span, time } from '../ui/format.js';
 
-/** @import { RewindBucket, RewindStatus } from '../api/rewind.js' */
+/** @import { RewindStatus } from '../api/rewind.js' */
 /** @import { Outgoing, Site } from '../cluster/replication.js' */
 /** @import { Backups } from './backups.js' */
 /** @typedef {{ tone: 'good' | 'warn' | 'bad', state: string, text: string, step: string, command?: string }} Check */
 /** @typedef {{ levels: { hosts: number }[], hosts: number, hostsSpared: number, disksSpared: ?number }} Redundancy */
 /**
  * @typedef {{ health: string, ring: { parity: number }, raft: { voters: number, copies: ?number }, redundancy: ?Redundancy,
- *   storages: { id: number, fileSystem: ?string, state: string, unused: boolean }[] }} Status
+ *   storages: { id: number, fileSystem: ?string, state: string, unused: boolean }[], startedAs?: string }} Status
  */
 
 const VERIFIED_DAYS_MAX = 31;
 const LAG_SECONDS_MAX = 300;
 const NAMES_SHOWN = 3;
 const VERIFY = 's3d admin backup verify --encryption-key-file master.key';
+// The command that adds hosts depends on how the node was started.
+/** @type {Record<string, string>} */
+const GROW = {
+  server: 's3d grow --server DATA_DIR --as THIS_HOST --host HOST_2 HOST_3',
+  'server-cluster': 's3d token DATA_DIR',
+  'cluster-file': 's3d grow --help',
+};
 
 /** @type {(tone: Check['tone'], state: string, text: string, step: string, command?: string) => Check} */
 export const check = (tone, state, text, step, command) => ({ tone, state, text, step, command });
@@ -25,7 +33,7 @@ const namesOf = buckets => buckets.slice(0, NAMES_SHOWN).map(bucket => bucket.na
   + (buckets.length > NAMES_SHOWN ? ` and ${buckets.length - NAMES_SHOWN} more` : '');
 
 /** @param {Status} status */
-export function redundancyCheck({ health, ring, raft, redundancy, storages }) {
+export function redundancyCheck({ health, ring, raft, redundancy, storages, startedAs = '' }) {
   if (health !== 'ok' && health !== 'warning') {
     return check(health === 'degraded' ? 'warn' : 'bad', health, 'A node or disk is offline or full, or healing is not finished.',
       'Fix the problems that the Health page lists.');
@@ -37,7 +45,7 @@ export function redundancyCheck({ health, ring, raft, redundancy, storages }) {
   const disks = Math.min(ring.parity, redundancy.disksSpared ?? ring.parity);
   if (disks < 1) {
     return check('bad', 'none', 'The failure of one disk loses data.',
-      'Keep a backup on another machine, and add disks or hosts.', 's3d grow --help');
+      'Keep a backup on another machine, and add disks or hosts.', GROW[startedAs]);
   }
   // Objects are unreadable without the metadata, so its replicas limit the result.
   const hosts = Math.min(
@@ -57,45 +65,51 @@ export function redundancyCheck({ health, ring, raft, redundancy, storages }) {
       'Add metadata replicas.', 's3d admin replica add --help');
   }
   return check('warn', 'disks only', `Every object survives the loss of ${count(disks, 'disk')}, but not of a host.`,
-    'Keep a backup on another machine, or use three or more hosts.', 's3d grow --help');
+    'Keep a backup on another machine, or use three or more hosts.', GROW[startedAs]);
 }
 
 /**
  * @param {RewindStatus} status
- * @param {{ name: string }[]} all The existing buckets. The status leaves out those that never had a window.
+ * @param {{ name: string, used: { bytes: number } }[]} all The existing buckets. The status lacks those without a window.
+ * @param {?{ roomBytes: ?number, limitBytes: ?number }} space
  */
-export function rewindCheck({ now, default: standard, buckets, notes }, all) {
+export function rewindCheck({ now, default: standard, buckets, notes }, all, space) {
   const kept = buckets.filter(bucket => !bucket.deleted && bucket.window.keepSeconds > 0);
   if (kept.length === 0 && standard.keepSeconds === 0) {
     return check('bad', 'off', 'Without versioning, a deletion or an overwrite is final.',
       'Set a default window on the page “Recently deleted”, or run:', 's3d admin rewind set --default --keep 1d');
   }
   const names = new Set(kept.map(bucket => bucket.name));
-  /** @param {RewindBucket} bucket */
-  const isShortened = ({ evicted, window }) => evicted && Date.parse(now) - Date.parse(evicted) < window.keepSeconds * 1000;
+  const roomBytes = space?.roomBytes ?? null;
+  const room = (roomBytes === null ? 'The room for more history is unknown.' : `${size(roomBytes)} more history fits.`)
+    + (space?.limitBytes ? ` Its size is limited to ${size(space.limitBytes)}.` : '');
   /** @type {[{ name: string }[], string, string, string][]} */
   const problems = [
     [buckets.filter(bucket => bucket.pending), 'lock ending', 'The locked window will be unlocked or shortened for',
       'If you did not request this, replace the administrator keys, and set the window again.'],
-    [kept.filter(isShortened), 'shortened', 'History was evicted early, for space, from',
-      'See the earliest time of each bucket under “Recently deleted”. Add space, or lock the window.'],
+    [kept.filter(bucket => wasEvicted(bucket, now)), 'shortened', 'History was evicted early, for space, from',
+      'The Rewind tab of each bucket shows what is left. Add space, or lock the window.'],
     [all.filter(bucket => !names.has(bucket.name)), 'partly off', 'Rewind is off for',
       'Turn it on in the settings of each bucket that matters.'],
-    [kept.filter(bucket => bucket.migrating), 'suspended', 'A migration suspends rewind for',
-      'Keep the source until the migration ends.'],
+    [kept.filter(bucket => bucket.migrating), 'suspended', 'An import or migration suspends rewind for',
+      'Deletions in those buckets are final until it ends, so keep its source.'],
+    [all.filter(bucket => names.has(bucket.name) && roomBytes !== null && bucket.used.bytes > roomBytes), 'little room',
+      'The history has no room for an overwrite of everything in',
+      'Add space. Until then, undo a bulk deletion before new uploads need its space.'],
   ];
   const found = problems.filter(([affected]) => affected.length > 0);
   if (found.length > 0) {
     const [[, state, , step]] = found;
-    return check('warn', state, found.map(([affected, , text]) => `${text} ${namesOf(affected)}.`).join(' '), step);
+    return check('warn', state, [...found.map(([affected, , text]) => `${text} ${namesOf(affected)}.`), room].join(' '), step);
   }
   const windows = kept.length > 0 ? kept.map(bucket => bucket.window) : [standard];
   const shortest = windows.reduce((a, b) => (b.keepSeconds < a.keepSeconds ? b : a));
   const text = `Every bucket keeps deleted and overwritten objects for ${windowText({ ...shortest, locked: false })}`
-    + `${windows.some(window => window.keepSeconds > shortest.keepSeconds) ? ' or more' : ''}.`;
+    + `${windows.some(window => window.keepSeconds > shortest.keepSeconds) ? ' or more' : ''}. ${room}`;
+  if (roomBytes === null) return check('warn', 'unknown', text, 'Check again when all nodes are online.');
   return windows.every(window => window.locked)
     ? check('good', 'locked', text, notes.join(' ') || 'Nothing to do.')
-    : check('good', 'on', `${text} Unlocked history is evicted early if space runs low.`,
+    : check('good', 'on', `${text} Unlocked history is evicted early when writes need its space.`,
       'Lock the window if it must also hold against a stolen administrator key.');
 }
 

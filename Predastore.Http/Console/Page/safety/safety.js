@@ -20,7 +20,7 @@ export async function safetyView({ signal, reload }) {
     run: async () => redundancyCheck(status.json()),
   }, {
     title: 'Rewind', against: 'deletions and overwrites', view: 'deleted', link: 'Show what was deleted',
-    run: async () => rewindCheck(await readRewind({}, signal), (await readUsage({})).buckets),
+    run: async () => rewindCheck(await readRewind({}, signal), (await readUsage({})).buckets, status.json().rewind),
   }, {
     title: 'Backup', against: 'the loss of the whole store', view: 'backups', link: 'Show backups',
     run: async () => backupCheck(await readBackups(signal), nowMs),
@@ -44,5 +44,11 @@ export async function safetyView({ signal, reload }) {
         el('strong', {}, 'Not fully protected.'), ` See the next step for ${new Intl.ListFormat('en-GB').format(weak)}.`),
     el('div.halves', {}, protections.map(({ title, against, view, link }, index) => checkCard(title, checks[index],
       el('p.hint', {}, `Needed to survive ${against}. `, el('a.link', { href: href(view) }, link))))),
+    notice('warn', 'key', el('strong', {}, 'Keep a copy of the master key on another machine. '),
+      'It encrypts all objects and backups, no backup contains it, and this page cannot check your copy. ',
+      status.json().startedAs === 'cluster-file' ? 'It is the file that --encryption-key-file names.' : [
+        'Unless you gave --encryption-key-file, it is ', el('code', {}, '_predastore/master.key'),
+        ' in the data directory, where whoever steals a disk finds it too.',
+      ]),
   ];
 }
