@@ -17,6 +17,10 @@ public static class RewindActions
         "rewind/log", AdminEffect.Reads, RewindJson.Default.RewindLogRequest, RewindJson.Default.RewindLog,
         "Show what was deleted or overwritten in a bucket, when and by whom, newest first.");
 
+    public static readonly AdminContract<IncidentsRequest, IncidentList> Incidents = new(
+        "rewind/incidents", AdminEffect.Reads, RewindJson.Default.IncidentsRequest, RewindJson.Default.IncidentList,
+        "Group the log of a bucket into bursts of changes, each with the request that undoes it.");
+
     public static readonly AdminContract<RewindPlanRequest, RewindPlan> Plan = new(
         "rewind/plan", AdminEffect.Reads, RewindJson.Default.RewindPlanRequest, RewindJson.Default.RewindPlan,
         "Count what a restore would change. It returns an error if the restore would fail, such as for a quota.");
@@ -45,6 +49,8 @@ public static class RewindActions
 [JsonSerializable(typeof(RewindChange))]
 [JsonSerializable(typeof(RewindLogRequest))]
 [JsonSerializable(typeof(RewindLog))]
+[JsonSerializable(typeof(IncidentsRequest))]
+[JsonSerializable(typeof(IncidentList))]
 [JsonSerializable(typeof(RewindPlanRequest))]
 [JsonSerializable(typeof(RewindPlan))]
 [JsonSerializable(typeof(RewindProgressRequest))]

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Requests;
-using Predastore.Shards;
 
 namespace Predastore.Http.Admin.Rewind;
 
@@ -25,6 +24,7 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
         RewindActions.Status.By(StatusAsync),
         RewindActions.Set.By(SetAsync),
         RewindActions.Log.By(LogAsync),
+        RewindActions.Incidents.By(new RewindIncidents(gate, TimeBudget).ListAsync),
         RewindActions.Purge.By(PurgeAsync),
         .. new RewindRestores(gate, TimeBudget).Actions(),
     ];
@@ -108,13 +108,7 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
             StillDeleted = request.Deleted,
         };
         RewindPage page = await _metadata.QueryAsync(new QueryRewind { Log = list }, cancel);
-        List<string> notes = [];
-        if (row.Deleted is { } deleted)
-            notes.Add($"Bucket {row.Name} was deleted at {TimeText.Format(deleted.WallMs)}.");
-        if (row.Setting is not { KeepSeconds: > 0 })
-            notes.Add($"Rewind is off for bucket {row.Name}.");
-        if (buckets.Count > 1)
-            notes.Add($"This is the log of {RewindViews.Name(row)}. {BucketChoice.Ambiguity(buckets)}");
+        List<string> notes = [.. RewindIncidents.Notes(buckets)];
         return new RewindLog(
             row.Name, RewindViews.Id(row.BucketId), [.. page.Log.Select(RewindViews.Of)], notes, RewindViews.Cursor(page.Next));
     }

@@ -50,12 +50,14 @@ public sealed record RewindBucketStatus(
 
 /// <summary>A page of changes, newest first.</summary>
 /// <param name="Next">Null on the last page. A page may be short or empty and still have a next one.</param>
+/// <param name="Incidents">Only in the output of <c>s3d admin rewind log --json</c>; see <c>rewind/incidents</c>.</param>
 public sealed record RewindLog(
-    string Bucket, string BucketId, IReadOnlyList<RewindLogEntry> Changes, IReadOnlyList<string> Notes, string? Next);
+    string Bucket, string BucketId, IReadOnlyList<RewindLogEntry> Changes, IReadOnlyList<string> Notes, string? Next,
+    IReadOnlyList<RewindIncident>? Incidents = null);
 
 /// <summary>One version that was deleted or changed.</summary>
 /// <param name="Change">The change number. The keys of one request share it.</param>
-/// <param name="Cause">deleted, overwritten, updated, expired, renamed or delete-marker.</param>
+/// <param name="Cause">deleted, overwritten, updated, expired, renamed, delete-marker or new-version.</param>
 /// <param name="Principal">Who made the change; empty if that is not known.</param>
 /// <param name="Evicted">True if its data was freed for space, so that it cannot be restored.</param>
 public sealed record RewindLogEntry(

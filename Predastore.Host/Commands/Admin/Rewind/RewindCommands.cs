@@ -7,14 +7,15 @@ using Predastore.Shards;
 
 namespace Predastore.Host.Commands.Admin.Rewind;
 
-/// <summary><c>s3d admin rewind</c>. The verbs <c>set</c> and <c>restore</c> have their own classes.</summary>
+/// <summary><c>s3d admin rewind</c>. The larger verbs have their own classes.</summary>
 internal static class RewindCommands
 {
     public static Command Create(CommandContext context)
         => new("rewind", "Undo deletions and overwrites: restore objects and buckets to a point in time.")
         {
             Status(context),
-            Log(context),
+            RewindLogCommand.Create(context),
+            RewindUndoCommand.Create(context),
             RewindRestoreCommand.Create(context),
             Cancel(context),
             RewindSetCommand.Create(context),
@@ -30,37 +31,6 @@ internal static class RewindCommands
             var request = new RewindStatusRequest(flags.GetValue(bucket), flags.GetValue(id), flags.GetValue(at));
             RewindStatus status = await run.AllPagesAsync(await run.AskAsync(RewindActions.Status, request), request);
             run.Print(RewindActions.Status, status, RewindLines.Status);
-        });
-    }
-
-    private static Command Log(CommandContext context)
-    {
-        (Option<string?> bucket, Option<string?> id) = RewindOptions.Bucket();
-        Option<string?> prefix = RewindOptions.Prefix();
-        Option<bool> deleted = CommonOptions.Switch("--deleted", "Show only keys that are still deleted.");
-        Option<int> limit = new("--limit")
-        {
-            Description = "How many changes to show.",
-            HelpName = "N",
-            DefaultValueFactory = _ => 100,
-        };
-        return RewindRun.Command(context, RewindActions.Log, [bucket, id, prefix, deleted, limit], async (run, flags) =>
-        {
-            var request = new RewindLogRequest(
-                flags.GetValue(bucket), flags.GetValue(id), flags.GetValue(prefix), flags.GetValue(deleted));
-            List<RewindLogEntry> changes = [];
-            RewindLog? first = null;
-            do
-            {
-                int wanted = Math.Min(flags.GetValue(limit) - changes.Count, RewindAdmin.LogPageMax);
-                RewindLog page = await run.AskAsync(RewindActions.Log, request with { Limit = wanted });
-                first ??= page;
-                changes.AddRange(page.Changes);
-                request = request with { BucketId = page.BucketId, After = page.Next };
-            }
-            while (request.After is not null && changes.Count < flags.GetValue(limit));
-
-            run.Print(RewindActions.Log, first with { Changes = changes, Next = request.After }, RewindLines.Log);
         });
     }
 
@@ -137,6 +107,6 @@ internal static class RewindCommands
         }
 
         if (total.Versions == 0 && (request.Key ?? request.Prefix) is not null)
-            throw new StartupException("no key in the history matched; 's3d admin rewind log' lists the keys", ExitCode.Refused);
+            throw new StartupException("no key in the history matched; see 's3d admin rewind log --changes'", ExitCode.Refused);
     }
 }

@@ -46,7 +46,8 @@ internal static class RewindLines
         foreach (RewindLogEntry entry in log.Changes)
         {
             Tables.Row(
-                table, $"{entry.Change}", TimeText.Format(entry.Time), entry.Cause, entry.Key, StatusTable.Bytes(entry.Size),
+                table, $"{entry.Change}", TimeText.Format(entry.Time), entry.Cause, entry.Key,
+                StatusTable.Bytes(entry.Size) + (entry.Evicted ? " (evicted)" : ""),
                 entry.Principal + (entry.Address.Length == 0 ? "" : $" from {entry.Address}"));
         }
 

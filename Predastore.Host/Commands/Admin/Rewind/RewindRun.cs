@@ -20,6 +20,8 @@ internal sealed class RewindRun(CommandContext context, StatusTarget cluster, bo
     /// <summary>For text other than the result. With <c>--json</c> it goes to stderr.</summary>
     public CommandContext Messages { get; } = isJson ? context with { Out = context.Error } : context;
 
+    public bool IsJson => isJson;
+
     public static Command Command(
         CommandContext context, AdminContract action, Option[] options, Func<RewindRun, ParseResult, Task> run)
         => AdminDialog.Command(context, action.Name.Split('/')[^1], action, options, (cluster, isJson, flags, cancel)

@@ -1,0 +1,73 @@
+using System.CommandLine;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Rewind;
+
+namespace Predastore.Host.Commands.Admin.Rewind;
+
+/// <summary><c>s3d admin rewind undo</c>: finds both ends of an incident, and continues as a restore.</summary>
+internal static class RewindUndoCommand
+{
+    public static Command Create(CommandContext context)
+    {
+        (Option<string?> bucket, Option<string?> id) = RewindOptions.Bucket();
+        Option<string?> incident = RewindOptions.Text(
+            "--incident", "ID", "The incident, as 's3d admin rewind log' shows it. Optional if the bucket has only one.");
+        Option<string?> prefix = RewindOptions.Prefix();
+        Option<string?> to = RewindOptions.Text("--to", "BUCKET", "A new name for a deleted bucket.");
+        Option<bool> settings = CommonOptions.Switch("--keep-settings", "Bring a deleted bucket back with all its settings.");
+        Option<bool> unverified = CommonOptions.Switch(
+            "--allow-unverified", "Include versions deleted before a metadata restore or rollback, whose data may be gone.");
+        Option<bool> dryRun = CommonOptions.Switch("--dry-run", "Only show what would change."), yes = CommonOptions.Yes();
+        Option[] options = [bucket, id, incident, prefix, to, settings, unverified, dryRun, yes];
+        Command undo = AdminDialog.Command(context, "undo", RewindActions.Restore, options, async (target, json, flags, cancel) =>
+        {
+            var run = new RewindRun(context, target, json, cancel);
+            RewindRestoreRequest whole = await FindAsync(
+                run, new IncidentsRequest(flags.GetValue(bucket), flags.GetValue(id), Id: flags.GetValue(incident)));
+            RewindRestoreRequest request = whole with
+            {
+                Prefix = flags.GetValue(prefix) ?? whole.Prefix,
+                To = flags.GetValue(to),
+                KeepSettings = flags.GetValue(settings),
+                AllowUnverified = flags.GetValue(unverified),
+            };
+            await new RewindRestoreCommand(run).RunAsync(request, flags.GetValue(dryRun), flags.GetValue(yes));
+        });
+        undo.Description = "Undo an incident, such as a bulk deletion. The changes of other clients stay.";
+        return undo;
+    }
+
+    private static async Task<RewindRestoreRequest> FindAsync(RewindRun run, IncidentsRequest request)
+    {
+        RewindIncident incident = request.Id is null ? await OnlyAsync(run, request) : await CountAsync(run, request);
+        run.Messages.Out.WriteLine($"Incident {incident.Id}: {RewindLogCommand.Line(incident)}");
+        foreach (string warning in incident.Warnings)
+            run.Messages.Out.WriteLine($"Warning: {warning}");
+        return incident.Undo
+            ?? throw new StartupException($"the start of incident {incident.Id} was not found", ExitCode.Refused);
+    }
+
+    // Not the newest one, because any client can add a newer incident after the administrator has read the log.
+    private static async Task<RewindIncident> OnlyAsync(RewindRun run, IncidentsRequest request)
+    {
+        IncidentList list = await RewindLogCommand.ReadIncidentsAsync(run, request, RewindLogCommand.DefaultLimit);
+        if (list is { Incidents: [var only], Next: null })
+            return only;
+        RewindLogCommand.Show(run.Messages, list);
+        throw new StartupException(
+            list.Incidents.Count == 0 ? "nothing to undo" : "select an incident with --incident", ExitCode.Refused);
+    }
+
+    private static async Task<RewindIncident> CountAsync(RewindRun run, IncidentsRequest request)
+    {
+        IncidentList list = await run.AskAsync(RewindActions.Incidents, request);
+        while (list.Next is not null)
+        {
+            run.Messages.Error.WriteLine($"Counting: {list.Incidents.Sum(incident => incident.Changes):N0} changes so far.");
+            list = await run.AskAsync(RewindActions.Incidents, request with { BucketId = list.BucketId, After = list.Next });
+        }
+
+        return list.Incidents[0];
+    }
+}
