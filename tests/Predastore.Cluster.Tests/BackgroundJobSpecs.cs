@@ -21,6 +21,8 @@ public sealed class BackgroundJobSpecs(ITestOutputHelper output)
         await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
         await cluster.RunAsync(async () =>
         {
+            cluster.Logs.Expect($"'{Job}' failed");
+
             // The node writes its new identity file under this name first, and a folder is in the way.
             string obstacle = ClusterFolder.Identity(cluster.Files.DbFolder(1)) + ".new";
             await S3Cluster.WaitUntilAsync(() => Task.FromResult(TryCreate(obstacle)), Limit, "a moment between two counts");

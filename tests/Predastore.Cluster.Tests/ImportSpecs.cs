@@ -43,7 +43,7 @@ public sealed class ImportSpecs(SharedCluster shared)
 
         foreach (int node in Cluster.Nodes)
         {
-            using var ann = new AmazonS3Client(new BasicAWSCredentials("ann", Secret), (AmazonS3Config)Cluster.Client(node).Config);
+            AmazonS3Client ann = Cluster.Client(node, credentials: new BasicAWSCredentials("ann", Secret));
             await ann.PutObjectAsync(new PutObjectRequest { BucketName = "from-minio", Key = $"{node}", ContentBody = "a photo" });
             Assert.Equal(node, (await ann.ListObjectsV2Async(new ListObjectsV2Request { BucketName = "from-minio" })).S3Objects.Count);
             Assert.Equal("AccessDenied", (await Assert.ThrowsAsync<AmazonS3Exception>(() => ann.DeleteObjectAsync("from-minio", "1"))).ErrorCode);

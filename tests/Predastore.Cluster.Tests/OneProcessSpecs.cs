@@ -13,6 +13,7 @@ public sealed partial class OneProcessSpecs : IDisposable
 {
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(120);
     private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
+    private readonly LogCheck _logs = new();
     private readonly string _folder = Directory.CreateTempSubdirectory("predastore-one-").FullName;
 
     private string ConfigFile => Path.Combine(_folder, "cluster.toml");
@@ -21,6 +22,7 @@ public sealed partial class OneProcessSpecs : IDisposable
     {
         Directory.Delete(_folder, recursive: true);
         _network.Dispose();
+        _logs.AssertClean();
     }
 
     [Fact]
@@ -61,7 +63,8 @@ public sealed partial class OneProcessSpecs : IDisposable
         Directory.Delete(scratch, recursive: true);
     }
 
-    private S3dProcess Start(string log) => S3dProcess.Start(["--base-path", _folder], Path.Combine(_folder, log), new Dictionary<string, string>());
+    private S3dProcess Start(string log)
+        => S3dProcess.Start(_logs, ["--base-path", _folder], Path.Combine(_folder, log), new Dictionary<string, string>());
 
     private async Task<AmazonS3Client> ClientOfGuideAsync(S3dProcess process, string log)
     {
@@ -84,6 +87,7 @@ public sealed partial class OneProcessSpecs : IDisposable
                 ServiceURL = variables["AWS_ENDPOINT_URL"],
                 AuthenticationRegion = variables["AWS_DEFAULT_REGION"],
                 ForcePathStyle = true,
+                MaxErrorRetry = 0,
                 HttpClientFactory = new TrustedHttp(variables["AWS_CA_BUNDLE"]),
             });
     }

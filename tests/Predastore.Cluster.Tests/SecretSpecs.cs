@@ -94,7 +94,7 @@ public sealed partial class SecretSpecs(ITestOutputHelper output)
             new AmazonS3Config
             {
                 ServiceURL = cluster.Endpoint(3).ToString(), AuthenticationRegion = ClusterFolder.Region, ForcePathStyle = true,
-                HttpClientFactory = new TrustedHttp(cluster.Files.CaFile, sent.Add),
+                HttpClientFactory = new TrustedHttp(cluster.Files.CaFile, sent.Add), MaxErrorRetry = 0,
             });
         await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => PutAsync(stranger, "x", Canary));
     }

@@ -11,6 +11,7 @@ public sealed class SetupSpecs : IDisposable
 {
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(120);
     private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
+    private readonly LogCheck _logs = new();
     private readonly string _folder = Directory.CreateTempSubdirectory("predastore-setup-").FullName;
     private readonly List<S3dProcess> _nodes = [];
 
@@ -21,6 +22,7 @@ public sealed class SetupSpecs : IDisposable
         _nodes.ForEach(node => node.Dispose());
         Directory.Delete(_folder, recursive: true);
         _network.Dispose();
+        _logs.AssertClean();
     }
 
     [Fact]
@@ -66,6 +68,7 @@ public sealed class SetupSpecs : IDisposable
     {
         string host = Path.Combine(Cluster, "hosts", _network.Host(node));
         return S3dProcess.Start(
+            _logs,
             ["--config", Path.Combine(host, "cluster.toml"), "--node", $"{node}", "--base-path", _folder, "--encryption-key-file", Path.Combine(host, "master.key")],
             Path.Combine(_folder, $"{node}.log"), environment ?? new Dictionary<string, string>());
     }
@@ -81,6 +84,7 @@ public sealed class SetupSpecs : IDisposable
                 ServiceURL = variables["AWS_ENDPOINT_URL"],
                 AuthenticationRegion = variables["AWS_DEFAULT_REGION"],
                 ForcePathStyle = true,
+                MaxErrorRetry = 0,
                 HttpClientFactory = new TrustedHttp(variables["AWS_CA_BUNDLE"]),
             });
     }

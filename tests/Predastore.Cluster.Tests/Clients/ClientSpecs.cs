@@ -79,6 +79,9 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
         {
             WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false,
         };
+
+        // A retry would hide a server error.
+        start.Environment["AWS_MAX_ATTEMPTS"] = "1";
         foreach ((string name, string value) in environment)
             start.Environment[name] = value;
         Process process;

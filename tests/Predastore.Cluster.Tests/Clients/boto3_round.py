@@ -18,7 +18,7 @@ KEYS = ["a b", "a+b", "a//b", "a/./b", "a/../b", "grün", "日本", "😀", "100
 
 def client(**more):
     return boto3.client("s3", endpoint_url=os.environ["S3_ENDPOINT"], verify=os.environ["S3_CA"],
-                        config=Config(signature_version="s3v4", retries={"max_attempts": 2}, s3={"addressing_style": "path"}, **more))
+                        config=Config(signature_version="s3v4", retries={"total_max_attempts": 1}, s3={"addressing_style": "path"}, **more))
 
 
 def refused(code, call, **arguments):

@@ -14,7 +14,7 @@ const {
 const { Upload } = load('@aws-sdk/lib-storage')
 
 const Bucket = process.env.S3_BUCKET
-const s3 = new S3Client({ endpoint: process.env.S3_ENDPOINT, region: process.env.AWS_DEFAULT_REGION, forcePathStyle: true, maxAttempts: 2 })
+const s3 = new S3Client({ endpoint: process.env.S3_ENDPOINT, region: process.env.AWS_DEFAULT_REGION, forcePathStyle: true, maxAttempts: 1 })
 const bytes = async got => Buffer.from(await got.Body.transformToByteArray())
 const refused = async (name, command) => assert.rejects(s3.send(command), error => error.name === name || assert.fail(`${name} was expected: ${error}`))
 

@@ -12,7 +12,7 @@ use_https = True
 ca_certs_file = $S3_CA
 multipart_chunk_size_mb = 5
 progress_meter = False
-max_retries = 1
+max_retries = 0
 CONFIG
 s() { s3cmd -c s3cfg "$@"; }
 U=s3://$S3_BUCKET

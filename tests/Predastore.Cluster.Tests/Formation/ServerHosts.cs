@@ -24,6 +24,8 @@ internal sealed class ServerHosts : IDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<int, S3dProcess> _processes = [];
 
+    public LogCheck Logs { get; } = new();
+
     public Dictionary<string, string> Variables { get; } = new()
     {
         ["S3D_ROOT_USER"] = OneServer.User,
@@ -62,7 +64,7 @@ internal sealed class ServerHosts : IDisposable
         _processes.GetValueOrDefault(host)?.Dispose();
         string[] address = prefix is null ? ["--address", $"{Address(host)}:9000"] : [];
         _processes[host] = S3dProcess.Start(
-            ["server", .. words, .. address], PathOf($"{host}.log"), variables ?? Variables, null, prefix);
+            Logs, ["server", .. words, .. address], PathOf($"{host}.log"), variables ?? Variables, null, prefix);
     }
 
     public async Task WipeAsync(int host)
@@ -147,5 +149,6 @@ internal sealed class ServerHosts : IDisposable
             process.Dispose();
         _folder.Dispose();
         _network.Dispose();
+        Logs.AssertClean();
     }
 }

@@ -16,6 +16,8 @@ internal sealed class Hosts(string root) : IDisposable
     private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
     private readonly Dictionary<int, S3dProcess> _nodes = [];
 
+    public LogCheck Logs { get; } = new();
+
     public string Config => Path.Combine(Folder, "cluster.toml");
 
     private string Folder => Path.Combine(root, "cluster");
@@ -39,7 +41,7 @@ internal sealed class Hosts(string root) : IDisposable
     public async Task FinishAsync(string shards)
     {
         using S3dProcess finish = S3dProcess.Start(
-            ["grow", "finish", "--config", Config, "--shards", shards, "--timeout", "120"], Path.Combine(root, "finish.log"),
+            Logs, ["grow", "finish", "--config", Config, "--shards", shards, "--timeout", "120"], Path.Combine(root, "finish.log"),
             new Dictionary<string, string>());
         await S3Cluster.WaitUntilAsync(() => Task.FromResult(finish.HasExited), Limit, "the end of the command");
         Assert.True(finish.ExitCode == 0, $"{finish.Tail}\n\n{Tails}");
@@ -52,7 +54,7 @@ internal sealed class Hosts(string root) : IDisposable
             string files = Path.Combine(Folder, "hosts", this[node]);
             _nodes.GetValueOrDefault(node)?.Dispose();
             _nodes[node] = S3dProcess.Start(
-                ["--config", Path.Combine(files, "cluster.toml"), "--node", $"{node}", "--base-path", root],
+                Logs, ["--config", Path.Combine(files, "cluster.toml"), "--node", $"{node}", "--base-path", root],
                 Path.Combine(root, $"node-{node}.log"),
                 new Dictionary<string, string> { ["ENCRYPTION_KEY_FILE"] = Path.Combine(files, "master.key") });
         }
@@ -113,6 +115,7 @@ internal sealed class Hosts(string root) : IDisposable
         foreach (S3dProcess node in _nodes.Values)
             node.Dispose();
         _network.Dispose();
+        Logs.AssertClean();
     }
 
     private static async Task RunAsync(IReadOnlyDictionary<string, string>? variables, params string[] words)

@@ -25,7 +25,6 @@ public sealed class S3Cluster : IAsyncDisposable
     // A machine that does much else at once may need more: READY_SECONDS, as for start.sh.
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(TestVariables.Number("READY_SECONDS", 120));
     private static readonly TimeSpan CensusTimeout = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan CensusPoll = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly LoopbackNetwork _network;
@@ -36,6 +35,7 @@ public sealed class S3Cluster : IAsyncDisposable
     private readonly LinkRelay? _relay;
     private HttpClient _http;
     private volatile int _moved;
+    private volatile bool _hasFaults;
 
     private S3Cluster(ClusterShape shape, LoopbackNetwork network, ClusterFolder files, ITestOutputHelper? output)
     {
@@ -57,6 +57,8 @@ public sealed class S3Cluster : IAsyncDisposable
     public ClusterShape Shape { get; }
 
     public ClusterFolder Files { get; }
+
+    public LogCheck Logs { get; } = new();
 
     /// <summary>How the nodes reach each other; null unless <see cref="ClusterShape.Relayed"/>.</summary>
     public LinkTable? Links { get; }
@@ -115,9 +117,12 @@ public sealed class S3Cluster : IAsyncDisposable
         try
         {
             await body();
+            Logs.AssertClean();
         }
-        catch
+        catch (Exception error)
         {
+            // A finding in the logs replaces this exception when the cluster is disposed.
+            _output?.WriteLine(error.ToString());
             DumpLogs();
             throw;
         }
@@ -148,9 +153,11 @@ public sealed class S3Cluster : IAsyncDisposable
     {
         if (IsRunning(node))
             throw new InvalidOperationException($"node {node} runs");
+        if (_processes[node] is not null)
+            AllowRetries();
         _processes[node]?.Dispose();
         _processes[node] = S3dProcess.Start(
-            [.. Files.NodeArgs(node, Shape), .. moreArgs], Files.LogFile(node), EnvironmentOf(node), _programs[node],
+            Logs, [.. Files.NodeArgs(node, Shape), .. moreArgs], Files.LogFile(node), EnvironmentOf(node), _programs[node],
             [.. Namespace?.Enter ?? [], .. Shape.Prefix]);
     }
 
@@ -205,7 +212,10 @@ public sealed class S3Cluster : IAsyncDisposable
         }
     }
 
-    /// <summary>The AWS SDK with its default settings, talking to one node. Lives as long as the cluster.</summary>
+    /// <summary>For a test that injects a fault. Killing, stopping or freezing a node implies it.</summary>
+    public void AllowRetries() => _hasFaults = true;
+
+    /// <summary>The AWS SDK, talking to one node. It retries only after a fault. Lives as long as the cluster.</summary>
     public AmazonS3Client Client(int node = 1, Action<AmazonS3Config>? configure = null, AWSCredentials? credentials = null)
     {
         var config = new AmazonS3Config
@@ -216,7 +226,9 @@ public sealed class S3Cluster : IAsyncDisposable
             HttpClientFactory = new TrustedHttp(Files.CaFile),
         };
         configure?.Invoke(config);
-        var client = new AmazonS3Client(credentials ?? new BasicAWSCredentials(ClusterFolder.AccessKeyId, ClusterFolder.SecretAccessKey), config);
+        var client = new StrictS3Client(
+            credentials ?? new BasicAWSCredentials(ClusterFolder.AccessKeyId, ClusterFolder.SecretAccessKey), config,
+            () => _hasFaults || _processes.Any(process => process is { WasInterrupted: true }));
         lock (_clients)
             _clients.Add(client);
         return client;
@@ -289,30 +301,6 @@ public sealed class S3Cluster : IAsyncDisposable
             TimeSpan.FromMinutes(3), $"status {wanted} of node {node}");
     }
 
-    /// <summary>Waits until every shard of every row is there and the disks have nothing else.</summary>
-    /// <returns>How long that took.</returns>
-    public async Task<TimeSpan> WaitExactAsync(TimeSpan limit, Func<CensusResult, bool>? more = null)
-    {
-        long started = Stopwatch.GetTimestamp();
-        CensusResult? census = null;
-        while (true)
-        {
-            try
-            {
-                census = await CensusAsync();
-                if (census.Exact && (more is null || more(census)))
-                    return Stopwatch.GetElapsedTime(started);
-            }
-            catch (StartupException) when (Stopwatch.GetElapsedTime(started) < limit)
-            {
-                // Between two leaders nobody counts.
-            }
-            if (Stopwatch.GetElapsedTime(started) > limit)
-                throw new TimeoutException($"the census is not exact after {limit.TotalSeconds} s: {Describe(census)}");
-            await Task.Delay(CensusPoll);
-        }
-    }
-
     /// <summary>The last lines of every node, to the test's output; of a cluster that many tests share, to the console.</summary>
     public void DumpLogs()
     {
@@ -334,6 +322,7 @@ public sealed class S3Cluster : IAsyncDisposable
         Namespace?.Dispose();
         Files.Dispose();
         _network.Dispose();
+        Logs.AssertClean();
         return ValueTask.CompletedTask;
     }
 
@@ -346,13 +335,6 @@ public sealed class S3Cluster : IAsyncDisposable
     private HttpClient HealthClient() => new(new TrustedHttp(Files.CaFile).CreateHandler()) { Timeout = TimeSpan.FromSeconds(2) };
 
     private StatusTarget Target(int node) => StatusTarget.Resolve(ClusterFile.Load(Files.ConfigFile), Endpoint(node).ToString(), Files.CaFile, _ => null);
-
-    private static string Describe(CensusResult? census) => census is null
-        ? "nobody counted"
-        : $"{census.Rows} rows, {census.Named} named, {census.Present} there, {census.Missing} missing, {census.Wrong} wrong, {census.Unreachable} unreachable, "
-            + $"{census.Narrow} narrow, {census.HealBacklog} to heal, {census.GarbageBacklog} garbage; "
-            + string.Join("; ", census.Disks.Select(disk => $"{disk.Storage}: {disk.Listed} listed, {disk.Duplicates} twice, {disk.Undecided} undecided, {disk.Garbage} garbage, {disk.Orphans} orphans"))
-            + (census.Problems.Count > 0 ? "\n" + string.Join('\n', census.Problems.Take(10)) : "");
 
     private LinkRelay Relay(LinkTable links)
     {

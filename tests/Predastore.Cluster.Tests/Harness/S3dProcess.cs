@@ -22,6 +22,7 @@ public sealed class S3dProcess : IDisposable
 
     private readonly Process _process;
     private readonly StreamWriter? _log;
+    private readonly LogCheck? _check;
     private readonly Queue<string> _tail = new();
     private readonly StringBuilder? _output;
     private readonly Lock _gate = new();
@@ -36,8 +37,10 @@ public sealed class S3dProcess : IDisposable
 
     private S3dProcess(
         IEnumerable<string> args, string? logFile, IReadOnlyDictionary<string, string>? environment, bool keepOutput,
-        IReadOnlyList<string>? prefix = null, string? program = null)
+        LogCheck check, IReadOnlyList<string>? prefix, string? program)
     {
+        // The defects of an older release cannot be fixed.
+        _check = program is null ? check : null;
         _log = logFile is null ? null : new StreamWriter(logFile, append: true) { AutoFlush = true };
         _output = keepOutput ? new StringBuilder() : null;
         string[] command = [.. prefix ?? [], .. CommandOf(program ?? Program), .. args];
@@ -77,6 +80,9 @@ public sealed class S3dProcess : IDisposable
 
     public int ExitCode => _process.ExitCode;
 
+    /// <summary>True once the test has killed, stopped or frozen it.</summary>
+    public bool WasInterrupted { get; private set; }
+
     /// <summary>The last lines it wrote.</summary>
     public string Tail
     {
@@ -112,8 +118,9 @@ public sealed class S3dProcess : IDisposable
 
     /// <summary>Starts a node and leaves it running.</summary>
     public static S3dProcess Start(
-        IEnumerable<string> args, string logFile, IReadOnlyDictionary<string, string> environment, string? program = null,
-        IReadOnlyList<string>? prefix = null) => new(args, logFile, environment, keepOutput: false, prefix, program);
+        LogCheck check, IEnumerable<string> args, string logFile, IReadOnlyDictionary<string, string> environment,
+        string? program = null, IReadOnlyList<string>? prefix = null)
+        => new(args, logFile, environment, keepOutput: false, check, prefix, program);
 
     /// <summary>Runs a command to its end.</summary>
     /// <param name="args">The command line.</param>
@@ -124,8 +131,10 @@ public sealed class S3dProcess : IDisposable
     public static async Task<CommandResult> RunAsync(
         IEnumerable<string> args, IReadOnlyDictionary<string, string>? environment = null, IReadOnlyList<string>? prefix = null, string? program = null)
     {
-        using var process = new S3dProcess(args, null, environment, keepOutput: true, prefix, program);
+        var check = new LogCheck();
+        using var process = new S3dProcess(args, null, environment, keepOutput: true, check, prefix, program);
         await process.WaitForExitAsync();
+        check.AssertClean();
         lock (process._gate)
             return new CommandResult(process.ExitCode, process._output!.ToString(), string.Join('\n', process._tail));
     }
@@ -149,6 +158,7 @@ public sealed class S3dProcess : IDisposable
     /// <summary>kill -9: no handler runs, nothing is flushed.</summary>
     public async Task KillAsync()
     {
+        WasInterrupted = true;
         TryKill();
         await WaitForExitAsync();
     }
@@ -157,13 +167,18 @@ public sealed class S3dProcess : IDisposable
     /// <returns>The exit code.</returns>
     public async Task<int> TerminateAsync()
     {
+        WasInterrupted = true;
         Signals.Send(Pid, Signals.Terminate);
         await WaitForExitAsync();
         return ExitCode;
     }
 
     /// <summary>SIGSTOP: the process stays, with its sockets open, and does nothing.</summary>
-    public void Freeze() => Signals.Send(Pid, Signals.Stop);
+    public void Freeze()
+    {
+        WasInterrupted = true;
+        Signals.Send(Pid, Signals.Stop);
+    }
 
     /// <summary>SIGCONT.</summary>
     public void Thaw() => Signals.Send(Pid, Signals.Continue);
@@ -216,6 +231,7 @@ public sealed class S3dProcess : IDisposable
             return;
         }
 
+        _check?.Read(line);
         lock (_gate)
         {
             if (_log is { BaseStream: not null })

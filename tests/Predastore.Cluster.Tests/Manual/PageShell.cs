@@ -51,6 +51,7 @@ internal sealed class PageShell : IDisposable
         start.Environment["AWS_CONFIG_FILE"] = Path.Combine(_root.Path, "aws-config");
         start.Environment["AWS_SHARED_CREDENTIALS_FILE"] = Path.Combine(_root.Path, "aws-credentials");
         start.Environment["AWS_EC2_METADATA_DISABLED"] = "true";
+        start.Environment["AWS_MAX_ATTEMPTS"] = "1";
         start.Environment["DOTNET_gcServer"] = "0";
         _bash = Process.Start(start)!;
         _bash.StandardInput.WriteLine(Prelude);
@@ -77,7 +78,12 @@ internal sealed class PageShell : IDisposable
         _bash.Kill(entireProcessTree: true);
         _bash.WaitForExit(Limit);
         _bash.Dispose();
+        var logs = new LogCheck();
+        string[] files = [.. Directory.GetFiles(_root.Path, "*.out"), .. Directory.GetFiles(Folder, "*.log")];
+        foreach (string line in files.SelectMany(File.ReadLines))
+            logs.Read(line);
         _root.Dispose();
+        logs.AssertClean();
     }
 
     private async Task<(int ExitCode, string OutputFile)> SourceAsync(string commands, string terminator)

@@ -112,7 +112,7 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
         await RunAsync("sh", "-ec", "cd in; for name in *5; do cmp $name ../out/$name; done");
 
         Task CopyAsync(string from, string to)
-            => RunAsync(s5cmd, "--log", "error", "--endpoint-url", _server.Url, "cp", from, to);
+            => RunAsync(s5cmd, "--log", "error", "--retry-count", "0", "--endpoint-url", _server.Url, "cp", from, to);
     }
 
     private static async Task<string> StatusAsync(TcpClient upload)

@@ -18,6 +18,8 @@ internal sealed class OneServer : IDisposable
     private S3dProcess? _process;
     private int _starts;
 
+    public LogCheck Logs { get; } = new();
+
     public Dictionary<string, string> Variables { get; } =
         new() { ["MINIO_ROOT_USER"] = User, ["MINIO_ROOT_PASSWORD"] = Password };
 
@@ -35,7 +37,7 @@ internal sealed class OneServer : IDisposable
     {
         _process?.Dispose();
         _starts = (_starts % 100) + 1;
-        _process = S3dProcess.Start(["server", .. words, "--address", $"{Host}:9000"], this["log"], Variables);
+        _process = S3dProcess.Start(Logs, ["server", .. words, "--address", $"{Host}:9000"], this["log"], Variables);
     }
 
     public async Task StartAsync(params string[] words)
@@ -75,6 +77,7 @@ internal sealed class OneServer : IDisposable
         _process?.Dispose();
         _folder.Dispose();
         _network.Dispose();
+        Logs.AssertClean();
     }
 
     private sealed class Direct : HttpClientFactory
