@@ -9,6 +9,7 @@ public static class ReplicaRoles
     public const string Learner = "learner";
     public const string Waiting = "waiting";
     public const string Removed = "removed";
+    public const string Bootstrapping = "bootstrapping";
     public const string Recovering = "recovering";
     public const string Halted = "halted";
     public const string Unreachable = "unreachable";

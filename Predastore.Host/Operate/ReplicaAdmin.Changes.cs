@@ -17,7 +17,7 @@ internal sealed partial class ReplicaAdmin
 
     public async Task<ReplicaChange> AddAsync(ReplicaTarget target, CancellationToken cancel)
     {
-        Replica waiting = Find(await ListAsync(cancel), target,
+        Replica waiting = Find(await ListWithNodeAsync(target.Node, cancel), target,
             replica => replica.Member == ReplicaMembers.None && replica.Incarnation.Length > 0,
             "no replica waiting to be added; "
                 + "start the node with an empty metadata directory and --new-replica, and repeat this command");
@@ -43,7 +43,7 @@ internal sealed partial class ReplicaAdmin
 
     public async Task<ReplicaChange> ReplaceAsync(ReplicaTarget target, CancellationToken cancel)
     {
-        ReplicaList list = await ListAsync(cancel);
+        ReplicaList list = await ListWithNodeAsync(target.Node, cancel);
         Replica[] own = [.. list.Replicas.Where(replica => replica.Node == target.Node)];
         Replica? old = own.FirstOrDefault(replica => replica.Member == ReplicaMembers.Voter);
         if (old is { Role: not ReplicaRoles.Unreachable })
@@ -72,6 +72,22 @@ internal sealed partial class ReplicaAdmin
         await StepAsync(MembershipStep.Promote, fresh, false, cancel);
         return new ReplicaChange(true, $"replica {fresh.Incarnation} of node {target.Node} is now a voter, replacing "
             + (old is null ? "the previous replica" : old.Incarnation));
+    }
+
+    // A node that has just started may already show in the status of another node, and not yet respond to this one.
+    private async Task<ReplicaList> ListWithNodeAsync(uint number, CancellationToken cancel)
+    {
+        long started = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            ReplicaList list = await ListAsync(cancel);
+            Replica[] own = [.. list.Replicas.Where(replica => replica.Node == number)];
+            bool isAwaited = own.Length > 0 && own.All(replica => replica.Member != ReplicaMembers.Learner
+                && replica.Role is ReplicaRoles.Unreachable or ReplicaRoles.Bootstrapping or ReplicaRoles.Recovering);
+            if (!isAwaited || TimeProvider.System.GetElapsedTime(started) >= Patience)
+                return list;
+            await Task.Delay(Pause, cancel);
+        }
     }
 
     private async Task StepAsync(MembershipStep step, Replica replica, bool acceptLess, CancellationToken cancel)

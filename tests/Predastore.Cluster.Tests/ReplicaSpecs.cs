@@ -89,6 +89,21 @@ public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<R
         Assert.Equal(3, (await ListAsync()).Replicas.Count(replica => replica.Member == "voter"));
     });
 
+    [Fact]
+    public Task Replace_should_wait_for_a_node_that_is_starting() => Cluster.RunAsync(async () =>
+    {
+        await Cluster.KillAsync(1);
+        Directory.Delete(Cluster.Files.DbFolder(1), recursive: true);
+
+        Task<CommandResult> replacing = AdminAsync("replace", "--node", "1", "--timeout", "60");
+        await ListAsync();
+        Cluster.StartNode(1, "--new-replica");
+
+        CommandResult replaced = await replacing;
+        Assert.True(replaced.ExitCode == 0, replaced.Error);
+        await Cluster.WaitReadyAsync();
+    });
+
     private async Task<ReplicaList> ListAsync()
     {
         CommandResult result = await AdminAsync("list", "--json");

@@ -43,15 +43,7 @@ internal sealed class ClusterLayout(S3Cluster cluster) : StoreLayout
         Directory.Move(cluster.Files.DbFolder(1), cluster.Files.DbFolder(1) + "-damaged");
         cluster.StartNode(1, "--new-replica");
         await WaitForAsync(status => status.Nodes[0].Replica?.Role == ReplicaRoles.Waiting, "the new replica waits");
-
-        // The node that gets the command may see the new replica later than the one that gave the status.
-        var admin = new Administrator(cluster);
-        CommandResult? result = null;
-        await S3Cluster.WaitUntilAsync(
-            async () => !(result = await admin.TryAsync(["admin", "replica", "replace", "--node", "1", .. admin.Target]))
-                .Error.Contains("has no new replica yet"),
-            Limit, "the new replica is known");
-        Assert.True(result!.ExitCode == 0, result.Error);
+        await new Administrator(cluster).AdminAsync("replica", "replace", "--node", "1");
         await cluster.WaitReadyAsync(_gate = 1);
     }
 
