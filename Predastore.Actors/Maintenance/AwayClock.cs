@@ -100,6 +100,9 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
         }
         catch (Exception error) when (error is ShardException or IOException)
         {
+            // The disk of a starting node is not suspect, but it may never open.
+            if (error.InnerException is ShardException { Error: ShardError.WrongStorage })
+                _since.TryAdd(storageId, time.GetTimestamp());
             return false;
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)

@@ -130,12 +130,29 @@ public sealed class ShardAccess(
                 async peer => await client.StatAsync(peer, request, cancel).ConfigureAwait(false), cancel).ConfigureAwait(false);
 
     /// <inheritdoc/>
-    public async ValueTask<ShardPage> ListAsync(ListShardsRequest request, CancellationToken cancel)
-        => IsLocal(request.StorageId)
-            ? await AskLocalAsync(request.StorageId, disks => disks.ListAsync(request, _self, cancel)).ConfigureAwait(false)
-            : await AskAsync(
+    public ValueTask<ShardPage> ListAsync(ListShardsRequest request, CancellationToken cancel)
+    {
+        return IsLocal(request.StorageId)
+            ? AskLocalAsync(request.StorageId, disks => ListOpenAsync(() => disks.ListAsync(request, _self, cancel)))
+            : AskAsync(
                 request.StorageId,
-                async peer => await client.ListAsync(peer, request, cancel).ConfigureAwait(false), cancel).ConfigureAwait(false);
+                peer => ListOpenAsync(async () => await client.ListAsync(peer, request, cancel).ConfigureAwait(false)), cancel);
+
+        // Maintenance probes the disks of a node as soon as it is a member. If a disk that opens a moment later became suspect,
+        // the first uploads after a start would get fewer shards.
+        async ValueTask<ShardPage> ListOpenAsync(Func<ValueTask<ShardPage>> list)
+        {
+            try
+            {
+                return await list().ConfigureAwait(false);
+            }
+            catch (ShardException error) when (error.Error == ShardError.WrongStorage
+                && topology.TryNodeOf(request.StorageId, out uint node) && topology.IsStarting(node))
+            {
+                throw new ShardException(ShardError.Busy, error.Message, error);
+            }
+        }
+    }
 
     private async Task AcquitAsync(uint node, Peer peer)
     {

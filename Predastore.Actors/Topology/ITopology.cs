@@ -17,6 +17,9 @@ public interface ITopology
     /// <summary>The node is up, reachable, not suspect to this node, and does not stop.</summary>
     bool IsUsable(uint node);
 
+    /// <summary>The node became a member seconds ago, and may still be opening its disks.</summary>
+    bool IsStarting(uint node) => false;
+
     /// <summary>The node of the storage id is usable and the storage id itself is not suspect. Unknown ids are not usable.</summary>
     bool IsStorageUsable(uint storageId);
 

@@ -19,6 +19,7 @@ internal sealed partial class NodeTopology : ITopology
     // Use timestamps and not the time of day. If the clock were set back, all nodes would stay suspect for that long.
     private readonly ConcurrentDictionary<uint, long> _suspectNodes = new();
     private readonly ConcurrentDictionary<uint, long> _lostNodes = new();
+    private readonly ConcurrentDictionary<uint, long> _startingNodes = new();
     private readonly ConcurrentDictionary<uint, long> _suspectStorage = new();
     private readonly ConcurrentDictionary<uint, long> _fullStorage = new();
     private readonly Lock _writing = new();
@@ -40,6 +41,8 @@ internal sealed partial class NodeTopology : ITopology
 
     public bool IsUsable(uint node) =>
         _view.IsAlive(node) && !IsSuspect(_suspectNodes, node) && !IsSuspect(_lostNodes, node) && !IsLeaving(node);
+
+    public bool IsStarting(uint node) => IsSuspect(_startingNodes, node);
 
     public bool IsStorageUsable(uint storageId) =>
         TryNodeOf(storageId, out uint node) && IsUsable(node) && !IsSuspect(_suspectStorage, storageId);
@@ -147,6 +150,7 @@ internal sealed partial class NodeTopology : ITopology
     // What failed on the node before it was started anew says nothing of it now.
     private void Trust(uint node, TopologyView view)
     {
+        _startingNodes[node] = _time.GetTimestamp();
         _suspectNodes.TryRemove(node, out _);
         foreach (uint storageId in view.StorageNodes.Where(storage => storage.Value == node).Select(storage => storage.Key))
         {

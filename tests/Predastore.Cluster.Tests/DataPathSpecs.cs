@@ -1,6 +1,5 @@
 using System.Net.NetworkInformation;
 using System.Security.Cryptography;
-using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -22,15 +21,13 @@ public sealed class DataPathSpecs(ITestOutputHelper output)
             await Cluster.WaitStoppableAsync(node, System.Net.HttpStatusCode.OK);
         await S3Cluster.WaitUntilAsync(
             async () => await Cluster.StatusAsync() is { FeatureLevel: >= 3 }, TimeSpan.FromSeconds(30), "feature level 3");
-        // The small object comes last, when the others have shown that all disks are in use.
-        byte[][] objects =
-        [
-            await PutAsync((16 << 10) + 1, dataShards: 2), await PutAsync(3 << 20, dataShards: 2),
-            await PutAsync(16 << 10, dataShards: 1),
-        ];
+        byte[][] objects = [await PutAsync(16 << 10), await PutAsync((16 << 10) + 1), await PutAsync(3 << 20)];
 
         await ReadAllAsync(objects, Cluster.Nodes);
 
+        int[] dataShards = [.. Cluster.Nodes.SelectMany(node => LiveExtents.Of(Cluster.Files.StorageFolder(node)))
+            .Select(extent => (int)extent.Header.Shard.K).Order()];
+        Assert.Equal([1, 1, 2, 2, 2, 2, 2, 2], dataShards);
         Assert.Contains(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections(), connection =>
             connection is { State: TcpState.Established, RemoteEndPoint.Port: PlainPort }
             && Cluster.Nodes.Any(node => Cluster.Host(node) == connection.RemoteEndPoint.Address.MapToIPv4().ToString()));
@@ -39,25 +36,13 @@ public sealed class DataPathSpecs(ITestOutputHelper output)
         await ReadAllAsync(objects, [1, 2]);
     });
 
-    // A node avoids a slow disk for some seconds, and writes fewer data shards meanwhile. So the upload is repeated.
-    private async Task<byte[]> PutAsync(int size, int dataShards)
+    private async Task<byte[]> PutAsync(int size)
     {
         byte[] content = RandomNumberGenerator.GetBytes(size);
-        AmazonS3Client client = Cluster.Client(1);
-        await S3Cluster.WaitUntilAsync(IsStoredAsExpectedAsync, TimeSpan.FromSeconds(60), $"{size} bytes as {dataShards}+1");
+        await Cluster.Client(1).PutObjectAsync(
+            new PutObjectRequest { BucketName = Bucket, Key = $"{size}", InputStream = new MemoryStream(content) });
         return content;
-
-        async Task<bool> IsStoredAsExpectedAsync()
-        {
-            (string, long)[] before = [.. Extents().Select(extent => (extent.File, extent.Offset))];
-            await client.PutObjectAsync(
-                new PutObjectRequest { BucketName = Bucket, Key = $"{size}", InputStream = new MemoryStream(content) });
-            return Extents().ExceptBy(before, extent => (extent.File, extent.Offset)).Select(extent => (int)extent.Header.Shard.K)
-                .SequenceEqual(Enumerable.Repeat(dataShards, dataShards + 1));
-        }
     }
-
-    private IEnumerable<LiveExtent> Extents() => Cluster.Nodes.Select(Cluster.Files.StorageFolder).SelectMany(LiveExtents.Of);
 
     private async Task ReadAllAsync(byte[][] objects, IEnumerable<int> nodes)
     {

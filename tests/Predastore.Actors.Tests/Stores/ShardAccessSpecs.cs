@@ -68,6 +68,26 @@ public sealed class ShardAccessSpecs : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Probe_should_not_keep_uploads_from_a_disk_that_its_starting_node_has_yet_to_open()
+    {
+        var time = new FakeTimeProvider();
+        var topology = new NodeTopology(_cluster.Settings(1), time);
+        topology.Update(_topology.View.Nodes.Values);
+        topology.PlaceStorage(new Dictionary<uint, uint> { [101] = 1 });
+        await using var transport = new FailingTransport(busy: false);
+        var access = new ShardAccess(1, new ShardService(), new ShardClient(transport), topology, new Dictionary<uint, Peer>());
+        var away = new AwayClock(topology.IsStorageUsable, time);
+
+        await away.AskAllAsync(() => topology.View.StorageNodes, access, CancellationToken.None);
+        Assert.True(topology.IsStorageUsable(101));
+
+        time.Advance(NodeTopology.SuspectFor);
+        await away.AskAsync(access, CancellationToken.None);
+        Assert.False(topology.IsStorageUsable(101));
+        Assert.Equal(NodeTopology.SuspectFor, away.Look(101));
+    }
+
+    [Fact]
     public async Task Disk_beside_a_slow_one_should_never_count_as_away_for_long()
     {
         var time = new FakeTimeProvider();
