@@ -12,6 +12,7 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
     private static readonly TimeSpan ProvenAfter = TimeSpan.FromMinutes(2);
 
     private volatile JobState _state = new(job.Name, job.Place);
+    private readonly HashSet<Type> _loggedTypes = [];
     private long _loggedAt;
 
     public JobState State => _state;
@@ -96,7 +97,8 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
 
     private void Fail(Exception error)
     {
-        if (!_state.IsFailing || time.GetElapsedTime(_loggedAt) >= LogAgainAfter)
+        // A job that keeps failing for one reason must not hide another.
+        if (_loggedTypes.Add(error.GetType()) || !_state.IsFailing || time.GetElapsedTime(_loggedAt) >= LogAgainAfter)
         {
             _loggedAt = time.GetTimestamp();
             LogFails(log, error is ExpectedFault ? null : error, job.Name, _state.LastFault);

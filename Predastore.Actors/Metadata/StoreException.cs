@@ -27,4 +27,7 @@ public sealed class StoreException(StoreFailure failure, string message, Excepti
 
     /// <summary>What a client is told in the place of the usual text, or null. It names no disk and no node.</summary>
     public string? Advice { get; init; }
+
+    internal static StoreException NotCreated()
+        => new(StoreFailure.Unavailable, "the cluster is still being created; try again in a moment");
 }

@@ -35,9 +35,10 @@ public sealed record UpgradeCheck(uint Level, uint Goal, IReadOnlyList<UpgradeNo
     /// <param name="asked">The node that judges.</param>
     /// <param name="configured">Nodes in its cluster file.</param>
     /// <param name="reports">What they say of themselves.</param>
+    /// <exception cref="StoreException">The metadata group has a leader, but no cluster record yet.</exception>
     public static UpgradeCheck Make(QueryResult rows, uint asked, IReadOnlyCollection<uint> configured, IReadOnlyCollection<NodeReport> reports)
     {
-        uint level = rows.Cluster.FeatureLevel;
+        uint level = rows.Cluster?.FeatureLevel ?? throw StoreException.NotCreated();
         NodeReport? newest = reports.MaxBy(report => report.LevelMax);
         uint goal = Math.Max(level, newest?.LevelMax ?? 0);
         var byNode = reports.ToDictionary(report => report.Node);

@@ -34,7 +34,15 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
 
     /// <inheritdoc/>
     public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
-        => parts.Metadata.QueryAsync(query, QueryTimeout, cancel);
+    {
+        Task<QueryResult> result = parts.Metadata.QueryAsync(query, QueryTimeout, cancel);
+        return query.OpCase is Query.OpOneofCase.GetCluster or Query.OpOneofCase.GetSite or Query.OpOneofCase.ListLinks
+            or Query.OpOneofCase.ListOutboxes && parts.Cluster.Current is null ? RequireClusterAsync(result) : result;
+
+        // Jobs and admin requests run before a new cluster has its record, which the callers of these queries read.
+        static async Task<QueryResult> RequireClusterAsync(Task<QueryResult> result)
+            => await result.ConfigureAwait(false) is { Cluster: not null } rows ? rows : throw StoreException.NotCreated();
+    }
 
     /// <inheritdoc/>
     public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)

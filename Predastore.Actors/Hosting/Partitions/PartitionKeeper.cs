@@ -103,7 +103,15 @@ internal sealed class PartitionKeeper : UntypedActor, IWithTimers
         _states?.Ended(this, _partition, error);
         _failures = error is null ? 0 : _failures + 1;
         if (error is not null)
-            _log.Warning(error, "Maintenance of partition {0} failed {1} times in a row: {2}", _partition, _failures, error.Message);
+        {
+            // An error is logged with its stack trace.
+            bool isDefect = error is SystemException and not (IOException or TimeoutException or OperationCanceledException
+                or ObjectDisposedException or InvalidDataException);
+            _log.Log(
+                isDefect ? LogLevel.ErrorLevel : LogLevel.WarningLevel, error,
+                $"Maintenance of partition {_partition} failed {_failures} times in a row: {error.Message}");
+        }
+
         if (error is null && _work.HasMore(_partition))
             Self.Tell(Tick.Instance);
         else

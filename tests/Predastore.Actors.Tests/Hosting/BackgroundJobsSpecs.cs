@@ -66,6 +66,22 @@ public sealed class BackgroundJobsSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Failing_job_should_log_each_new_kind_of_exception_once()
+    {
+        using var loggers = new RecordingLoggers();
+        Queue<Exception> faults = new([new ExpectedFault("offline"), new FormatException(), new FormatException()]);
+        var job = new Job("sweep", JobEffects.None, TimeSpan.Zero, round =>
+        {
+            round.IsLast = faults.Count == 1;
+            throw faults.Dequeue();
+        });
+
+        await new BackgroundJobs(loggers.CreateLogger("jobs"), _time).RunAsync(job, _stop.Token);
+
+        Assert.Equal([false, true], loggers.Lines.Select(line => line.Contains(nameof(FormatException))));
+    }
+
+    [Fact]
     public async Task Loop_should_start_again_after_a_cancellation_that_is_not_its_own_and_prove_itself_by_running()
     {
         int starts = 0;

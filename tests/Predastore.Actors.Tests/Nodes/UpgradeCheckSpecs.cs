@@ -61,6 +61,10 @@ public sealed class UpgradeCheckSpecs
         Assert.All(check.Nodes.Skip(3), node => Assert.StartsWith("is not in the cluster file of node 1", node.Hindrance, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Cluster_that_is_still_being_created_should_be_unavailable() => Assert.Equal(
+        StoreFailure.Unavailable, Assert.Throws<StoreException>(() => Check(1, [New(1)], rows => rows.Cluster = null)).Failure);
+
     private static NodeReport New(uint node) => new() { Node = node, Version = "0.2.0", LevelMin = 1, LevelMax = 2 };
 
     private static UpgradeCheck Check(uint level, IReadOnlyCollection<NodeReport> reports, Action<QueryResult>? more = null)
