@@ -217,7 +217,7 @@ internal enum PlantedBug
 }
 
 /// <summary>
-/// Which bug is planted for this thread. Only the simulation's own build defines PLANTED_BUGS. In every other build the answers are constants, so the
+/// Which bug is planted for this thread. Only the builds of the tests define PLANTED_BUGS. In every other build the answers are constants, so the
 /// machine code holds no bug, and nothing can switch one on.
 /// </summary>
 internal static class Planted
@@ -225,10 +225,14 @@ internal static class Planted
 #if PLANTED_BUGS
     public const bool Possible = true;
 
+    // The crash test plants a bug in all threads of a real node.
+    private static readonly PlantedBug OfProcess =
+        Enum.Parse<PlantedBug>(Environment.GetEnvironmentVariable("PLANTED_BUG") ?? nameof(PlantedBug.None));
+
     [ThreadStatic]
     private static PlantedBug s_bug;
 
-    public static bool Has(PlantedBug bug) => s_bug == bug;
+    public static bool Has(PlantedBug bug) => s_bug == bug || OfProcess == bug;
 
     public static void Set(PlantedBug bug) => s_bug = bug;
 #else

@@ -27,6 +27,7 @@ public sealed class ChaosCluster : IAsyncDisposable
         Ledger = new Ledger(nodes.Files["ledger"]);
         Workload = new Workload(Ledger, Clients, new WorkloadOptions(options.Seed) { Writers = options.Writers });
         Checker = new Checker(Ledger, Clients);
+        Deletions = new Deletions(this);
         Say($"seed {options.Seed}, {nodes.Shape.Nodes} nodes, RS({nodes.Shape.Data},{nodes.Shape.Parity}), {options.Writers} writers");
     }
 
@@ -40,6 +41,18 @@ public sealed class ChaosCluster : IAsyncDisposable
     public Workload Workload { get; }
 
     public Checker Checker { get; }
+
+    internal Deletions Deletions { get; }
+
+    /// <summary>Starts a cluster with a rewind window of seconds, so that it frees shards during the faults.</summary>
+    public static async Task<ChaosCluster> StartCollectingAsync(
+        ClusterShape shape, ChaosOptions options, ITestOutputHelper output)
+    {
+        ChaosCluster chaos = await StartAsync(shape, options, output);
+        await chaos.Nodes.WaitLevelAsync();
+        await chaos.Nodes.SetRewindAsync(Deletions.WindowSeconds);
+        return chaos;
+    }
 
     public static async Task<ChaosCluster> StartAsync(ClusterShape shape, ChaosOptions options, ITestOutputHelper output)
     {

@@ -30,7 +30,7 @@ public sealed class Checker(Ledger ledger, IReadOnlyList<AmazonS3Client> clients
             keys.Keys.Select((key, i) => (key, i)), new ParallelOptions { MaxDegreeOfParallelism = ConcurrentReads },
             async (item, cancel) =>
             {
-                string content = await ReadAsync(clients[item.i % clients.Count], item.key, cancel);
+                string content = await ReadOrFailAsync(clients[item.i % clients.Count], item.key, cancel);
                 lock (found)
                     found[item.key] = content;
             });
@@ -62,6 +62,18 @@ public sealed class Checker(Ledger ledger, IReadOnlyList<AmazonS3Client> clients
             .Select(key => $"{key} is listed and cannot be read"));
         wrong.AddRange(found.Where(item => item.Value != LedgerRecord.Absent && !listed.Contains(item.Key))
             .Select(item => $"{item.Key} can be read and is not listed"));
+    }
+
+    private static async Task<string> ReadOrFailAsync(AmazonS3Client s3, string key, CancellationToken cancel)
+    {
+        try
+        {
+            return await ReadAsync(s3, key, cancel);
+        }
+        catch (AmazonS3Exception error)
+        {
+            throw new InvalidOperationException($"{key} cannot be read: {error.ErrorCode}, {error.Message}", error);
+        }
     }
 
     private static async Task<string> ReadAsync(AmazonS3Client s3, string key, CancellationToken cancel) => await TryAsync(async () =>

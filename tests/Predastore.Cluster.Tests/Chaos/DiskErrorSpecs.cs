@@ -31,7 +31,7 @@ public sealed class DiskErrorSpecs(ITestOutputHelper output)
     public async Task Failed_call_should_lose_nothing(string call, string where)
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(ClusterShape.Three, _options, output);
+        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
         S3Cluster cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {

@@ -23,7 +23,8 @@ public sealed class HistorySpecs(ITestOutputHelper output)
     [Fact]
     public async Task Races_should_be_linearizable_under_kills_freezes_and_partitions()
     {
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(ClusterShape.Three with { Relayed = true }, _options, output);
+        await using ChaosCluster chaos =
+            await ChaosCluster.StartCollectingAsync(ClusterShape.Three with { Relayed = true }, _options, output);
         await chaos.Nodes.RunAsync(async () =>
         {
             await chaos.Clients[0].PutBucketAsync(Racers.Bucket);

@@ -26,7 +26,7 @@ public sealed class KillSpecs(ITestOutputHelper output)
     [Fact]
     public async Task Acknowledged_writes_should_survive_kill_rounds()
     {
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
+        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(_options.Shape, _options, output);
         await chaos.Nodes.RunAsync(async () =>
         {
             var random = new Random(_options.Seed);
@@ -42,6 +42,7 @@ public sealed class KillSpecs(ITestOutputHelper output)
             int[] before = Descriptors(chaos.Nodes);
             await LoadAsync(chaos, LeakOperations);
             TimeSpan exact = await chaos.Nodes.WaitExactAsync(_options.OrphanLimit);
+            await chaos.CheckAsync("after the last load", settle: false);
             TimeSpan empty = await chaos.EmptyAsync(_options.OrphanLimit);
             int[] after = [];
             // Connections that nobody uses any more are closed after a while.
@@ -49,18 +50,45 @@ public sealed class KillSpecs(ITestOutputHelper output)
                 () => Task.FromResult((after = Descriptors(chaos.Nodes)).Zip(before).All(count => count.First <= count.Second + DescriptorsMax)), LeakLimit,
                 $"at most {DescriptorsMax} open descriptors more than {string.Join(' ', before)}, as there were before a load");
             chaos.Say($"kill: {_options.Rounds} rounds in {rounds.TotalSeconds:0} s, {chaos.Workload.Acked} acknowledged, {chaos.Workload.Unknown} unknown, "
+                + $"at least {chaos.Deletions.Freed} objects freed between the kills, "
                 + $"0 lost, 0 wrong; slowest restart {slowest.TotalSeconds:0.0} s; census exact after {exact.TotalSeconds:0} s, empty after {empty.TotalSeconds:0} s more; "
                 + $"open descriptors {string.Join(' ', before)} before a load, {string.Join(' ', after)} after it");
             Assert.True(chaos.Workload.Acked > _options.Rounds, "hardly anything was written");
         });
     }
 
+    // The history of a tagged object takes no reference, so its expiry frees the shards of the live object.
+    [SkippableFact]
+    public async Task Early_deletion_of_shards_should_be_noticed()
+    {
+        string? program = Environment.GetEnvironmentVariable("S3D_PLANTED_PROGRAM");
+        Skip.If(program is null, "it needs a build with planted bugs: scripts/test.sh --long makes one");
+        ClusterShape shape = ClusterShape.Three with
+        {
+            Program = program,
+            Environment = new Dictionary<string, string> { ["PLANTED_BUG"] = "RewindReferenceMissing" },
+        };
+        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(shape, _options, output);
+        var random = new Random(_options.Seed);
+
+        InvalidOperationException noticed = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+        {
+            await RoundAsync(chaos, random, 1);
+            await RoundAsync(chaos, random, 2);
+        });
+
+        output.WriteLine(noticed.Message);
+        Assert.Matches(@"^shared/\d cannot be read", noticed.Message);
+    }
+
     // Two of three rounds kill all, as the harder case; the third kills one while the load goes on over the others.
     private static async Task<TimeSpan> RoundAsync(ChaosCluster chaos, Random random, int round)
     {
         bool all = round % 3 != 0;
+        await chaos.Deletions.WriteSharedAsync();
         using var stop = new CancellationTokenSource();
         Task load = chaos.Workload.RunAsync(stop.Token);
+        await chaos.Deletions.WaitFreedAsync();
         await Task.Delay(random.Next(LoadMinMs, LoadMaxMs));
         int victim = random.Next(1, chaos.Nodes.Shape.Nodes + 1);
         if (all)

@@ -18,7 +18,7 @@ public sealed class RollingRestartSpecs(ITestOutputHelper output)
     public async Task Rolling_restart_should_fail_no_request()
     {
         int rounds = ChaosOptions.IsLong ? _options.Rounds : 1;
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
+        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(_options.Shape, _options, output);
         S3Cluster cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {

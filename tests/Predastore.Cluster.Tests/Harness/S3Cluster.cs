@@ -328,7 +328,7 @@ public sealed class S3Cluster : IAsyncDisposable
 
     // A new cluster serves before it has raised its feature level, and until then it refuses what the level brings.
     // A node with an environment of its own may have a wrong clock, and refuse every signature.
-    private Task WaitLevelAsync() => Task.WhenAll((Shape.NodeEnvironment is null ? Nodes : [1]).Select(node => WaitUntilAsync(
+    internal Task WaitLevelAsync() => Task.WhenAll((Shape.NodeEnvironment is null ? Nodes : [1]).Select(node => WaitUntilAsync(
         async () => await TryStatusAsync(node) is { } status && status.FeatureLevel == status.Nodes.Max(row => row.LevelMax),
         ReadyTimeout, $"the feature level of node {node}")));
 

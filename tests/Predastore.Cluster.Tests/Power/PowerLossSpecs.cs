@@ -32,13 +32,18 @@ public sealed class PowerLossSpecs(ITestOutputHelper output)
     {
         using PowerTools? tools = PowerTools.TryCreate(out string why);
         Skip.If(tools is null, $"the library that stands for a disk without power needs a C compiler: {why}");
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(ShapeOf(tools), _options, output);
+        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ShapeOf(tools), _options, output);
         await chaos.Nodes.RunAsync(async () =>
         {
             PowerCut all = default;
             long started = Stopwatch.GetTimestamp();
             for (int round = 1; round <= Rounds; round++)
-                all += await RoundAsync(chaos, tools, round);
+            {
+                await chaos.Deletions.WriteSharedAsync();
+                all += await RoundAsync(chaos, tools, round, chaos.Deletions.WaitFreedAsync);
+            }
+
+            chaos.Say($"power: at least {chaos.Deletions.Freed} objects freed between the cuts");
             TimeSpan rounds = Stopwatch.GetElapsedTime(started);
             Assert.True(all.Bytes > 0, "the cuts took nothing: they prove nothing");
             if (!ChaosOptions.IsLong)
@@ -62,10 +67,12 @@ public sealed class PowerLossSpecs(ITestOutputHelper output)
         Skip.If(tools is null, $"the library that stands for a disk without power needs a C compiler: {why}");
         ChaosOptions options = _options with { Writers = 2 };
         await using ChaosCluster chaos = await ChaosCluster.StartAsync(ShapeOf(tools, directory, file), options, output);
+        chaos.Nodes.Logs.Expect("Exception");
         string? noticed = null;
         try
         {
-            await RoundAsync(chaos, tools, 1, AckedToNotice);
+            await RoundAsync(chaos, tools, 1, () => S3Cluster.WaitUntilAsync(
+                () => Task.FromResult(chaos.Workload.Acked >= AckedToNotice), Patience, "enough acknowledged writes"));
         }
         catch (Exception e) when (e is Xunit.Sdk.XunitException or InvalidOperationException or TimeoutException or Amazon.Runtime.AmazonServiceException)
         {
@@ -80,13 +87,13 @@ public sealed class PowerLossSpecs(ITestOutputHelper output)
     private ClusterShape ShapeOf(PowerTools tools, string? ignoreDirectory = null, string? ignoreFile = null) =>
         _options.Shape with { NodeEnvironment = (files, node) => tools.Variables(files.NodeFolder(node), ignoreDirectory, ignoreFile) };
 
-    private async Task<PowerCut> RoundAsync(ChaosCluster chaos, PowerTools tools, int round, int ackedMin = 0)
+    private async Task<PowerCut> RoundAsync(ChaosCluster chaos, PowerTools tools, int round, Func<Task> underLoad)
     {
         Random random = Seeded.From(_options.Seed, round);
         using var stop = new CancellationTokenSource();
         Task load = chaos.Workload.RunAsync(stop.Token);
+        await underLoad();
         await Task.Delay(random.Next(LoadMinMs, LoadMaxMs));
-        await S3Cluster.WaitUntilAsync(() => Task.FromResult(chaos.Workload.Acked >= ackedMin), Patience, $"{ackedMin} writes are acknowledged");
         await Task.WhenAll(chaos.Nodes.KillAsync([.. chaos.Nodes.Nodes]), stop.CancelAsync());
         await load;
         // Every second cut takes all that it may; the others draw how far caches had come by themselves.
