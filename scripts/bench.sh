@@ -10,6 +10,7 @@
 #   scripts/bench.sh other URL PID,PID...      another store on this machine beside the bare server; set its key and region in AWS_*
 #   scripts/bench.sh features                  what metrics with the access log cost, and what 10,000 users with a bucket policy cost
 #   scripts/bench.sh rewind                    what the rewind history costs; fails if a goal is missed
+#   scripts/bench.sh goals [WORD]              times of failovers, restarts, restores and more; fails if a goal is missed
 #   scripts/bench.sh memory                    a node's memory under large transfers, slow readers and idle connections
 #   scripts/bench.sh disk                      raw writes with fsync
 #   scripts/bench.sh listing                   pages of buckets with 10,000 and with 1,000,000 keys; fails if the large one costs over 1.5 times as much
@@ -34,7 +35,7 @@ S3D=${S3D_PROGRAM:-$ROOT/artifacts/s3d-packaged/s3d}
 cells=. seconds=3 rounds=3 warm=30 idle=20 pids=() args=() net=20
 
 usage() {
-  sed -n '3,18s/^# *//p' "${BASH_SOURCE[0]}" >&2
+  sed -n 's/^#   //p' "${BASH_SOURCE[0]}" >&2
   exit 2
 }
 
@@ -154,7 +155,7 @@ if [[ $# -gt 1 && ${!#} == --quick ]]; then
   set -- "${@:1:$#-1}"
 fi
 case ${1:-}/$# in
-  against/2 | minio/2 | loads/2 | other/3 | scale/* | real/2 | real/3) ;;
+  goals/2 | against/2 | minio/2 | loads/2 | other/3 | scale/* | real/2 | real/3) ;;
   against/* | other/* | real/* | -*) usage ;;
   */1) ;;
   *) usage ;;
@@ -166,6 +167,17 @@ done
 [[ -z ${BENCH_BASELINE:-} || $1 == minio || $1 == loads || -f $ROOT/config/$1.toml ]] ||
   die "'$1' measures no baseline; unset BENCH_BASELINE, or use minio, loads or the name of a cluster"
 require_dotnet
+export PREDASTORE_SPEED_GOALS=1
+if [[ $1 == goals ]]; then
+  precompile_s3d
+  log=$ROOT/artifacts/bench-goals.log
+  for project in Http Cluster; do
+    CHAOS_LONG=1 run_specs "Predastore.$project.Tests" "${2:-Specs}&Speed=Goal" || echo "FAILED: $project"
+  done | tee "$log"
+  ! grep -q '^FAILED: ' "$log" || exit 1
+  grep -q '^ *Passed ' "$log" || die "no benchmark with '${2:-}' in its name has run"
+  exit
+fi
 if [[ $1 == rewind ]]; then
   precompile_s3d
   PREDASTORE_REWIND_COST=1 run_specs Predastore.Cluster.Tests RewindCostSpecs

@@ -2,7 +2,7 @@
 # Downloads the programs that the tests use, if this machine does not have them: S3 clients, nats-server, promtool, helm and
 # Playwright. MinIO, mc, s5cmd, Garage, SeaweedFS (weed) and helm need micromamba. They go into a folder outside the repository,
 # and nothing is installed into the system. If a download fails, the script says so, and the tests that need the program are skipped.
-#   scripts/clients.sh [NAME...]     default: all that the tests need, except garage; lint.sh asks for shellcheck and actionlint
+#   scripts/clients.sh [NAME...]     default: all that the tests need, except garage and vault; lint.sh asks for its own
 # PREDASTORE_CLIENTS is the folder (default ~/.cache/predastore/clients). CLIENT_SECONDS limits each download (default 180).
 # A download that failed is tried again after a day, or at once with CLIENT_RETRY=1.
 set -uo pipefail
@@ -78,6 +78,7 @@ download() {
     minio-2024) from_conda minio-server=2024.02.06 minio minio-2024 ;;
     s5cmd) from_conda s5cmd s5cmd s5cmd ;;
     garage) from_conda garage garage garage ;;
+    vault) from_conda vault vault vault ;;
     weed) from_conda seaweedfs weed weed ;;
     actionlint) from_conda actionlint actionlint actionlint ;;
     helm) from_conda kubernetes-helm helm helm ;;

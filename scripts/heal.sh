@@ -7,4 +7,5 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
+export PREDASTORE_SPEED_GOALS=1
 PREDASTORE_HEAL_OBJECTS=${1:-10000} PREDASTORE_HEAL_KIB=${2:-512} PREDASTORE_HEAL_SECONDS=${3:-1800} run_specs Predastore.Cluster.Tests DiskHealSpecs

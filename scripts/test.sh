@@ -7,6 +7,7 @@
 # With --ci, a skip that .ci/skips.txt does not list is a failure.
 # TEST_JOBS (default 2): test projects at the same time, beside the simulation; with --ci and --long the cluster tests run alone.
 # With --ci and --long the cluster tests run the native executable. S3D_PROGRAM names another executable, or an s3d.dll.
+# TEST_PART=2/8 runs the second of eight parts of the long tests.
 # TEST_CONFIGURATION: default Release.
 # TEST_ANALYZERS=true runs the analyzers as well, which makes the build half as long again.
 # Two runs may be started at once, also in one clone. They keep their results apart, and take turns building and testing: the
@@ -101,14 +102,21 @@ prepare() {
 
 # Chooses the long tests. It ends at once, and not after an hour, if the machine lacks what no script can download.
 choose_long() {
-  listed_skips "$ROOT/.ci/skips.txt" | awk -F '\t' -v words="$*" '
+  local part=${TEST_PART:-1/1}
+  [[ $part =~ ^[1-9][0-9]*/[1-9][0-9]*$ && ${part%/*} -le ${part#*/} ]] || die "TEST_PART is '$part'; write it like 2/8"
+  listed_skips "$ROOT/.ci/skips.txt" | awk -F '\t' -v words="$*" -v part="${part%/*}" -v parts="${part#*/}" '
     BEGIN { n = split(words, word, " ") }
-    $1 == "long" { wanted = n == 0; for (i in word) if (index($3, word[i])) wanted = 1; if (wanted) print }' > "$LISTED"
+    $1 == "long" {
+      wanted = n == 0
+      for (i in word) if (index($3, word[i])) wanted = 1
+      if (wanted && chosen++ % parts == part - 1) print
+    }' > "$LISTED"
   [[ -s $LISTED ]] || die "no long test in .ci/skips.txt has '$*' in its name"
   if grep -q libmsquic "$LISTED" && ! has_msquic; then
     die "the tests of QUIC need libmsquic. Install it from Microsoft's package feed, or name its folder in LD_LIBRARY_PATH."
   fi
   if grep -q 'needs Vault' "$LISTED"; then
+    [[ -n ${VAULT_PROGRAM:-} ]] || with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh" vault
     VAULT_PROGRAM=$(command -v "${VAULT_PROGRAM:-vault}") \
       || die "a test needs Vault. Put it on the PATH, or name it in VAULT_PROGRAM."
     export VAULT_PROGRAM
@@ -186,6 +194,11 @@ build_programs() {
   # Akka.NET does not promise to work with Native AOT, so the cluster tests run the program that the packages ship.
   if [[ $CONFIGURATION == Release && ! -e $RESULTS/native.rows ]] && ! precompile_s3d 2> "$RESULTS/native.log"; then
     tail -n 20 "$RESULTS/native.log" | failure_row native scripts/native.sh > "$RESULTS/native.rows"
+  fi
+  if [[ $MODE == long ]] && grep -q 'a build with planted bugs' "$LISTED"; then
+    export S3D_PLANTED_PROGRAM=$ROOT/Predastore.Host/bin/PlantedRelease/net10.0/s3d.dll
+    (with_lock "$ROOT/artifacts/build.lock" compile build "$ROOT/Predastore.Host" -c Release -v quiet -p:PlantedBugs=true) \
+      > "$RESULTS/planted.log" 2>&1 || failure_row planted "the build failed" < "$RESULTS/planted.log" > "$RESULTS/planted.rows"
   fi
   wait
 }

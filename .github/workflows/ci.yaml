@@ -7,13 +7,17 @@ on:
   workflow_call:
     inputs:
       release:
-        description: Also audit the packages, test QUIC, and search for all planted bugs.
+        description: Also audit the packages, and search for all planted bugs.
         type: boolean
         default: false
+      long:
+        description: Run this part of the long tests instead, such as 2/8.
+        type: string
+        default: ""
 permissions:
   contents: read
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.ref }}-${{ inputs.long }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 defaults:
   run:
@@ -26,7 +30,7 @@ jobs:
       image: debian:12
       # The tests mount small file systems, create network namespaces and trace processes.
       options: --privileged --init
-    timeout-minutes: 90
+    timeout-minutes: ${{ inputs.long && 300 || 90 }}
     steps:
       - name: Install the tools of the system
         run: |
@@ -59,13 +63,17 @@ jobs:
             echo PREDA_ALL_BUGS=1 >> "$GITHUB_ENV"
           fi
       - run: .ci/run
-      - name: Test QUIC, also between native nodes
-        if: inputs.release
+        if: ${{ !inputs.long }}
+      - name: Run the long tests
+        if: inputs.long
         env:
           MSQUIC_FEED: ${{ vars.MSQUIC_FEED }}
+          TEST_PART: ${{ inputs.long }}
         run: |
           scripts/msquic.sh "$RUNNER_TEMP/msquic"
-          scripts/test.sh --long Shards.Tests QuicSpecs
+          .ci/run --long
       - uses: actions/upload-artifact@v4
         if: failure()
-        with: {name: test-results, path: artifacts/test-results}
+        with:
+          name: test-results-${{ hashFiles('artifacts/test-results/*/listed') }}
+          path: artifacts/test-results

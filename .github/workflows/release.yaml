@@ -1,4 +1,4 @@
-# A tag such as v0.3.0 runs all of CI, and then publishes packages, image and chart.
+# A tag such as v0.3.0 runs all of CI and the long tests, and then publishes packages, image and chart.
 # The variable REGISTRY names an OCI registry with a path, such as registry.example.com/team. The secrets REGISTRY_USER and
 # REGISTRY_PASSWORD open it; without them the workflow signs in with its own token. The variable MSQUIC_FEED is the URL of
 # Microsoft's Linux package repository, from which the packages get libmsquic.
@@ -28,8 +28,18 @@ jobs:
     uses: ./.github/workflows/ci.yaml
     with: {release: true}
 
+  long:
+    needs: version
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4, 5, 6, 7, 8]
+    uses: ./.github/workflows/ci.yaml
+    with:
+      long: ${{ matrix.part }}/8
+
   packages:
-    needs: test
+    needs: [test, long]
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]

@@ -12,6 +12,9 @@ public static class SpeedGoal
     /// <summary>True in a run of <c>scripts/bench.sh</c>.</summary>
     public static bool IsChecked => Environment.GetEnvironmentVariable("PREDASTORE_SPEED_GOALS") == "1";
 
+    /// <summary>The time for a recovery: the goal in a benchmark, and in a test a timeout that only a hang exceeds.</summary>
+    public static TimeSpan Limit(int goalSeconds) => TimeSpan.FromSeconds(IsChecked ? goalSeconds : 60 + goalSeconds);
+
     /// <summary>Fails a benchmark that has missed its goal.</summary>
     public static void Check(bool isMet, string measured)
     {

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Chaos;
@@ -17,22 +18,23 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
     private const int MeanBytes = 64 << 10;
     private const double SlowerMax = 2;
 
-    private static readonly TimeSpan ResumeLimit = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan LeaderLimit = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ResumeLimit = SpeedGoal.Limit(10);
+    private static readonly TimeSpan LeaderLimit = SpeedGoal.Limit(3);
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan UndisturbedTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan BackLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan BackLimit = SpeedGoal.Limit(30);
 
     private readonly ChaosOptions _options = new();
 
     [SkippableTheory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Speed", "Goal")]
     public async Task Frozen_node_should_stop_nobody_and_come_back(bool leader)
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(ClusterShape.Three, _options, output);
+        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
         S3Cluster cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
@@ -77,6 +79,7 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
             {
                 TimeSpan left = _options.Freeze - Stopwatch.GetElapsedTime(frozen);
                 await Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero);
+                await Poll.UntilAsync(() => !going.Milliseconds.IsEmpty, ResumeLimit, "a request beside the frozen node");
                 (meanwhile, requests) = (going.Percentile(0.99), going.Milliseconds.Count);
                 Assert.True(going.Failures.IsEmpty, string.Join(Environment.NewLine, going.Failures.Take(10)));
             }
@@ -96,8 +99,9 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
             await chaos.CheckAsync("after the return", settle: false);
             TimeSpan exact = await chaos.Nodes.WaitExactAsync(_options.OrphanLimit);
             chaos.Say($"freeze: census exact {exact.TotalSeconds:0} s later");
-            Assert.True(requests > 0, "nothing was asked while the node was frozen");
-            Assert.True(meanwhile <= SlowerMax * undisturbed, $"p99 was {undisturbed:0} ms, and {meanwhile:0} ms with node {victim} frozen");
+            SpeedGoal.Check(
+                meanwhile <= SlowerMax * undisturbed,
+                $"p99 was {undisturbed:0} ms, and {meanwhile:0} ms with node {victim} frozen");
         });
     }
 

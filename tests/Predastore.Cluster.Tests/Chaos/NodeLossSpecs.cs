@@ -3,6 +3,7 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Actors.Maintenance;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Chaos;
@@ -23,10 +24,11 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
     private readonly Lock _gate = new();
 
     [SkippableFact]
+    [Trait("Speed", "Goal")]
     public async Task Kill_of_any_node_should_lose_nothing_and_stop_nobody()
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(ClusterShape.Three, _options, output);
+        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
         S3Cluster cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
@@ -64,8 +66,12 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
         CensusResult census = await cluster.CensusAsync();
         chaos.Say($"node {victim} ready after {ready.TotalSeconds:0.0} s, node {second} killed: all read in {again.TotalSeconds:0.0} s, "
             + $"back after {back.TotalSeconds:0.0} s, all shards there after {whole.TotalSeconds:0.0} s ({census.Rows} rows, {census.Narrow} narrow)");
-        Assert.True(first <= PutLimit && longest <= PutLimit, $"puts stood still for {longest.TotalSeconds:0.0} s, the first came after {first.TotalSeconds:0.0} s");
-        Assert.True(ready <= ReadyLimit && back <= ReadyLimit, $"ready after {ready.TotalSeconds:0.0} and {back.TotalSeconds:0.0} s");
+        SpeedGoal.Check(
+            first <= PutLimit && longest <= PutLimit,
+            $"puts stood still for {longest.TotalSeconds:0.0} s, the first came after {first.TotalSeconds:0.0} s");
+        SpeedGoal.Check(
+            ready <= ReadyLimit && back <= ReadyLimit,
+            $"ready after {ready.TotalSeconds:0.0} and {back.TotalSeconds:0.0} s");
     }
 
     // Small objects one after the other over the gates that are left, with the SDK's own retries, for as long as one may have to wait.

@@ -2,6 +2,7 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Chaos;
@@ -23,6 +24,7 @@ public sealed class RestartSpecs(ITestOutputHelper output)
     private readonly ChaosOptions _options = new();
 
     [SkippableFact]
+    [Trait("Speed", "Goal")]
     public async Task Cluster_should_serve_soon_after_every_restart_of_all_nodes()
     {
         ChaosOptions.RequireLong();
@@ -43,7 +45,7 @@ public sealed class RestartSpecs(ITestOutputHelper output)
                     Assert.All(await Task.WhenAll(cluster.Nodes.Select(node => cluster.Process(node).TerminateAsync())), code => Assert.Equal(0, code));
                 TimeSpan took = await chaos.StartAllAsync();
                 ready.Add(took.TotalSeconds);
-                Assert.True(took <= ReadyMax, $"round {round}: ready after {took.TotalSeconds:0.0} s");
+                SpeedGoal.Check(took <= ReadyMax, $"round {round}: ready after {took.TotalSeconds:0.0} s");
                 await ForAllAsync(Enumerable.Range(0, SampleKeys).Select(_ => random.Next(_options.Keys)), number => ReadAsync(Gate(chaos, number), Key(number)));
             }
 

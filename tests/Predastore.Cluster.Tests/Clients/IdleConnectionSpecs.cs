@@ -3,6 +3,7 @@ using System.Net.Security;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Requests;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Clients;
@@ -45,10 +46,7 @@ public sealed class IdleConnectionSpecs(SharedCluster shared, ITestOutputHelper 
                 CultureInfo.InvariantCulture,
                 $"{Connections} idle connections: {held >> 20} MiB, reads p99 {beside.TotalMilliseconds:F1} ms, without {alone.TotalMilliseconds:F1} ms"));
             Assert.InRange(held, long.MinValue, Math.Min(Connections * BytesPerConnectionMax, BytesMax));
-
-            // A machine that does much else makes a p99 worth nothing: its bound is for a run of its own.
-            if (Asked is not null)
-                Assert.InRange(beside, TimeSpan.Zero, WellBehaved.SlowerMax * alone);
+            SpeedGoal.Check(beside <= WellBehaved.SlowerMax * alone, $"p99 {beside}, and {alone} alone");
 
             // Those that came last still stand and are served.
             await idle[^1]!.WriteAsync("GET /_/health/live HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray());

@@ -4,6 +4,7 @@ using System.Net.Security;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Clients;
@@ -74,10 +75,7 @@ public sealed class SlowReaderSpecs(SharedCluster shared, ITestOutputHelper outp
                 $"{Readers} slow readers: {held >> 20} MiB, reads p99 {beside.TotalMilliseconds:F1} ms, without {alone.TotalMilliseconds:F1} ms"));
             Assert.All(taken, bytes => Assert.InRange(bytes, BytesPerSecond, ObjectBytes / 2));
             Assert.InRange(held, long.MinValue, BytesMax + (Readers * BytesPerReaderMax));
-
-            // A machine that does much else makes a p99 worth nothing: its bound is for a run of its own.
-            if (Asked is not null)
-                Assert.InRange(beside, TimeSpan.Zero, WellBehaved.SlowerMax * alone);
+            SpeedGoal.Check(beside <= WellBehaved.SlowerMax * alone, $"p99 {beside}, and {alone} alone");
 
             // Who goes on faster gets all of it.
             await ReadRestAsync(readers[0]!, taken[0]).WaitAsync(Patience);

@@ -3,6 +3,7 @@ using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Links;
@@ -22,14 +23,14 @@ public sealed class LinkSpecs(ITestOutputHelper output)
     // One election and what may go wrong with it; a node that cannot win asks before it raises the term.
     private const ulong TermsMax = 3;
 
-    private static readonly TimeSpan ResumeLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ResumeLimit = SpeedGoal.Limit(5);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan CutTime = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan PaceTime = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan SlowPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan FlapTime = TimeSpan.FromSeconds(1.5);
-    private static readonly TimeSpan HealLimit = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan HandOverLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HealLimit = SpeedGoal.Limit(30);
+    private static readonly TimeSpan HandOverLimit = SpeedGoal.Limit(10);
 
     private readonly ChaosOptions _options = new();
 
@@ -38,6 +39,7 @@ public sealed class LinkSpecs(ITestOutputHelper output)
     [InlineData("isolated", false)]
     [InlineData("mute", true)]
     [InlineData("deaf", false)]
+    [Trait("Speed", "Goal")]
     public async Task Partitioned_node_should_stop_nobody_and_rejoin(string how, bool leader)
     {
         await RunAsync(leader, TermsMax, async (chaos, links, victim) =>
@@ -55,6 +57,7 @@ public sealed class LinkSpecs(ITestOutputHelper output)
     [SkippableTheory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Speed", "Goal")]
     public async Task Two_that_see_only_the_third_should_go_on_with_it(bool leaderBetween)
     {
         await RunAsync(leader: true, TermsMax, async (chaos, links, first) =>
@@ -71,7 +74,9 @@ public sealed class LinkSpecs(ITestOutputHelper output)
             await WritableAsync(chaos.Nodes, leaderBetween ? [1, 2, 3] : [between]);
             await cut.CancelAsync();
             TimeSpan longest = await gap;
-            Assert.True(longest <= ResumeLimit, $"nothing was acknowledged for {longest.TotalSeconds:0.0} s while two nodes did not reach each other");
+            SpeedGoal.Check(
+                longest <= ResumeLimit,
+                $"nothing was acknowledged for {longest.TotalSeconds:0.0} s while two nodes did not reach each other");
             TimeSpan healed = await HealedAsync(chaos, links);
             return $"bridge, leader {(leaderBetween ? "between" : "at an end")}: writes go on after {resumed.TotalSeconds:0.0} s, longest gap {longest.TotalSeconds:0.0} s, healed after {healed.TotalSeconds:0.0} s";
         });
@@ -80,6 +85,7 @@ public sealed class LinkSpecs(ITestOutputHelper output)
     [SkippableTheory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Speed", "Goal")]
     public async Task Flapping_links_should_stop_nobody(bool leader)
     {
         // Who leads when the links fail anew may be the one that is cut off again; another one never gets further than asking.
@@ -87,23 +93,29 @@ public sealed class LinkSpecs(ITestOutputHelper output)
         {
             using var flapping = new CancellationTokenSource();
             Task<TimeSpan> gap = LongestGapAsync(chaos, flapping.Token);
+            long acked = 0;
             for (int flap = 0; flap < Flaps; flap++)
             {
                 links.SetAll(victim, Link.Dead, Link.Dead);
                 await Task.Delay(FlapTime);
+                acked = flap == 0 ? chaos.Workload.Acked : acked;
                 links.Heal();
                 await Task.Delay(FlapTime);
             }
 
+            Assert.True(chaos.Workload.Acked > acked, "nothing was acknowledged while links flapped");
             await flapping.CancelAsync();
             TimeSpan longest = await gap;
             TimeSpan healed = await HealedAsync(chaos, links);
-            Assert.True(longest <= ResumeLimit, $"nothing was acknowledged for {longest.TotalSeconds:0.0} s while links flapped");
+            SpeedGoal.Check(
+                longest <= ResumeLimit,
+                $"nothing was acknowledged for {longest.TotalSeconds:0.0} s while links flapped");
             return $"flapping, {Name(leader)}: {Flaps} times {FlapTime.TotalSeconds} s, longest gap between writes {longest.TotalSeconds:0.0} s, healed after {healed.TotalSeconds:0.0} s";
         });
     }
 
     [SkippableFact]
+    [Trait("Speed", "Goal")]
     public Task Slow_and_lossy_node_should_slow_the_others_little() => RunAsync(ClusterShape.Five, leader: false, TermsMax, async (chaos, links, victim) =>
     {
         AmazonS3Client[] gates = [.. chaos.Nodes.Nodes.Where(node => node != victim).Select(node => chaos.Nodes.Client(node))];
@@ -120,12 +132,13 @@ public sealed class LinkSpecs(ITestOutputHelper output)
         Assert.True(after.Writes > 0, figures);
 
         // A GET reads parity instead of a late shard. A PUT waits for every shard: two round trips, and each packet that is sent again.
-        Assert.True(after.ReadP99 <= SlowerMax * before.ReadP99, figures);
-        Assert.True(after.WriteMedian <= SlowerMax * (before.WriteMedian + (4 * slow.DelayMs)), figures);
+        SpeedGoal.Check(after.ReadP99 <= SlowerMax * before.ReadP99, figures);
+        SpeedGoal.Check(after.WriteMedian <= SlowerMax * (before.WriteMedian + (4 * slow.DelayMs)), figures);
         return figures;
     });
 
     [SkippableFact]
+    [Trait("Speed", "Goal")]
     public Task Leader_behind_slow_links_should_hand_over() => RunAsync(leader: true, TermsMax, async (chaos, links, victim) =>
     {
         var slow = new Link(DelayMs: 50);
@@ -159,7 +172,8 @@ public sealed class LinkSpecs(ITestOutputHelper output)
     private async Task RunAsync(ClusterShape shape, bool leader, ulong termsMax, Func<ChaosCluster, LinkTable, int, Task<string>> body)
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(shape with { Relayed = true }, _options, output);
+        await using ChaosCluster chaos =
+            await ChaosCluster.StartCollectingAsync(shape with { Relayed = true }, _options, output);
         await chaos.Nodes.RunAsync(async () =>
         {
             int first = 0;
@@ -169,6 +183,7 @@ public sealed class LinkSpecs(ITestOutputHelper output)
             Task load = chaos.Workload.RunAsync(stop.Token);
             await S3Cluster.WaitUntilAsync(() => Task.FromResult(chaos.Workload.Acked > 20), HealLimit, "a load that runs");
             ulong term = ReplicaLogs.Term(chaos.Nodes.Files, chaos.Nodes.Nodes);
+            chaos.Nodes.AllowRetries();
             string figures = await body(chaos, chaos.Nodes.Links!, leader ? first : (first % shape.Nodes) + 1);
             await stop.CancelAsync();
             await load;

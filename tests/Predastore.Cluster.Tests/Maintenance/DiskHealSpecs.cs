@@ -3,6 +3,7 @@ using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Maintenance;
@@ -91,8 +92,8 @@ public sealed class DiskHealSpecs(ITestOutputHelper output)
             Say($"{dead.Length + 1} disks wiped: {lost.Length} reads refused, no byte served");
             if (Measured)
             {
-                Assert.True(during <= SlowerMax * before, $"p99 was {before:0} ms, and {during:0} ms beside the heal");
-                Assert.True(ratio >= RatioMin, $"the idle heal ran at {ratio:0.00} of the reference");
+                SpeedGoal.Check(during <= SlowerMax * before, $"p99 was {before:0} ms, and {during:0} ms beside the heal");
+                SpeedGoal.Check(ratio >= RatioMin, $"the idle heal ran at {ratio:0.00} of the reference");
             }
         });
     }

@@ -7,6 +7,7 @@ using Predastore.Cluster.Tests.Server;
 using Predastore.Host.Commands;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Users;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Rewind;
@@ -35,9 +36,9 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
 
     // More than one command of a restore or a purge handles.
     [Fact]
-    public Task Restore_should_survive_its_leader_and_a_clone_its_source() => RunAsync(610, Administrator.Limit);
+    public Task Restore_should_survive_its_leader_and_a_clone_its_source() => RunAsync(610);
 
-    internal async Task RunAsync(int objects, TimeSpan limit)
+    internal async Task RunAsync(int objects)
     {
         await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
         await cluster.RunAsync(async () =>
@@ -55,7 +56,8 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
             await bucket.DeleteAsync(cluster.KeepAliveClient());
             int leader = 0;
             await S3Cluster.WaitUntilAsync(
-                async () => (leader = (int)((await cluster.TryStatusAsync())?.Raft.Leader ?? 0)) > 0, limit, "a leader");
+                async () => (leader = (int)((await cluster.TryStatusAsync())?.Raft.Leader ?? 0)) > 0,
+                Administrator.Limit, "a leader");
             using var said = new StartWatcher(() => cluster.KillAsync(leader));
             var context = new CommandContext { Out = said, Error = said, Environment = _ => null, Launcher = null! };
             int exit = await CommandLine.RunAsync(["admin", .. Restore.Split(' '), "--deleted", .. admin.Target], context);
@@ -83,7 +85,7 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
                 var watch = Stopwatch.StartNew();
                 Assert.Contains($"{objects:N0} objects restored", await admin.AdminAsync($"{Restore} {flags}".Split(' ')));
                 output.WriteLine($"restore {flags}: {objects:N0} objects in {watch.Elapsed.TotalSeconds:0.0} s");
-                Assert.InRange(watch.Elapsed, TimeSpan.Zero, limit);
+                SpeedGoal.Check(watch.Elapsed <= TimeSpan.FromMinutes(1), $"restore {flags} took {watch.Elapsed}");
             }
         });
     }

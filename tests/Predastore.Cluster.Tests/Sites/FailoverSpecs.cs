@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Sites;
@@ -19,6 +20,7 @@ public sealed class FailoverSpecs(ITestOutputHelper output)
     private readonly int _seed = new ChaosOptions().Seed;
 
     [SkippableFact]
+    [Trait("Speed", "Goal")]
     public Task Promotion_should_be_quick_and_lack_nothing_from_before_its_time()
         => TwoSites.RunAsync(output, sites => FailAsync(sites, () => Task.CompletedTask, () => Task.CompletedTask));
 
@@ -124,7 +126,7 @@ public sealed class FailoverSpecs(ITestOutputHelper output)
         sites.Say($"promote: seed {_seed}. The first write was taken after {seconds:0.0} s. The standby was complete until "
             + $"{(cut - until).TotalSeconds:0.0} s before the line broke, and lacks nothing from before. Of {acknowledged.Count} "
             + $"acknowledged changes it lacks {lacks} later writes and {keeps} later deletions");
-        Assert.True(seconds < 10, "it took 10 s or more");
+        SpeedGoal.Check(seconds < 10, "it took 10 s or more");
         return (acknowledged, until);
     }
 }

@@ -3,6 +3,7 @@ using System.Net;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Sites;
@@ -14,6 +15,7 @@ public sealed class StandbySpecs(ITestOutputHelper output)
     private const string Bucket = "everything";
 
     [SkippableFact]
+    [Trait("Speed", "Goal")]
     public Task Revoked_key_should_fail_at_the_standby_ahead_of_all_waiting_objects() => TwoSites.RunAsync(output, async sites =>
     {
         (Site primary, Site standby) = (sites.Here, sites.There);
@@ -49,7 +51,7 @@ public sealed class StandbySpecs(ITestOutputHelper output)
         sites.Say($"revoke: behind {backlog} objects, all nodes of the standby refused a key after "
             + string.Join(", ", ends.Select(one => $"{one.Seconds:0.00} s ({one.Due} still waited)")));
         Assert.True(ends[0].Due > 0, "the objects had all arrived, so this shows nothing: raise SITES_BACKLOG");
-        Assert.True(ends.Max(one => one.Seconds) < 2, "a key was still taken after 2 s");
+        SpeedGoal.Check(ends.Max(one => one.Seconds) < 2, "a key was still taken after 2 s");
 
         // A client asks the nodes in turn.
         Task<HttpStatusCode[]> AskAllAsync(LeanClient client) => Task.WhenAll(
@@ -57,6 +59,7 @@ public sealed class StandbySpecs(ITestOutputHelper output)
     });
 
     [SkippableFact]
+    [Trait("Speed", "Goal")]
     public Task Switches_under_load_should_be_brief_and_lose_nothing() => TwoSites.RunAsync(output, async sites =>
     {
         const int Between = 200;
@@ -88,7 +91,7 @@ public sealed class StandbySpecs(ITestOutputHelper output)
             $"switch: seed {seed}. {switches} switches lost none of {acknowledged.Count} acknowledged changes, and both sites "
             + $"have the same {versions} versions. Writes paused for {pauses.Order().ElementAt(pauses.Count / 2):0.0} s (median) "
             + $"and {pauses.Max():0.0} s (longest)");
-        Assert.True(pauses.Max() < 10, "writes paused for 10 s or more");
+        SpeedGoal.Check(pauses.Max() < 10, "writes paused for 10 s or more");
 
         // As behind a load balancer: whoever is refused tries the other site next.
         async Task StepAsync(long number)

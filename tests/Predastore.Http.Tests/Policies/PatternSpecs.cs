@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Predastore.Http.Policies;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Policies;
 
@@ -74,6 +75,7 @@ public sealed class PatternSpecs
     [InlineData("*aaaaaaaaaaaaaaaaab")]
     [InlineData("*a?a?a?a?a?a?a?a?b")]
     [InlineData("a*a*a*a*a*a*a*a*a*b")]
+    [Trait("Speed", "Goal")]
     public void No_pattern_should_be_slow(string piece)
     {
         // A policy as long as allowed and a key as long as allowed, made for each other. By trying out, this takes longer than the world is old.
@@ -83,6 +85,6 @@ public sealed class PatternSpecs
         long start = Stopwatch.GetTimestamp();
         for (int time = 0; time < 30; time++)
             Assert.False(pattern.Matches(text, request));
-        Assert.InRange(Stopwatch.GetElapsedTime(start).TotalSeconds, 0, 2);
+        Assert.InRange(Stopwatch.GetElapsedTime(start), TimeSpan.Zero, SpeedGoal.Limit(2));
     }
 }

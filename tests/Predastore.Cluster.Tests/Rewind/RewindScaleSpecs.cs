@@ -1,23 +1,26 @@
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Rewind;
 
 /// <summary>Restores, clones and renames at full size. They have time limits, so no other test runs beside them.</summary>
 [Collection(Alone.Name)]
-public sealed class RewindSpeedSpecs(ITestOutputHelper output)
+public sealed class RewindScaleSpecs(ITestOutputHelper output)
 {
     [SkippableFact]
-    public Task Hundred_thousand_objects_should_be_restored_and_cloned_within_a_minute_each()
+    [Trait("Speed", "Goal")]
+    public Task Hundred_thousand_objects_should_be_restored_and_cloned()
     {
         ChaosOptions.RequireLong();
-        return new RewindRestoreSpecs(output).RunAsync(100_000, TimeSpan.FromMinutes(1));
+        return new RewindRestoreSpecs(output).RunAsync(100_000);
     }
 
     [SkippableFact]
-    public async Task Six_gibibytes_should_be_renamed_within_50_ms()
+    [Trait("Speed", "Goal")]
+    public async Task Six_gibibytes_should_be_renamed()
     {
         ChaosOptions.RequireLong();
         await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
@@ -26,7 +29,7 @@ public sealed class RewindSpeedSpecs(ITestOutputHelper output)
             await new Events.ClusterAdmin(cluster).FinishUpgradeAsync();
             double medianMs = await RenameSizeSpecs.RunAsync(cluster, 6L << 30);
             output.WriteLine($"rename of 6 GiB: median {medianMs:F1} ms");
-            Assert.InRange(medianMs, 0, 50);
+            SpeedGoal.Check(medianMs <= 50, $"a rename took {medianMs:F1} ms");
         });
     }
 }
