@@ -28,7 +28,7 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
         await bucket.DeleteAsync(s3);
 
         Assert.Contains("photos (deleted)", await server.TypeAsync("admin rewind status"));
-        Assert.Matches("deleted.*dir3/10", await server.TypeAsync("admin rewind log --bucket photos"));
+        Assert.Matches("deleted.*dir3/10", await server.TypeAsync("admin rewind log --bucket photos --changes"));
         string refusal = await server.TypeAsync($"admin {Restore} --at 1h", exit: 6);
         Assert.Contains("12 objects restored", await server.TypeAsync($"{refusal.Split("run: s3d ")[1].Trim()} --yes"));
         await bucket.VerifyAsync(s3);
