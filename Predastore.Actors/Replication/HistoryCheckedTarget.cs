@@ -25,9 +25,10 @@ public sealed class HistoryCheckedTarget(
     public async Task<DeliveryResult> DeliverAsync(
         ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
     {
-        await _history.BeforeSendingAsync(view.Head, cancel).ConfigureAwait(false);
-        DeliveryResult delivered = await _target.DeliverAsync(view, rows, cancel).ConfigureAwait(false);
-        return delivered with { ConfirmAsync = token => _history.AfterDeliveryAsync(view.Head, token) };
+        var carrier = new TokenCarrier(_history, peer, view);
+        DeliveryResult delivered = await new PeerDelivery(store, carrier, keys, view, cancel).RunAsync(rows)
+            .ConfigureAwait(false);
+        return delivered with { ConfirmAsync = carrier.AfterDeliveryAsync };
     }
 
     public Task<ComparisonResult> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)

@@ -14,9 +14,10 @@ namespace Predastore.Actors.Replication;
 /// tokens.
 /// </para>
 /// <para>
-/// A change is sent only after both ends have committed a token created after the change: a source that has lost the change has
-/// lost the token too. A change is acknowledged only after a further token, so the same holds for the target. Concurrent callers
-/// share one token exchange. Members throw <see cref="ReplicationException"/>. Thread-safe.
+/// The target applies a change only with or after a token that the source created after the change: a source that has lost the
+/// change has lost the token too. A change is acknowledged only after a further token, so the same holds for the target. A token
+/// travels with an offer (<see cref="TokenCarrier"/>), or in an exchange of its own, which concurrent callers share. Only an
+/// exchange reports a rollback. Members throw <see cref="ReplicationException"/>. Thread-safe.
 /// </para>
 /// </summary>
 internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IReplicationPeer peer, TimeProvider time)
@@ -25,11 +26,15 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan UnsupportedRecheckInterval = TimeSpan.FromSeconds(10);
 
-    // A busy stream creates its next token within this time anyway, which saves an exchange.
-    private static readonly TimeSpan PiggybackDelay = TimeSpan.FromMilliseconds(120);
+    // A busy stream sends its next token within this time anyway, which saves an exchange.
+    private static readonly TimeSpan NextTokenWait = TimeSpan.FromMilliseconds(200), CarriedWaitMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ConfirmationPoll = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _lock = new();
     private Task<HistoryRow?>? _exchange;
+    private int _carriedInFlight;
+
+    // Its index is that of the last confirmed token, or lower.
     private volatile HistoryRow? _confirmed;
     private long _unsupportedAt = long.MinValue;
 
@@ -49,8 +54,53 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
             return;
 
         ulong now = (await ReadAsync().WaitAsync(cancel).ConfigureAwait(false)).Page.ReadIndex;
-        await time.PauseAsync(PiggybackDelay, cancel).ConfigureAwait(false);
+        long since = time.GetTimestamp();
+        while (_confirmed.Index <= now
+            && time.GetElapsedTime(since) < (Volatile.Read(ref _carriedInFlight) > 0 ? CarriedWaitMax : NextTokenWait))
+            await time.PauseAsync(ConfirmationPoll, cancel).ConfigureAwait(false);
         await AwaitTokenAfterAsync(now, read, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>The token that the offer of a read should carry; null if it needs <see cref="BeforeSendingAsync"/>.</summary>
+    public async Task<HistoryRow?> TokenToCarryAsync(ReplicationView view, CancellationToken cancel)
+    {
+        if (_confirmed is not { Token.Window: not null } confirmed || confirmed.Index > view.Head.ReadIndex)
+            return null;
+
+        HistoryRow? row = view.History?.Clone();
+        if (row is null)
+        {
+            var extend = new ChangeLink { Link = view.Stream.Id, TokenNonce = Entropy.NextUInt64() };
+            row = (await store.ExecuteAsync(new Command { ChangeLink = extend }, cancel).ConfigureAwait(false)).Links?.History;
+        }
+
+        HistoryToken last = _confirmed.Token;
+        if (row is null || (row.Token.KeyId, row.Token.Origin) != (last.KeyId, last.Origin))
+            return null;
+        RequireCurrent(view.Head, row);
+
+        // The offer may have waited long. It must not take a rolled-back target past tokens that were confirmed meanwhile.
+        row.Token.ConfirmUpTo(last.ConfirmedNumber);
+        return row;
+    }
+
+    /// <summary>Sends an offer with a token. The response is null if the target has not accepted the token.</summary>
+    /// <returns>Also the commit of the confirmation, which the delivery need not wait for.</returns>
+    public async Task<(ReplicationResponse? Response, Task Confirmation)> CarryAsync(
+        LinkOffer offer, HistoryRow row, CancellationToken cancel)
+    {
+        Interlocked.Increment(ref _carriedInFlight);
+        try
+        {
+            var request = new ReplicationRequest { Offer = offer, Token = row.Token };
+            return await peer.CallAsync(request, null, cancel).ConfigureAwait(false) is { History: { } held } response
+                ? (response, ConfirmCarriedAsync(row, held))
+                : (null, Task.CompletedTask);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _carriedInFlight);
+        }
     }
 
     /// <summary>Compares the tokens of both ends. It writes nothing if they agree.</summary>
@@ -78,6 +128,11 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
                 return;
         }
 
+        RequireCurrent(read, row);
+    }
+
+    private void RequireCurrent(ReplicationHeader read, HistoryRow row)
+    {
         if (read.Origin != row.Token.Origin)
             throw new ReplicationException(
                 ReplicationFaultKind.Role, "This cluster was rolled back. See 's3d admin recovery status'.");
@@ -101,7 +156,7 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
                 (page, row) = await ChangeAsync(new ChangeHistory { Begin = next }).ConfigureAwait(false);
             }
 
-            HistoryToken sent = row.Token;
+            (HistoryToken sent, ulong sentIndex) = (row.Token, row.Index);
             if (sent.Origin != origin)
                 break;
             if (await CallAsync(CallOf(page, sent)).ConfigureAwait(false) is not { History: { } atTarget } response)
@@ -115,6 +170,10 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
                 (page, row) = await ReadAsync().ConfigureAwait(false);
                 if (row.Token.ProvesSourceForked(atTarget))
                     throw await HandleForkAsync(row.Token, page).ConfigureAwait(false);
+
+                // An offer with a later token may have overtaken the request, and then that token is confirmed instead.
+                if (row.Token.Window is null || atTarget.Number < sent.Number || !row.Token.Includes(atTarget))
+                    continue;
             }
             else if (sent.Number == 0 || (sent.Confirmed && !hasTargetChanged))
             {
@@ -124,25 +183,57 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
             {
                 // Only the confirmation of a token records a change of the target.
                 needsNewToken = true;
+                continue;
             }
-            else
-            {
-                (page, row) = await ChangeAsync(new ChangeHistory { Confirm = atTarget }).ConfigureAwait(false);
 
-                // Another node may have confirmed the token with an earlier response.
-                if (row.Token is { Confirmed: true } now && now.TargetBehindMs == atTarget.TargetBehindMs)
-                    return _confirmed = row;
-            }
+            if (await ConfirmAsync(atTarget, sentIndex).ConfigureAwait(false) is { } confirmed)
+                return confirmed;
+            (page, row) = await ReadAsync().ConfigureAwait(false);
         }
 
         throw new ReplicationException(
             ReplicationFaultKind.Unreachable, $"The replication history could not be compared with {remote.Name}.");
     }
 
+    private async Task ConfirmCarriedAsync(HistoryRow sent, HistoryToken held)
+    {
+        if (_confirmed?.Index >= sent.Index)
+            return;
+
+        Interlocked.Increment(ref _carriedInFlight);
+        try
+        {
+            await ConfirmAsync(new(sent.Token) { ForkMs = held.ForkMs, Window = new() }, sent.Index).ConfigureAwait(false);
+        }
+        catch (StoreException)
+        {
+            // The confirmation of the next token covers this one, and nothing is acknowledged before that.
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _carriedInFlight);
+        }
+    }
+
+    // Returns null if another node has confirmed the token with an earlier response, or the origin has changed.
+    private async Task<HistoryRow?> ConfirmAsync(HistoryToken atTarget, ulong sentIndex)
+    {
+        var confirm = new Command { ChangeHistory = new ChangeHistory { Confirm = atTarget } };
+        HistoryRow row = (await store.ExecuteAsync(confirm, CancellationToken.None).ConfigureAwait(false)).Links?.History
+            ?? (await ReadAsync().ConfigureAwait(false)).Row;
+        if (row.Token.ConfirmedNumber < atTarget.Number
+            || (row.Token.Origin, row.Token.TargetBehindMs) != (atTarget.Origin, atTarget.TargetBehindMs))
+            return null;
+
+        row = row.Token.Confirmed ? row : new HistoryRow(row) { Index = sentIndex };
+        lock (_lock)
+            return _confirmed = _confirmed?.Index > row.Index && _confirmed.ResentIndex >= row.ResentIndex ? _confirmed : row;
+    }
+
     private HistoryCall CallOf(QueryResult page, HistoryToken token)
     {
         HistoryCall call = IsOtherSite(page) ? SiteTokens.Of(page, page.Site.Row.PeerOrigin) : new HistoryCall();
-        call.Token = token;
+        (call.Token, call.WantsWindow) = (token, page.Cluster.FeatureLevel >= Feature.CarriedTokens);
         return call;
     }
 
@@ -210,6 +301,8 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
             var request = new ReplicationRequest { Test = new ReplicationHeader(), History = call };
             ReplicationResponse response = await PeerTarget.CallAsync(peer, request, null, timeout.Token).ConfigureAwait(false);
             response.History?.KeyId = remote.KeyId;
+            if (!call.WantsWindow)
+                response.History?.Window = null;
             return response;
         }
         catch (OperationCanceledException error)

@@ -20,6 +20,8 @@ internal sealed class HistoryTarget(IObjectStore store, ReplicationKeyRow key, C
         (uint level, uint origin) = (page.Cluster.FeatureLevel, page.Counters.Origin);
         if (level < Feature.RollbackDetection)
             return new ReplicationResponse();
+        if (level < Feature.CarriedTokens)
+            token.Window = null;
 
         // A replication key for some buckets must not be able to pause the whole cluster.
         List<Command> commands = [];
@@ -33,6 +35,7 @@ internal sealed class HistoryTarget(IObjectStore store, ReplicationKeyRow key, C
 
         if (commands.Count > 0)
             (page, held) = await ReadAsync(token).ConfigureAwait(false);
+        held.Window = call.WantsWindow && level >= Feature.CarriedTokens ? new TokenWindow() : null;
         return new ReplicationResponse { History = held, SiteHistory = key.Site ? SiteTokens.Of(page, token.Origin) : null };
     }
 

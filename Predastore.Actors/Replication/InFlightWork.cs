@@ -8,7 +8,7 @@ namespace Predastore.Actors.Replication;
 /// The deliveries, heartbeat and comparison step that one <see cref="ReplicationWorker"/> has running in the background.
 /// <para>
 /// Small versions are sent in batches. Large ones have their own permits, so that they never hold up small ones. The backlog
-/// entries of one key are never in two deliveries at once: the caller leaves out <see cref="Keys"/>. Not thread-safe.
+/// entries of one key are never sent by two deliveries at once: the caller leaves out <see cref="Entries"/>. Not thread-safe.
 /// </para>
 /// </summary>
 internal sealed class InFlightWork(
@@ -27,8 +27,14 @@ internal sealed class InFlightWork(
 
     private IEnumerable<Operation> Running => _operations.Where(operation => !operation.Task.IsCompleted);
 
-    /// <summary>The object keys that are being delivered.</summary>
-    public HashSet<string> Keys() => [.. Running.SelectMany(operation => operation.Keys)];
+    /// <summary>Matches the entries that are in flight at this moment, and all others of the keys that are being sent.</summary>
+    public Predicate<BacklogEntry> Entries()
+    {
+        List<Operation> running = [.. Running];
+        HashSet<ulong> changes = [.. running.SelectMany(one => one.Entries).Select(entry => entry.Last)];
+        HashSet<string> keys = [.. running.Where(one => one.HoldsKeys).SelectMany(one => one.Entries).Select(entry => entry.Key)];
+        return entry => changes.Contains(entry.Last) || keys.Contains(entry.Key);
+    }
 
     /// <summary>True if large versions were skipped for lack of permits since the last call.</summary>
     public bool ResetSkippedLarge() => Interlocked.Exchange(ref _hasSkippedLarge, false);
@@ -44,13 +50,12 @@ internal sealed class InFlightWork(
     public void StartHeartbeat(ReplicationView view, Func<CancellationToken, Task> send)
     {
         _heartbeat = send(_stopping.Token);
-        _operations.Add(new Operation(_heartbeat, view.Head.ReadIndex, Keys: []));
+        _operations.Add(new Operation(_heartbeat, view.Head.ReadIndex, Entries: []));
     }
 
     /// <summary>Starts delivering a page of the backlog. Returns once all its small versions are in flight.</summary>
     public async Task StartDeliveriesAsync(ReplicationRead read, List<BacklogVersion> page)
     {
-        SetLowWaterMark(read.View);
         List<List<BacklogVersion>> byKey =
             [.. page.GroupBy(row => row.Backlog.Key, StringComparer.Ordinal).Select(rows => rows.ToList())];
         foreach (List<BacklogVersion> batch in BatchesOf(byKey.Where(rows => !HasLargeVersion(rows))))
@@ -138,17 +143,21 @@ internal sealed class InFlightWork(
 
     private Task StartDeliveryAsync(ReplicationRead read, List<BacklogVersion> rows, IDisposable permit)
     {
-        string[] keys = [.. rows.Select(row => row.Backlog.Key)];
-        _operations.Add(new Operation(DeliverAsync(read, rows, permit), read.View.Head.ReadIndex, keys));
+        Task<DeliveryResult> sending = SendAsync(read, rows, permit);
+        (string, ulong)[] entries = [.. rows.Select(row => (row.Backlog.Key, row.Backlog.Last))];
+        _operations.Add(new Operation(AcknowledgeAsync(sending), read.View.Head.ReadIndex, entries, sending));
         return RemoveCompletedAsync();
     }
 
-    private async Task DeliverAsync(ReplicationRead read, List<BacklogVersion> rows, IDisposable permit)
+    private async Task<DeliveryResult> SendAsync(ReplicationRead read, List<BacklogVersion> rows, IDisposable permit)
     {
-        DeliveryResult result;
         using (permit)
-            result = await read.Remote.Target.DeliverAsync(read.View, rows, _stopping.Token).ConfigureAwait(false);
+            return await read.Remote.Target.DeliverAsync(read.View, rows, _stopping.Token).ConfigureAwait(false);
+    }
 
+    private async Task AcknowledgeAsync(Task<DeliveryResult> sending)
+    {
+        DeliveryResult result = await sending.ConfigureAwait(false);
         await result.ConfirmAsync(_stopping.Token).ConfigureAwait(false);
         foreach (List<AcknowledgedEntry> chunk in ReplicationMetadata.Chunks(result.Rows, row => row))
         {
@@ -159,5 +168,11 @@ internal sealed class InFlightWork(
         schedule.OnProgress();
     }
 
-    private sealed record Operation(Task Task, ulong ReadIndex, string[] Keys);
+    private sealed record Operation(
+        Task Task, ulong ReadIndex, (string Key, ulong Last)[] Entries, Task<DeliveryResult>? Sending = null)
+    {
+        // A Predastore can take the next change of a key at once. For a third-party target, the next delivery needs what the
+        // acknowledgement records.
+        public bool HoldsKeys => !(Sending is { IsCompletedSuccessfully: true } && Sending.Result.Peer is not null);
+    }
 }

@@ -15,7 +15,7 @@ internal sealed class ReplicationIntake(
 {
     private const int ConcurrentWrites = 16;
 
-    public async Task<ReplicationResponse> ReceiveAsync(LinkOffer offer)
+    public async Task<ReplicationResponse> ReceiveAsync(LinkOffer offer, HistoryToken? token)
     {
         var outcomes = new MergeOutcome?[offer.Items.Count];
         var bodies = new ByteString?[outcomes.Length];
@@ -27,9 +27,9 @@ internal sealed class ReplicationIntake(
                 offer.Items[index].Version.Inline = inline;
         }
 
-        await MergeAsync(offer, outcomes).ConfigureAwait(false);
+        HistoryToken? held = await MergeAsync(offer, token, outcomes).ConfigureAwait(false);
         await StoreBodiesAsync(offer, bodies, outcomes).ConfigureAwait(false);
-        var response = new ReplicationResponse { Outcomes = { outcomes! } };
+        var response = new ReplicationResponse { Outcomes = { outcomes! }, History = held };
 
         // The sender skips the parts that an interrupted multipart upload already has.
         if (outcomes is [{ UploadId.IsEmpty: false } only])
@@ -96,19 +96,25 @@ internal sealed class ReplicationIntake(
     }
 
     // Merges metadata and inline data, many versions to one log entry. A heartbeat has no items, and still makes one entry.
-    private async Task MergeAsync(LinkOffer offer, MergeOutcome?[] outcomes)
+    // The first entry also commits the history token. Returns the token that this cluster then holds.
+    private async Task<HistoryToken?> MergeAsync(LinkOffer offer, HistoryToken? token, MergeOutcome?[] outcomes)
     {
+        HistoryToken? held = null;
+        token = token is null ? null : new HistoryToken(token) { KeyId = key.Id, Origin = head.Origin };
         IEnumerable<int> undecided = Enumerable.Range(0, outcomes.Length).Where(index => outcomes[index] is null);
         foreach (List<int> chunk in ReplicationMetadata.Chunks(undecided, index => offer.Items[index]).DefaultIfEmpty([]))
         {
-            var merge = new LinkOffer { Head = head, BucketId = bucket.Id };
+            var merge = new LinkOffer { Head = head, BucketId = bucket.Id, Token = held is null ? token : null };
             merge.Items.AddRange(chunk.Select(index => offer.Items[index].Clone()));
             CommandResult result = await store.ExecuteAsync(new Command { MergeOffer = merge }, cancel).ConfigureAwait(false);
             for (int index = 0; index < chunk.Count; index++)
                 outcomes[chunk[index]] = result.Code == ResultCode.ResultOk ? result.Links.Outcomes[index] : OutcomeOf(result);
             if (chunk.Count == 0 && OutcomeOf(result).Error is { } error)
                 throw new ReplicationException(error);
+            held ??= result.Links?.History?.Token;
         }
+
+        return held;
     }
 
     // Writes the bodies that are too large to be inline, if the merge has asked for them.

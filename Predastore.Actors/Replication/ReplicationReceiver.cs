@@ -27,6 +27,8 @@ public sealed class ReplicationReceiver(IReplicationStore store, IReplicationKey
             if (request.Offer?.Items.Count > ReplicationLimits.ItemsMax
                 || request.Compare?.Items.Count + request.Compare?.Pieces.Count > ReplicationLimits.ItemsMax)
                 throw Malformed("it has too many versions");
+            if (request.Token is not null && (request.Offer is null || store.FeatureLevel < Feature.CarriedTokens))
+                throw Malformed("it cannot carry a history token");
             QueryResult target = await store.QueryAsync(new Query { ListLinked = new ListLinked { Head = head } }, cancel)
                 .ConfigureAwait(false);
             if (target.Links.Error is not null || request.Test is not null)
@@ -38,7 +40,7 @@ public sealed class ReplicationReceiver(IReplicationStore store, IReplicationKey
             var intake = new ReplicationIntake(store, keys, key, head, bucket, cancel);
             ReplicationResponse response = await (request.CallCase switch
             {
-                ReplicationRequest.CallOneofCase.Offer => intake.ReceiveAsync(request.Offer!),
+                ReplicationRequest.CallOneofCase.Offer => intake.ReceiveAsync(request.Offer!, request.Token),
                 ReplicationRequest.CallOneofCase.Bytes => intake.ReceiveAsync(request.Bytes!, body, request.BodyBytes),
                 ReplicationRequest.CallOneofCase.Repair => ReplicaRepair.ReceiveAsync(store, key, bucket, request, body, cancel),
                 _ => new RangeComparer(store, key, bucket, request.Compare!, cancel).RunAsync(),

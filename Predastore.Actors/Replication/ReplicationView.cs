@@ -14,6 +14,9 @@ public sealed record ReplicationView(
     /// <summary>Waits until the bandwidth limit of the remote allows that many bytes to be sent.</summary>
     public Func<long, CancellationToken, Task> ThrottleAsync { get; init; } = static (_, _) => Task.CompletedTask;
 
+    /// <summary>The history token that was created at the log index of the header; null if none was.</summary>
+    public HistoryRow? History { get; init; }
+
     /// <summary>The view of a stream that does not exist yet, for <see cref="IReplicationTarget.TestAsync"/>.</summary>
     /// <param name="page">The result of <see cref="ListLinks"/> for the bucket.</param>
     /// <param name="wanted">The stream to create. Its remote is on the page.</param>

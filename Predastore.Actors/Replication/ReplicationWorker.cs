@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Replication;
@@ -60,6 +61,26 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
     // A retry time too far in the future comes from a wrong clock, and is ignored.
     private static bool HasBackoffExpired(BacklogEntry entry, long nowMs) => entry.NextMs - nowMs is <= 0 or > RetryDelayMaxMs;
 
+    // A token covers only what precedes it. Entries that have not changed since the token are sent as if they were read at its
+    // log index. The others need a later token.
+    private static async Task StartDeliveriesAsync(
+        ReplicationRead read, List<BacklogVersion> rows, ReplicationPage? take, InFlightWork inFlight)
+    {
+        inFlight.SetLowWaterMark(read.View);
+        if (take is { History: { } token, Links: [var stream] })
+        {
+            ReplicationHeader head = read.View.Head;
+            head.LowWaterMark = Math.Min(head.LowWaterMark, token.Index);
+            HashSet<string> changed = [.. from row in rows where row.Backlog.Last > stream.Taken select row.Backlog.Key];
+            ReplicationView atToken = read.View with { Head = new(head) { ReadIndex = token.Index }, History = token };
+            List<BacklogVersion> covered = rows.FindAll(row => !changed.Contains(row.Backlog.Key));
+            await inFlight.StartDeliveriesAsync(read with { View = atToken }, covered).ConfigureAwait(false);
+            rows = rows.FindAll(row => changed.Contains(row.Backlog.Key));
+        }
+
+        await inFlight.StartDeliveriesAsync(read, rows).ConfigureAwait(false);
+    }
+
     // Deletes the rows of a removed stream. The command fails once none is left.
     private async Task SweepAsync(CancellationToken cancel)
     {
@@ -115,10 +136,10 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
         ReplicationStreamRow stream = read.View.Stream;
         await HeartbeatAsync(read, inFlight, cancel).ConfigureAwait(false);
         await BeginPeriodicComparisonAsync(stream, cancel).ConfigureAwait(false);
-        await TakeChangesAsync(read.View, cancel).ConfigureAwait(false);
+        ReplicationPage? take = await TakeChangesAsync(read.View, cancel).ConfigureAwait(false);
 
         bool hasPending = stream.Backlog > stream.Failing || CanScan(read.View);
-        int pages = hasPending ? await DispatchAsync(BacklogQueue.Pending, inFlight, cancel).ConfigureAwait(false) : 0;
+        int pages = hasPending ? await DispatchAsync(BacklogQueue.Pending, take, inFlight, cancel).ConfigureAwait(false) : 0;
         await RetryFailingAsync(stream, inFlight, cancel).ConfigureAwait(false);
         bool isComparing = ContinueComparison(stream, inFlight);
         if (!hasPending && !isComparing && inFlight.IsIdle)
@@ -130,7 +151,7 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
 
     // A heartbeat to a Predastore waits for up to two token exchanges of the rollback check, and a busy stream sends one each
     // second. So it runs beside the deliveries, or it would stall them most of the time. The pass waits for it only if the
-    // target is unidentified, has failed or has nothing in flight: then the heartbeat tests the target before any data is read.
+    // target is unidentified, has failed or has nothing to receive: then the heartbeat tests the target before any data is read.
     private async Task HeartbeatAsync(ReplicationRead read, InFlightWork inFlight, CancellationToken cancel)
     {
         ReplicationStreamRow stream = read.View.Stream;
@@ -139,7 +160,7 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
 
         schedule.OnHeartbeat(stream);
         inFlight.SetLowWaterMark(read.View);
-        if (stream is { Error: null, Peer: not null } && inFlight.Keys().Count > 0)
+        if (stream is { Error: null, Peer: not null } && (stream.Backlog > stream.Failing || !inFlight.IsIdle))
             inFlight.StartHeartbeat(read.View, token => SendHeartbeatAsync(read, token));
         else
             await SendHeartbeatAsync(read, cancel).ConfigureAwait(false);
@@ -168,21 +189,21 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
     }
 
     // Only changes up to the stream's Taken mark may be sent. The target cannot know a newer version, so deleting one leaves no
-    // backlog entry. The command that advances the mark also enqueues the next existing versions of a running scan.
-    private async Task TakeChangesAsync(ReplicationView view, CancellationToken cancel)
+    // backlog entry. The command that advances the mark also enqueues the next existing versions of a running scan, and creates the
+    // history token for the changes. Returns the result of the last command.
+    private async Task<ReplicationPage?> TakeChangesAsync(ReplicationView view, CancellationToken cancel)
     {
-        if (CanScan(view))
+        if (!CanScan(view) && (view.Stream.Backlog == 0 || view.Stream.Changes <= view.Stream.Taken))
+            return null;
+
+        for (int step = 1; ; step++)
         {
-            for (int step = 0; step < ScanStepsMax; step++)
-            {
-                var scan = new ChangeLink { Take = true, ScanLimit = ScanRows };
-                if ((await _metadata.ChangeAsync(scan, cancel).ConfigureAwait(false)).Links?.Links[0].Scanning != true)
-                    return;
-            }
-        }
-        else if (view.Stream.Backlog > 0 && view.Stream.Changes > view.Stream.Taken)
-        {
-            await _metadata.ChangeAsync(new ChangeLink { Take = true }, cancel).ConfigureAwait(false);
+            var take = new ChangeLink { Take = true, ScanLimit = CanScan(view) ? ScanRows : 0 };
+            if (view.Stream.Peer is not null && sender.Store.FeatureLevel >= Feature.CarriedTokens)
+                take.TokenNonce = Entropy.NextUInt64();
+            ReplicationPage? result = (await _metadata.ChangeAsync(take, cancel).ConfigureAwait(false)).Links;
+            if (!CanScan(view) || step == ScanStepsMax || result?.Links[0].Scanning != true)
+                return result;
         }
     }
 
@@ -190,7 +211,7 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
     {
         if (!schedule.NeedsRetry(stream))
             return;
-        await DispatchAsync(BacklogQueue.Failing, inFlight, cancel).ConfigureAwait(false);
+        await DispatchAsync(BacklogQueue.Failing, take: null, inFlight, cancel).ConfigureAwait(false);
         schedule.OnRetry();
     }
 
@@ -205,22 +226,23 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
 
     // Starts the delivery of the entries of one queue, and returns the number of pages read. The failing queue is read a few
     // pages at a time, so that it cannot starve the pending one.
-    private async Task<int> DispatchAsync(BacklogQueue queue, InFlightWork inFlight, CancellationToken cancel)
+    private async Task<int> DispatchAsync(
+        BacklogQueue queue, ReplicationPage? take, InFlightWork inFlight, CancellationToken cancel)
     {
         bool isFailing = queue == BacklogQueue.Failing;
         ByteString cursor = isFailing ? schedule.FailingCursor : ByteString.Empty;
         for (int pages = 1; ; pages++)
         {
             // Taken before the read: an entry that is acknowledged during the read would otherwise be sent twice.
-            HashSet<string> busyKeys = inFlight.Keys();
+            Predicate<BacklogEntry> isInFlight = inFlight.Entries();
             var list = new ListBacklog { Link = id, Failing = isFailing, After = cursor, Limit = ReplicationLimits.ItemsMax };
             if (await _metadata.ReadAsync(new Query { ListBacklog = list }, cancel).ConfigureAwait(false) is not { } read)
                 return pages;
 
             List<BacklogVersion> taken = [.. read.Page.Links.Versions.Where(row => row.Backlog.First <= read.View.Stream.Taken)];
             List<BacklogVersion> ready = taken.FindAll(
-                row => !busyKeys.Contains(row.Backlog.Key) && HasBackoffExpired(row.Backlog, read.View.ReadMs));
-            await inFlight.StartDeliveriesAsync(read, ready).ConfigureAwait(false);
+                row => !isInFlight(row.Backlog) && HasBackoffExpired(row.Backlog, read.View.ReadMs));
+            await StartDeliveriesAsync(read, ready, take, inFlight).ConfigureAwait(false);
 
             cursor = read.Page.NextCursor;
             if (isFailing)

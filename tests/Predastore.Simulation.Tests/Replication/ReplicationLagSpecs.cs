@@ -13,31 +13,53 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
     [Trait("Tier", "CI")]
     public void Slow_heartbeat_should_not_delay_the_writes_of_a_busy_stream()
     {
-        long[] usual = LagsMs(heartbeatDelayMs: 0), slow = LagsMs(heartbeatDelayMs: 3_000);
+        long[] usual = Run().LagsMs, slow = Run(heartbeatDelayMs: 3_000).LagsMs;
 
         Assert.InRange(slow[^1], 1, usual[^1] + 500);
     }
 
-    // A token exchange takes about 300 ms in the simulation. A write waits for the rest of the running one, and for its own.
     [Fact]
-    public void Rollback_check_should_delay_a_write_by_less_than_two_token_exchanges()
+    public void Rollback_check_should_add_no_step_between_a_write_and_its_arrival()
     {
-        long[] without = LagsMs(heartbeatDelayMs: 0, checksRollback: false), with = LagsMs(heartbeatDelayMs: 0);
+        Measured without = Run(checksRollback: false), with = Run();
 
-        Assert.InRange(with[with.Length / 2] - without[without.Length / 2], 1, 600);
+        // Each read, commit and round trip takes virtual time. So an offer that leaves at once has waited for none.
+        Assert.InRange(with.Batches, 70, 140);
+        Assert.Equal((with.Batches, with.Batches, with.Batches), (with.OffersAtOnce, with.Offers, with.TargetCommits));
+        Assert.InRange(with.Exchanges, 0, 2 * with.Heartbeats);
+        Assert.All((int[])[50, 99], percent => Assert.InRange(with.LagMs(percent), 1, without.LagMs(percent) * 1.2));
     }
 
-    private long[] LagsMs(int heartbeatDelayMs, bool checksRollback = true)
+    private Measured Run(int heartbeatDelayMs = 0, bool checksRollback = true)
     {
-        long[] lags = [];
+        var measured = new Measured();
         SeedRunner.Run(() =>
         {
             using var clusters = new SteadyWrites(heartbeatDelayMs, checksRollback);
-            lags = clusters.Measure();
+            measured = clusters.Measure();
         });
-        output.WriteLine(
-            $"check {checksRollback}, delay {heartbeatDelayMs}: median {lags[lags.Length / 2]} ms, max {lags[^1]} ms");
-        return lags;
+        output.WriteLine($"check {checksRollback}: median {measured.LagMs(50)} ms, p99 {measured.LagMs(99)} ms, {measured}");
+        return measured;
+    }
+
+    // What happened after the warm-up. Offers and commits count only if they have versions.
+    private sealed record Measured
+    {
+        public long[] LagsMs { get; set; } = [];
+
+        public int Batches { get; set; }
+
+        public int Offers { get; set; }
+
+        public int OffersAtOnce { get; set; }
+
+        public int TargetCommits { get; set; }
+
+        public int Heartbeats { get; set; }
+
+        public int Exchanges { get; set; }
+
+        public long LagMs(int percent) => LagsMs[LagsMs.Length * percent / 100];
     }
 
     private sealed class SteadyWrites(int heartbeatDelayMs, bool checksRollback) : TwoClusters(
@@ -46,10 +68,10 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
         private const string Bucket = "data", KeyId = ReplicationKeyRow.IdPrefix + "00000000000000000001";
         private const int WriteIntervalMs = 20, WarmUpWrites = 300, Writes = 1_000;
 
-        private readonly Dictionary<string, long> _writtenAt = [], _arrivedAt = [];
+        private readonly Dictionary<string, long> _writtenAt = [], _arrivedAt = [], _batchBegunAt = [];
+        private readonly Measured _measured = new();
 
-        /// <summary>The lag of each write after the warm-up, in ascending order.</summary>
-        public long[] Measure()
+        public Measured Measure()
         {
             Start();
             for (int write = 0; write < Writes; write++)
@@ -60,14 +82,16 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
                     Bucket = Bucket,
                     Version = new VersionRow { Key = key, Etag = "e", Owner = SimClient.Owner },
                 };
-                East.Must(East.Bytes.With(put, East.Rows.Bucket(Bucket)!, [1]));
+                East.Must(East.Bytes.With(put, East.Rows.Bucket(Bucket)!, []));
                 if (write >= WarmUpWrites)
                     _writtenAt[key] = World.Clock.Now;
                 World.Run(WriteIntervalMs);
             }
 
             Finish();
-            return [.. _writtenAt.Select(write => _arrivedAt[write.Key] - write.Value).Order()];
+            _measured.LagsMs = [.. _writtenAt.Select(write => _arrivedAt[write.Key] - write.Value).Order()];
+            _measured.Batches = _batchBegunAt.Keys.Count(_writtenAt.ContainsKey);
+            return _measured;
         }
 
         protected override void Start()
@@ -81,10 +105,11 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
             East.Must(new Command { UpdateBucket = new UpdateBucket { Name = Bucket, Links = new() { Items = { rule } } } });
             West.Observe = applied =>
             {
+                _measured.TargetCommits += IsMeasured(applied.Command.MergeOffer) ? 1 : 0;
                 foreach (SlotChange change in applied.Changes)
                     _arrivedAt.TryAdd(change.After.Row.Key, World.Clock.Now);
             };
-            East.Jobs = node => [SenderOf(node, target => TargetOf(node, target)).Job];
+            East.Jobs = node => [new ReplicationSender(node.Store, remote => TargetOf(node, remote), node).Job];
             East.Lead();
         }
 
@@ -92,15 +117,44 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
 
         protected override void Restored(SimCluster cluster) => throw new NotSupportedException();
 
-        private SlowHeartbeats TargetOf(SimNode node, IReplicationTarget withCheck)
+        private WatchedTarget TargetOf(SimNode node, RemoteRow remote)
         {
-            var withoutCheck = new PeerTarget(node.Store, new SimPeer(this, node, KeyId), node.Cluster.Bytes);
-            return new SlowHeartbeats(checksRollback ? withCheck : withoutCheck, node, heartbeatDelayMs);
+            var peer = new WatchedPeer(new SimPeer(this, node, KeyId), Count);
+            IReplicationTarget target = checksRollback
+                ? new HistoryCheckedTarget(node.Store, remote, peer, node.Cluster.Bytes, node)
+                : new PeerTarget(node.Store, peer, node.Cluster.Bytes);
+            return new WatchedTarget(target, node, heartbeatDelayMs, firstKey => _batchBegunAt[firstKey] = World.Clock.Now);
+        }
+
+        private bool IsMeasured(LinkOffer? offer) => offer?.Items is [var first, ..] && _writtenAt.ContainsKey(first.Key);
+
+        private void Count(ReplicationRequest request)
+        {
+            if (IsMeasured(request.Offer))
+            {
+                _measured.Offers++;
+                _measured.OffersAtOnce += _batchBegunAt[request.Offer.Items[0].Key] == World.Clock.Now ? 1 : 0;
+            }
+            else if (_writtenAt.Count > 0)
+            {
+                _measured.Heartbeats += request.Offer is { Items.Count: 0 } ? 1 : 0;
+                _measured.Exchanges += request.History is null ? 0 : 1;
+            }
         }
     }
 
-    // The first heartbeats introduce the target, and nothing may be sent before them.
-    private sealed class SlowHeartbeats(IReplicationTarget target, SimNode node, int delayMs) : IReplicationTarget
+    private sealed class WatchedPeer(IReplicationPeer peer, Action<ReplicationRequest> sent) : IReplicationPeer
+    {
+        public Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
+        {
+            sent(request);
+            return peer.CallAsync(request, body, cancel);
+        }
+    }
+
+    // It delays heartbeats, but not the first ones: they introduce the target, and nothing may be sent before them.
+    private sealed class WatchedTarget(IReplicationTarget target, SimNode node, int delayMs, Action<string> batchBegun)
+        : IReplicationTarget
     {
         public Task TestAsync(ReplicationView view, CancellationToken cancel) => target.TestAsync(view, cancel);
 
@@ -113,7 +167,10 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
 
         public Task<DeliveryResult> DeliverAsync(
             ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
-            => target.DeliverAsync(view, rows, cancel);
+        {
+            batchBegun(rows[0].Backlog.Key);
+            return target.DeliverAsync(view, rows, cancel);
+        }
 
         public Task<ComparisonResult> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)
             => target.CompareAsync(view, range, cancel);

@@ -16,15 +16,21 @@ internal sealed class OfferMerger(ApplyContext context, InboundStreamTracker inb
 {
     private readonly MetadataWriter _rows = context.Rows;
 
-    public CommandResult Apply(LinkOffer offer)
+    public CommandResult Apply(LinkOffer offer, HistoryChain chain)
     {
         BucketRow? bucket = offer.Head is null ? null : context.FindBucket(offer.Head.Target, offer.BucketId);
         if (inbound.Admit(bucket, offer.Head) is { } refusal)
             return refusal;
+        var page = new ReplicationPage();
+        if (offer.Token is { } token && (page.History = chain.AcceptCarried(token)) is null)
+        {
+            page.Error = ReplicationError.Of(ReplicationFaultKind.Unreachable, "The history token does not continue the chain.");
+            return new CommandResult { Code = ResultCode.ResultRefused, Links = page };
+        }
+
         InboundStreamRow stream = inbound.Open(bucket!, offer.Head!);
         ReplicationKeyRow key = _rows.ReplicationKey(stream.KeyId)!;
         var tombstones = new InboundTombstones(_rows, stream);
-        var page = new ReplicationPage();
         foreach (OfferedVersion item in offer.Items)
             page.Outcomes.Add(MergeSlot(bucket!, key, tombstones, item));
         inbound.Store(stream);

@@ -25,21 +25,28 @@ internal sealed class ReplicationApplier(ApplyContext context)
 
     private VersionMerger Merger => field ??= new VersionMerger(context, Inbound, Tracker);
 
+    private HistoryChain Chain => new(context.Rows, context.Index, context.TimeMs);
+
     /// <summary>The origin of the bucket events that replication causes.</summary>
     public static EventOrigin NewEventOrigin() => new() { Principal = "replication" };
 
-    public CommandResult Apply(ChangeLink change) => new StreamUpdates(context, Streams, Backlog, StreamLifecycle).Apply(change);
+    public CommandResult Apply(ChangeLink change)
+    {
+        CommandResult result = new StreamUpdates(context, Streams, Backlog, StreamLifecycle).Apply(change);
+        if (change.TokenNonce != 0 && result.Links?.Links is [var stream] && context.Rows.Remote(stream.Remote) is { } remote)
+            result.Links.History = Chain.Extend(remote.KeyId, change.TokenNonce);
+        return result;
+    }
 
     public CommandResult Apply(ShareTarget share) => new TargetSources(context.Rows).Apply(share, Streams);
 
-    public CommandResult Apply(LinkOffer offer) => new OfferMerger(context, Inbound, Merger, Tracker).Apply(offer);
+    public CommandResult Apply(LinkOffer offer) => new OfferMerger(context, Inbound, Merger, Tracker).Apply(offer, Chain);
 
     public CommandResult Apply(ReplicationKeyRow key) => ReplicationKeyCommands.Put(context, key);
 
     public CommandResult Apply(RemoveLinkKey remove) => ReplicationKeyCommands.Remove(context.Rows, Inbound, remove);
 
-    public CommandResult Apply(ChangeHistory change)
-        => new HistoryChain(context.Rows, context.Index, context.TimeMs).Apply(change);
+    public CommandResult Apply(ChangeHistory change) => Chain.Apply(change);
 
     /// <inheritdoc cref="VersionMerger.Put"/>
     public CommandResult MergeVersion(BucketRow bucket, PutVersion put) => Merger.Put(bucket, put);

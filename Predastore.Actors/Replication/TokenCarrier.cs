@@ -1,0 +1,38 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Replication;
+
+/// <summary>
+/// The connection of one delivery. Its first request, which is an offer, carries the token of the rollback check, so the check
+/// costs no round trip. If the target does not accept the token, an exchange comes first. One request at a time.
+/// </summary>
+internal sealed class TokenCarrier(HistorySource history, IReplicationPeer peer, ReplicationView view) : IReplicationPeer
+{
+    private Task _confirmation = Task.CompletedTask;
+    private bool _isChecked;
+
+    public async Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
+    {
+        ReplicationResponse? response = null;
+        try
+        {
+            if (!_isChecked && await history.TokenToCarryAsync(view, cancel).ConfigureAwait(false) is { } row)
+                (response, _confirmation) = await history.CarryAsync(request.Offer, row, cancel).ConfigureAwait(false);
+            if (!_isChecked && response is null)
+                await history.BeforeSendingAsync(view.Head, cancel).ConfigureAwait(false);
+        }
+        catch (StoreException error)
+        {
+            // The delivery would take it for an unreadable version.
+            throw new ReplicationException(
+                ReplicationFaultKind.Unreachable, $"The source cannot record its replication history: {error.Message}", error);
+        }
+
+        _isChecked = true;
+        return response ?? await peer.CallAsync(request, body, cancel).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="HistorySource.AfterDeliveryAsync"/>
+    public Task AfterDeliveryAsync(CancellationToken cancel)
+        => Task.WhenAll(_confirmation, history.AfterDeliveryAsync(view.Head, cancel));
+}
