@@ -25,6 +25,9 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     /// <summary>The time that commands carry.</summary>
     public Func<DateTimeOffset> Now { get; init; } = time.GetUtcNow;
 
+    /// <summary>Null if a command does not wait for room on a full metadata disk.</summary>
+    public RoomWait? Room { get; init; }
+
     /// <summary>Is told what commands of replication, migrations and restores have done.</summary>
     public VersionAudit Audit { get; } = new();
 
@@ -83,6 +86,7 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
         TimeSpan backoff = BackoffMin;
         CancellationToken stopping = _stopping.Token;
         bool inDoubt = false;
+        long? firstFull = null;
         while (true)
         {
             try
@@ -107,6 +111,11 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
             }
             catch (StoreException error) when (error.Failure == StoreFailure.Full && !inDoubt)
             {
+                // A restore must not evict the history that it is about to read.
+                if (Room is not null && command.ChangeRewind is null
+                    && await Room.WaitAsync(isMetadata: true, firstFull ??= time.GetTimestamp(), stopping).ConfigureAwait(false))
+                    continue;
+
                 // No attempt can have been applied. So the write id is decided, and nobody will commit under it.
                 session.Decide(command.WriteId);
                 throw;

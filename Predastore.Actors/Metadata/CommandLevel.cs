@@ -41,6 +41,7 @@ public static class CommandLevel
             Highest([.. command.MergeOffer.Items.Select(item => Highest(Of(item.Version), Of(item.Removed)))])),
         Op.ChangeRewind when command.ChangeRewind.Restore is { Incident: not null } or { KeepSettings: true }
             => Feature.UndoableRestores,
+        Op.ChangeRewind when command.ChangeRewind is { Evict: not null } or { HasLimitBytes: true } => Feature.RewindByNeed,
         Op.ChangeRewind => Feature.Rewind,
         Op.RecordClock => Feature.ClockChecks,
         Op.MarkRollback => Feature.RollbackDetection,

@@ -36,6 +36,9 @@ public sealed partial class RewindRow
     /// <summary>True while a migration keeps the history from being recorded.</summary>
     public bool IsMigrating => GapUntil == ulong.MaxValue;
 
+    /// <summary>The lowest log index at which the whole bucket can be read.</summary>
+    internal ulong EarliestIndex => Math.Max(Horizon, CompleteFrom);
+
     internal bool IsOn => Setting.KeepSeconds > 0;
 
     internal bool IsRecording => IsOn && !IsMigrating;
@@ -73,8 +76,21 @@ public sealed partial class PastRow
     /// <summary>True if the row only records a change for the log. It has no data, and is visible at no log index.</summary>
     public bool IsLogOnly => Cause is PastCause.DeleteMarker or PastCause.NewVersion;
 
-    /// <summary>After an update, a rename or a copy onto itself, a later version has the same shards.</summary>
-    internal long CountedBytes => (long)(SharesData || IsLogOnly || Cause is PastCause.Updated or PastCause.Renamed
-        ? Version.Inline?.Size ?? 0
-        : Version.Size);
+    /// <summary>
+    /// Its part of <see cref="RewindRow.Bytes"/>, without what a <see cref="HeldRow"/> counts. After an update, a rename or a
+    /// copy onto itself, a later version has the same shards.
+    /// </summary>
+    internal long CountedBytes
+        => (long)(IsCounted || Evicted || SharesData || IsLogOnly || Cause is PastCause.Updated or PastCause.Renamed
+            ? Version.Inline?.Size ?? 0
+            : Version.Size);
+
+    /// <summary>An estimate of the space that it takes on each metadata replica.</summary>
+    internal long MetadataBytes => RewindRow.WeightOf((long)(Version.Inline?.Size ?? 0), 1);
+}
+
+/// <summary>What an <see cref="EvictionPass"/> does.</summary>
+internal static class EvictionPassExtensions
+{
+    public static bool DeletesRows(this EvictionPass pass) => pass is EvictionPass.SupersededRows or EvictionPass.AllRows;
 }

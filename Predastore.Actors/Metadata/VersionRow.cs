@@ -1,8 +1,13 @@
+using Google.Protobuf;
+
 namespace Predastore.Actors.Metadata;
 
 /// <content>How replication identifies a version.</content>
 public sealed partial class VersionRow
 {
+    /// <summary>The ID of its data row or upload; empty if it has no shards.</summary>
+    internal ByteString ContentId => DataId.IsEmpty ? UploadId : DataId;
+
     /// <summary>What a listing shows of this version, without its data, attributes, tags and keys.</summary>
     internal VersionRow WithoutContent() => new()
     {

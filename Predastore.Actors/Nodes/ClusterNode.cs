@@ -48,6 +48,7 @@ public sealed class ClusterNode : IAsyncDisposable
     private readonly NodeReadiness _readiness;
     private readonly ClockWatch _clocks;
     private readonly Job[] _healthJobs;
+    private readonly NodeRewind _rewind;
     private readonly DiskMetrics _diskMetrics;
     private readonly Meter _meter;
     private readonly CancellationTokenSource _stopping = new();
@@ -144,6 +145,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Disks = new NodeDisks(opener, service, Scrubs, Jobs, () => _keeper.Current, _log, _stopping.Token);
         DiskChanges = new DiskChanges(Disks, peers);
         Space = new NodeSpace(_disk, Disks, _replica, peers, service);
+        _rewind = new NodeRewind(_objects, peers, service, _log, _stopping.Token);
         Masters = new NodeMasterKeys(masters, _objects, _replica, peers, _log);
         Backups = new NodeBackups(Node, _replica, _objects, masters);
         Reports = new NodeReports(peers, _objects, _addresses, Report);
@@ -350,7 +352,11 @@ public sealed class ClusterNode : IAsyncDisposable
         var run = new NodeRun(this, _settings, _disk, _objects, _replica, _others, _readiness, _log);
         _running = Task.Run(() => run.RunAsync(PartJobs, _ended, _stopping.Token), CancellationToken.None);
 
-        Job[] PartJobs() => [_clocks.Job, .. Masters.Jobs(), Maintenance.Clock.Job, .. _healthJobs, .. _copies.Start()];
+        Job[] PartJobs() =>
+        [
+            _clocks.Job, .. Masters.Jobs(), Maintenance.Clock.Job, .. _healthJobs, .. _copies.Start(),
+            .. _rewind.Jobs(this, _replica),
+        ];
     }
 
     // Called for every actor system: for the first one, and for each that follows after the cluster has removed this node.

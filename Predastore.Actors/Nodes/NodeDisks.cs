@@ -153,6 +153,8 @@ internal sealed partial class NodeDisks(
             BytesTotal = stats.Disk.TotalBytes,
             BytesFree = stats.Disk.FreeBytes,
             BytesReserved = new SpaceBudget(stats.Disk).Floor(SpaceUse.Shards),
+            SmallestRefused = stats.RefusedBytes.Smallest,
+            LargestRefused = stats.RefusedBytes.Largest,
             BytesLive = stats.LiveBytes,
             BytesReclaimable = stats.ReclaimableBytes,
             Shards = stats.Shards,

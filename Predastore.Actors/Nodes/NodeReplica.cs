@@ -202,6 +202,7 @@ internal sealed class NodeReplica : IDisposable
             BytesTotal = space.TotalBytes,
             BytesFree = space.FreeBytes,
             BytesReserved = new SpaceBudget(space).Floor(SpaceUse.Shards),
+            MetadataFloor = new SpaceBudget(space).Floor(SpaceUse.Metadata),
             FileSystem = _space.FileSystem,
             Copies = (uint)(_copies?.Mirror.Copies ?? 0),
             CopiesWanted = (uint)(_copies?.Wanted ?? 0),

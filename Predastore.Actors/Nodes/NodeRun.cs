@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Rewind;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Nodes;
@@ -42,7 +41,7 @@ internal sealed class NodeRun(
             var counts = new BootCounts(disk, node.Disks, registrar, node.TimeOf("predastore.count-interval"), log);
             node.Disks.RunForEach(id => [counts.OfDisk(id), rollbacks.JobOf(id, node.Disks.FolderOf)]);
             IEnumerable<Job> counting = counts.Jobs(replica?.Raft, refused => ended.TrySetException(refused));
-            loops.Add(node.Jobs.RunAsync([.. counting, .. jobs(), .. RewindJobs()], cancel));
+            loops.Add(node.Jobs.RunAsync([.. counting, .. jobs()], cancel));
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
@@ -55,15 +54,5 @@ internal sealed class NodeRun(
         }
 
         await Task.WhenAll(loops).ConfigureAwait(false);
-    }
-
-    private Job[] RewindJobs()
-    {
-        if (node.LeaderRows is not { } rows)
-            return [];
-        var parts = new ExpiryParts(
-            rows, () => replica!.Machine.News?.Changes ?? 0, node.Reports.AllAsync, node.Maintenance.MakeClockGuard(),
-            TimeProvider.System);
-        return [RestoreJob.Of(rows, node.Store.ExecuteAsync), new ExpiryJob(parts).Job];
     }
 }

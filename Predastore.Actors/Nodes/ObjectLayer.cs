@@ -47,9 +47,15 @@ internal sealed class ObjectLayer : IDisposable
         (_below, _hedge) = (below, new HedgeDelay(below.Time));
         Keys = new KeyCache(below.Masters);
         Clock = new MedianClock(below.Time);
-        Proposer = new Proposer(below.Metadata, Sessions, below.Time) { SettingLevels = below.SettingLevels, Now = Clock.Now };
+        Room = new RoomWait(below.Time);
+        Proposer = new Proposer(below.Metadata, Sessions, below.Time)
+        {
+            SettingLevels = below.SettingLevels,
+            Now = Clock.Now,
+            Room = Room,
+        };
         Reads = MakeReads();
-        ObjectUploader uploader = Uploader(Sessions, IsWorthWriting, below.Shards.IsSlow);
+        ObjectUploader uploader = Uploader(Sessions, IsWorthWriting, below.Shards.IsSlow, Room);
         Store = new ObjectStore(new ObjectStoreParts(below.Metadata, Proposer, Sessions, Cluster, Keys, uploader, Reads)
         {
             ReplicaLevel = below.ReplicaLevel,
@@ -76,6 +82,8 @@ internal sealed class ObjectLayer : IDisposable
     public IMetadata Metadata => _below.Metadata;
 
     public MedianClock Clock { get; }
+
+    public RoomWait Room { get; }
 
     public KeyCache Keys { get; }
 
@@ -115,9 +123,9 @@ internal sealed class ObjectLayer : IDisposable
     // Each context has permits of its own, so maintenance takes none from clients.
     private ReadContext MakeReads() => new(_below.Shards, Metadata, Keys, _hedge, () => Cluster.Require().ClusterId, _below.Fault);
 
-    private ObjectUploader Uploader(SessionHolder sessions, Func<uint, bool> usable, Func<uint, bool> isSlow)
+    private ObjectUploader Uploader(SessionHolder sessions, Func<uint, bool> usable, Func<uint, bool> isSlow, RoomWait? room = null)
         => new(_below.Shards, sessions, Cluster, Keys, usable, _below.Streams,
-            new UploadLimits { Time = _below.Time, CopiesBytesMax = _below.CopiesBytesMax, IsSlow = isSlow });
+            new UploadLimits { Time = _below.Time, CopiesBytesMax = _below.CopiesBytesMax, IsSlow = isSlow, Room = room });
 
     // Avoid suspect and full disks only while enough others are left for a write. Otherwise use them too, because the suspicion
     // may come from a handshake that was slow while all nodes started. Disks of a node that stops come last: it takes shards

@@ -14,6 +14,7 @@ internal static class QuestionKinds
     public const uint Load = 44;
     public const uint Latency = 45;
     public const uint Space = 48;
+    public const uint Room = 49;
     public const uint Renew = 50;
     public const uint DiskNews = 51;
     public const uint CopyTail = 60;

@@ -1,3 +1,4 @@
+using Predastore.Actors.Client;
 using Predastore.Shards;
 
 namespace Predastore.Actors.Objects;
@@ -13,6 +14,9 @@ public sealed record UploadLimits
 
     /// <summary>True for a disk that an upload waits for only if redundancy requires it.</summary>
     public Func<uint, bool> IsSlow { get; init; } = static _ => false;
+
+    /// <summary>Null if an upload does not wait for room on full disks.</summary>
+    public RoomWait? Room { get; init; }
 
     /// <summary>Time for a storage id to accept a shard.</summary>
     public TimeSpan OpenMax { get; init; } = TimeSpan.FromSeconds(2);

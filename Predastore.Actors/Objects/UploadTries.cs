@@ -8,6 +8,8 @@ internal sealed class UploadTries(UploadLimits limits)
 {
     private readonly HashSet<uint> _avoided = [];
     private readonly long _started = limits.Time.GetTimestamp();
+    private long? _firstFull;
+    private bool _isRoomComing;
     private int _count;
 
     /// <summary>True if no attempt follows this one.</summary>
@@ -22,20 +24,26 @@ internal sealed class UploadTries(UploadLimits limits)
     /// <inheritdoc cref="UploadLimits.IsSlow"/>
     public Func<uint, bool> IsSlow => limits.IsSlow;
 
-    /// <summary>True if the disks have no room, which does not pass in a moment.</summary>
+    /// <summary>True if the disks have no room. Then the attempts go on only while room is being made.</summary>
     public bool IsFull { get; set; }
 
     /// <summary>Begins an attempt.</summary>
     public void Begin()
     {
         _count++;
-        IsLast = _count >= limits.BufferedAttempts && (IsFull || limits.Time.GetElapsedTime(_started) >= limits.Patience);
+        IsLast = _count >= limits.BufferedAttempts && !_isRoomComing
+            && (IsFull || limits.Time.GetElapsedTime(_started) >= limits.Patience);
     }
 
     /// <summary>Notes storage ids that failed.</summary>
     public void Avoid(IEnumerable<uint> storageIds) => _avoided.UnionWith(storageIds);
 
     /// <summary>Waits before the next attempt. The first ones follow at once, because they use other disks.</summary>
-    public Task PauseAsync(CancellationToken cancel)
-        => _count < limits.BufferedAttempts ? Task.CompletedTask : Task.Delay(limits.Pause, limits.Time, cancel);
+    public async Task PauseAsync(CancellationToken cancel)
+    {
+        _isRoomComing = IsFull && _count >= limits.BufferedAttempts - 1 && limits.Room is { } room
+            && await room.WaitAsync(isMetadata: false, _firstFull ??= limits.Time.GetTimestamp(), cancel).ConfigureAwait(false);
+        if (!_isRoomComing && _count >= limits.BufferedAttempts)
+            await Task.Delay(limits.Pause, limits.Time, cancel).ConfigureAwait(false);
+    }
 }

@@ -1,100 +1,73 @@
-using Predastore.Actors.Metadata;
-using Predastore.Shards.Disk;
-
 namespace Predastore.Actors.Rewind;
 
 /// <summary>
-/// Decides how much unlocked history is freed before its time. Space that is about to be reclaimed counts as free: otherwise
-/// every round until then would evict the same amount again. Pure.
+/// Decides how many bytes of unlocked history a file system needs back. Only writes need room, so a deletion alone evicts
+/// nothing. Space that is about to be reclaimed counts as free: otherwise every round would evict the same amount again. Pure.
 /// </summary>
 internal static class EvictionRules
 {
-    private const long CapBytesMin = 1L << 30;
+    /// <summary>A byte of metadata can take this many bytes: in the journal, the state, the copies and the reserve.</summary>
+    public const double MetadataExpansion = 8;
+
+    private const long MarginBytesMax = 64 << 20;
 
     // A share of a file system.
     private const double Negligible = 0.001;
 
-    // A history is small if uploads have this many times its size left.
-    private const double SmallRatio = 4;
-
-    public static bool IsEvictable(RewindRow row) => row is { Rows: > 0, Setting: not { Locked: true } };
-
-    /// <summary>The weight by which a history exceeds both 1 GiB and twice the peak size of its bucket.</summary>
-    public static long AboveCap(RewindRow row)
-        => Math.Max(0, row.Weight - Math.Max(CapBytesMin, 2 * Math.Max(row.PeakBytes, row.PreviousPeakBytes)));
-
-    /// <summary>
-    /// True while a history reaches back to a restore. A restore and its undo count shared data again, so the cap would evict
-    /// the good versions just while an administrator is searching for them.
-    /// </summary>
-    public static bool IsExemptFromCap(RewindBucket bucket, IEnumerable<RestoreRow> restores)
-        => restores.Any(restore => restore.TargetId == bucket.Row.BucketId
-            && (bucket.OldestUntil <= restore.Id || bucket.Oldest?.WallMs <= restore.EndedMs));
-
-    /// <summary>What can be written to a file system before it is short of space; negative if it is already.</summary>
-    public static double Slack(Volume volume) => volume.FreeBytes - volume.Budget.Floor(SpaceUse.Rewind);
-
-    /// <summary>The bytes to free on a file system.</summary>
+    /// <summary>For refused writes; null if there are none, or if they would not fit without the history.</summary>
     /// <param name="volume">The file system.</param>
-    /// <param name="historyBytes">The evictable history on it.</param>
-    /// <param name="expected">What clients will overwrite before an eviction frees any space.</param>
-    public static double Shortfall(Volume volume, double historyBytes, Footprint expected)
+    /// <param name="history">All unlocked history.</param>
+    /// <param name="isMetadataRefused">True if a replica has just refused a command.</param>
+    public static double? ForRefusedWrites(Volume volume, Footprint history, bool isMetadataRefused)
     {
-        double reserved = volume.Budget.Floor(SpaceUse.Shards);
-        double room = volume.FreeBytes + volume.PendingBytes - reserved - volume.BytesOf(expected);
-        double missing = Math.Max(-Slack(volume) - volume.PendingBytes, -room);
-        bool staysFull = volume.FreeBytes + volume.PendingBytes + historyBytes < reserved;
-        if (volume.FreeBytes >= reserved)
-            missing = Math.Min(missing, ((SmallRatio * historyBytes) - room) / (SmallRatio + 1));
-        else if (staysFull && historyBytes <= Negligible * volume.TotalBytes)
-            return 0;
-        return Math.Clamp(missing, 0, historyBytes);
+        double possible = volume.BytesOf(history with { MetadataBytes = MetadataExpansion * history.MetadataBytes });
+        double?[] lacking =
+        [
+            volume.SmallestRefusedBytes - volume.ShardRoom,
+            volume.LargestRefusedBytes - volume.ShardRoom,
+            isMetadataRefused ? -volume.MetadataRoom : null,
+        ];
+        return lacking.Where(bytes => bytes > 0 && bytes <= possible + volume.PendingBytes).Max() - volume.PendingBytes;
     }
 
-    /// <summary>The evictions, largest first.</summary>
-    /// <param name="buckets">All buckets.</param>
-    /// <param name="restores">The running and recent restores.</param>
-    /// <param name="volumes">All file systems.</param>
-    /// <param name="stored">The result of <see cref="Footprint.Stored"/>.</param>
-    /// <param name="expected">As for <see cref="Shortfall"/>.</param>
-    public static Eviction[] Plan(
-        IEnumerable<RewindBucket> buckets, IList<RestoreRow> restores, Volume[] volumes, Footprint stored, Footprint expected)
+    /// <summary>Keeps room for clients that are writing now, so that they need not wait for garbage collection.</summary>
+    /// <param name="volume">The file system.</param>
+    /// <param name="history">All unlocked history.</param>
+    /// <param name="expected">What they will write before an eviction frees any space.</param>
+    public static double ForExpectedWrites(Volume volume, Footprint history, Footprint expected)
     {
-        RewindBucket[] evictable = [.. buckets.Where(bucket => IsEvictable(bucket.Row))];
-        RewindRow[] rows = [.. evictable.Select(bucket => bucket.Row)];
-        long[] weights = [.. evictable.Select(bucket => IsExemptFromCap(bucket, restores) ? 0 : AboveCap(bucket.Row))];
-        foreach (Volume volume in volumes)
-        {
-            double[] sizes = [.. rows.Select(row => volume.BytesOf(Footprint.Of(row, stored)))];
-            if (Shortfall(volume, sizes.Sum(), expected) is not (> 0 and var shortfall))
-                continue;
-            double level = LevelThatFrees(sizes, shortfall);
-            for (int i = 0; i < rows.Length; i++)
-            {
-                if (sizes[i] > level)
-                    weights[i] = Math.Max(weights[i], (long)Math.Round(rows[i].Weight * (1 - (level / sizes[i]))));
-            }
-        }
-
-        return [.. rows.Select((row, i) => new Eviction(row, weights[i])).Where(eviction => eviction.Weight > 0)
-            .OrderByDescending(eviction => eviction.Weight)];
+        double? room = expected.DataBytes > 0 && volume.ShardRoom is not null ? volume.ShardRoom : volume.MetadataRoom;
+        double bytes = volume.BytesOf(expected);
+        return bytes > 0 && room is not null && room + volume.PendingBytes >= 0
+            ? Spare(volume, history, bytes + Margin(volume) - room.Value - volume.PendingBytes)
+            : 0;
     }
 
-    // The largest histories are cut down to one common size, so a scratch bucket cannot flush the history of the others.
-    private static double LevelThatFrees(double[] sizes, double bytes)
+    /// <summary>For a file system that had room, and that anything but the rows of the history has filled since.</summary>
+    public static double ForFilledDisk(Volume volume, Footprint history)
     {
-        (double sum, double level, int count) = (0, 0, 0);
-        foreach (double size in sizes.OrderDescending())
-        {
-            if (size <= level)
-                break;
-            sum += size;
-            level = (sum - bytes) / ++count;
-        }
+        double room = volume.Room + volume.PendingBytes;
+        return room + (MetadataExpansion * volume.Replicas * history.MetadataBytes) < 0
+            ? Spare(volume, history, (volume.ReservedBytes / 10.0) - room)
+            : 0;
+    }
 
-        return Math.Max(0, level);
+    /// <summary>With three quarters of the reserve used up, the store itself lacks room to delete, compact or restore.</summary>
+    public static double ForExhaustedReserve(Volume volume, Footprint history)
+    {
+        double free = volume.FreeBytes + volume.PendingBytes;
+        return free < volume.ReservedBytes / 4.0 ? Spare(volume, history, (volume.ReservedBytes / 2.0) - free) : 0;
+    }
+
+    /// <summary>Is evicted on top of what a write lacks, so that the next small upload need not wait again.</summary>
+    public static double Margin(Volume volume) => Math.Min(volume.ReservedBytes / 10.0, MarginBytesMax);
+
+    // A tenth of the free space stays, and so does a tiny history that would not help.
+    private static double Spare(Volume volume, Footprint history, double lacking)
+    {
+        double bytes = volume.BytesOf(history);
+        return bytes < lacking && bytes <= Negligible * volume.TotalBytes
+            ? 0
+            : Math.Max(0, Math.Min(lacking, bytes - (volume.FreeBytes / 10.0)));
     }
 }
-
-/// <summary>Frees the oldest history of a bucket, up to this <see cref="RewindRow.Weight"/>.</summary>
-internal sealed record Eviction(RewindRow Bucket, long Weight);

@@ -5,132 +5,166 @@ namespace Predastore.Actors.Rewind;
 
 /// <summary>
 /// Watches the free space of all nodes, and carries out the <see cref="EvictionRules"/>. It asks the nodes rarely while space is
-/// plentiful, and in every round while clients could fill a disk. It uses no wall clock. One call at a time.
+/// plentiful, in every round while clients could fill a disk, and at once when an upload waits. Thread-safe: a call during a
+/// round gets the result of that round.
 /// </summary>
-internal sealed class Evictor(ExpiryParts parts, BucketCache cache)
+internal sealed class Evictor(ExpiryParts parts)
 {
-    private const long BusyCheckMs = 5000, IdleCheckMs = 30_000, RoundMsMax = 2000;
+    private const long BusyCheckMs = 5000, IdleCheckMs = 30_000, CollectionMs = 30_000;
 
-    // Garbage collection frees the shards of an evicted version within about this time.
-    private const long CollectionMs = 30_000, RateMs = 10_000;
+    // Nodes take about this long to notice that there is room again.
+    private const long NoticeMs = 3000;
 
     // No file system gets more than this many bytes for one byte of an object.
     private const int ExpansionMax = 16;
 
-    private readonly RecentSum _overwritten = new(RateMs), _evictedData = new(CollectionMs);
+    private readonly Lock _lock = new();
+    private readonly BucketCache _cache = new(parts.Rows, parts.Changes);
+    private readonly EvictionCursors _cursors = new();
+    private readonly WriteRate _rate = new();
+    private readonly RecentSum _evictedData = new(CollectionMs);
 
-    // RocksDB frees deleted rows when it compacts them, and does not tell how much that will be.
+    // RocksDB frees deleted rows when it compacts them, and does not tell how much that will be. If writes wait, it does so
+    // within seconds, so older evictions will free nothing more.
     private readonly RecentSum _evictedMetadata = new(5 * TimeSpan.MillisecondsPerMinute);
+    private readonly RecentSum _justEvictedMetadata = new(BusyCheckMs);
 
-    // On a full disk it compacts within seconds, so older evictions will free nothing more.
-    private readonly RecentSum _justEvictedMetadata = new(RateMs);
-    private Counters? _previous;
-    private long _previousMs, _checkedMs = -IdleCheckMs;
-    private ulong _checkedChanges;
+    // By file system: the last log index at which it had room.
+    private readonly Dictionary<string, ulong> _roomyAt = [];
+    private Task<EvictionResult> _round = Task.FromResult(default(EvictionResult));
+    private long _checkedMs = -IdleCheckMs, _comingMs = -NoticeMs;
+    private ulong _checkedChanges, _checkedIndex, _checkedBytes;
     private double _slackBytes;
-    private bool _isFull;
 
-    /// <summary>Returns true if the round ended before all was evicted.</summary>
-    public async Task<bool> RunAsync(Counters counters, CancellationToken cancel)
+    /// <param name="request">Null for the periodic round.</param>
+    /// <param name="cancel">Ends the round.</param>
+    public Task<EvictionResult> RunAsync(RoomRequest? request, CancellationToken cancel)
     {
-        CountWrites(counters);
-        double expectedBytes = _overwritten.At(parts.UptimeMs) * CollectionMs / RateMs;
-        if (counters.Rewind.Rows == 0 || !IsCheckDue(expectedBytes)
-            || parts.Rows.Ask(new Query { GetCluster = new GetCluster() }) is not { } cluster)
-            return false;
+        lock (_lock)
+            return _round.IsCompleted ? _round = CheckAsync(request, cancel) : JoinAsync(_round);
 
-        Footprint stored = Footprint.Stored(cluster);
-        Footprint expected = stored.Times(expectedBytes / Math.Max(1, cluster.Counters.Bytes));
-        Eviction[] plan = await PlanAsync(cluster, expected, cancel).ConfigureAwait(false);
-        long endMs = parts.UptimeMs + RoundMsMax;
-        foreach (Eviction eviction in plan)
-            await EvictAsync(eviction, stored, endMs, cancel).ConfigureAwait(false);
-        if (parts.UptimeMs < endMs)
-            return false;
-        _checkedMs = -IdleCheckMs;
-        return true;
+        // That round may have begun before the write was refused.
+        static async Task<EvictionResult> JoinAsync(Task<EvictionResult> round)
+            => await round.ConfigureAwait(false) is { IsRequested: false } result
+                ? result with { IsRoomComing = true }
+                : await round.ConfigureAwait(false);
     }
 
-    // Only bytes that are written while others enter the history count as overwritten. A mass deletion needs no space, and
-    // an upload just before it must not cost it its history.
-    private void CountWrites(Counters counters)
+    private async Task<EvictionResult> CheckAsync(RoomRequest? request, CancellationToken cancel)
     {
-        if (_previous is not null)
-        {
-            long written = Math.Max(0, (long)counters.Bytes - (long)_previous.Bytes);
-            long overwritten = Math.Clamp(counters.Rewind.Bytes - _previous.Rewind.Bytes, 0, written);
-            _overwritten.Add((double)overwritten * RateMs / Math.Max(RateMs, parts.UptimeMs - _previousMs), parts.UptimeMs);
-            _slackBytes -= (double)written * ExpansionMax;
-        }
+        Counters? counters = parts.Rows.Counters();
+        if (counters?.Rewind is not { Rows: > 0 })
+            _rate.Restart(null);
+        if (counters is null || (request is null && !IsCheckDue(counters))
+            || parts.Rows.Ask(new Query { GetCluster = new() }) is not { Holds: not { PausesJobs: true } } cluster)
+            return new() { IsRequested = request is not null };
 
-        (_previous, _previousMs) = (counters, parts.UptimeMs);
+        (_checkedMs, _checkedChanges) = (parts.UptimeMs, parts.Changes());
+        EvictionResult result = await EvictAsync(cluster, request, cancel).ConfigureAwait(false);
+        (_checkedIndex, _checkedBytes) = (cluster.ReadIndex, cluster.Counters.Bytes);
+        if (result.HasMore)
+            _checkedMs = -IdleCheckMs;
+        if (result.IsRoomComing)
+            _comingMs = parts.UptimeMs;
+        bool isEvicting = _slackBytes <= 0 && _evictedData.At(parts.UptimeMs) > 0;
+        if (cluster.Counters.GarbageRows > 0 && (result.IsRoomComing || isEvicting))
+            parts.HurryGarbageCollection();
+        return result with { IsRoomComing = parts.UptimeMs - _comingMs < NoticeMs, IsRequested = request is not null };
     }
 
-    private bool IsCheckDue(double expectedBytes)
+    private bool IsCheckDue(Counters counters)
     {
         long sinceMs = parts.UptimeMs - _checkedMs;
-        return sinceMs >= (_isFull ? BusyCheckMs : IdleCheckMs)
-            || (parts.Changes() != _checkedChanges && (sinceMs >= BusyCheckMs || _slackBytes <= expectedBytes * ExpansionMax));
+        bool isShort = _slackBytes <= Math.Max(0, (double)counters.Bytes - _checkedBytes) * ExpansionMax;
+        return counters.Rewind is { Rows: > 0 } && (sinceMs >= (isShort ? BusyCheckMs : IdleCheckMs)
+            || (parts.Changes() != _checkedChanges && (sinceMs >= BusyCheckMs || isShort)));
     }
 
-    private async Task<Eviction[]> PlanAsync(QueryResult cluster, Footprint expected, CancellationToken cancel)
+    private async Task<EvictionResult> EvictAsync(QueryResult cluster, RoomRequest? request, CancellationToken cancel)
     {
-        (_checkedMs, _checkedChanges) = (parts.UptimeMs, parts.Changes());
-        Footprint stored = Footprint.Stored(cluster);
-        RewindCounters total = cluster.Counters.Rewind;
-        Footprint all = Footprint.Of(new() { Rows = total.Rows, Bytes = total.Bytes }, stored);
+        Footprint stored = Footprint.Stored(cluster), expected = _rate.Expected(stored, parts.UptimeMs);
+        RewindCounters total = cluster.Counters.Rewind ?? new();
 
-        // Without the garbage the shortfall can only be too high, so most checks need neither it nor the current buckets.
-        Volume[] volumes = await MeasureAsync(cluster, new GarbageSize(), cancel).ConfigureAwait(false);
-        _slackBytes = volumes.Select(EvictionRules.Slack).DefaultIfEmpty().Min();
-        bool isShort = Array.Exists(volumes, volume => EvictionRules.Shortfall(volume, volume.BytesOf(all), expected) > 0);
-        if (!isShort
-            && !cache.Buckets.Any(bucket => EvictionRules.IsEvictable(bucket.Row) && EvictionRules.AboveCap(bucket.Row) > 0))
-            return [];
-
-        if (isShort && cluster.Counters.GarbageRows > 0)
+        // Without the garbage and the locks a need can only be too high, so most checks measure neither.
+        Volume[] volumes = await MeasureAsync(cluster, new GarbageSize(), request, cancel).ConfigureAwait(false);
+        if (request is null && Needs(new RewindRow { Rows = total.Rows, Bytes = total.Bytes }).Length == 0)
+            return default;
+        if (cluster.Counters.GarbageRows > 0)
         {
-            if (parts.Rows.Ask(new Query { MeasureGarbage = new MeasureGarbage() })?.GarbageSize is not { } garbage)
-                return [];
-            volumes = await MeasureAsync(cluster, garbage, cancel).ConfigureAwait(false);
+            if (parts.Rows.Ask(new Query { MeasureGarbage = new() })?.GarbageSize is not { } garbage)
+                return default;
+            volumes = await MeasureAsync(cluster, garbage, request, cancel).ConfigureAwait(false);
         }
 
-        return cache.Refresh(parts.UptimeMs, isUrgent: isShort)
-            && parts.Rows.Ask(new Query { Rewind = new QueryRewind { Restores = true } })?.Rewind is { } page
-            ? EvictionRules.Plan(cache.Buckets, page.Restores, isShort ? volumes : [], stored, expected)
-            : [];
+        if (!_cache.Refresh(parts.UptimeMs, isUrgent: true))
+            return new() { IsRoomComing = request is not null && total.Rows > 0 };
+        RewindRow[] unlocked = [.. _cache.Buckets.Select(bucket => bucket.Row).Where(row => row.Rows > 0 && !row.Setting.Locked)];
+        SpaceNeed[] needs = Needs(new RewindRow { Rows = unlocked.Sum(row => row.Rows), Bytes = unlocked.Sum(row => row.Bytes) });
+        _cursors.Keep(unlocked);
+        var order = new EvictionOrder(parts, _cursors, cluster, unlocked);
+        try
+        {
+            foreach (SpaceNeed need in needs.Where(need => need.Bytes > need.OptionalBytes))
+                await order.EvictAsync(need, cancel).ConfigureAwait(false);
+        }
+        finally
+        {
+            Count(order.Freed);
+        }
+
+        bool isBusy = order.IsCutShort || order.Freed != default || _justEvictedMetadata.At(parts.UptimeMs) > 0;
+        return new(order.IsCutShort, needs.Any(need => need.IsAwaited && (isBusy || need.Bytes <= need.OptionalBytes)));
+
+        SpaceNeed[] Needs(RewindRow history) => [.. volumes
+            .SelectMany(volume => NeedsOf(volume, Footprint.Of(history, stored), expected, IsMetadataRefused(cluster, request)))
+            .Append(new(Volume.OfSizeLimit, total.LimitBytes > 0 ? history.Weight - total.LimitBytes : 0))
+            .Where(need => need.IsAwaited || need.Bytes > 0)];
     }
 
-    private async Task<Volume[]> MeasureAsync(QueryResult cluster, GarbageSize garbage, CancellationToken cancel)
+    // Below level 5 no node asks for room, so a full replica stands for a refused write.
+    private static bool IsMetadataRefused(QueryResult cluster, RoomRequest? request)
+        => request is { Metadata: true } || cluster.Cluster.FeatureLevel < Feature.RewindByNeed;
+
+    private IEnumerable<SpaceNeed> NeedsOf(Volume volume, Footprint history, Footprint expected, bool isMetadataRefused)
+    {
+        if (EvictionRules.ForRefusedWrites(volume, history, isMetadataRefused) is { } lacking)
+            yield return new(volume, lacking + EvictionRules.Margin(volume)) { IsAwaited = true };
+        if (volume.Slack >= 0)
+            yield break;
+        yield return new(volume, EvictionRules.ForExpectedWrites(volume, history, expected), _checkedIndex);
+        if (_roomyAt.TryGetValue(volume.Key, out ulong roomyIndex))
+            yield return new(volume, EvictionRules.ForFilledDisk(volume, history), roomyIndex);
+        yield return new(volume, EvictionRules.ForExhaustedReserve(volume, history));
+    }
+
+    private async Task<Volume[]> MeasureAsync(
+        QueryResult cluster, GarbageSize garbage, RoomRequest? request, CancellationToken cancel)
     {
         IReadOnlyDictionary<uint, NodeReport> reports = await parts.Reports(cancel).ConfigureAwait(false);
-        _isFull = reports.Values.Any(report => report.Replica?.BytesFree < report.Replica?.BytesReserved);
-        RecentSum metadata = _isFull ? _justEvictedMetadata : _evictedMetadata;
+        bool isFull = request is not null || reports.Values.Any(report => report.Replica is { Full: true });
+        RecentSum metadata = isFull ? _justEvictedMetadata : _evictedMetadata;
         var evicted = new Footprint(_evictedData.At(parts.UptimeMs), metadata.At(parts.UptimeMs));
-        return Volume.Of(reports.Values, cluster, garbage, evicted);
+        Volume[] volumes = Volume.Of(reports.Values, cluster, garbage, evicted);
+        _slackBytes = volumes.Select(volume => volume.Slack).DefaultIfEmpty().Min();
+        foreach (string gone in _roomyAt.Keys.Except(volumes.Select(volume => volume.Key)).ToList())
+            _roomyAt.Remove(gone);
+        foreach (Volume volume in volumes.Where(volume => volume.Room >= 0))
+            _roomyAt[volume.Key] = cluster.ReadIndex;
+        return volumes;
     }
 
-    private async Task EvictAsync(Eviction eviction, Footprint stored, long endMs, CancellationToken cancel)
+    private void Count(Footprint freed)
     {
-        (long left, RewindRow? row) = (eviction.Weight, eviction.Bucket);
-        while (left > 0 && row is not null && parts.UptimeMs < endMs)
-        {
-            var evict = new ExpireRewind { BucketId = row.BucketId, EvictBytes = left, IfHorizon = row.Horizon };
-            CommandResult result = await parts.Rows.ProposeAsync(new ChangeRewind { Expire = evict }, cancel)
-                .ConfigureAwait(false);
-            if (result.Rewind is not { FreedRows: > 0 } page)
-                return;
-
-            var freed = new RewindRow { Rows = page.FreedRows, Bytes = page.FreedBytes };
-            Footprint footprint = Footprint.Of(freed, stored);
-            _evictedData.Add(footprint.DataBytes, parts.UptimeMs);
-            _evictedMetadata.Add(footprint.MetadataBytes, parts.UptimeMs);
-            _justEvictedMetadata.Add(footprint.MetadataBytes, parts.UptimeMs);
-            left -= freed.Weight;
-
-            // What was freed must not hide the writes of the next second.
-            _previous = parts.Rows.Counters();
-            row = page.More ? page.Buckets[0].Row : null;
-        }
+        _evictedData.Add(freed.DataBytes, parts.UptimeMs);
+        _evictedMetadata.Add(freed.MetadataBytes, parts.UptimeMs);
+        _justEvictedMetadata.Add(freed.MetadataBytes, parts.UptimeMs);
+        if (freed != default && parts.Rows.Ask(new Query { GetCluster = new() }) is { } after)
+            _rate.Restart(Footprint.Stored(after));
     }
 }
+
+/// <summary>The result of one round of eviction.</summary>
+/// <param name="HasMore">True if it ran out of time.</param>
+/// <param name="IsRoomComing">True if a refused write should be tried again.</param>
+/// <param name="IsRequested">True if such a write started the round.</param>
+internal readonly record struct EvictionResult(bool HasMore, bool IsRoomComing, bool IsRequested = false);

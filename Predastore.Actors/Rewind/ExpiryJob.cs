@@ -22,11 +22,11 @@ internal sealed class ExpiryJob
     private TimeMark? _oldestMark;
     private long _changedMs, _distrustedUntilMs;
 
-    public ExpiryJob(ExpiryParts parts)
+    public ExpiryJob(ExpiryParts parts, Evictor evictor)
     {
         _parts = parts;
         _cache = new BucketCache(parts.Rows, parts.Changes);
-        _evictor = new Evictor(parts, _cache);
+        _evictor = evictor;
     }
 
     public Job Job => new("rewind expiry", JobEffects.DeletesData, BusyPause, RunAsync)
@@ -35,7 +35,7 @@ internal sealed class ExpiryJob
         Tolerates = error => error is StoreException,
     };
 
-    private long NowMs => _parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    private long NowMs => _parts.NowMs;
 
     private async Task RunAsync(JobRound round)
     {
@@ -46,7 +46,7 @@ internal sealed class ExpiryJob
         }
 
         _cache.Refresh(_parts.UptimeMs, isUrgent: false);
-        bool hasMore = await _evictor.RunAsync(counters, round.Cancel).ConfigureAwait(false);
+        bool hasMore = (await _evictor.RunAsync(request: null, round.Cancel).ConfigureAwait(false)).HasMore;
         await FindDueAsync(counters, round.Cancel).ConfigureAwait(false);
         await TickAsync(counters, round.Cancel).ConfigureAwait(false);
         await ExpireAsync(round.Cancel).ConfigureAwait(false);

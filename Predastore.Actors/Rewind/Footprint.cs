@@ -23,5 +23,7 @@ internal readonly record struct Footprint(double DataBytes, double MetadataBytes
         return cluster.Counters.HasAllShapes ? new(inShards, Math.Max(0, all - inShards)) : new(all, all);
     }
 
+    public Footprint Plus(Footprint other) => new(DataBytes + other.DataBytes, MetadataBytes + other.MetadataBytes);
+
     public Footprint Times(double factor) => new(DataBytes * factor, MetadataBytes * factor);
 }

@@ -7,11 +7,33 @@ namespace Predastore.Actors.Rewind;
 /// <summary>A file system with data disks, metadata replicas or both.</summary>
 /// <param name="TotalBytes">Its size.</param>
 /// <param name="FreeBytes">Free now.</param>
-/// <param name="ReservedBytes">What shards must leave free; 0 from a node that does not report it, and reserves 5 %.</param>
+/// <param name="ReservedBytes">What shards must leave free.</param>
 internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedBytes)
 {
-    public SpaceBudget Budget
-        => new(new DiskSpace(TotalBytes, FreeBytes) { ReserveBytes = ReservedBytes > 0 ? ReservedBytes : TotalBytes / 20 });
+    /// <summary>Measures a history as its size limit does.</summary>
+    public static Volume OfSizeLimit { get; } = new(0, 0, 0) { DataShare = 1, Replicas = 1 };
+
+    /// <summary>See <see cref="KeyOf"/>.</summary>
+    public string Key { get; init; } = "";
+
+    /// <summary>What can be written before history may have to give way; negative if it may already.</summary>
+    public double Slack
+        => FreeBytes - new SpaceBudget(new(TotalBytes, FreeBytes) { ReserveBytes = ReservedBytes }).Floor(SpaceUse.Rewind);
+
+    /// <summary>What can be written before the first write is refused; negative if it is full.</summary>
+    public double Room => ShardRoom ?? MetadataRoom ?? 0;
+
+    /// <summary>The same for shards; null without a data disk.</summary>
+    public double? ShardRoom { get; init; }
+
+    /// <summary>The same for metadata; null without a replica.</summary>
+    public double? MetadataRoom { get; init; }
+
+    /// <summary>The room that the smallest of the lately refused writes needs; null if its disks have refused none.</summary>
+    public double? SmallestRefusedBytes { get; init; }
+
+    /// <summary>The same for the largest.</summary>
+    public double? LargestRefusedBytes { get; init; }
 
     /// <summary>What garbage collection and compaction will free without any further eviction.</summary>
     public double PendingBytes { get; init; }
@@ -36,25 +58,40 @@ internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedByte
         {
             // A disk outside the ring takes no uploads, so it may be full.
             foreach (StorageReport disk in report.Storages.Where(disk => disk.BytesTotal > 0 && ring.Contains(disk.Id)))
-                Add(report.Node, disk.FileSystem, OfDisk(disk));
+                Add(report.Node, disk.FileSystem, OfDisk(report, disk));
             if (report.Replica is { BytesTotal: > 0 } replica)
             {
-                var volume = new Volume(replica.BytesTotal, replica.BytesFree, replica.BytesReserved);
-                Add(report.Node, replica.FileSystem, volume with { Replicas = 1, PendingBytes = evicted.MetadataBytes });
+                long reserved = ReservedBy(report, replica.BytesReserved, replica.BytesTotal);
+                Add(report.Node, replica.FileSystem, new Volume(replica.BytesTotal, replica.BytesFree, reserved)
+                {
+                    Replicas = 1,
+                    PendingBytes = evicted.MetadataBytes,
+                    MetadataRoom = replica.BytesFree - ReservedBy(report, replica.MetadataFloor, replica.BytesTotal),
+                });
             }
         }
 
         return [.. volumes.Values];
 
-        Volume OfDisk(StorageReport disk)
+        Volume OfDisk(NodeReport node, StorageReport disk)
         {
             double garbageBytes = GarbageOn(disk, used, garbage);
             double share = (disk.BytesLive - garbageBytes) / storedBytes;
-            var volume = new Volume(disk.BytesTotal, disk.BytesFree, disk.BytesReserved) { DataShare = share };
+            long reserved = ReservedBy(node, disk.BytesReserved, disk.BytesTotal);
+
+            // Older versions do not report refusals, so a write may always be waiting.
+            double? unreported = node.LevelMax >= Feature.RewindByNeed ? null : 0;
+            var volume = new Volume(disk.BytesTotal, disk.BytesFree, reserved)
+            {
+                DataShare = share,
+                ShardRoom = disk.BytesFree - reserved,
+                SmallestRefusedBytes = disk.SmallestRefused > 0 ? disk.SmallestRefused : unreported,
+                LargestRefusedBytes = disk.LargestRefused > 0 ? disk.LargestRefused : unreported,
+            };
 
             // Pinned garbage is not about to be freed. But a backup also pins the oldest history, so all of that must be
             // evicted before any space returns. That is worth it only shortly before uploads would stop.
-            bool isNearlyFull = disk.BytesFree < 2 * volume.Budget.Floor(SpaceUse.Shards);
+            bool isNearlyFull = disk.BytesFree < 2 * reserved;
             if (garbage.Disks.TryGetValue(disk.Id, out DiskGarbage? listed))
                 garbageBytes *= 1 - listed.DownloadShare - (isNearlyFull ? listed.BackupShare : 0);
             garbageBytes += share * (garbage.UploadBytes - garbage.PinnedUploadBytes);
@@ -65,16 +102,26 @@ internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedByte
         void Add(uint node, string fileSystem, Volume part)
         {
             string key = KeyOf(node, fileSystem, part.TotalBytes);
-            volumes[key] = !volumes.TryGetValue(key, out Volume? other) ? part : part with
+            volumes[key] = !volumes.TryGetValue(key, out Volume? other) ? part with { Key = key } : other with
             {
                 FreeBytes = Math.Min(part.FreeBytes, other.FreeBytes),
                 ReservedBytes = Math.Max(part.ReservedBytes, other.ReservedBytes),
                 PendingBytes = part.PendingBytes + other.PendingBytes,
                 DataShare = part.DataShare + other.DataShare,
                 Replicas = part.Replicas + other.Replicas,
+                ShardRoom = new[] { part.ShardRoom, other.ShardRoom }.Min(),
+                MetadataRoom = new[] { part.MetadataRoom, other.MetadataRoom }.Min(),
+                SmallestRefusedBytes = Sum(part.SmallestRefusedBytes, other.SmallestRefusedBytes),
+                LargestRefusedBytes = Sum(part.LargestRefusedBytes, other.LargestRefusedBytes),
             };
         }
+
+        static double? Sum(double? one, double? other) => (one + other) ?? one ?? other;
     }
+
+    /// <summary>The reserve that a node has reported. Older versions report none, and keep 5 % free.</summary>
+    public static long ReservedBy(NodeReport node, long reported, long totalBytes)
+        => node.LevelMax >= Feature.SpaceReports ? reported : totalBytes / 20;
 
     /// <summary>Directories of one file system may have quotas of their own. Only Linux names its file systems.</summary>
     public static string KeyOf(uint node, string fileSystem, long totalBytes)

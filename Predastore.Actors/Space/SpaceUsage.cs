@@ -74,7 +74,7 @@ public sealed record SpaceUsage(IReadOnlyList<VolumeUsage> Volumes, long UsableB
                 FileSystem = disk.FileSystem,
                 BytesTotal = disk.BytesTotal,
                 BytesFree = disk.BytesFree,
-                BytesReserved = Reserved(disk.BytesReserved, disk.BytesTotal),
+                BytesReserved = Volume.ReservedBy(node, disk.BytesReserved, disk.BytesTotal),
                 BytesLive = disk.BytesLive,
                 BytesDead = disk.BytesReclaimable,
             });
@@ -90,12 +90,9 @@ public sealed record SpaceUsage(IReadOnlyList<VolumeUsage> Volumes, long UsableB
                 FileSystem = replica.FileSystem,
                 BytesTotal = replica.BytesTotal,
                 BytesFree = replica.BytesFree,
-                BytesReserved = Reserved(replica.BytesReserved, replica.BytesTotal),
+                BytesReserved = Volume.ReservedBy(node, replica.BytesReserved, replica.BytesTotal),
             });
         }
-
-        // Older versions keep 5 % free.
-        long Reserved(long reported, long total) => node.LevelMax >= Feature.SpaceReports ? reported : total / 20;
     }
 
     private sealed record Part(uint Node, StorageReport? Disk, bool IsMeasured, DirectoryReport Use);

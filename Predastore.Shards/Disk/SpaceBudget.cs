@@ -8,7 +8,7 @@ public enum SpaceUse
     /// <summary>Old Raft entries, which only save a replica a snapshot.</summary>
     RaftHistory,
 
-    /// <summary>Rewind history that is not locked.</summary>
+    /// <summary>Rewind history that is not locked. Without room for it, it gives way to the writes that need its space.</summary>
     Rewind,
 
     /// <summary>Deleted data that waits for compaction. Without room for it, a disk is low on space.</summary>

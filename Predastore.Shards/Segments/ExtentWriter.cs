@@ -64,6 +64,9 @@ public sealed class ExtentWriter : IDisposable
     /// <summary>Rooms in use, in the order of the shard's bytes. Changed by the store under its lock.</summary>
     internal List<Slot> Slots { get; } = [];
 
+    /// <summary>The bytes of the shard that have their space. Guarded by the lock of the store.</summary>
+    internal long AllocatedBytes { get; set; }
+
     /// <summary>Appends sealed bytes. The buffer is the caller's again when the task has ended.</summary>
     /// <exception cref="StoreFullException">The disk is full.</exception>
     /// <exception cref="SegmentFencedException">Bytes written before are lost.</exception>

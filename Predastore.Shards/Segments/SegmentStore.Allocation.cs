@@ -21,7 +21,7 @@ public sealed partial class SegmentStore
         ThrowIfFailed();
         lock (_lock)
         {
-            CheckSpace();
+            AdmitShard(request.SizeHint);
             if (_reservations.Count >= _options.ReservationsMax)
                 throw new StoreBusyException(
                     $"too many shards ({_reservations.Count}) are being written to disk {_options.StorageId}");
@@ -29,6 +29,7 @@ public sealed partial class SegmentStore
             var slot = Allocate(StepOf(writer));
             slot.Segment.Reservations++;
             writer.Slots.Add(slot);
+            writer.AllocatedBytes = slot.Capacity;
             _reservations.Add(writer.Id, writer);
             return writer;
         }
@@ -44,6 +45,7 @@ public sealed partial class SegmentStore
             var footprint = ExtentHeader.Footprint(Math.Min(request.SizeHint, _options.FirstStepBytes));
             return _failure is null && _space == SpaceState.Normal && _checksLeft > 0 && _reservations.Count < _options.ReservationsMax
                 && _active is { Sealed: false } active && active.Tail + footprint <= Math.Min(active.AllocatedEnd, _options.SegmentBytesMax)
+                && HasRoomFor(request.SizeHint)
                 ? Reserve(request)
                 : null;
         }
@@ -59,8 +61,9 @@ public sealed partial class SegmentStore
         ThrowIfFailed();
         lock (_lock)
         {
-            CheckSpace();
+            AdmitGrowth(writer);
             var step = StepOf(writer);
+            writer.AllocatedBytes = writer.Written + step;
             if (TryExtend(writer.Slots[^1], step))
                 return;
             var slot = Allocate(step);

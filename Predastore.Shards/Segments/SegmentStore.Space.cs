@@ -8,6 +8,10 @@ public sealed partial class SegmentStore
     // While there is enough space, ask the file system only once in this many reservations.
     private const int ChecksPerRefresh = 32;
 
+    // A client may announce gigabytes and then send nothing, which must not keep all others out.
+    private const long PromisedBytesMax = 64 << 20;
+
+    private readonly RefusedShards _refused = new();
     private SpaceState _space;
     private DiskSpace _lastSpace;
     private int _checksLeft;
@@ -19,6 +23,10 @@ public sealed partial class SegmentStore
     public SpaceState Space => _space;
 
     private SpaceBudget Budget => new(_lastSpace);
+
+    // What the shards that are being written have yet to allocate.
+    private long PromisedBytes => _reservations.Values.Sum(
+        writer => Math.Clamp(writer.Request.SizeHint - writer.AllocatedBytes, 0, PromisedBytesMax));
 
     /// <summary>Asks the file system how full it is.</summary>
     public SpaceState RefreshSpace()
@@ -43,11 +51,33 @@ public sealed partial class SegmentStore
             $"disk {_options.StorageId} is full: its file system is out of space or inodes, or over its quota", e);
     }
 
-    private void CheckSpace()
+    // A shard that will not fit is refused at its start, because only then can its upload wait for room.
+    private void AdmitShard(long sizeHint)
+    {
+        if (_space != SpaceState.Normal || --_checksLeft < 0 || !HasRoomFor(sizeHint))
+            RefreshSpace();
+        if (_space == SpaceState.Full || !HasRoomFor(sizeHint))
+            throw Refusal(sizeHint);
+        _refused.Accept(sizeHint);
+    }
+
+    private void AdmitGrowth(ExtentWriter writer)
     {
         if (_space != SpaceState.Normal || --_checksLeft < 0)
             RefreshSpace();
-        if (_space == SpaceState.Full)
-            throw new StoreFullException($"disk {_options.StorageId} {Budget.Explain(SpaceUse.Shards)}");
+        if (!Budget.Allows(writer.Written < writer.Request.SizeHint ? SpaceUse.Metadata : SpaceUse.Shards))
+            throw Refusal(writer.Request.SizeHint);
+    }
+
+    private bool HasRoomFor(long sizeHint)
+    {
+        long room = Budget.Room(SpaceUse.Shards) - Math.Max(0, sizeHint - _options.FirstStepBytes);
+        return room >= _reservations.Count * PromisedBytesMax || room >= PromisedBytes;
+    }
+
+    private StoreFullException Refusal(long sizeHint)
+    {
+        _refused.Refuse(sizeHint);
+        return new StoreFullException($"disk {_options.StorageId} {Budget.Explain(SpaceUse.Shards)}");
     }
 }

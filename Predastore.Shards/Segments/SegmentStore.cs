@@ -121,7 +121,12 @@ public sealed partial class SegmentStore : IDisposable
                 _shards,
                 _reservations.Count,
                 _failure)
-            { ReclaimableBytes = all.Sum(ReclaimableBytes) };
+            {
+                ReclaimableBytes = all.Sum(ReclaimableBytes),
+                RefusedBytes = _refused.Largest == 0
+                    ? default
+                    : (_refused.Smallest + PromisedBytes, _refused.Largest + PromisedBytes),
+            };
         }
     }
 
@@ -193,4 +198,7 @@ public sealed record StoreStats(
 {
     /// <summary>The dead bytes that hole punching and compaction will free without further deletions.</summary>
     public long ReclaimableBytes { get; init; }
+
+    /// <summary>The room that the smallest and the largest of the lately refused shards need; zeros if none was refused.</summary>
+    public (long Smallest, long Largest) RefusedBytes { get; init; }
 }

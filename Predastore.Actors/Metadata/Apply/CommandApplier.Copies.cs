@@ -66,7 +66,8 @@ internal sealed partial class CommandApplier
         var name = new VersionRow { BucketId = source.BucketId, Key = source.Key, Position = source.Position };
         VersionRow? row = source.Until == 0
             ? _rows.Version(source.BucketId, source.Key, source.Position)
-            : _rows.Past(KeySchema.Past(new PastRow { Version = name, Until = source.Until }))?.Version;
+            : _rows.Past(KeySchema.Past(new PastRow { Version = name, Until = source.Until }))
+                is { Evicted: false, IsLogOnly: false } past ? past.Version : null;
         return row is { DeleteMarker: false, Remote: null } ? row : null;
     }
 

@@ -66,6 +66,7 @@ internal sealed partial class CommandApplier
     private void Reference(DataRow data)
     {
         if (!Planted.Has(PlantedBug.CopyNotCounted)) data.References++;
+        _context.Rewind.OnSharingChanged(data.DataId);
         _rows.PutData(data);
     }
 
@@ -76,6 +77,7 @@ internal sealed partial class CommandApplier
         if (data.References > 1)
         {
             data.References--;
+            _context.Rewind.OnSharingChanged(dataId);
             _rows.PutData(data);
             return;
         }

@@ -138,6 +138,7 @@ internal sealed partial class CommandApplier
         if (upload.References > 1)
         {
             upload.References--;
+            _context.Rewind.OnSharingChanged(uploadId);
             _rows.PutUpload(upload);
             return;
         }

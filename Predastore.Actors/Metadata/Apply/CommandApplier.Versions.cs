@@ -192,6 +192,7 @@ internal sealed partial class CommandApplier
         if (!row.UploadId.IsEmpty && _rows.Upload(row.UploadId) is { } upload)
         {
             upload.References++;
+            _context.Rewind.OnSharingChanged(upload.UploadId);
             _rows.PutUpload(upload);
         }
     }

@@ -39,6 +39,9 @@ internal sealed class RewindQueries(MetadataReader rows)
             case What.LeftOut:
                 RestoreQueries.AddLeftOut(rows, result, query.LeftOut);
                 break;
+            case What.Evictable:
+                new EvictionSearch(rows, query.Evictable).Fill(result.Rewind);
+                break;
             case What.Restores:
                 result.Rewind.Restores.AddRange(rows.Restores());
                 break;
@@ -57,6 +60,13 @@ internal sealed class RewindQueries(MetadataReader rows)
         if (Resolve(query.At, result) is not { } snapshot)
             return result;
         PastRow? found = snapshot.Find(rows, query.Key);
+        if (found is { Evicted: true })
+        {
+            result.Code = ResultCode.ResultOutsideWindow;
+            result.Message = "The object existed at that time, but that version was evicted from the rewind history for space.";
+            return result;
+        }
+
         // Some clients repeat a read with the version id of their first response.
         if (found is { Version.DeleteMarker: false }
             && (query.VersionId.Length == 0 || query.VersionId == VersionId.Format(found.Version)))
@@ -104,7 +114,7 @@ internal sealed class RewindQueries(MetadataReader rows)
             RewindRow state = rows.Rewind(id) ?? new RewindRow { BucketId = id, Name = bucket.Name, Setting = new() };
             var one = new RewindBucket { Row = state, Owner = bucket.Owner, CreatedMs = bucket.CreatedMs };
             if (query.WithEarliest && state.IsOn && (state.Rows > 0 || !state.IsMigrating))
-                one.EarliestSecond = _window.FirstSecondAfter(state.Horizon);
+                one.EarliestSecond = _window.FirstSecondAfter(state.EarliestIndex);
             if (state.Rows > 0 && HistoryExpiry.Oldest(rows, state, 1).FirstOrDefault() is { } oldest)
                 (one.Oldest, one.OldestUntil) = (oldest.Time, oldest.Until);
             page.Buckets.Add(one);

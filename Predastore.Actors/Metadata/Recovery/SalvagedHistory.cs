@@ -52,10 +52,10 @@ internal sealed class SalvagedHistory(IOrderedKv database)
     private static bool IsDeleted(BucketRow bucket)
         => bucket.Name.StartsWith(KeySchema.DeletedBucketPrefix, StringComparison.Ordinal);
 
-    private static ByteString DataOf(VersionRow row) => row.DataId.IsEmpty ? row.UploadId : row.DataId;
-
     private void ReconcileRows(Func<MetadataReader, VersionRow, bool> isWhole)
     {
+        // Until they expire, the rows count their data without regard to sharing, as those of feature level 4 do.
+        LostRows.Filter(database, KeySchema.HeldTable, (_, _, _) => false);
         long lost = 0;
         LostRows.Filter(database, KeySchema.PastTable, (rows, key, value) =>
         {
@@ -64,6 +64,8 @@ internal sealed class SalvagedHistory(IOrderedKv database)
             Put(KeySchema.PastLog(row), key);
             if (!isWhole(rows, row.Version))
                 return false;
+            if (row.IsCounted)
+                Put(key, (row = new PastRow(row) { IsCounted = false }).ToByteArray());
             Count(row);
             return true;
         });
@@ -82,7 +84,8 @@ internal sealed class SalvagedHistory(IOrderedKv database)
         if (!_found.TryGetValue(row.Version.BucketId, out RewindRow? sum))
             sum = _found[row.Version.BucketId] = new RewindRow { Horizon = ulong.MaxValue };
         (sum.Rows, sum.Bytes, sum.Horizon) = (sum.Rows + 1, sum.Bytes + row.CountedBytes, Math.Min(sum.Horizon, row.Until - 1));
-        if (DataOf(row.Version) is { IsEmpty: false } id)
+        sum.EvictedRows += row.Evicted ? 1 : 0;
+        if (row.Version.ContentId is { IsEmpty: false } id)
             _references[id] = _references.GetValueOrDefault(id) + 1;
     }
 
@@ -92,7 +95,7 @@ internal sealed class SalvagedHistory(IOrderedKv database)
     {
         if (_references.Count == 0)
             return;
-        LostRows.Filter(database, KeySchema.VersionTable, (_, _, value) => Refer(DataOf(VersionRow.Parser.ParseFrom(value))));
+        LostRows.Filter(database, KeySchema.VersionTable, (_, _, value) => Refer(VersionRow.Parser.ParseFrom(value).ContentId));
         LostRows.Filter(database, KeySchema.PartTable, (_, _, value) => Refer(PartRow.Parser.ParseFrom(value).DataId));
         using IKvView view = database.View();
         var rows = new MetadataReader(view);
@@ -141,7 +144,7 @@ internal sealed class SalvagedHistory(IOrderedKv database)
             _losses.Add($"The rewind window and lock of the bucket {name} are lost. Set them again before you resume the jobs.");
         }
 
-        (state.Name, state.Rows, state.Bytes) = (name, found.Rows, found.Bytes);
+        (state.Name, state.Rows, state.Bytes, state.EvictedRows) = (name, found.Rows, found.Bytes, found.EvictedRows);
         state.Freed = Math.Min(state.Freed, found.Horizon + 1);
         if (!bucket.Dropped && state.Deleted is not null)
             (state.Deleted, state.DeletedIndex, state.UndeletedIndex) = (null, 0, state.DeletedIndex);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Google.Protobuf;
 
 namespace Predastore.Actors.Metadata.Storage;
 
@@ -10,6 +11,7 @@ public static partial class KeySchema
     internal const byte TimeMarkTable = 0xB2;
     internal const byte RewindTable = 0xB3;
     internal const byte RestoreTable = 0xB4;
+    internal const byte HeldTable = 0xB5;
     internal const byte LeftOutTable = 0xB6;
 
     /// <summary>The row of a deleted bucket is stored under this prefix, its name, a slash and its id.</summary>
@@ -32,6 +34,15 @@ public static partial class KeySchema
 
     internal static byte[] PastLog(PastRow row)
         => [.. Numbered(PastLogTable, row.Version.BucketId, row.Until), .. BytesOf(row.Number).AsSpan(sizeof(uint))];
+
+    internal static ulong BucketOfPast(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadUInt64BigEndian(key[1..]);
+
+    /// <summary>Also the prefix of its holders. The IDs of data rows and uploads differ in length.</summary>
+    internal static byte[] Held(ByteString contentId) => [HeldTable, (byte)contentId.Length, .. contentId.Span];
+
+    /// <summary>They sort newest first.</summary>
+    internal static byte[] Holder(PastRow row)
+        => [.. Held(row.Version.ContentId), .. BytesOf(~row.Until), .. BytesOf(~row.Number).AsSpan(sizeof(uint))];
 
     internal static byte[] TimeMark(long second) => [TimeMarkTable, .. BytesOf((ulong)second)];
 

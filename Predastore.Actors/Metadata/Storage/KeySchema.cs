@@ -76,6 +76,8 @@ namespace Predastore.Actors.Metadata.Storage;
 /// B2 second 8                                       time mark        -> TimeMark
 /// B3 bucket 8                                       rewind state     -> RewindRow
 /// B4 id 8                                           restore          -> RestoreRow
+/// B5 length 1, data or upload id                    held by history  -> HeldRow
+/// B5 length 1, id, ~until 8, ~number 4              one of several   -> the key of the history row
 /// B6 restore 8, log index of its step 8             keys left out    -> LeftOutRow
 ///
 /// key* = UTF-8 of the key with 00 -> 00 FF, then the terminator 00 01: the raw byte order of keys holds, and a key never

@@ -47,7 +47,9 @@ public static class RowCensus
                 case KeySchema.RewindTable:
                     RewindRow state = RewindRow.Parser.ParseFrom(cursor.Value);
                     List<PastRow> own = history.FindAll(one => one.Version.BucketId == state.BucketId);
-                    Assert.Equal((own.Count, own.Sum(one => one.CountedBytes)), (state.Rows, state.Bytes));
+                    long held = own.Where(one => one.IsCounted).Select(one => one.Version.ContentId).Distinct()
+                        .Select(reader.Held).Where(one => one!.BucketId == state.BucketId).Sum(one => one!.Bytes);
+                    Assert.Equal((own.Count, own.Sum(one => one.CountedBytes) + held), (state.Rows, state.Bytes));
                     Assert.Equal(state.Deleted is not null, reader.Bucket(state.BucketId)!.Dropped);
                     break;
                 case KeySchema.PartTable:

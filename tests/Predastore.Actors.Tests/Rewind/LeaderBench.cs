@@ -19,13 +19,15 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
 
     private readonly Queue<(long Second, ulong Index)> _uncollected = [];
     private Job _job = null!;
-    private long _second, _nextRound;
+    private Evictor _evictor = null!;
+    private long _second, _nextRound, _refusedBytes;
 
-    public LeaderBench(uint keepSeconds = RewindSetting.DefaultSeconds)
+    public LeaderBench(uint keepSeconds = RewindSetting.DefaultSeconds, uint level = Feature.RewindByNeed)
     {
         Run(new() { RaiseLevel = new() { Level = 2 } });
         Run(new() { RaiseLevel = new() { Level = 3, Origin = 7 } });
         Run(new() { RaiseLevel = new() { Level = 4, RewindSeconds = keepSeconds } });
+        Run(new() { RaiseLevel = new() { Level = level } });
         Run(new() { RecordClock = new() });
         Run(new() { CountShapes = new() { Limit = 1 } });
         Run(new() { CountUsage = new() { Limit = 1 } });
@@ -44,7 +46,7 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
 
     public ReplicaReport Replica { get; } = new() { BytesTotal = DiskBytes, BytesFree = DiskBytes, FileSystem = "ssd" };
 
-    public int GarbageLagSeconds { get; set; } = 15;
+    public int GarbageLagSeconds { get; set; } = 3;
 
     /// <summary>How far the clocks of two other nodes are ahead of this one.</summary>
     public TimeSpan PeersAhead { get; set; }
@@ -58,6 +60,8 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
     public Counters Counters => Bench.Ask(new Query { GetCluster = new() { UseOf = 1 } }).Counters;
 
     public long FreeBytes => DiskBytes - OtherFilesBytes - (Shards * Megabyte);
+
+    public long RoomBytes => FreeBytes - (DiskBytes / 20);
 
     public override long TimestampFrequency => 1;
 
@@ -73,8 +77,32 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
     {
         var guard = new ClockGuard(
             this, _ => Task.FromResult(Enumerable.Repeat(GetUtcNow() + PeersAhead, 2)), NullLogger.Instance);
-        _job = new ExpiryJob(new(this, () => Bench.Store.News.Changes, _ => Task.FromResult(Reports()), guard, this)).Job;
+        var parts = new ExpiryParts(
+            this, () => Bench.Store.News.Changes, _ => Task.FromResult(Reports()), guard, this, () => { });
+        _evictor = new Evictor(parts);
+        _job = new ExpiryJob(parts, _evictor).Job;
     }
+
+    /// <summary>Acts as an upload that the disk has refused. Returns false if it would get 507.</summary>
+    public async Task<bool> WaitForRoomAsync(int megabytes)
+    {
+        for (long end = _second + 25; RoomBytes < megabytes * Megabyte && _second < end; await PassAsync(1))
+        {
+            _refusedBytes = megabytes * Megabyte;
+            bool isComing = (await _evictor.RunAsync(new RoomRequest(), default)).IsRoomComing;
+            _refusedBytes = 0;
+            if (!isComing)
+                break;
+        }
+
+        return RoomBytes >= megabytes * Megabyte;
+    }
+
+    public Task<EvictionResult> RefuseMetadataAsync() => _evictor.RunAsync(new RoomRequest { Metadata = true }, default);
+
+    /// <summary>The history rows of a bucket that still have their data, oldest first.</summary>
+    public List<PastRow> Kept(BucketRow bucket) => [.. Ask(new() { Rewind = new() { Log = new() { BucketId = bucket.Id } } })
+        .Rewind.Log.Where(row => !row.Evicted).Reverse()];
 
     public QueryResult Ask(Query query)
     {
@@ -114,7 +142,7 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
 
     public void Put(BucketRow bucket, int key)
     {
-        Assert.True(FreeBytes >= DiskBytes / 20, $"507 after {_second} s");
+        Assert.True(RoomBytes >= 0, $"507 after {_second} s");
         Run(Bench.PutCommand(bucket, $"{key}", size: 2 * Megabyte));
     }
 
@@ -173,12 +201,17 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
             Id = 2,
             BytesTotal = DiskBytes,
             BytesFree = FreeBytes,
+            BytesReserved = DiskBytes / 20,
+            SmallestRefused = _refusedBytes,
+            LargestRefused = _refusedBytes,
             BytesLive = Shards * Megabyte,
             Shards = Shards,
             FileSystem = "hdd",
         };
         if (Replica.FileSystem == disk.FileSystem)
             Replica.BytesFree = disk.BytesFree;
-        return new Dictionary<uint, NodeReport> { [2] = new() { Node = 2, Replica = Replica, Storages = { disk } } };
+        (Replica.BytesReserved, Replica.MetadataFloor) = (Replica.BytesTotal / 20, Replica.BytesTotal / 40);
+        var report = new NodeReport { Node = 2, LevelMax = FeatureLevels.Max, Replica = Replica, Storages = { disk } };
+        return new Dictionary<uint, NodeReport> { [2] = report };
     }
 }

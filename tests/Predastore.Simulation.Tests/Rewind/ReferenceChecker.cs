@@ -16,6 +16,7 @@ internal sealed class ReferenceChecker(MetadataReader rows)
         List<VersionRow> live = All(KeySchema.VersionTable, VersionRow.Parser);
         List<PastRow> history = All(KeySchema.PastTable, PastRow.Parser);
         CheckData([.. live, .. history.Select(row => row.Version)]);
+        HashSet<PastRow> carriers = Carriers(live, history);
         Counters counters = rows.Counters();
         Check(
             ((int)counters.Versions, (int)counters.Buckets) == (live.Count, rows.NamedBuckets().Count),
@@ -24,7 +25,7 @@ internal sealed class ReferenceChecker(MetadataReader rows)
         int running = rows.Restores().Count(job => job.State == RestoreState.Running);
         Check(
             (total.Rows, total.Bytes, (int)total.RunningRestores)
-                == (history.Count, history.Sum(row => row.CountedBytes), running),
+                == (history.Count, history.Sum(BytesOf), running),
             $"There are {history.Count} history rows and {running} restores, but the counters are {total}");
         List<(byte[] Key, byte[] Value)> log = rows.Page([KeySchema.PastLogTable], [], int.MaxValue);
         Check(
@@ -34,13 +35,37 @@ internal sealed class ReferenceChecker(MetadataReader rows)
         {
             RewindRow state = rows.Rewind(bucket.Id) ?? new();
             List<PastRow> own = history.FindAll(row => row.Version.BucketId == bucket.Id);
-            Check((state.Rows, state.Bytes) == (own.Count, own.Sum(row => row.CountedBytes)), $"{state} has {own.Count} rows");
+            Check(
+                (state.Rows, state.Bytes, state.EvictedRows) == (own.Count, own.Sum(BytesOf), own.Count(row => row.Evicted)),
+                $"{state} has {own.Count} rows with {own.Sum(BytesOf)} bytes");
             Check(bucket.Dropped == state.Deleted is not null, $"{bucket.Name} has the state {state}");
             List<VersionRow> objects = live.FindAll(row => row.BucketId == bucket.Id && !row.DeleteMarker);
             Usage used = rows.BucketUsage(bucket.Id).Used;
             Check(
                 (used.Objects, used.Bytes) == (objects.Count, objects.Sum(row => (long)row.Size)), $"{bucket.Name} uses {used}");
         }
+
+        long BytesOf(PastRow row) => row.CountedBytes + (carriers.Contains(row) ? (long)row.Version.Size : 0);
+    }
+
+    // The newest history row of each data row or upload that nothing else refers to.
+    private HashSet<PastRow> Carriers(List<VersionRow> live, List<PastRow> history)
+    {
+        HashSet<ByteString> used = [.. live.Concat(history.Where(row => !row.IsCounted).Select(row => row.Version))
+            .Select(row => row.ContentId).Concat(All(KeySchema.PartTable, PartRow.Parser).Select(part => part.DataId))];
+        HashSet<PastRow> carriers = new(ReferenceEqualityComparer.Instance);
+        int stored = 0;
+        foreach (var sharing in history.Where(row => row.IsCounted).GroupBy(row => row.Version.ContentId))
+        {
+            HeldRow? held = rows.Held(sharing.Key);
+            Check(held?.Rows == sharing.Count(), $"{sharing.Count()} history rows share data that is held as {held}");
+            stored += 1 + (held!.Only.IsEmpty ? sharing.Count() : 0);
+            if (!used.Contains(sharing.Key))
+                carriers.Add(sharing.MaxBy(row => (row.Until, row.Number))!);
+        }
+
+        Check(stored == rows.Page([KeySchema.HeldTable], [], int.MaxValue).Count, "The holders and the history rows differ");
+        return carriers;
     }
 
     private void CheckData(List<VersionRow> versions)

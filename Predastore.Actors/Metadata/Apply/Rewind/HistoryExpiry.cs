@@ -5,8 +5,8 @@ using static Predastore.Actors.Metadata.Apply.CommandResults;
 namespace Predastore.Actors.Metadata.Apply.Rewind;
 
 /// <summary>
-/// Frees history: by age, for space, or on request. Invariants: the horizon rises before a row of its time is freed, so a read
-/// fails instead of missing objects; and a locked history loses only what is older than its window, whatever the command asks.
+/// Frees history: by age, on request, or at feature level 4 for space. Invariants: the horizon rises before a row of its time is
+/// freed, so a read fails instead of missing objects; and a locked history loses only what is older than its window.
 /// </summary>
 internal sealed class HistoryExpiry(ApplyContext context)
 {
@@ -73,7 +73,7 @@ internal sealed class HistoryExpiry(ApplyContext context)
         if (purge is { Key.Length: 0, Prefix.Length: 0 })
             PurgeAll(state, isFirstPage: purge.After.IsEmpty);
         else
-            PurgeKeys(state, purge);
+            new KeyPurge(context, state, _page).Apply(purge);
         return new CommandResult { Rewind = _page };
     }
 
@@ -94,29 +94,10 @@ internal sealed class HistoryExpiry(ApplyContext context)
             RemoveBucket(state);
     }
 
-    private void PurgeKeys(RewindRow state, PurgeRewind purge)
-    {
-        byte[] range = purge.Key.Length > 0
-            ? KeySchema.PastOf(state.BucketId, purge.Key)
-            : KeySchema.KeysFrom(KeySchema.PastTable, state.BucketId, KeySchema.Escape(purge.Prefix));
-        List<(byte[] Key, byte[] Value)> found = _rows.Page(range, purge.After.Span, RowsPerCommandMax);
-        if (found.Count > 0)
-            state.PurgedIndex = context.Index;
-        found.ForEach(row => Free(state, PastRow.Parser.ParseFrom(row.Value)));
-        if (found.Count == RowsPerCommandMax)
-            _page.Next = ByteString.CopyFrom(found[^1].Key);
-    }
-
     private void FreeOldest(RewindRow state, PastRow row)
     {
         (state.Horizon, state.Freed) = (Math.Max(state.Horizon, row.Until), row.Until);
-        Free(state, row);
-    }
-
-    private void Free(RewindRow state, PastRow row)
-    {
-        _history.Free(state, row);
-        (_page.FreedRows, _page.FreedBytes) = (_page.FreedRows + 1, _page.FreedBytes + row.CountedBytes);
+        (_page.FreedRows, _page.FreedBytes) = (_page.FreedRows + 1, _page.FreedBytes + _history.Free(state, row));
     }
 
     private void RemoveBucket(RewindRow state)

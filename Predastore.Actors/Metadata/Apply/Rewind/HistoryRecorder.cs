@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards;
 
@@ -14,33 +15,37 @@ internal sealed class HistoryRecorder(ApplyContext context)
 
     // A command may change the state of a bucket a thousand times, so it is stored once.
     private RewindRow? _state;
+    private HistoryReferences? _references;
     private bool _isStateChanged;
     private uint _number;
+    private bool? _countsReferences;
 
     /// <summary>Who causes the changes, if the command does not say it.</summary>
     public EventOrigin? Origin { get; set; }
 
     public RewindClock Clock => field ??= new RewindClock(context);
 
+    private HistoryReferences References => _references ??= new HistoryReferences(_rows);
+
     /// <summary>The state of a bucket. Pass it to <see cref="Store"/> after a change, before asking for another bucket.</summary>
     public RewindRow? StateOf(ulong bucketId)
     {
         if (_rows.Counters().Rewind is null || _state?.BucketId == bucketId)
             return _state;
-        Commit();
+        Flush();
         return _state = _rows.Rewind(bucketId);
     }
 
     public void Store(RewindRow state)
     {
         if (_state?.BucketId != state.BucketId)
-            Commit();
+            Flush();
         (_state, _isStateChanged) = (state, true);
     }
 
     public void Remove(RewindRow state)
     {
-        Commit();
+        Flush();
         _state = null;
         _rows.Delete(KeySchema.Rewind(state.BucketId));
     }
@@ -48,9 +53,22 @@ internal sealed class HistoryRecorder(ApplyContext context)
     /// <summary>Call it after the command has succeeded.</summary>
     public void Commit()
     {
-        if (_isStateChanged)
-            _rows.Put(KeySchema.Rewind(_state!.BucketId), _state);
-        _isStateChanged = false;
+        _references?.Settle((bucketId, bytes) =>
+        {
+            _rows.Counters().Rewind.Bytes += bytes;
+            if (StateOf(bucketId) is not { } state)
+                return;
+            state.Bytes += bytes;
+            Store(state);
+        });
+        Flush();
+    }
+
+    /// <summary>Call it when a data row or an upload gains a reference, or loses one of several.</summary>
+    public void OnSharingChanged(ByteString contentId)
+    {
+        if (_rows.Counters().Rewind is { Rows: > 0 })
+            References.OnChanged(contentId);
     }
 
     /// <summary>Call it before a new version is stored.</summary>
@@ -140,6 +158,13 @@ internal sealed class HistoryRecorder(ApplyContext context)
             _rows.PutBucket(Hide(bucket, state, name));
     }
 
+    private void Flush()
+    {
+        if (_isStateChanged)
+            _rows.Put(KeySchema.Rewind(_state!.BucketId), _state);
+        _isStateChanged = false;
+    }
+
     private BucketRow Hide(BucketRow bucket, RewindRow state, string name)
     {
         // The row gets a new name, which a running master key rotation may have passed already.
@@ -172,29 +197,53 @@ internal sealed class HistoryRecorder(ApplyContext context)
         EventOrigin? origin = Origin ?? command.PutVersion?.Origin ?? command.DeleteVersions?.Origin
             ?? command.UpdateVersion?.Origin ?? command.CompleteUpload?.Origin ?? command.RenameKey?.Origin;
         (row.Principal, row.Address) = (origin?.Principal ?? command.Importer ?? "", origin?.Address ?? "");
+        if (_countsReferences ??= context.HasFeature(Feature.RewindByNeed))
+            (row.IsCounted, row.ByRestore) = (!version.ContentId.IsEmpty, command.ChangeRewind is not null);
+        else
+            RecordPeak(state, row);
         byte[] key = KeySchema.Past(row);
         _rows.Put(key, row);
         _rows.PutRaw(KeySchema.PastLog(row), key);
+        Count(state, row, 1);
+    }
 
-        // Two slots of one window each, so together they cover at least the last window.
+    // Leaders of feature level 4 limit a history by this. Two slots of one window each cover at least the last window.
+    private void RecordPeak(RewindRow state, PastRow row)
+    {
         if (row.Time.AgeMs - state.PeakAgeMs > state.Setting.KeepSeconds * TimeSpan.MillisecondsPerSecond)
             (state.PreviousPeakBytes, state.PeakBytes, state.PeakAgeMs) = (state.PeakBytes, 0, row.Time.AgeMs);
         Usage used = _rows.BucketUsage(state.BucketId).Used;
         state.PeakBytes = Math.Max(state.PeakBytes, RewindRow.WeightOf(used.Bytes, used.Objects + used.DeleteMarkers));
-        Count(state, row, 1);
     }
 
-    /// <summary>Deletes a history row, and drops its reference.</summary>
-    public void Free(RewindRow state, PastRow row)
+    /// <summary>Deletes a history row, and drops its reference. Returns the bytes that this frees.</summary>
+    public long Free(RewindRow state, PastRow row)
     {
+        long bytes = row.IsCounted ? _rows.UnsharedBytes(row.Version) : row.CountedBytes;
         _rows.Delete(KeySchema.Past(row));
         _rows.Delete(KeySchema.PastLog(row));
         context.Core.DropReference(row.Version);
         Count(state, row, -1);
+        return bytes;
+    }
+
+    /// <summary>Drops the reference of a history row, and keeps the row as a record of what is missing.</summary>
+    public void FreeData(RewindRow state, PastRow row)
+    {
+        context.Core.DropReference(row.Version);
+        Count(state, row, -1);
+        var evicted = new PastRow(row) { Version = row.Version.WithoutContent(), Evicted = true, IsCounted = false };
+        _rows.Put(KeySchema.Past(evicted), evicted);
+        Count(state, evicted, 1);
     }
 
     private void Count(RewindRow state, PastRow row, int sign)
     {
+        if (row.IsCounted && sign > 0)
+            References.Add(row);
+        else if (row.IsCounted)
+            References.Remove(row);
+        state.EvictedRows += row.Evicted ? sign : 0;
         RewindCounters total = _rows.Counters().Rewind;
         (state.Rows, state.Bytes) = (state.Rows + sign, state.Bytes + (sign * row.CountedBytes));
         (total.Rows, total.Bytes) = (total.Rows + sign, total.Bytes + (sign * row.CountedBytes));

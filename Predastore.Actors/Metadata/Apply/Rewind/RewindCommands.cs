@@ -15,6 +15,8 @@ internal static class RewindCommands
             Step.Set => new RewindSettings(context).Apply(change.Set),
             Step.Purge => new HistoryExpiry(context).Apply(change.Purge),
             Step.Expire => new HistoryExpiry(context).Apply(change.Expire),
+            Step.Evict => new HistoryEviction(context).Apply(change.Evict),
+            Step.LimitBytes => new RewindSettings(context).SetLimit(change.LimitBytes),
             Step.Restore => new RestoreJobs(context, replication).Start(change.Restore),
             Step.Advance => new RestoreJobs(context, replication).Advance(change.Advance),
             Step.Stop => new RestoreJobs(context, replication).Stop(change.Stop),
@@ -23,8 +25,10 @@ internal static class RewindCommands
             Step.Mark or Step.Tick => Ok(),
             _ => Refuse(ResultCode.ResultInvalidArgument, "The rewind command names no step."),
         };
-        if (result.Code == ResultCode.ResultOk)
-            (result.Rewind ??= new RewindPage()).Counters = context.Rows.Counters().Rewind?.Clone();
+        if (result.Code != ResultCode.ResultOk)
+            return result;
+        context.Rewind.Commit();
+        (result.Rewind ??= new RewindPage()).Counters = context.Rows.Counters().Rewind?.Clone();
         return result;
     }
 

@@ -34,6 +34,14 @@ internal sealed class RewindSettings(ApplyContext context)
         return new CommandResult { Rewind = new RewindPage { Buckets = { new RewindBucket { Row = state } } } };
     }
 
+    public CommandResult SetLimit(long bytes)
+    {
+        if (bytes < 0)
+            return Refuse(ResultCode.ResultInvalidArgument, "The size limit of the rewind history cannot be negative.");
+        Counters.LimitBytes = bytes;
+        return Ok();
+    }
+
     public void SetDefault(RewindSetting setting, bool overridesLock)
     {
         Counters.DefaultSetting = setting;

@@ -57,7 +57,7 @@ internal sealed class RewindWindow(MetadataReader rows, ulong newestIndex)
 
     /// <summary>True if the point lies before the creation of a bucket whose history is complete.</summary>
     public bool IsBeforeCreation(BucketRow bucket, RewindPoint point)
-        => rows.Rewind(bucket.Id) is { } state && state.Horizon == state.CreatedIndex
+        => rows.Rewind(bucket.Id) is { } state && state.EarliestIndex == state.CreatedIndex
             && ChangeAfter(point)?.Index <= state.CreatedIndex;
 
     /// <summary>The first second that shows the state after a log index, or a later state.</summary>
@@ -92,10 +92,10 @@ internal sealed class RewindWindow(MetadataReader rows, ulong newestIndex)
     {
         if (nextChange > newestIndex)
             return "There is no change with that number. 's3d admin rewind log' shows the numbers.";
-        if (nextChange <= state.Horizon)
+        if (nextChange <= state.EarliestIndex)
         {
             return $"The history of the bucket {state.Name} does not go back that far. "
-                + $"The earliest time is {Format(FirstSecondAfter(state.Horizon))}.";
+                + $"The earliest time is {Format(FirstSecondAfter(state.EarliestIndex))}.";
         }
 
         if (state.DeletedIndex != 0 && nextChange > state.DeletedIndex)

@@ -1,0 +1,67 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Actors.Metadata.Apply.Rewind;
+
+/// <summary>
+/// Counts shared data once. Invariant after each command: data that only history rows refer to counts in the bucket of the newest
+/// of them, and all other data counts in no history. For one command.
+/// </summary>
+internal sealed class HistoryReferences(MetadataWriter rows)
+{
+    private readonly List<ByteString> _changed = [];
+
+    /// <summary>Call it when the number of references to a data row or an upload changes.</summary>
+    public void OnChanged(ByteString contentId) => _changed.Add(contentId);
+
+    public void Add(PastRow row)
+    {
+        ByteString id = row.Version.ContentId;
+        HeldRow held = rows.Held(id) ?? new HeldRow { Bytes = (long)row.Version.Size };
+        if (!held.Only.IsEmpty)
+            PutHolder(rows.Past(held.Only.Span)!);
+        if (held.Rows > 0)
+            PutHolder(row);
+        held.Only = held.Rows++ == 0 ? ByteString.CopyFrom(KeySchema.Past(row)) : ByteString.Empty;
+        rows.Put(KeySchema.Held(id), held);
+        OnChanged(id);
+    }
+
+    public void Remove(PastRow row)
+    {
+        ByteString id = row.Version.ContentId;
+        HeldRow held = rows.Held(id)!;
+        if (held.Only.IsEmpty)
+            rows.Delete(KeySchema.Holder(row));
+        (held.Rows, held.Only) = (held.Rows - 1, ByteString.Empty);
+        rows.Put(KeySchema.Held(id), held);
+        OnChanged(id);
+    }
+
+    /// <summary>Call it at the end of the command.</summary>
+    /// <param name="count">Adds bytes to the history of a bucket.</param>
+    public void Settle(Action<ulong, long> count)
+    {
+        foreach (ByteString id in _changed.Distinct())
+        {
+            if (rows.Held(id) is not { } held)
+                continue;
+            ulong before = held.BucketId;
+            held.BucketId = held.Rows > 0 && rows.ReferencesTo(id) <= held.Rows
+                ? KeySchema.BucketOfPast(rows.Holders(id, held, 1)[0])
+                : 0;
+            if (held.Rows == 0)
+                rows.Delete(KeySchema.Held(id));
+            else if (held.BucketId != before)
+                rows.Put(KeySchema.Held(id), held);
+            if (before != 0)
+                count(before, -held.Bytes);
+            if (held.BucketId != 0)
+                count(held.BucketId, held.Bytes);
+        }
+
+        _changed.Clear();
+    }
+
+    private void PutHolder(PastRow row) => rows.PutRaw(KeySchema.Holder(row), KeySchema.Past(row));
+}
