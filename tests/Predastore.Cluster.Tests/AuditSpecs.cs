@@ -26,7 +26,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         "settings/set", "master-key/confirm-saved",
 
         // RewindRestoreSpecs and RewindAdminSpecs look for their rows.
-        "rewind/set", "rewind/restore", "rewind/cancel", "rewind/purge",
+        "rewind/set", "rewind/limit", "rewind/restore", "rewind/cancel", "rewind/purge",
 
         // It needs a schedule. BackupScheduleSpecs looks for this row.
         "backup/accept",

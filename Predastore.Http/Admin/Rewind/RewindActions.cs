@@ -13,6 +13,10 @@ public static class RewindActions
         "rewind/set", AdminEffect.Converges, RewindJson.Default.RewindChange, RewindJson.Default.RewindStatus,
         "Set how long deleted and overwritten objects are kept, for one bucket or as the default.");
 
+    public static readonly AdminContract<RewindLimit, RewindStatus> Limit = new(
+        "rewind/limit", AdminEffect.Converges, RewindJson.Default.RewindLimit, RewindJson.Default.RewindStatus,
+        "Limit the total size of the unlocked history. What exceeds it is evicted.");
+
     public static readonly AdminContract<RewindLogRequest, RewindLog> Log = new(
         "rewind/log", AdminEffect.Reads, RewindJson.Default.RewindLogRequest, RewindJson.Default.RewindLog,
         "Show what was deleted or overwritten in a bucket, when and by whom, newest first.");
@@ -47,6 +51,7 @@ public static class RewindActions
 [JsonSerializable(typeof(RewindStatusRequest))]
 [JsonSerializable(typeof(RewindStatus))]
 [JsonSerializable(typeof(RewindChange))]
+[JsonSerializable(typeof(RewindLimit))]
 [JsonSerializable(typeof(RewindLogRequest))]
 [JsonSerializable(typeof(RewindLog))]
 [JsonSerializable(typeof(IncidentsRequest))]

@@ -12,7 +12,7 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
     /// <summary>The most changes in one page of the log.</summary>
     public const int LogPageMax = 1000;
 
-    private const int NamesakesMax = 5;
+    private const int NamesakesMax = 5, SharingKeysMax = 20;
 
     private readonly RewindMetadata _metadata = new(gate);
 
@@ -23,6 +23,7 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
     [
         RewindActions.Status.By(StatusAsync),
         RewindActions.Set.By(SetAsync),
+        RewindActions.Limit.By(LimitAsync),
         RewindActions.Log.By(LogAsync),
         RewindActions.Incidents.By(new RewindIncidents(gate, TimeBudget).ListAsync),
         RewindActions.Purge.By(PurgeAsync),
@@ -50,7 +51,17 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
             [.. page.Buckets.Select(bucket => RewindViews.Of(bucket, second, now))],
             [.. restores.Where(restore => listsAll || page.Buckets.Any(bucket
                 => bucket.Row.BucketId == restore.BucketId || bucket.Row.BucketId == restore.TargetId)).Select(RewindViews.Of)],
-            notes, RewindViews.Cursor(page.Next));
+            notes, RewindViews.Cursor(page.Next), counters.LimitBytes > 0 ? counters.LimitBytes : null);
+    }
+
+    private async Task<RewindStatus> LimitAsync(RewindLimit limit, CancellationToken cancel)
+    {
+        if (limit.Bytes is not (>= 0 and long bytes))
+            throw RewindInput.Invalid("Specify the limit in bytes, or 0 for none.");
+        await new AdminRows(gate, Feature.RewindByNeed, "size limits of the rewind history").ChangeAsync(
+            new Command { ChangeRewind = new() { LimitBytes = bytes } }, "SetRewindLimit", bytes == 0 ? "off" : $"{bytes} bytes",
+            cancel);
+        return await StatusAsync(new RewindStatusRequest(), cancel);
     }
 
     private async Task<RewindStatus> SetAsync(RewindChange change, CancellationToken cancel)
@@ -138,14 +149,16 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
         string target = RewindViews.Name(row) + RewindViews.Filter(purge.Prefix, request.Key is { } key ? [key] : []);
         RewindPage page = await _metadata.ChangeAsync(new ChangeRewind { Purge = purge }, "PurgeRewind", target, cancel);
         (long versions, long bytes) = (page.FreedRows, page.FreedBytes);
+        string[] sharing = [.. page.SharingKeys];
         while (!page.Next.IsEmpty && Stopwatch.GetElapsedTime(started) < TimeBudget)
         {
             page = await _metadata.ContinueAsync(new ChangeRewind { Purge = new(purge) { After = page.Next } }, cancel);
             (versions, bytes) = (versions + page.FreedRows, bytes + page.FreedBytes);
+            sharing = [.. sharing.Union(page.SharingKeys).Take(SharingKeysMax)];
         }
 
         bool hasVersionsLeft = row.Deleted is null && await HasVersionsAsync(row.Name, purge, cancel);
-        return new RewindPurged(versions, bytes, RewindViews.Cursor(page.Next), hasVersionsLeft);
+        return new RewindPurged(versions, bytes, RewindViews.Cursor(page.Next), hasVersionsLeft, sharing is [] ? null : sharing);
     }
 
     // With versioning, a deletion only hides the object, so "delete, then purge" erases none of its data.

@@ -21,6 +21,11 @@ public sealed record RewindChange(
     string? Bucket = null, string? BucketId = null, bool Default = false, long? KeepSeconds = null, bool? Locked = null,
     bool Inherit = false, bool OverrideLock = false);
 
+/// <summary>The size limit of the unlocked history of all buckets.</summary>
+/// <param name="Bytes">Before erasure coding, with 600 bytes added for each version. 0 removes the limit.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record RewindLimit(long? Bytes = null);
+
 /// <summary>Requests a page of the changes in a bucket.</summary>
 /// <param name="Bucket">The existing bucket with this name, or else the one that was deleted last.</param>
 /// <param name="Deleted">Lists only the last change of each key that has no current object.</param>

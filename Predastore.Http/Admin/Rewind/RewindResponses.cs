@@ -5,13 +5,14 @@ namespace Predastore.Http.Admin.Rewind;
 /// <summary>The rewind state of this site, with a page of buckets.</summary>
 /// <param name="Now">The server's clock.</param>
 /// <param name="Versions">In the history of all buckets.</param>
-/// <param name="Bytes">The size of those versions.</param>
+/// <param name="Bytes">The size of the data that only those versions keep.</param>
 /// <param name="Restores">The running and recent restores of the selected buckets, oldest first. On the first page only.</param>
 /// <param name="Notes">What the administrator should know.</param>
 /// <param name="Next">Null on the last page.</param>
+/// <param name="LimitBytes">The size limit of the unlocked history; null if there is none.</param>
 public sealed record RewindStatus(
     DateTimeOffset Now, RewindWindow Default, long Versions, long Bytes, IReadOnlyList<RewindBucketStatus> Buckets,
-    IReadOnlyList<RewindRestore> Restores, IReadOnlyList<string> Notes, string? Next);
+    IReadOnlyList<RewindRestore> Restores, IReadOnlyList<string> Notes, string? Next, long? LimitBytes = null);
 
 /// <summary>A rewind setting.</summary>
 /// <param name="KeepSeconds">0 means off.</param>
@@ -126,4 +127,6 @@ public sealed record RewindCounts(
 /// <summary>What one purge request erased.</summary>
 /// <param name="Next">Null when the purge is complete. Otherwise repeat the request with this as <c>after</c>.</param>
 /// <param name="HasVersionsLeft">True if the key or prefix still has objects or versions, which a purge does not erase.</param>
-public sealed record RewindPurged(long Versions, long Bytes, string? Next, bool HasVersionsLeft = false);
+/// <param name="SharingKeys">Up to 20 copies, as bucket/key, whose history still has the data of an erased version.</param>
+public sealed record RewindPurged(
+    long Versions, long Bytes, string? Next, bool HasVersionsLeft = false, IReadOnlyList<string>? SharingKeys = null);

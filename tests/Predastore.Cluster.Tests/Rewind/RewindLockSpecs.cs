@@ -87,7 +87,7 @@ public sealed class RewindLockSpecs(ITestOutputHelper output)
             await cluster.WaitReadyAsync();
             await TypeAsync($"recovery release-shards --yes --endpoint {cluster.Endpoint(1)}");
             await TypeAsync($"rewind set --bucket photos --unlock --override-lock --yes --endpoint {cluster.Endpoint(1)}");
-            Assert.Contains("Erased 21 versions", await TypeAsync("rewind purge --bucket photos --yes"));
+            Assert.Matches("(?s)Raft journal.*Erased 21 versions", await TypeAsync("rewind purge --bucket photos --yes"));
 
             Task<string> TypeAsync(string line) => admin.AdminAsync(line.Split(' '));
         });

@@ -17,7 +17,7 @@ public sealed class RewindSpaceSpecs(ITestOutputHelper output)
 
     // The long tier overwrites five times the capacity of three nodes.
     [SkippableFact]
-    public async Task Overwrites_should_not_fill_half_full_disks_and_leave_nothing_after_the_window()
+    public async Task Overwrites_should_not_fill_disks_with_70_percent_live_data_and_leave_nothing_after_the_window()
     {
         DiskCluster.RequireMounts();
         ClusterShape shape = ChaosOptions.IsLong ? ClusterShape.Three : DiskCluster.Shape(1);
@@ -27,19 +27,13 @@ public sealed class RewindSpaceSpecs(ITestOutputHelper output)
         {
             AmazonS3Client s3 = cluster.Client(configure: config => config.MaxErrorRetry = 0);
             await s3.PutBucketAsync(Bucket);
-            int objects = (int)((await cluster.StatusAsync()).Storages[0].BytesFree!.Value / ShardBytes) - (DiskShards / 2);
+            int objects = DiskShards * 7 / 10;
             for (int key = 0; key < objects; key++)
                 await PutAsync(s3, key, shape.Data);
 
-            using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
-            for (int put = 0; put < DiskShards * (ChaosOptions.IsLong ? 5 : 0.55) && await pace.WaitForNextTickAsync(); put++)
-            {
-                // On an overloaded machine, the garbage alone could fill the disks, also without rewind.
-                if (put % 5 == 0)
-                    await WaitAsync(cluster, status => status.Maintenance.GarbageBacklog < DiskShards / 5, "less garbage");
-                await PutAsync(s3, put % objects, shape.Data);
-            }
-
+            await Parallel.ForAsync(
+                0, (int)(DiskShards * (ChaosOptions.IsLong ? 5 : 0.55)), new ParallelOptions { MaxDegreeOfParallelism = 4 },
+                async (put, _) => await PutAsync(s3, put % objects, shape.Data));
             await WaitAsync(cluster, status => status.Rewind is { DefaultKeepSeconds: 86400, EvictedBuckets: 1 }, "an eviction");
             await cluster.SetRewindAsync(keepSeconds: 2);
             for (int key = 0; key < objects; key++)

@@ -19,6 +19,7 @@ internal static class RewindCommands
             RewindRestoreCommand.Create(context),
             Cancel(context),
             RewindSetCommand.Create(context),
+            RewindLimitCommand.Create(context),
             Purge(context),
         };
 
@@ -82,7 +83,9 @@ internal static class RewindCommands
         await run.ConfirmAsync(
             [
                 $"This permanently erases {what}. Existing objects, clones and backups are not changed.",
-                "If an object was copied, moved or renamed, its other keys have their own history. Purge those too.",
+                "If an object was copied or moved, its other keys have their own history. Purge those too.",
+                "Keys, tags and user metadata stay readable in the Raft journal and the database files until later writes have "
+                    + "caused their compaction. So do objects of up to 4 KiB, in encrypted form.",
                 .. status.Notes,
             ],
             isConfirmed);
@@ -91,7 +94,12 @@ internal static class RewindCommands
         {
             request = request with { BucketId = bucket.Id, After = total.Next };
             RewindPurged page = await run.AskAsync(RewindActions.Purge, request);
-            total = page with { Versions = total.Versions + page.Versions, Bytes = total.Bytes + page.Bytes };
+            total = page with
+            {
+                Versions = total.Versions + page.Versions,
+                Bytes = total.Bytes + page.Bytes,
+                SharingKeys = total.SharingKeys is { } keys ? [.. keys.Union(page.SharingKeys ?? [])] : page.SharingKeys,
+            };
         }
         while (total.Next is not null);
 
@@ -100,6 +108,8 @@ internal static class RewindCommands
             total = new RewindPurged(bucket.Versions, bucket.Bytes, null);
         run.Print(RewindActions.Purge, total, (context, erased)
             => context.Out.WriteLine($"Erased {Plural.Count(erased.Versions, "version")} ({StatusTable.Bytes(erased.Bytes)})."));
+        foreach (string name in total.SharingKeys ?? [])
+            run.Messages.Error.WriteLine($"Warning: The history of {name} still has the same data. Purge that key too.");
         if (total.HasVersionsLeft)
         {
             run.Messages.Error.WriteLine("Warning: The bucket still has objects or versions that match, and a purge does not "

@@ -14,7 +14,8 @@ internal static class RewindLines
     public static void Status(CommandContext context, RewindStatus status)
     {
         context.Out.WriteLine($"Default window: {status.Default}. "
-            + $"History of all buckets: {Plural.Count(status.Versions, "version")}, {StatusTable.Bytes(status.Bytes)}.");
+            + $"History of all buckets: {Plural.Count(status.Versions, "version")}, {StatusTable.Bytes(status.Bytes)}."
+            + (status.LimitBytes is { } limit ? $" Size limit: {StatusTable.Bytes(limit)}." : ""));
         if (status is { Default.KeepSeconds: 0, Buckets.Count: 0 })
             context.Out.WriteLine("To turn rewind on, run: s3d admin rewind set --default --keep 24h");
         Table table = Tables.New("Bucket", "ID", "Window", "Earliest time", "Versions", "Size");
