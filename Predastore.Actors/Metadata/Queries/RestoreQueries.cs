@@ -1,3 +1,4 @@
+using Predastore.Actors.Metadata.Apply;
 using Predastore.Actors.Metadata.Apply.Rewind;
 using Predastore.Actors.Metadata.Storage;
 
@@ -27,10 +28,21 @@ internal static class RestoreQueries
             return;
         }
 
-        (plan.Job.Cursor, plan.Job.Counts) = (query.Cursor?.Clone() ?? new(), query.Counts?.Clone() ?? new());
-        for (int step = 0; step < StepsPerPage && plan.Job.State == RestoreState.Running; step++)
-            new RestoreStep(rows, index, plan, writer: null).Run();
-        result.Bucket = plan.Source.Bucket;
+        (RestoreCounts counts, RestoreFindings findings) = (query.Counts?.Clone() ?? new(), query.Findings?.Clone() ?? new());
+        (plan.Job.Cursor, plan.Job.Counts) = (query.Cursor?.Clone() ?? new(), counts);
+        var tally = new RestoreTally(counts, findings, query.ListsAllKeys);
+        for (int step = 0; step < StepsPerPage && tally.Keys.Count < KeysPerPage; step++)
+        {
+            if (plan.Job.State == RestoreState.Running)
+                new RestoreStep(rows, index, plan, tally, writer: null).Run();
+        }
+
+        // At worst the undo writes all displaced objects before it removes any restored one.
+        long added = counts.Deleted + (plan.Source.IsUnversioned ? 0 : counts.Overwritten);
+        var planned = new Usage { Bytes = counts.AddedBytes, Objects = counts.AddedObjects + added - 1 };
+        findings.UndoExceedsQuota = Quotas.Refusal(rows, plan.Target, findings.DisplacedBytes, added > 0, planned) is not null;
+        (result.Bucket, result.Rewind.Findings) = (plan.Source.Bucket, findings);
         result.Rewind.Restores.Add(plan.Job);
+        result.Rewind.Keys.Add(tally.Keys);
     }
 }

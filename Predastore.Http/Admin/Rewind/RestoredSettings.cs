@@ -2,12 +2,14 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Settings;
+using Predastore.Shards;
 
 namespace Predastore.Http.Admin.Rewind;
 
 /// <summary>
 /// The settings of an undeleted bucket or a clone. Whoever deleted a bucket may also have changed its settings. So those that
-/// restrict are kept, and all others are dropped, including any that this class does not know.
+/// restrict are kept, and all others are dropped, including any that this class does not know, unless the administrator asks
+/// to keep them.
 /// </summary>
 internal static class RestoredSettings
 {
@@ -27,8 +29,11 @@ internal static class RestoredSettings
         _ => start.To,
     };
 
-    public static Dictionary<string, ByteString> Documents(BucketRow source, string name)
+    public static Dictionary<string, ByteString> Documents(BucketRow source, string name, bool keepsAll)
     {
+        // The replication streams ended with the bucket.
+        if (keepsAll)
+            return source.Documents.Where(document => document.Key != BucketSettings.Replication.Document).ToDictionary();
         ByteString? policy = DenyPolicy.Of(source, name).Text;
         var documents = source.Documents
             .Where(document => Kept.Contains(document.Key) || (policy is not null && KeptWithPolicy.Contains(document.Key)))
@@ -38,7 +43,45 @@ internal static class RestoredSettings
         return documents;
     }
 
-    public static IEnumerable<string> Warnings(BucketRow source, string name, bool isClone)
+    /// <summary>The settings of a deleted bucket, which no other command can show.</summary>
+    public static IEnumerable<RewindBucketSetting> List(BucketRow source, string name, bool keepsAll)
+    {
+        Dictionary<string, ByteString> kept = Documents(source, name, keepsAll);
+        foreach (BucketSetting setting in BucketSettings.All.Where(one => source.Documents.ContainsKey(one.Document)))
+        {
+            bool losesAllows = !keepsAll && setting == BucketSettings.Policy && DenyPolicy.Of(source, name).DropsAllows;
+            yield return new(setting.Subresource, source.Documents[setting.Document].ToStringUtf8(),
+                kept.ContainsKey(setting.Document) && !losesAllows);
+        }
+
+        if (source.Grants?.Items.Select(grant => $"{grant.Permission} for {grant.Account}{grant.Group}") is { } grants)
+            yield return new("acl", string.Join(", ", grants), keepsAll);
+        else if (source.Acl is not ("" or "private"))
+            yield return new("acl", source.Acl, keepsAll);
+        if (source.DefaultRetention is { } retention)
+            yield return new("default retention", Text(retention), keepsAll);
+        if (source.Quota is { Bytes: > 0 })
+            yield return new("size quota", Plural.Count(source.Quota.Bytes, "byte"), keepsAll);
+        if (source.Quota is { Objects: > 0 })
+            yield return new("object quota", Plural.Count(source.Quota.Objects, "object"), keepsAll);
+    }
+
+    public static string Text(DefaultRetention retention)
+        => (retention.Years > 0 ? Plural.Count(retention.Years, "year") : Plural.Count(retention.Days, "day"))
+            + $" in {(retention.Mode == LockMode.LockCompliance ? "compliance" : "governance")} mode";
+
+    public static IEnumerable<string> Warnings(BucketRow source, string name, bool isClone, bool keepsAll)
+    {
+        IEnumerable<string> warnings = keepsAll
+            ? ["The bucket gets its last settings back, except notifications and replication. "
+                + "Check them, because whoever deleted it may have changed them."]
+            : Losses(source, name, isClone);
+        return name == source.Name
+            ? warnings
+            : warnings.Append($"IAM policies that allow or deny access to {source.Name} by name do not apply to {name}.");
+    }
+
+    private static IEnumerable<string> Losses(BucketRow source, string name, bool isClone)
     {
         var policy = DenyPolicy.Of(source, name);
         string?[] dropped =
@@ -62,8 +105,5 @@ internal static class RestoredSettings
                 + (policy.IsWidened ? " Those with a wildcard in the bucket name will apply to the whole bucket." : "")
                 + (policy.HasOldCondition ? $" Their conditions still name {source.Name}, so they may deny less." : "");
         }
-
-        if (name != source.Name)
-            yield return $"IAM policies that allow or deny access to {source.Name} by name do not apply to {name}.";
     }
 }

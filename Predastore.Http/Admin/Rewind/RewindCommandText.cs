@@ -7,9 +7,10 @@ public static class RewindCommandText
 {
     public static string ToCommand(this RewindRestoreRequest request) => string.Concat(
     [
-        "s3d admin rewind restore",
+        request.Incident is null ? "s3d admin rewind restore" : "s3d admin rewind undo",
         Flag("--bucket", request.Bucket),
         Flag("--bucket-id", request.BucketId),
+        Flag("--incident", request.Incident is { Kind: { } kind } incident ? $"{kind}-{incident.FirstChange}" : null),
         Flag("--at", request.At),
         Flag("--before-change", $"{request.BeforeChange}"),
         request.Deleted ? " --deleted" : "",
@@ -18,6 +19,7 @@ public static class RewindCommandText
         .. (request.Keys ?? []).Select(key => Flag("--key", key)),
         Flag("--to", request.To),
         request.AllowUnverified ? " --allow-unverified" : "",
+        request.KeepSettings ? " --keep-settings" : "",
     ]);
 
     private static string Flag(string name, string? value)

@@ -11,8 +11,17 @@ namespace Predastore.Http.Admin.Rewind;
 /// <summary>Validates the requests of the rewind actions. Every member throws <see cref="AdminException"/>.</summary>
 public static class RewindInput
 {
-    private const int KeysMax = 100;
+    private const int KeysMax = 100, PrincipalCharsMax = 2048;
     private const string BadCursor = "The cursor is not valid. Send the value of 'next' from the previous response.";
+
+    /// <summary>The kinds of incidents.</summary>
+    internal static readonly Dictionary<string, PastCause[]> Kinds = new()
+    {
+        ["deleted"] = [PastCause.Deleted, PastCause.Expired, PastCause.DeleteMarker],
+        ["overwritten"] = [PastCause.Overwritten, PastCause.NewVersion],
+        ["updated"] = [PastCause.Updated],
+        ["renamed"] = [PastCause.Renamed],
+    };
 
     /// <summary>The setting that a change asks for. What the change does not mention stays, above all the lock.</summary>
     public static RewindWindow ApplyTo(this RewindChange change, RewindWindow current, RewindWindow inherited)
@@ -33,7 +42,10 @@ public static class RewindInput
 
     internal static AdminException Invalid(string message) => new(AdminFault.Invalid, message);
 
-    /// <summary>The restore, without its bucket ID and its documents.</summary>
+    internal static bool IsNow(string? at)
+        => at is not null && DurationText.TryParse(at, out TimeSpan age) && age == TimeSpan.Zero;
+
+    /// <summary>The restore, without its bucket ID and its documents. For <c>0s</c> its point lies after all changes.</summary>
     internal static async Task<StartRestore> RestoreAsync(
         RewindRestoreRequest request, TimeProvider time, CancellationToken cancel)
     {
@@ -45,7 +57,7 @@ public static class RewindInput
             Mode = request switch
             {
                 { Deleted: true } => RestoreMode.Undelete,
-                { Exact: true } => RestoreMode.Exact,
+                { Exact: true } or { Incident: not null } => RestoreMode.Exact,
                 _ => RestoreMode.KeepNew,
             },
             Prefix = Prefix(request.Prefix),
@@ -53,8 +65,23 @@ public static class RewindInput
             To = request.To ?? "",
             AllowUnverified = request.AllowUnverified,
             PlannedIndex = request.PlannedChange ?? 0,
+            KeepSettings = request.KeepSettings,
         };
-        if (request.At is not null)
+        if (request.Incident is { } incident)
+        {
+            start.Point.BeforeChange = incident.FirstChange;
+            start.Incident = new IncidentScope
+            {
+                FirstChange = incident.FirstChange,
+                LastChange = incident.LastChange,
+                Principal = incident.Principal,
+                Causes = { Kinds.GetValueOrDefault(incident.Kind ?? "", []) },
+            };
+        }
+
+        if (IsNow(request.At))
+            start.Point.BeforeChange = ulong.MaxValue;
+        else if (request.At is not null)
             start.Point.Second = await SecondAsync(request.At, time, cancel);
         if (request.BeforeChange is { } change)
             start.Point.BeforeChange = change;
@@ -109,8 +136,16 @@ public static class RewindInput
 
     private static string? ProblemOf(RewindRestoreRequest request) => request switch
     {
-        { At: null, BeforeChange: null, Deleted: false } => "Specify what to restore: --deleted for everything that was "
-            + "deleted, --at for a time like 10m, or --before-change for a change number from 's3d admin rewind log'.",
+        { Incident: not null } and not { At: null, BeforeChange: null, Deleted: false, Exact: false }
+            => "An incident says what to restore, so it cannot be combined with a time, a change number, deleted or exact.",
+        { Incident: { } one } when one is not { FirstChange: > 0, Principal.Length: <= PrincipalCharsMax }
+            || one.LastChange < one.FirstChange
+            => "An incident needs its first change, its last change and its principal, as 's3d admin rewind log' shows them.",
+        { Incident.Kind: { } kind } when !Kinds.ContainsKey(kind)
+            => $"The kind of an incident is one of: {string.Join(", ", Kinds.Keys)}.",
+        { At: null, BeforeChange: null, Deleted: false, Incident: null }
+            => "Specify what to restore: --deleted for everything that was deleted, --at for a time like 10m, "
+                + "or --before-change for a change number from 's3d admin rewind log'.",
         { At: not null, BeforeChange: not null } => "Specify either --at or --before-change.",
         { BeforeChange: 0 } => "0 is not a change number. 's3d admin rewind log' shows the change numbers.",
         { Deleted: true, Exact: true } => "--deleted never removes objects, so it cannot be combined with --exact.",

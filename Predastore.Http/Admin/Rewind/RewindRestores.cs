@@ -10,7 +10,11 @@ namespace Predastore.Http.Admin.Rewind;
 /// <summary>Plans, starts, shows and cancels restores. A job of the leader advances them.</summary>
 internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
 {
+    private const int KeysPerPage = 1000;
+
     private readonly RewindMetadata _metadata = new(gate);
+
+    private bool IsUpgraded => gate.Store.FeatureLevel >= Feature.UndoableRestores;
 
     public IEnumerable<AdminAction> Actions() =>
     [
@@ -23,31 +27,59 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
     private async Task<RewindPlan> PlanAsync(RewindPlanRequest request, CancellationToken cancel)
     {
         PlanRestore position = RewindInput.PlanCursor(request.After);
+        if (request.ListKeys)
+            RequireUpgrade("Listing the keys");
         (StartRestore start, RewindBucket bucket, BucketRow source) = await PrepareAsync(request.Request ?? new(), cancel);
         long started = Stopwatch.GetTimestamp();
+        List<RewindKey> keys = [];
+        RewindPage page;
         RestoreRow row;
         do
         {
-            row = (await _metadata.QueryAsync(new QueryRewind { Plan = new(position) { Request = start } }, cancel)).Restores[0];
-            position = new PlanRestore { Cursor = row.Cursor, Counts = row.Counts };
+            var query = new PlanRestore(position) { Request = start, ListsAllKeys = request.ListKeys };
+            page = await _metadata.QueryAsync(new QueryRewind { Plan = query }, cancel);
+            row = page.Restores[0];
+            keys.AddRange(page.Keys.Select(RewindViews.Of));
+            position = new PlanRestore { Cursor = row.Cursor, Counts = row.Counts, Findings = page.Findings };
             start.PlannedIndex = start.PlannedIndex == 0 ? row.Id : start.PlannedIndex;
         }
-        while (row.State == RestoreState.Running && Stopwatch.GetElapsedTime(started) < timeBudget);
+        while (row.State == RestoreState.Running && keys.Count < KeysPerPage && Stopwatch.GetElapsedTime(started) < timeBudget);
 
         if (row.State == RestoreState.Failed)
-            throw Refused($"The restore would fail, so nothing was changed. {RewindViews.Sentence(row.Error)}");
+        {
+            throw Refused($"The restore would fail, so nothing was changed. {RewindViews.Sentence(row.Error)}"
+                + (start.KeepSettings && source.Quota is not null ? " Without --keep-settings the bucket has no quota." : ""));
+        }
+
+        (RestoreFindings findings, DateTimeOffset now) = (page.Findings ?? new(), gate.Time.GetUtcNow());
+        var undo = UndoForecast.Of(row, findings, bucket.Row, gate.Store.FeatureLevel, now.ToUnixTimeMilliseconds());
+        string?[] warnings =
+        [
+            undo.Warning,
+            .. RestoreWarnings.Of(start, bucket, source, row, findings, await _metadata.RestoresAsync(cancel)),
+            RestoreWarnings.OfPolicy(row, gate.Rules.Of(source)),
+            start.Point.HasSecond ? RestoreWarnings.OfClock(page.Counters, now) : null,
+            row.UndeletesBucket && await IsTakenAsync(source.Name, cancel)
+                ? $"A new bucket has the name {source.Name}, and stays as it is. Its clients see the restored objects only "
+                    + $"after you copy them from {row.Target}."
+                : null,
+            !IsUpgraded && start.Mode == RestoreMode.Undelete
+                ? "Keys that were written again after their deletion stay, and are not named until the upgrade is finished."
+                : null,
+        ];
         return new RewindPlan(
             RewindViews.Of(start, source.Id) with { PlannedChange = start.PlannedIndex }, source.Name, row.Target,
-            row.UndeletesBucket, RewindViews.Of(row.Counts),
-            [.. RestoreWarnings.Of(start, bucket, source, row, await _metadata.RestoresAsync(cancel))],
-            row.State == RestoreState.Running ? position.ToByteString().ToBase64() : null);
+            row.UndeletesBucket, RewindViews.Of(row.Counts), [.. warnings.OfType<string>()],
+            row.State == RestoreState.Running ? position.ToByteString().ToBase64() : null, keys,
+            row.UndeletesBucket ? [.. RestoredSettings.List(source, row.Target, start.KeepSettings)] : null,
+            undo.Seconds, undo.Note);
     }
 
     private async Task<RewindRestore> StartAsync(RewindRestoreRequest request, AdminCaller caller, CancellationToken cancel)
     {
         (StartRestore start, RewindBucket bucket, BucketRow source) = await PrepareAsync(request, cancel);
         if (RestoredSettings.NewName(start, bucket.Row) is { } name)
-            start.Documents.Add(RestoredSettings.Documents(source, name));
+            start.Documents.Add(RestoredSettings.Documents(source, name, start.KeepSettings));
         start.Origin = new EventOrigin
         {
             Principal = AuditRow.Administrator(caller.KeyId),
@@ -58,14 +90,32 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
             + (request.Deleted ? " deleted objects" : "")
             + (start.Point.HasSecond ? $" at {RewindViews.Timestamp(start.Point.Second)}" : "")
             + (start.Point.HasBeforeChange ? $" before change {start.Point.BeforeChange}" : "")
+            + (request.Incident is { } one ? $" incident of '{one.Principal}' until change {one.LastChange}" : "")
+            + (request.KeepSettings ? " with its settings" : "")
             + (request.Exact ? " exact" : "") + (request.To is null ? "" : $" to {request.To}");
         RewindPage page = await _metadata.ChangeAsync(new ChangeRewind { Restore = start }, "RestoreRewind", target, cancel);
-        return RewindViews.Of(page.Restores[0]);
+        return await ViewAsync(page.Restores[0], after: null, cancel);
     }
 
-    private async Task<RewindRestore> ProgressAsync(RewindProgressRequest restore, CancellationToken cancel) => RewindViews.Of(
+    private async Task<RewindRestore> ProgressAsync(RewindProgressRequest restore, CancellationToken cancel) => await ViewAsync(
         (await _metadata.RestoresAsync(cancel)).FirstOrDefault(row => row.Id == restore.Id) ?? throw new AdminException(
-            AdminFault.NotFound, $"There is no restore {restore.Id}. 's3d admin rewind status' lists the recent ones."));
+            AdminFault.NotFound, $"There is no restore {restore.Id}. 's3d admin rewind status' lists the recent ones."),
+        restore.After, cancel);
+
+    private async Task<RewindRestore> ViewAsync(RestoreRow row, string? after, CancellationToken cancel)
+    {
+        var list = new ListLeftOut { RestoreId = row.Id, After = RewindInput.Cursor(after) };
+        if (row.State == RestoreState.Running || !IsUpgraded)
+            return RewindViews.Of(row);
+        RewindPage page = row.Counts is { Skipped: 0, Kept: 0 }
+            ? new RewindPage()
+            : await _metadata.QueryAsync(new QueryRewind { LeftOut = list }, cancel);
+        return RewindViews.Of(row) with
+        {
+            LeftOut = [.. page.Keys.Select(RewindViews.Of)],
+            Next = RewindViews.Cursor(page.Next),
+        };
+    }
 
     private async Task<RewindRestore> CancelAsync(RewindRestoreId id, CancellationToken cancel)
     {
@@ -81,6 +131,8 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
     private async Task<Prepared> PrepareAsync(RewindRestoreRequest request, CancellationToken cancel)
     {
         StartRestore start = await RewindInput.RestoreAsync(request, gate.Time, cancel);
+        if (request.Incident is not null || request.KeepSettings)
+            RequireUpgrade(request.KeepSettings ? "Keeping the settings" : "Undoing an incident");
         RewindPage found = await _metadata.FindAsync(request.Bucket, request.BucketId, cancel);
         if (await _metadata.SiteRoleAsync(cancel) is not (SiteRole.SiteNone or SiteRole.SitePrimary))
         {
@@ -98,6 +150,13 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
                 + $"To keep future changes, run: s3d admin rewind set --bucket {row.Name} --keep 24h");
         }
 
+        // A new log entry follows all acknowledged writes, whatever the clocks say.
+        if (RewindInput.IsNow(request.At))
+        {
+            var mark = new Command { ChangeRewind = new ChangeRewind { Mark = true } };
+            point.BeforeChange = (await ChangeScope.OutsideAsync(() => gate.Store.ExecuteAsync(mark, cancel))).Index;
+        }
+
         // A history that reaches back to the creation has every deletion since any earlier time.
         if (request.Deleted && point.HasSecond && !BucketChoice.WasCreatedBefore(bucket, point)
             && row.Horizon == row.CreatedIndex)
@@ -111,14 +170,29 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
         }
 
         RewindMetadata.Require(resolved.Code, resolved.Message);
-        if (row.Deleted is { } deleted && request.To is null
-            && await gate.Store.QueryAsync(new Query { GetBucket = new() { Name = row.Name } }, cancel) is { Bucket: not null })
+        if (row.Deleted is { } deleted && request.To is null && await IsTakenAsync(row.Name, cancel))
         {
             throw Refused($"Bucket {row.Name} was deleted at {TimeText.Format(deleted.WallMs)}, and its name is taken by a new "
                 + $"bucket. To restore it under another name, run: {(request with { To = "NEW-NAME" }).ToCommand()}");
         }
 
+        if (request is { KeepSettings: true, To: { } to } && to != row.Name && row.Deleted is not null
+            && resolved.Bucket.Documents.ContainsKey(BucketRow.PolicyDocument))
+        {
+            throw Refused($"The bucket policy names {row.Name}, so it cannot be kept for {to}. Restore without --keep-settings, "
+                + "and apply the settings that the plan shows.");
+        }
+
         return new Prepared(start, bucket, resolved.Bucket);
+    }
+
+    private async Task<bool> IsTakenAsync(string name, CancellationToken cancel)
+        => await gate.Store.QueryAsync(new Query { GetBucket = new() { Name = name } }, cancel) is { Bucket: not null };
+
+    private void RequireUpgrade(string what)
+    {
+        if (!IsUpgraded)
+            throw Refused($"{what} needs all nodes to be upgraded. Finish the upgrade with 's3d admin upgrade finish'.");
     }
 
     private static AdminException OutsideWindow(RewindRestoreRequest request, RewindBucket bucket, RewindPoint point, string why)
@@ -130,7 +204,8 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
             why = $"Bucket {name} no longer existed then: it was deleted at {TimeText.Format(bucket.Row.Deleted.WallMs)}";
         else if (!BucketChoice.WasCreatedBefore(bucket, point))
             why = $"Bucket {name} did not exist yet at that time. {RewindViews.Sentence(why)}";
-        RewindRestoreRequest undelete = request with { At = null, BeforeChange = null, Exact = false, Deleted = true };
+        RewindRestoreRequest undelete =
+            request with { At = null, BeforeChange = null, Incident = null, Exact = false, Deleted = true };
         return Refused(
             $"{RewindViews.Sentence(why)} To bring back everything that was deleted in the window, run: {undelete.ToCommand()}");
     }

@@ -77,7 +77,11 @@ internal static class RewindViews
         Prefix: start.Prefix.Length == 0 ? null : start.Prefix,
         Keys: start.Keys.Count == 0 ? null : [.. start.Keys.Order(StringComparer.Ordinal)],
         To: start.To.Length == 0 ? null : start.To,
-        AllowUnverified: start.AllowUnverified);
+        AllowUnverified: start.AllowUnverified,
+        Incident: start.Incident is not { } scope ? null : new RewindIncidentScope(
+            scope.FirstChange, scope.LastChange, scope.Principal,
+            RewindInput.Kinds.FirstOrDefault(kind => scope.Causes.SequenceEqual(kind.Value)).Key),
+        KeepSettings: start.KeepSettings);
 
     public static RewindCounts Of(RestoreCounts counts) => new(
         counts.Keys, counts.Restored, counts.RestoredBytes, counts.Overwritten, counts.Versions, counts.Deleted, counts.Skipped,

@@ -14,6 +14,8 @@ internal sealed class PointChecker(RewindWorld world)
 {
     private const int AheadSecondsMax = 300;
 
+    private static readonly KnownLimit FutureSeconds = new("future-seconds-change");
+
     // For each log index: the second of its command, and the same or 0, by whether it changed a bucket with rewind.
     private readonly List<long> _seconds = [0], _changeSeconds = [0];
     private readonly Dictionary<long, ulong> _meanings = [];
@@ -32,7 +34,8 @@ internal sealed class PointChecker(RewindWorld world)
             return;
 
         // The leader has deleted the marks of a clock that was far ahead. Those seconds get a new meaning when they come.
-        Check(newest > second + AheadSecondsMax, $"A tick at {second} has deleted the time mark of {newest}");
+        Check(
+            FutureSeconds.Allows(newest > second + AheadSecondsMax), $"A tick at {second} has deleted the time mark of {newest}");
         _erasedSecond = newest;
         world.Reached.Add("future marks deleted");
         for (int i = 0; i < _seconds.Count; i++)

@@ -7,19 +7,13 @@ namespace Predastore.Simulation.Tests.Rewind;
 /// <summary>Follows one restore through the log, and compares its writes, its result and its counts with the model.</summary>
 internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
 {
+    private static readonly KnownLimit UnloggedDeletion = new("undelete-without-record"), BlindClone = new("clone-revives-key"),
+        VersionOnTop = new("version-returns-on-top"), NullVersion = new("null-version-stays-erased");
+
     // Keys of which a client has changed any version since the start, and those whose current version it has changed.
     private readonly HashSet<KeyTimeline> _touched = [], _replaced = [];
 
-    // Keys whose history took more than one step.
-    private readonly HashSet<string> _split = [];
-
     public bool HasEnded { get; private set; }
-
-    /// <summary>
-    /// True if an undelete may meet two deletions of one version in different steps. The earlier state then comes back, and a dry
-    /// run counts both.
-    /// </summary>
-    public bool MayCountTwice => _split.Any(key => DeletedTwice(world.Model.Key(job.BucketId, key)).Any());
 
     private bool IsClone => job.TargetId != job.BucketId;
 
@@ -40,8 +34,6 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
         }
 
         entry.Keys.ForEach(CheckWrite);
-        if (now.Cursor.Open is not null)
-            _split.Add(now.Cursor.Key);
         HasEnded = now.State != RestoreState.Running;
         if (now.State == RestoreState.Done)
             CheckResult(now.Counts);
@@ -59,17 +51,14 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
         ? job.Request.Keys.Contains(key.Key)
         : key.Key.StartsWith(job.Request.Prefix, StringComparison.Ordinal);
 
-    private IEnumerable<(ulong, uint)> DeletedTwice(KeyTimeline key) => !IsUndelete || !_split.Contains(key.Key)
-        ? []
-        : key.Between(job.Index, Start).Where(version => version.End is not (null or PastCause.Updated))
-            .CountBy(version => version.Order).Where(count => count.Value > 1).Select(count => count.Key);
-
     private void CheckWrite(KeyTimeline key)
     {
         VersionState[] before = [.. key.At(world.Index - 1)];
         Check(key.BucketId == job.TargetId && Covers(key), $"{Name} has changed another key, {key}");
         // A clone without rewind cannot know that a client has written and deleted a key.
-        Check(!_replaced.Contains(key) || (IsClone && before.Length == 0), $"{Name} has overwritten a client's change of {key}");
+        Check(
+            !_replaced.Contains(key) || BlindClone.Allows(IsClone && before.Length == 0),
+            $"{Name} has overwritten a client's change of {key}");
         Check(before.All(version => version.End is null || IsReplaceable(version)), $"{Name} has changed a version of {key}");
         Check(!IsNewerThanPlan(key) || KeepsObject(key), $"{Name} has replaced an object that is newer than its plan: {key}");
         bool mustBePrivate = IsClone || job.UndeletesBucket || (key.ObjectAt(Start) is { } old && !ObjectAcl.IsPublic(old.Row));
@@ -77,8 +66,14 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             !mustBePrivate || !key.Live.Except(before).Any(version => ObjectAcl.IsPublic(version.Row)),
             $"{Name} has published {key}");
 
+        if (before.Any(version => version is { End: not null, Row.IsNull: false }))
+            world.Reached.Add("delete marker removed");
+
+        // Under a quota, the delete markers above the restored version are removed.
         bool IsReplaceable(VersionState version)
-            => version.Row.IsNull && (version.Row.DeleteMarker || version.Order == key.ObjectAt(Start)?.Order);
+            => (version.Row.IsNull && (version.Row.DeleteMarker || version.Order == key.ObjectAt(Start)?.Order))
+                || (version.Row.DeleteMarker && world.Rows.Bucket(job.TargetId)!.Quota is not null
+                    && key.ObjectAt(world.Index)?.Order.CompareTo(version.Order) < 0);
     }
 
     private bool IsNewerThanPlan(KeyTimeline key)
@@ -86,10 +81,16 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
 
     // A permanently deleted version that comes back with its id may lie above the object.
     private bool KeepsObject(KeyTimeline key) => key.Live is [var top, ..]
-        && (top.Content == key.ObjectAt(Start)!.Content || key.Between(0, Start).Any(version => version.Order == top.Order));
+        && (top.Content == key.ObjectAt(Start)!.Content
+            || VersionOnTop.Allows(key.Between(0, Start).Any(version => version.Order == top.Order)));
 
     private void CheckResult(RestoreCounts counts)
     {
+        var leftOut = world.LeftOut(job.Id).ToDictionary(one => one.Key, one => one.Result);
+        Check(leftOut.Count == counts.Skipped + counts.Kept, $"{Name} has counted {counts}, and names {leftOut.Count} keys");
+        // IncidentClient knows who made each change, and checks the objects.
+        if (job.Request.Incident is not null)
+            return;
         (long Restored, long Overwritten, long Deleted, long Bytes) seen = default;
         foreach (KeyTimeline source in world.Model.KeysOf(job.BucketId).Where(Covers))
         {
@@ -101,14 +102,21 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             (VersionState? before, VersionState? now) = (key.ObjectAt(Start), key.ObjectAt(world.Index));
             List<VersionState> wanted = Wanted(source);
             // A clone that is continued leaves the keys alone that it has already.
-            bool stays = IsClone ? key.At(Start).Any() : now is null && IsUndelete && HasNoDeletion(key, wanted);
-            VersionState? expected = stays ? before : Expected(wanted, before, now);
+            VersionState? expected = IsClone && key.At(Start).Any() ? before : Expected(wanted, before);
             Check(
-                now?.Content == expected?.Content || (now?.Order == expected?.Order && DeletedTwice(source).Contains(now!.Order)),
+                now?.Content == expected?.Content || (IsUndelete && !IsClone && (before is null
+                    ? UnloggedDeletion.Allows(now is null && HasNoDeletion(key, wanted))
+                    : VersionOnTop.Allows(before.End is null && ObjectOf(wanted) is not null
+                        && wanted.Exists(version => (version.Order, version.Content) == (now?.Order, now?.Content))))),
                 $"{Name} has made '{now}' and not '{expected}' of {source}");
-            VersionState? missing = wanted.Where(version => version.Row is { IsNull: false, DeleteMarker: false })
+            if (IsUndelete && !IsClone && now == before && now is not null)
+                CheckRecreated(key, now, leftOut.ContainsKey(key.Key));
+            VersionState? missing = wanted.Where(version => !version.Row.DeleteMarker).OrderBy(version => version.Row.IsNull)
+                .Where(version => !version.Row.IsNull || (version != wanted[0] && !IsUndelete))
                 .ExceptBy(key.Live.Select(version => version.Order), version => version.Order).FirstOrDefault();
-            Check(IsClone || missing is null, $"{Name} has not brought back {missing} of {key}");
+            Check(
+                IsClone || missing is null || NullVersion.Allows(missing.Row.IsNull),
+                $"{Name} has not brought back {missing} of {key}");
             bool isRestored = now is not null && now != before && ObjectOf(wanted) is not null;
             seen.Restored += isRestored ? 1 : 0;
             seen.Overwritten += isRestored && before is not null ? 1 : 0;
@@ -123,6 +131,18 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             world.Reached.Add("restore skips a key");
         if (counts.Restored > 0)
             world.Reached.Add(job.UndeletesBucket ? "bucket undeleted" : $"{(IsClone ? "clone" : "restore")} {job.Request.Mode}");
+    }
+
+    private void CheckRecreated(KeyTimeline key, VersionState now, bool isNamed)
+    {
+        ulong deletion = key.Changes.LastOrDefault(index => index > Math.Max(job.Index, key.PurgedAt) && index <= Start
+            && key.ObjectAt(index) is null && key.ObjectAt(index - 1) is not null);
+        // A version from before the deletion may be current again.
+        if (deletion == 0 || key.ObjectAt(deletion - 1) is not { End: not PastCause.Renamed } deleted
+            || deleted.Row.Etag == now.Row.Etag || key.Between(job.Index, deletion).Any(version => version.Order == now.Order))
+            return;
+        Check(isNamed, $"{Name} does not name the recreated {key}");
+        world.Reached.Add("recreated key named");
     }
 
     // The versions of that time, highest first. An undelete adds all later objects, and takes the last state of each.
@@ -144,7 +164,7 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
     private VersionState? ObjectOf(List<VersionState> wanted) => wanted is [{ Row.DeleteMarker: false } top, ..]
         && !(IsUndelete && top.End == PastCause.Renamed && job.Request.Keys.Count == 0) ? top : null;
 
-    private VersionState? Expected(List<VersionState> wanted, VersionState? before, VersionState? now)
+    private VersionState? Expected(List<VersionState> wanted, VersionState? before)
     {
         VersionState? top = ObjectOf(wanted);
         if (before is null)
@@ -153,8 +173,7 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
         {
             RestoreMode.Exact => top,
             RestoreMode.KeepNew => top ?? before,
-            // A deleted version that comes back with its id may lie above the current one.
-            _ => before.End is null && top is not null ? wanted.Find(version => version.Order == now?.Order) ?? before : before,
+            _ => before,
         };
     }
 }

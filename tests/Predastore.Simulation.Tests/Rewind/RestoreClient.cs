@@ -12,18 +12,22 @@ internal sealed class RestoreClient(RewindWorld world, PointChecker points)
 {
     private const int StepsMax = 100;
 
+    private static readonly KnownLimit RepeatedMarker = new("repeat-adds-delete-marker");
+
     private readonly List<RestoreChecker> _checkers = [];
     private (ulong Index, KeyTimeline? Key) _lastChange;
-    private RestoreChecker? _newest;
+    private ulong _lastWrite;
 
     public void Observe(LogEntry entry)
     {
         if (entry is { Command.ChangeRewind.Restore: not null, Result.Code: ResultCode.ResultOk })
-            _checkers.Add(_newest = new RestoreChecker(world, entry.Result.Rewind.Restores[0]));
+            _checkers.Add(new RestoreChecker(world, entry.Result.Rewind.Restores[0]));
         _checkers.ForEach(checker => checker.Observe(entry));
         _checkers.RemoveAll(checker => checker.HasEnded);
         if (entry.Command.ChangeRewind is not null && entry.Keys.Find(HasChanged) is { } key)
             _lastChange = (world.Index, key);
+        if (entry.Keys.Count > 0)
+            _lastWrite = world.Index;
     }
 
     public void Restore(BucketRow bucket)
@@ -90,26 +94,32 @@ internal sealed class RestoreClient(RewindWorld world, PointChecker points)
         return job;
     }
 
-    private RestoreRow? RunAlone(StartRestore request, ResolvedPoint at)
+    public RestoreRow? RunAlone(StartRestore request, ResolvedPoint at)
     {
+        List<RestoreKey> leftOut = [];
         RestoreRow? planned = Plan(new RestoreRow()) is { } page ? RunToEnd(page, last => Plan(last)!) : null;
         RestoreRow? job = Start(request, at) is { } started ? Finish(started) : null;
         Check(
-            (planned?.State == job?.State && Equals(planned?.Counts, job?.Counts)) || (job is not null && _newest!.MayCountTwice),
+            planned?.State == job?.State && Equals(planned?.Counts, job?.Counts)
+                && (job is null || leftOut.SequenceEqual(world.LeftOut(job.Id))),
             $"The dry run of {Brief.Of(request)} was {planned?.State} {Brief.Of(planned?.Counts)}, "
             + $"and the restore {job?.State} {Brief.Of(job?.Counts)}");
         return job;
 
         RestoreRow? Plan(RestoreRow last)
-            => world.Answer(new QueryRewind { Plan = new() { Request = request, Cursor = last.Cursor, Counts = last.Counts } })
-                .Rewind.Restores.FirstOrDefault();
+        {
+            var query = new PlanRestore { Request = request, Cursor = last.Cursor, Counts = last.Counts };
+            RewindPage answer = world.Answer(new QueryRewind { Plan = query }).Rewind;
+            leftOut.AddRange(answer.Keys);
+            return answer.Restores.FirstOrDefault();
+        }
     }
 
     private void RepeatAndUndo(RestoreRow job, ResolvedPoint at)
     {
         RestoreRow? again = RunAlone(new StartRestore(job.Request) { To = "" }, at);
         Check(
-            again?.State == RestoreState.Done && _lastChange.Index < again.Id,
+            again?.State == RestoreState.Done && (_lastWrite < again.Id || RepeatedMarker.Allows(_lastChange.Index < again.Id)),
             $"A repeat of restore #{job.Id} to #{job.Index} {Brief.Of(job.Request)} is {again?.State}, "
             + $"and has changed {_lastChange.Key}");
         if (!world.Random.Chance(400))

@@ -72,6 +72,7 @@ internal sealed class RewindSimulation
             (4, () => ChangeBucket(LiveBucket)), (3, () => DeleteBucket(LiveBucket)), (4, ChangeSetting), (2, Purge),
             (14, _leader.Expire), (2, () => _leader.Evict(AnyBucket)), (1, _leader.CollectGarbage), (2, _leader.RepeatOldCommand),
             (2, Kill), (_world.HasClockJumps ? 4 : 0, ChangeClocks),
+            (4, () => new IncidentClient(_world, _client, _restores).Run(LiveBucket)),
         ];
         Action[] choices = [.. actions.SelectMany(action => Enumerable.Repeat(action.Run, action.Weight))];
         int pauseMs = _random.Pick([200, 1_000, 3_000]);

@@ -13,13 +13,14 @@ public sealed class RewindSimulationSpecs(ITestOutputHelper output)
     private static readonly string[] CommonEvents =
     [
         "read of history", "read of a deleted bucket", "copy from history", "history expired", "history freed on request",
-        "restore KeepNew", "restore Exact", "restore Undelete", "restore undone", "bucket undeleted",
+        "restore KeepNew", "restore Exact", "restore Undelete", "restore undone", "bucket undeleted", "incident undone",
+        "recreated key named",
     ];
 
     private static readonly string[] RareEvents =
     [
         "clone KeepNew", "clone Exact", "clone Undelete", "restore of many keys", "restore of a long history",
-        "restore skips a key", "delayed unlock", "future marks deleted",
+        "restore skips a key", "delayed unlock", "future marks deleted", "delete marker removed",
     ];
 
     [Fact]
@@ -40,6 +41,7 @@ public sealed class RewindSimulationSpecs(ITestOutputHelper output)
         }, seed => $"-w {seed} {seed}", SeedRunner.Until);
         output.WriteLine($"{seeds} seeds, digest {digest:x16}, CPU {Environment.CpuUsage.TotalTime - before}");
         output.WriteLine($"Runs by event: {string.Join(' ', reached.Order(StringComparer.Ordinal).CountBy(kind => kind))}");
+        output.WriteLine(range.UsedLimits);
         if (seeds >= SeedsForCommonEvents)
             Assert.Empty(CommonEvents.Concat(seeds >= SeedsInLongRun ? RareEvents : []).Except(reached));
     }

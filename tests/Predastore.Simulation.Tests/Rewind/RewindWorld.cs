@@ -58,6 +58,16 @@ internal sealed class RewindWorld : IDisposable
     /// <summary>The kinds of events that the run has reached.</summary>
     public HashSet<string> Reached { get; } = [];
 
+    /// <summary>Who makes the changes to objects; null for an unknown client.</summary>
+    public string? Principal { get; set; }
+
+    public List<RestoreKey> LeftOut(ulong restoreId, ByteString? after = null)
+    {
+        RewindPage page =
+            Answer(new QueryRewind { LeftOut = new() { RestoreId = restoreId, After = after ?? ByteString.Empty } }).Rewind;
+        return [.. page.Keys, .. page.Next.IsEmpty ? [] : LeftOut(restoreId, page.Next)];
+    }
+
     public void CorrectClocks()
     {
         for (int gateway = 0; gateway < OffsetsMs.Length; gateway++)
@@ -75,6 +85,16 @@ internal sealed class RewindWorld : IDisposable
     public CommandResult Apply(Command command)
     {
         NowMs++;
+        if (Principal is not null)
+        {
+            var origin = new EventOrigin { Principal = Principal };
+            command.PutVersion?.Origin = origin;
+            command.DeleteVersions?.Origin = origin;
+            command.UpdateVersion?.Origin = origin;
+            command.CompleteUpload?.Origin = origin;
+            command.RenameKey?.Origin = origin;
+        }
+
         (command.TimeMs, command.FeatureLevel) = (command.TimeMs == 0 ? ReadClock() : command.TimeMs, CommandLevel.Of(command));
         var entry = new MetadataEntry(Index + 1, 1, command.ToByteArray());
         (MetadataReader before, CommandResult result) = (Rows, _store.Apply([entry])[0]);

@@ -12,6 +12,7 @@ namespace Predastore.Simulation.Tests.Rewind;
 internal sealed class WindowChecker(RewindWorld world)
 {
     private static readonly RewindSetting Off = new();
+    private static readonly KnownLimit HalfWindow = new("clock-jump-halves-window");
 
     // For each log index: when its command was proposed, and the true time of the last tick before it.
     private readonly List<(long Ms, long TickMs)> _times = [(world.NowMs, world.NowMs)];
@@ -22,7 +23,8 @@ internal sealed class WindowChecker(RewindWorld world)
     public void Observe(LogEntry entry)
     {
         ChangeRewind? change = entry.Result.Code == ResultCode.ResultOk ? entry.Command.ChangeRewind : null;
-        _times.Add((Math.Min(world.NowMs, entry.Command.TimeMs), change?.Tick is null ? _times[^1].TickMs : world.NowMs));
+        long proposedMs = world.HasClockJumps ? world.NowMs : Math.Min(world.NowMs, entry.Command.TimeMs);
+        _times.Add((proposedMs, change?.Tick is null ? _times[^1].TickMs : world.NowMs));
         if (entry.Command.RaiseLevel is { Level: Feature.Rewind } raise)
             _default = new RewindSetting { KeepSeconds = raise.RewindSeconds };
         else if (change?.Set is { BucketId: 0 })
@@ -83,7 +85,7 @@ internal sealed class WindowChecker(RewindWorld world)
             ?? (IsOlder(since, before.Setting.KeepSeconds) ? wanted : before.Setting);
         bool isOnRequest = entry.Command.ChangeRewind is { Purge: not null } or { Expire.EvictBytes: > 0 };
         Check(
-            IsOlder(change, setting.KeepSeconds) || (isOnRequest && !setting.Locked),
+            (isOnRequest && !setting.Locked) || IsOlder(change, setting.KeepSeconds),
             $"{Brief.Of(entry.Command)} has freed change {change} of {before} after {world.NowMs - _times[(int)change].Ms} ms");
         world.Reached.Add(isOnRequest ? "history freed on request" : "history expired");
     }
@@ -93,7 +95,6 @@ internal sealed class WindowChecker(RewindWorld world)
             && (mark.Second > entry.Command.TimeMs / 1000 || IsOlder(mark.Index, tick.KeepSeconds)),
         $"{Brief.Of(entry.Command)} has deleted the time mark {mark}");
 
-    private bool IsOlder(ulong index, uint seconds) => seconds * 1000L <= (world.HasClockJumps
-        ? 2 * (world.NowMs - _times[(int)index].TickMs)
-        : world.NowMs - _times[(int)index].Ms + world.SkewMs + 1);
+    private bool IsOlder(ulong index, uint seconds) => seconds * 1000L <= world.NowMs - _times[(int)index].Ms + world.SkewMs + 1
+        || HalfWindow.Allows(world.HasClockJumps && seconds * 1000L <= 2 * (world.NowMs - _times[(int)index].TickMs));
 }

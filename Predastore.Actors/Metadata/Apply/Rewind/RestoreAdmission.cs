@@ -8,6 +8,10 @@ internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bo
 {
     private const int LaterRowsMax = 1000;
 
+    // The advice for clients is to delete old versions, which are the wanted data here.
+    private const string QuotaAdvice = "It does not fit the quota of the bucket or of its account. "
+        + "Raise that with 's3d admin quota set', and repeat the restore.";
+
     private readonly RestoreRow _job = plan.Job;
     private readonly Admission _rules = new(plan.Target, rows.AccessOf(plan.Target), WriteRoute.Restore);
     private readonly ulong _recoveredIndex = rows.Counters().Rewind.RecoveredIndex;
@@ -73,7 +77,7 @@ internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bo
         Usage growth = Growth(row, replaced);
         Usage? planned = isDryRun ? new Usage { Bytes = _job.Counts.AddedBytes, Objects = _job.Counts.AddedObjects } : null;
         if (Quotas.Refusal(rows, plan.Target, growth.Bytes, growth.Objects > 0, planned) is { } full)
-            return Fail(row, full);
+            return Fail(row, rows.Cluster()!.FeatureLevel >= Feature.UndoableRestores ? QuotaAdvice : full);
         CountUsage(row, replaced);
         _job.Counts.Unverified += isUnverified ? 1 : 0;
         _job.Counts.MadePrivate += ObjectAcl.IsPublic(past.Version) && !ObjectAcl.IsPublic(row) ? 1 : 0;
@@ -108,14 +112,15 @@ internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bo
     // Null if the key has too many rows for one command. Versions that the restore itself has put back do not count.
     private List<Position>? FindPrivateObjects(ulong bucketId, string key)
     {
-        List<VersionRow> ended = rows
+        List<PastRow> ended = rows
             .Page(KeySchema.PastOf(bucketId, key), KeySchema.PastAfter(bucketId, key, _job.Index), LaterRowsMax)
-            .ConvertAll(row => PastRow.Parser.ParseFrom(row.Value).Version);
+            .ConvertAll(row => PastRow.Parser.ParseFrom(row.Value));
         List<VersionRow> live = rows.Page(KeySchema.VersionsOf(bucketId, key), [], LaterRowsMax)
             .ConvertAll(row => VersionRow.Parser.ParseFrom(row.Value));
         if (ended.Count == LaterRowsMax || live.Count == LaterRowsMax)
             return null;
-        return [.. ended.Concat(live.Where(row => isDryRun || row.Since < _job.Id))
+        return [.. ended.Where(row => !row.IsLogOnly).Select(row => row.Version)
+            .Concat(live.Where(row => isDryRun || row.Since < _job.Id))
             .Where(row => !row.DeleteMarker && !ObjectAcl.IsPublic(row)).Select(row => row.Position)];
     }
 

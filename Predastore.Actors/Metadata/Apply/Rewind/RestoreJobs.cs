@@ -101,8 +101,12 @@ internal sealed class RestoreJobs(ApplyContext context, ReplicationApplier repli
     private CommandResult Step(RestorePlan plan)
     {
         EventOrigin origin = context.Rewind.Origin = plan.Job.Request.Origin ?? new EventOrigin();
-        new RestoreStep(_rows, context.Index, plan, new RestoreWriter(context, replication, plan.Target, origin)).Run();
-        return Store(_rows, plan.Job, context.TimeMs);
+        var tally = new RestoreTally(plan.Job.Counts, new RestoreFindings(), listsAll: false);
+        new RestoreStep(_rows, context.Index, plan, tally, new RestoreWriter(context, replication, plan.Target, origin)).Run();
+        CommandResult result = Store(_rows, plan.Job, context.TimeMs);
+        if (context.HasFeature(Feature.UndoableRestores))
+            LeftOutKeys.Store(_rows, plan.Job.Id, context.Index, tally.Keys);
+        return result;
     }
 
     private void CreateClone(BucketRow target)

@@ -19,7 +19,9 @@ internal static class RestoreKeys
             Scan(KeySchema.PastTable);
             // No history row is left by a new key, a new version above an old one, or a replica below its delete marker.
             bool getsReplicas = rows.Site() is not null || plan.Source.Bucket.HasInboundStreams;
-            if (plan.IsClone || request.Mode == RestoreMode.Exact
+            bool removesKeys = request.Incident is not { Causes: { Count: > 0 } causes } || causes.Contains(PastCause.Renamed)
+                || (!plan.Source.IsUnversioned && causes.Contains(PastCause.DeleteMarker));
+            if (plan.IsClone || (request.Mode == RestoreMode.Exact && removesKeys)
                 || (!plan.Source.IsUnversioned && (request.Mode == RestoreMode.KeepNew || getsReplicas)))
                 Scan(KeySchema.VersionTable);
         }

@@ -14,6 +14,10 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
 
     public bool IsClone => Target.Id != Source.Bucket.Id;
 
+    public bool Covers(string key) => Job.Request.Keys.Count > 0
+        ? Job.Request.Keys.Contains(key)
+        : key.StartsWith(Job.Request.Prefix, StringComparison.Ordinal);
+
     public static CommandResult Busy(string bucket) => InvalidState(
         $"A restore of the bucket {bucket} is running. Wait for it, or stop it with 's3d admin rewind cancel'.");
 
@@ -38,6 +42,14 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
 
             undeletes &= existing is null;
             target = existing ?? NewTarget(bucket, name, request, undeletes);
+        }
+
+        if ((request.KeepSettings && !undeletes) || (request.Incident is not null && target.Id != bucket.Id))
+        {
+            refusal = Refuse(ResultCode.ResultInvalidArgument, request.KeepSettings
+                ? "--keep-settings applies only to the restore of a deleted bucket."
+                : "An incident is undone in its own bucket. To clone the state before it, use --before-change with --to.");
+            return null;
         }
 
         RestoreRow? running = rows.RunningRestore(bucket.Id) ?? rows.RunningRestore(target.Id);
@@ -74,6 +86,13 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
             return null;
         }
 
+        // The range would come to include the restore's own changes.
+        if (request.Incident?.LastChange > index)
+        {
+            refusal = Refuse(ResultCode.ResultInvalidArgument, "The last change of the incident does not exist.");
+            return null;
+        }
+
         var window = new RewindWindow(rows, index);
         if (window.FindBucket(request.Point) is not { } bucket)
         {
@@ -89,6 +108,9 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
     {
         { Point: null } or { Mode: < RestoreMode.KeepNew or > RestoreMode.Undelete } => "A restore needs a bucket and a mode.",
         { Point.WhenCase: RewindPoint.WhenOneofCase.None, Mode: not RestoreMode.Undelete } => "A restore needs a point in time.",
+        { Incident: { } scope } when request.Mode != RestoreMode.Exact || scope.FirstChange == 0
+            || scope.FirstChange != request.Point.BeforeChange || scope.LastChange < scope.FirstChange
+            => "An incident is restored exactly, to the point before its first change.",
         { Keys.Count: > 0, Prefix.Length: > 0 } => "A restore takes keys or a prefix, not both.",
         _ when request.Keys.Count > KeysMax || !request.Keys.All(RowRules.ValidKey)
             => $"A restore takes at most {KeysMax} keys, of 1 to 1024 bytes each.",
@@ -113,9 +135,10 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
             Tags = { source.Tags },
             Versioning = source.Versioning == Versioning.Enabled ? Versioning.Enabled : Versioning.Off,
         };
-        (target.Name, target.Dropped, target.Acl, target.Grants) = (name, false, "", null);
+        (target.Name, target.Dropped) = (name, false);
         // Nobody can change these while the bucket is deleted, so they could block its restore, or lock its objects for years.
-        (target.Quota, target.DefaultRetention) = (null, null);
+        if (!request.KeepSettings)
+            (target.Acl, target.Grants, target.Quota, target.DefaultRetention) = ("", null, null, null);
         target.Documents.Clear();
         foreach (string document in request.Documents.Keys.Order(StringComparer.Ordinal))
             target.Documents.Add(document, request.Documents[document]);

@@ -13,18 +13,25 @@ namespace Predastore.Actors.Metadata.Apply.Rewind;
 /// <param name="rows">The rows.</param>
 /// <param name="index">The log index that they stand at.</param>
 /// <param name="plan">Its job is changed.</param>
+/// <param name="tally">Gets the result of each key.</param>
 /// <param name="writer">Null for a dry run.</param>
-internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan plan, RestoreWriter? writer)
+internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan plan, RestoreTally tally, RestoreWriter? writer)
 {
-    private const int KeysMax = 200, RowsMax = 1000, SkippedNamesMax = 20;
+    private const int KeysMax = 200, RowsMax = 1000, MarkersMax = 100;
 
     private readonly RestoreRow _job = plan.Job;
-    private readonly BucketSnapshot _source = plan.Source;
     private readonly BucketRow _target = plan.Target;
     private readonly RestoreAdmission _admission = new(rows, plan, isDryRun: writer is null);
+    private readonly KeyHistory _history = new(rows, plan.Source);
+    private readonly bool _isLevel5 = rows.Cluster()!.FeatureLevel >= Feature.UndoableRestores;
+
+    // In an incident each key goes back to its own time.
+    private BucketSnapshot _source = plan.Source;
     private long _rowsLeft = RowsMax;
 
     private bool IsUndelete => _job.Request.Mode == RestoreMode.Undelete;
+
+    private IncidentKeys Incident => field ??= new IncidentKeys(rows, plan, _admission);
 
     public void Run()
     {
@@ -49,14 +56,17 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
     private bool Restore(string key, KeyProgress progress)
     {
         (_job.Cursor.Key, _job.Cursor.Open) = (key, null);
+        if (_job.Request.Incident is not null && !TryEnterIncident(key, progress))
+            return _job.Cursor.Open is null;
         bool isChanged = rows.Newest(_target, key)?.Since > progress.Index || HasHistoryAfter(_target, key, progress.Index);
         if (isChanged && !plan.IsClone)
         {
-            Skip(key);
+            tally.LeftOut(key, KeyResult.Changed);
         }
         else if (ReadHistory(key, progress))
         {
             MakeCurrent(key, progress, isChanged);
+            tally.Finished(key, progress);
         }
         else
         {
@@ -68,20 +78,48 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         return _job.State == RestoreState.Running;
     }
 
+    // False if the key stays as it is, or if the next step has to search on.
+    private bool TryEnterIncident(string key, KeyProgress progress)
+    {
+        IncidentProgress found = progress.Incident ??= new IncidentProgress();
+        if (!found.IsComplete)
+        {
+            _rowsLeft -= Incident.Search(key, found, (int)_rowsLeft);
+            _job.Cursor.Open = found.IsComplete ? null : progress;
+            if (!found.IsComplete || found.FirstChange == 0)
+                return false;
+            if (Incident.Obstacle(key, found) is { } why)
+            {
+                tally.LeftOut(key, why);
+                return false;
+            }
+        }
+
+        _source = _history.At(found.FirstChange - 1);
+        return true;
+    }
+
     private bool HasHistoryAfter(BucketRow bucket, string key, ulong after)
         => after < index && rows.Page(KeySchema.PastOf(bucket.Id, key), KeySchema.PastAfter(bucket.Id, key, after), 1).Count > 0;
 
     private bool ReadHistory(string key, KeyProgress progress)
     {
         bool needsOneRow = _source.IsUnversioned && !IsUndelete;
-        int limit = needsOneRow ? 1 : (int)_rowsLeft;
+        int limit = needsOneRow ? 1 : (int)Math.Max(_rowsLeft, 1);
         byte[] from = progress.After.IsEmpty
             ? KeySchema.PastAfter(_source.Bucket.Id, key, _source.Index)
             : [.. progress.After.Span, 0];
         List<(byte[] Key, byte[] Value)> page = rows.Page(KeySchema.PastOf(_source.Bucket.Id, key), from, limit);
         _rowsLeft -= page.Count;
-        List<PastRow> wanted = [.. page.Select(row => PastRow.Parser.ParseFrom(row.Value))
-            .Where(row => IsWanted(row.Version) && !(IsUndelete && row.Cause == PastCause.Updated))];
+        List<PastRow> read = page.ConvertAll(row => PastRow.Parser.ParseFrom(row.Value));
+        if (_isLevel5 || writer is null)
+            progress.Deletion = read.Aggregate((PastRow?)progress.Deletion, _history.LastDeletion);
+        List<PastRow> wanted =
+            read.FindAll(row => !row.IsLogOnly && IsWanted(row.Version) && !(IsUndelete && row.Cause == PastCause.Updated));
+        // An undelete wants the last state of each version, which may lie in a later step.
+        HashSet<Position> later = _isLevel5 && IsUndelete && !_source.IsUnversioned && !plan.IsClone && page.Count == limit
+            ? _history.EndedAgain(key, page[^1].Key, wanted)
+            : [];
         _admission.ExtendRetentions(wanted);
         progress.Best = wanted.Aggregate((PastRow?)progress.Best, BucketSnapshot.Higher);
 
@@ -90,7 +128,11 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
             .OrderByDescending(row => (row.Version.Position.Index, row.Version.Position.Place, row.Until))
             .DistinctBy(row => row.Version.Slot))
         {
-            if (CanReinsert(row, progress) && !Reinsert(row, progress))
+            if (later.Contains(row.Version.Position) || row.Until > progress.Incident?.LastChange || !CanReinsert(row, progress))
+                continue;
+            if (row.Evicted)
+                progress.HasEvicted = true;
+            else if (!Reinsert(row, progress))
                 return false;
         }
 
@@ -124,7 +166,7 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         VersionRow row = _admission.Prepare(past, CurrentBefore(past.Version.Key, progress));
         if (!_admission.TryAdmit(past, row, replaced: null))
             return false;
-        _job.Counts.Versions++;
+        tally.Reinserted(row);
         if (progress.Top is null || Stamp.IsBelow(progress.Top.Position, row.Position))
             progress.Top = row;
         if (row.IsNull)
@@ -147,11 +189,18 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
             : progress.Best;
         bool hadObject = progress.Current is not null;
 
-        if (wanted is not { Version.DeleteMarker: false } || IsOnlyRenamed(wanted))
+        if (_isLevel5 && IsUndelete && !plan.IsClone && hadObject && !cameBack && current is not null
+            && _history.IsRecreated(current, progress.Deletion) && !progress.HasEvicted)
+            tally.LeftOut(key, KeyResult.Recreated);
+
+        if (wanted is not { Version.DeleteMarker: false, Evicted: false } || IsOnlyRenamed(wanted))
         {
-            bool removes = hadObject ? _job.Request.Mode == RestoreMode.Exact && !plan.IsClone : cameBack;
+            bool isLeftOut = wanted is { Version.DeleteMarker: false };
+            if (_isLevel5 && isLeftOut && !(IsUndelete && hadObject))
+                tally.LeftOut(key, IsOnlyRenamed(wanted!) ? KeyResult.Renamed : KeyResult.Evicted);
+            bool removes = hadObject ? _job.Request.Mode == RestoreMode.Exact && !plan.IsClone && !isLeftOut : cameBack;
             if (removes && IsNewerThanPlan(key, progress))
-                Skip(key);
+                tally.LeftOut(key, KeyResult.Changed);
             else if (removes)
                 Remove(current!, progress);
             else if (cameBack)
@@ -165,18 +214,45 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         if (isUntouched || isKept || RestoreAdmission.IsSameObject(current, row))
         {
             if (cameBack)
-                CountRestored(current!, hadObject);
+                CountRestored(current!, progress);
         }
-        else if (_target.RefusalOfKey(key) is not null || (plan.IsClone && (isChanged || current is not null))
-            || IsNewerThanPlan(key, progress))
+        else if (_target.RefusalOfKey(key) is not null)
         {
-            Skip(key);
+            tally.LeftOut(key, KeyResult.Refused);
+        }
+        else if ((plan.IsClone && (isChanged || current is not null)) || IsNewerThanPlan(key, progress))
+        {
+            tally.LeftOut(key, KeyResult.Changed);
+        }
+        else if (!hadObject && TryUncover(wanted.Until == 0 ? wanted.Version : progress.Top, row))
+        {
+            CountRestored(row, progress);
         }
         else if (TryAdd(wanted, row, progress))
         {
             _rowsLeft -= plan.IsClone ? row.Parts : 0;
-            CountRestored(row, hadObject);
+            tally.Copied(row, current);
+            CountRestored(row, progress);
         }
+    }
+
+    // A copy above the delete markers would count against a quota a second time, so the markers are removed instead.
+    // Not with bucket replication, whose other end may keep them, and not for the null marker, which a copy replaces.
+    private bool TryUncover(VersionRow? hidden, VersionRow wanted)
+    {
+        if (!_isLevel5 || plan.IsClone || _target.Links.Count > 0 || _target.HasInboundStreams
+            || !wanted.Position.Equals(hidden?.Position) || !RestoreAdmission.IsSameObject(hidden, wanted)
+            || !Quotas.Bind(rows, _target))
+            return false;
+        List<VersionRow> above = [.. rows.Page(KeySchema.VersionsOf(_target.Id, wanted.Key), [], MarkersMax)
+            .Select(row => VersionRow.Parser.ParseFrom(row.Value))
+            .TakeWhile(row => Stamp.IsBelow(wanted.Position, row.Position))];
+        if (above.Count is 0 or MarkersMax || !above.TrueForAll(row => row is { DeleteMarker: true, IsNull: false }))
+            return false;
+        _rowsLeft -= above.Count;
+        tally.Uncovered(above);
+        above.ForEach(marker => writer?.Remove(marker));
+        return true;
     }
 
     // The key had no object at that time, so a version that came back must not displace the one that it has today.
@@ -228,7 +304,8 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
     // A bucket with Object Lock has versioning, so this only adds a delete marker there.
     private void Remove(VersionRow current, KeyProgress progress)
     {
-        _job.Counts.Deleted += progress.Current is null ? 0 : 1;
+        if (progress.Current is not null)
+            tally.Deleted(current);
         if (!current.DeleteMarker)
         {
             (VersionRow? replaced, bool needsVersionId) = SlotFor(current.Key, progress);
@@ -241,17 +318,9 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         }
     }
 
-    private void CountRestored(VersionRow row, bool hadObject)
+    private void CountRestored(VersionRow row, KeyProgress progress)
     {
-        _job.Counts.Restored++;
-        _job.Counts.RestoredBytes += (long)row.Size;
-        _job.Counts.Overwritten += hadObject ? 1 : 0;
+        tally.Restored(row, progress);
         writer?.Announce(row);
-    }
-
-    private void Skip(string key)
-    {
-        if (++_job.Counts.Skipped <= SkippedNamesMax)
-            _job.Counts.SkippedKeys.Add(key);
     }
 }

@@ -33,38 +33,48 @@ internal sealed class RewindRestoreCommand(RewindRun run)
         Option<bool> unverified = CommonOptions.Switch(
             "--allow-unverified", "Include versions deleted before a metadata restore or rollback, whose data may be gone.");
         Option<bool> dryRun = CommonOptions.Switch("--dry-run", "Only show what would change."), yes = CommonOptions.Yes();
-        Option[] options = [bucket, id, at, change, deleted, keys, prefix, exact, to, unverified, dryRun, yes];
+        Option<bool> settings = KeepSettings(), list = ListKeys();
+        Option[] options = [bucket, id, at, change, deleted, keys, prefix, exact, to, unverified, settings, list, dryRun, yes];
         return RewindRun.Command(context, RewindActions.Restore, options, (run, flags) =>
         {
             var request = new RewindRestoreRequest(
                 flags.GetValue(bucket), flags.GetValue(id), flags.GetValue(at), flags.GetValue(change), flags.GetValue(deleted),
                 flags.GetValue(exact), flags.GetValue(prefix), flags.GetValue(keys) is [_, ..] given ? given : null,
-                flags.GetValue(to), flags.GetValue(unverified));
-            return new RewindRestoreCommand(run).RunAsync(request, flags.GetValue(dryRun), flags.GetValue(yes));
+                flags.GetValue(to), flags.GetValue(unverified), KeepSettings: flags.GetValue(settings));
+            return new RewindRestoreCommand(run)
+                .RunAsync(request, flags.GetValue(dryRun), flags.GetValue(yes), flags.GetValue(list));
         });
     }
 
-    public async Task RunAsync(RewindRestoreRequest request, bool isDryRun, bool isConfirmed)
-    {
-        RewindPlan plan = await run.AskAsync(RewindActions.Plan, new(request));
-        while (plan.Next is not null)
-        {
-            run.Messages.Error.WriteLine($"Planning: {Plural.Count(plan.Counts.Keys, "key")} examined.");
-            plan = await run.AskAsync(RewindActions.Plan, new(plan.Request, plan.Next));
-        }
+    public static Option<bool> KeepSettings() => CommonOptions.Switch(
+        "--keep-settings", "Bring a deleted bucket back with its policy, CORS rules and other settings, which the plan shows.");
 
+    public static Option<bool> ListKeys() => CommonOptions.Switch("--list-keys", "List every key that changes in the plan.");
+
+    /// <summary><c>s3d admin rewind progress</c>, for a restore whose command was interrupted.</summary>
+    public static Command Progress(CommandContext context, Option<ulong> id)
+        => RewindRun.Command(context, RewindActions.Progress, [id], async (run, flags) =>
+        {
+            RewindRestore restore = await run.AskAsync(RewindActions.Progress, new(flags.GetValue(id)));
+            run.Print(RewindActions.Progress, await new RewindRestoreCommand(run).WithAllKeysAsync(restore), RestoreLines.Result);
+        });
+
+    public async Task RunAsync(RewindRestoreRequest request, bool isDryRun, bool isConfirmed, bool listsKeys = false)
+    {
+        RewindPlan plan = await PlanAsync(request, listsKeys);
+        IEnumerable<string> lines = RestoreLines.Plan(plan, showsAllKeys: isDryRun || listsKeys);
         if (isDryRun)
         {
             run.Print(RewindActions.Plan, plan, (context, _)
-                => context.Out.WriteLine(string.Join('\n', RestoreLines.Plan(plan).Append("Dry run: nothing was changed."))));
+                => context.Out.WriteLine(string.Join('\n', lines.Append("Dry run: nothing was changed."))));
         }
 
         RequireChanges(plan, hasShownWarnings: isDryRun);
         if (isDryRun)
             return;
-        await run.ConfirmAsync(RestoreLines.Plan(plan), isConfirmed);
+        await run.ConfirmAsync(lines, isConfirmed);
         RewindRestore restore = await WaitAsync(await StartAsync(plan.Request), plan.Counts.Keys);
-        run.Print(RewindActions.Restore, restore, RestoreLines.Result);
+        run.Print(RewindActions.Restore, await WithAllKeysAsync(restore), RestoreLines.Result);
         if (restore.State != RewindRestore.Done)
             throw Refused($"restore {restore.Id} is incomplete. {restore.Error}");
         if (restore.Counts.Skipped > 0)
@@ -79,8 +89,40 @@ internal sealed class RewindRestoreCommand(RewindRun run)
             throw Refused($"restore {restore.Id} brought back none of the planned versions: their history is gone by now");
     }
 
-    // Without the noncurrent versions, which a plan can count twice.
+    // Without the noncurrent versions, which a plan below feature level 5 can count twice.
     private static long ChangesOf(RewindCounts counts) => counts.Restored + counts.Deleted;
+
+    private async Task<RewindPlan> PlanAsync(RewindRestoreRequest request, bool listsKeys)
+    {
+        TimeProvider time = run.Messages.Time;
+        long reportedAt = time.GetTimestamp();
+        RewindPlan plan = await run.AskAsync(RewindActions.Plan, new(request, ListKeys: listsKeys));
+        List<RewindKey> keys = [.. plan.Keys ?? []];
+        while (plan.Next is not null)
+        {
+            if (time.GetElapsedTime(reportedAt) >= ProgressInterval)
+            {
+                run.Messages.Error.WriteLine($"Planning: {Plural.Count(plan.Counts.Keys, "key")} examined.");
+                reportedAt = time.GetTimestamp();
+            }
+
+            plan = await run.AskAsync(RewindActions.Plan, new(plan.Request, plan.Next, listsKeys));
+            keys.AddRange(plan.Keys ?? []);
+        }
+
+        return plan with { Keys = keys };
+    }
+
+    private async Task<RewindRestore> WithAllKeysAsync(RewindRestore restore)
+    {
+        // A restore that was found in the status has no list.
+        if (restore is { LeftOut: null, Counts: not { Skipped: 0, Kept: 0 } })
+            restore = await run.AskAsync(RewindActions.Progress, new(restore.Id));
+        List<RewindKey> keys = [.. restore.LeftOut ?? []];
+        for (RewindRestore page = restore; page.Next is not null; keys.AddRange(page.LeftOut ?? []))
+            page = await run.AskAsync(RewindActions.Progress, new(restore.Id, page.Next));
+        return restore.LeftOut is null ? restore : restore with { LeftOut = keys, Next = null };
+    }
 
     private void RequireChanges(RewindPlan plan, bool hasShownWarnings)
     {
@@ -89,13 +131,17 @@ internal sealed class RewindRestoreCommand(RewindRun run)
             && (counts.Keys == 0 || plan.Request.Deleted);
         if (ChangesOf(counts) + counts.Versions > 0 || undeletesEmptyBucket)
             return;
-        foreach (string warning in hasShownWarnings ? [] : RestoreLines.Warnings(plan))
-            run.Messages.Error.WriteLine(warning);
+        foreach (string line in hasShownWarnings ? [] : RestoreLines.Keys(counts, plan.Keys).Concat(RestoreLines.Warnings(plan)))
+            run.Messages.Error.WriteLine(line);
         if (counts.Skipped > 0)
-            throw Refused($"nothing can be restored. {RestoreLines.Skipped(counts)}");
-        string why = plan.Request.Deleted
-            ? "no deleted object matches. To undo overwrites, use --at without --deleted"
-            : "the selected objects did not exist at that time, or have not changed since. Try another time, or --deleted";
+            throw Refused($"nothing can be restored: {Plural.Count(counts.Skipped, "key")} skipped");
+        string why = plan.Request switch
+        {
+            _ when counts.Kept > 0 => "the keys that match were recreated or renamed. To get their old objects, use --at",
+            { Incident: not null } => "the keys of the incident already are as they were before it",
+            { Deleted: true } => "no deleted object matches. To undo overwrites, use --at without --deleted",
+            _ => "the selected objects did not exist at that time, or have not changed since. Try another time, or --deleted",
+        };
         throw Refused($"nothing to restore: {why}. 's3d admin rewind log --bucket {plan.Bucket}' shows the changes");
     }
 

@@ -15,11 +15,11 @@ internal static class RewindUndoCommand
             "--incident", "ID", "The incident, as 's3d admin rewind log' shows it. Optional if the bucket has only one.");
         Option<string?> prefix = RewindOptions.Prefix();
         Option<string?> to = RewindOptions.Text("--to", "BUCKET", "A new name for a deleted bucket.");
-        Option<bool> settings = CommonOptions.Switch("--keep-settings", "Bring a deleted bucket back with all its settings.");
+        Option<bool> settings = RewindRestoreCommand.KeepSettings(), list = RewindRestoreCommand.ListKeys();
         Option<bool> unverified = CommonOptions.Switch(
             "--allow-unverified", "Include versions deleted before a metadata restore or rollback, whose data may be gone.");
         Option<bool> dryRun = CommonOptions.Switch("--dry-run", "Only show what would change."), yes = CommonOptions.Yes();
-        Option[] options = [bucket, id, incident, prefix, to, settings, unverified, dryRun, yes];
+        Option[] options = [bucket, id, incident, prefix, to, settings, unverified, list, dryRun, yes];
         Command undo = AdminDialog.Command(context, "undo", RewindActions.Restore, options, async (target, json, flags, cancel) =>
         {
             var run = new RewindRun(context, target, json, cancel);
@@ -32,7 +32,8 @@ internal static class RewindUndoCommand
                 KeepSettings = flags.GetValue(settings),
                 AllowUnverified = flags.GetValue(unverified),
             };
-            await new RewindRestoreCommand(run).RunAsync(request, flags.GetValue(dryRun), flags.GetValue(yes));
+            await new RewindRestoreCommand(run)
+                .RunAsync(request, flags.GetValue(dryRun), flags.GetValue(yes), flags.GetValue(list));
         });
         undo.Description = "Undo an incident, such as a bulk deletion. The changes of other clients stay.";
         return undo;

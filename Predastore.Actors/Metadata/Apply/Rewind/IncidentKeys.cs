@@ -1,0 +1,111 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Actors.Metadata.Apply.Rewind;
+
+/// <summary>
+/// Decides which keys belong to an incident, and to which change each one goes back. Creating a key leaves no history row, so its
+/// author is unknown, except after a rename. Invariants: a key is restored only if it still is as the incident left it, and the
+/// new key of a renamed object is removed only if the old key gets that object back.
+/// </summary>
+internal sealed class IncidentKeys(MetadataReader rows, RestorePlan plan, RestoreAdmission admission)
+{
+    private const int RowsOfRenameMax = 3, RenamesInChainMax = 16, SourceRowsMax = 100;
+
+    private readonly IncidentScope _scope = plan.Job.Request.Incident;
+    private readonly KeyHistory _history = new(rows, plan.Source);
+    private readonly ulong _bucketId = plan.Source.Bucket.Id;
+
+    /// <summary>Reads more of the history of a key, and returns the number of rows.</summary>
+    public int Search(string key, IncidentProgress found, int limit)
+    {
+        byte[] from = found.After.IsEmpty ? KeySchema.PastAfter(_bucketId, key, plan.Source.Index) : [.. found.After.Span, 0];
+        List<(byte[] Key, byte[] Value)> page = rows.Page(KeySchema.PastOf(_bucketId, key), from, limit);
+        found.IsComplete = !page.TrueForAll(row => Follow(PastRow.Parser.ParseFrom(row.Value), found)) || page.Count < limit;
+        if (!found.IsComplete)
+        {
+            found.After = ByteString.CopyFrom(page[^1].Key);
+            return page.Count;
+        }
+
+        if (found.FirstChange != 0 && _history.ObjectAt(key, found.FirstChange - 1)?.Version is { } first
+            && RenamedFrom(first) is not null)
+            found.FirstChange = first.Since;
+        if (!found.IsInterrupted && Current(key) is { } last && last.Since > found.LastChange && RenamedFrom(last) is not null)
+            (found.FirstChange, found.LastChange) = (found.FirstChange == 0 ? last.Since : found.FirstChange, last.Since);
+        return page.Count;
+    }
+
+    /// <summary>Why a key of the incident has to stay as it is; null if it can be restored.</summary>
+    public KeyResult? Obstacle(string key, IncidentProgress found)
+    {
+        (VersionRow? current, PastRow? before) = (Current(key), _history.ObjectAt(key, found.FirstChange - 1));
+        if (IsSame(current, before is null ? null : admission.Prepare(before, current)))
+            return null;
+        if (IsChanged(key, found))
+            return KeyResult.Changed;
+        PastRow? source = before is null
+            ? RenamedFrom(_history.ObjectAt(key, found.LastChange)?.Version)
+                ?? RenamedFrom(_history.ObjectAt(key, found.FirstChange)?.Version)
+            : null;
+        return source is null || ComesBack(source, RenamesInChainMax) ? null : KeyResult.Renamed;
+    }
+
+    private static bool IsSame(VersionRow? current, VersionRow? other)
+        => other is null ? current is null : RestoreAdmission.IsSameObject(current, other);
+
+    // False if no later row matters.
+    private bool Follow(PastRow row, IncidentProgress found)
+    {
+        if (row.Until > _scope.LastChange)
+            return false;
+        // Some clients set the tags or the ACL of each object that they write.
+        bool belongs = found.FirstChange != 0 && row.Cause == PastCause.Updated
+            ? row.Principal == _scope.Principal && row.Version.Since <= found.LastChange
+            : Matches(row) || row.Until == found.LastChange
+                || (row.Cause is PastCause.Overwritten or PastCause.NewVersion && OldKey(row.Until, row.Version.Key) is not null);
+        if (belongs)
+            (found.FirstChange, found.LastChange) = (found.FirstChange == 0 ? row.Until : found.FirstChange, row.Until);
+        found.IsInterrupted = !belongs && found.FirstChange != 0;
+        return !found.IsInterrupted;
+    }
+
+    private bool IsChanged(string key, IncidentProgress found)
+    {
+        VersionRow? left = _history.ObjectAt(key, found.LastChange)?.Version;
+        return !IsSame(Current(key), left)
+            || (left?.Since > found.FirstChange && RowsOf(left.Since).FirstOrDefault()?.Principal != _scope.Principal);
+    }
+
+    private bool ComesBack(PastRow source, int renamesLeft)
+    {
+        if (RenamedFrom(source.Version) is { } earlier)
+            return renamesLeft > 0 && ComesBack(earlier, renamesLeft - 1);
+        (string key, string etag) = (source.Version.Key, source.Version.Etag);
+        if (Current(key)?.Etag == etag)
+            return true;
+        var found = new IncidentProgress();
+        Search(key, found, SourceRowsMax);
+        return found is { IsComplete: true, FirstChange: > 0 } && plan.Covers(key) && plan.Target.RefusalOfKey(key) is null
+            && !IsChanged(key, found) && _history.ObjectAt(key, found.FirstChange - 1) is { Evicted: false } wanted
+            && wanted.Version.Etag == etag;
+    }
+
+    // The object under its old key, if a rename of the incident has made this version.
+    private PastRow? RenamedFrom(VersionRow? version)
+        => version is not null && OldKey(version.Since, version.Key) is { } key
+            && _history.ObjectAt(key, version.Since - 1) is { } source && source.Version.Etag == version.Etag ? source : null;
+
+    private string? OldKey(ulong change, string newKey) => RowsOf(change).FirstOrDefault(row
+        => row.Cause is PastCause.Renamed or PastCause.DeleteMarker && row.Version.Key != newKey && Matches(row))?.Version.Key;
+
+    private IEnumerable<PastRow> RowsOf(ulong change) => change < _scope.FirstChange || change > _scope.LastChange
+        ? []
+        : rows.Page(KeySchema.Numbered(KeySchema.PastLogTable, _bucketId, change), [], RowsOfRenameMax)
+            .Select(entry => rows.Past(entry.Value)).OfType<PastRow>();
+
+    private bool Matches(PastRow row)
+        => row.Principal == _scope.Principal && (_scope.Causes.Count == 0 || _scope.Causes.Contains(row.Cause));
+
+    private VersionRow? Current(string key) => rows.Newest(plan.Target, key) is { DeleteMarker: false } row ? row : null;
+}
