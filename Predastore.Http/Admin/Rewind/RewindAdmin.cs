@@ -44,6 +44,8 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
         List<string> notes = [];
         if (await _metadata.SiteRoleAsync(cancel) != SiteRole.SiteNone)
             notes.Add("The other site has its own rewind settings, locks and history. Run 'set' and 'purge' at both sites.");
+        if (second is not null && RestoreWarnings.OfClock(counters, now) is { } skew)
+            notes.Add(skew);
         if (allowsOverride)
             notes.Add($"This node runs with {RewindLockGuard.Flag}, so locks do not stop a stolen key. Restart it without.");
         return new RewindStatus(

@@ -17,6 +17,7 @@ internal static class RewindCommands
             RewindLogCommand.Create(context),
             RewindUndoCommand.Create(context),
             RewindRestoreCommand.Create(context),
+            RewindRestoreCommand.Progress(context, RestoreId()),
             Cancel(context),
             RewindSetCommand.Create(context),
             RewindLimitCommand.Create(context),
@@ -35,14 +36,16 @@ internal static class RewindCommands
         });
     }
 
+    private static Option<ulong> RestoreId() => new("--id")
+    {
+        Description = "The restore, as 's3d admin rewind status' shows it.",
+        HelpName = "ID",
+        Required = true,
+    };
+
     private static Command Cancel(CommandContext context)
     {
-        Option<ulong> id = new("--id")
-        {
-            Description = "The restore, as 's3d admin rewind status' shows it.",
-            HelpName = "ID",
-            Required = true,
-        };
+        Option<ulong> id = RestoreId();
         return new AdminVerb<RewindRestoreId, RewindRestore>(RewindActions.Cancel)
         {
             Options = [id],
