@@ -106,6 +106,7 @@ public static class CommandLevel
     private static uint Of(ChangeSite change) => Highest(
     [
         change.HasResign ? Feature.RollbackDetection : Feature.Sites,
+        From(Feature.SafeRejoin, change is { StandbySeenMs: not 0 } or { Settle: { HasChanges: true } or { Kept.Count: > 0 } }),
         .. (change.Piece?.Page?.Items ?? []).Select(setting => OfStatus(setting.Identity)),
         .. (change.Piece?.Page?.Items ?? []).SelectMany(setting => setting.Bucket?.Documents.Keys ?? [])
             .Select(name => DocumentLevels.Buckets.GetValueOrDefault(name)),

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
 using Predastore.Shards;
@@ -25,7 +26,11 @@ internal enum RejoinScope
 internal sealed class RejoinBatch(
     SiteContext context, SiteView view, SiteState primary, QueryResult page, RejoinScope scope, CancellationToken cancel)
 {
+    // To keep a multipart object, the state machine writes a row for each of its parts.
+    private const int PartsPerCommandMax = 10_000;
+
     private readonly List<SiteNote> _notes = [];
+    private readonly Dictionary<SiteNote, KeptWrite> _kept = [];
 
     /// <summary>Why a version could not be transferred; empty if nothing failed.</summary>
     public string Problem { get; private set; } = "";
@@ -49,7 +54,8 @@ internal sealed class RejoinBatch(
         // A client of the primary may have overwritten a null version in the meantime. The next pass then copies this site's
         // version to lost and found.
         (_, Write[] missing) = await FindMissingAsync(merged, page.Bucket).ConfigureAwait(false);
-        _notes.AddRange(merged.Except(missing).Select(write => new SiteNote(write.Note) { Kind = SiteNoteKind.SiteNoteMerged }));
+        foreach (Write write in merged.Except(missing))
+            RecordStored(write, new SiteNote(write.Note) { Kind = SiteNoteKind.SiteNoteMerged }, lostAndFound: null);
 
         await CopyToLostAndFoundAsync([.. kinds[SiteNoteKind.SiteNoteLostAndFound]], response.LostAndFound).ConfigureAwait(false);
         Unchanged.UnionWith(
@@ -57,6 +63,22 @@ internal sealed class RejoinBatch(
             where write is { Row.Backlog.IsRequeued: true, Note.Again: false }
             select write.IsDeletion ? write.Note : new SiteNote(write.Note) { Kind = SiteNoteKind.SiteNoteMerged });
         return _notes;
+    }
+
+    /// <summary>The commands that remove the finished writes from the backlog.</summary>
+    public IEnumerable<SettleRejoin> Acknowledgements()
+    {
+        ReplicationStreamRow stream = page.Links.Links[0];
+        int parts = (int)page.Links.Versions.Max(row => row.Version?.Parts ?? 0);
+        foreach (SiteNote[] notes in _notes.Chunk(PartsPerCommandMax / Math.Clamp(parts, 1, PartsPerCommandMax)))
+        {
+            var settle = new SettleRejoin { Link = stream.Id, Items = { notes } };
+            if (view.HasSafeRejoin)
+                settle.Changes = stream.Changes;
+            foreach ((int index, SiteNote note) in notes.Index().Where(one => _kept.ContainsKey(one.Item)))
+                settle.Kept.Add(new KeptWrite(_kept[note]) { Item = (uint)index });
+            yield return settle;
+        }
     }
 
     // A lost-and-found bucket may have a newer null version too. It then gets a lost-and-found bucket of its own.
@@ -70,12 +92,32 @@ internal sealed class RejoinBatch(
 
         while (writes.Length > 0 && bucket is not null)
         {
+            if (view.HasSafeRejoin && !await CanKeepInAsync(bucket).ConfigureAwait(false))
+            {
+                // The primary derives the name from the uid, so another uid gives another lost-and-found bucket.
+                var renamed = new BucketRow(page.Bucket) { Uid = bucket.Uid };
+                (SiteResponse response, _) = await ClassifyAsync([writes[0].Row], renamed).ConfigureAwait(false);
+                bucket = response.LostAndFound;
+                continue;
+            }
+
             List<Write> sent = await SendAsync(writes, bucket, toLostAndFound: true).ConfigureAwait(false);
             (BucketRow? next, writes) = await FindMissingAsync(sent, bucket).ConfigureAwait(false);
             foreach (Write write in sent.Except(writes))
-                _notes.Add(new SiteNote(write.Note) { Text = $"{write.Note.Text} It is in the bucket {bucket.Name}." });
+            {
+                string text = $"{write.Note.Text} It is in the bucket {bucket.Name}.";
+                RecordStored(write, new SiteNote(write.Note) { Text = text }, bucket);
+            }
+
             bucket = next;
         }
+    }
+
+    private async Task<bool> CanKeepInAsync(BucketRow lostAndFound)
+    {
+        var query = new Query { GetBucket = new GetBucket { Name = lostAndFound.Name } };
+        QueryResult local = await context.Store.QueryAsync(query, cancel).ConfigureAwait(false);
+        return SettleRejoin.CanKeep(page.Bucket, lostAndFound, local.Bucket);
     }
 
     // The primary also acknowledges a null version that it has not stored because the bucket has a newer one.
@@ -132,7 +174,7 @@ internal sealed class RejoinBatch(
         foreach (Write write in writes)
         {
             BacklogVersion row = OfferOf(write.Row, toLostAndFound ? target.Owner : null);
-            if (await RewrapKmsKeyAsync(row.Version, write.Note).ConfigureAwait(false))
+            if (await RewrapKmsKeyAsync(row.Version, write).ConfigureAwait(false))
                 rows.Add(row);
         }
 
@@ -152,8 +194,8 @@ internal sealed class RejoinBatch(
         return delivered;
     }
 
-    // The keyrings of the sites may differ by now. If the wrapped keys then differ, the primary's copy must replace this site's.
-    private async Task<bool> RewrapKmsKeyAsync(VersionRow row, SiteNote note)
+    // The keyrings of the sites may differ by now. If this site cannot unwrap the new key, the primary's copy replaces its own.
+    private async Task<bool> RewrapKmsKeyAsync(VersionRow row, Write write)
     {
         if (row.InnerSeal is not { Kind: InnerSealKind.InnerSealKms } seal)
             return true;
@@ -163,12 +205,28 @@ internal sealed class RejoinBatch(
             InnerSeal exported = await context.Keys.ExportAsync(seal.Clone(), view.Page.Remote, cancel).ConfigureAwait(false);
             var call = new SiteCall { Seal = exported };
             row.InnerSeal = (await context.CallAsync(view, call, cancel).ConfigureAwait(false)).Seal;
-            note.Again |= !seal.Equals(row.InnerSeal);
+            bool isUsable = seal.Equals(row.InnerSeal)
+                || (view.HasSafeRejoin && await CanUnwrapAsync(row.InnerSeal).ConfigureAwait(false));
+            write.InnerKey = isUsable ? row.InnerSeal.Key : null;
+            write.Note.Again |= !isUsable;
             return true;
         }
         catch (ReplicationException error) when (error.Error.Fault == ReplicationFaultKind.Key)
         {
-            RecordFailure(note, error.Error);
+            RecordFailure(write.Note, error.Error);
+            return false;
+        }
+    }
+
+    private async Task<bool> CanUnwrapAsync(InnerSeal seal)
+    {
+        try
+        {
+            await context.Keys.ExportAsync(seal.Clone(), view.Page.Remote, cancel).ConfigureAwait(false);
+            return true;
+        }
+        catch (ReplicationException error) when (error.Error.Fault == ReplicationFaultKind.Key)
+        {
             return false;
         }
     }
@@ -187,6 +245,13 @@ internal sealed class RejoinBatch(
         return offered;
     }
 
+    private void RecordStored(Write write, SiteNote note, BucketRow? lostAndFound)
+    {
+        _notes.Add(note);
+        if (view.HasSafeRejoin && write.InnerKey is { } key && (lostAndFound is not null || !key.IsEmpty))
+            _kept[note] = new KeptWrite { LostAndFound = lostAndFound, InnerKey = key };
+    }
+
     private void RecordFailure(SiteNote note, ReplicationError error)
     {
         if (primary.GivesUp)
@@ -197,6 +262,9 @@ internal sealed class RejoinBatch(
 
     private sealed record Write(BacklogVersion Row, SiteNote Note)
     {
+        /// <summary>As the primary has wrapped it. Empty without SSE-KMS, and null if this site cannot unwrap it.</summary>
+        public ByteString? InnerKey { get; set; } = ByteString.Empty;
+
         public bool IsDeletion => Row.Version is null or { DeleteMarker: true };
     }
 }

@@ -156,8 +156,8 @@ internal sealed class RejoinPass(SiteContext context, CancellationToken cancel)
                 }
             }
 
-            var acknowledge = new SettleRejoin { Link = query.Link, Items = { notes } };
-            await context.ChangeAsync(view, new ChangeSite { Settle = acknowledge }, cancel).ConfigureAwait(false);
+            foreach (SettleRejoin acknowledge in batch.Acknowledgements())
+                await context.ChangeAsync(view, new ChangeSite { Settle = acknowledge }, cancel).ConfigureAwait(false);
         }
     }
 }

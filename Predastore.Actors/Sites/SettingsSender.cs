@@ -31,6 +31,9 @@ internal sealed class SettingsSender(SiteContext context)
     // The latest view whose settings the standby has.
     private volatile SiteView? _lastReplicated;
 
+    /// <summary>A time before the last request that the other site has answered as the standby.</summary>
+    public long StandbySeenMs { get; private set; }
+
     /// <summary>Starts a run, or joins the one in progress.</summary>
     /// <returns>The state of the standby; null if there was nothing to send.</returns>
     /// <exception cref="ReplicationException">The standby does not accept the settings.</exception>
@@ -93,6 +96,7 @@ internal sealed class SettingsSender(SiteContext context)
             await CompareHistoryAsync(view, cancel).ConfigureAwait(false);
             SettingsPage page = view.Page.Settings;
             SiteState peer = await SendPageAsync(view, page, cancel).ConfigureAwait(false);
+            StandbySeenMs = view.ReadMs;
             SettingsMark? staged = peer.Origin == view.Row.PeerOrigin && view.Row.Holds(peer.Staged) ? peer.Staged : null;
             if (staged is not null && page.Last && view.Row.Holds(peer.Settings) && peer.Settings.Number >= page.Until)
             {

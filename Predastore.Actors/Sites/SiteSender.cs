@@ -119,8 +119,9 @@ public sealed class SiteSender(SiteContext context)
         if (peer is null)
             return PeerHealth.Unknown;
 
+        var stepDown = new ChangeSite { StepDown = peer, StandbySeenMs = view.HasSafeRejoin ? _settings.StandbySeenMs : 0 };
         if (view.Progress is { Backlog: 0, Scanning: 0 } || Planted.Has(PlantedBug.SwitchNotDrained))
-            await context.ChangeAsync(view, new ChangeSite { StepDown = peer }, round.Cancel).ConfigureAwait(false);
+            await context.ChangeAsync(view, stepDown, round.Cancel).ConfigureAwait(false);
 
         return PeerHealth.NoProblem;
     }

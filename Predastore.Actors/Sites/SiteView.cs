@@ -113,6 +113,8 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
 
     internal bool DetectsRollbacks => Result.Cluster.FeatureLevel >= Feature.RollbackDetection;
 
+    internal bool HasSafeRejoin => Result.Cluster.FeatureLevel >= Feature.SafeRejoin;
+
     /// <summary>True if both sites detect rollbacks. Needs <see cref="GetSite.Progress"/>.</summary>
     internal bool TracksHistory
         => HistoryRows.Find(Page.History, Page.Remote?.KeyId ?? "", Origin, inbound: false).Token.TargetOrigin != 0;

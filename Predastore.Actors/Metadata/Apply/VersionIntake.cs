@@ -24,6 +24,7 @@ internal sealed class VersionIntake(MetadataWriter rows, Command command, long c
         _ when command.PutVersion?.Fill is not null => WriteRoute.Migration,
         _ when command is { PutVersion.Merge: true } or { CompleteUpload.Merge: not null } => WriteRoute.Restore,
         _ when command.ChangeRewind is not null => WriteRoute.Restore,
+        _ when command.ChangeSite?.Settle is not null => WriteRoute.LostAndFound,
         _ => WriteRoute.Client,
     };
 

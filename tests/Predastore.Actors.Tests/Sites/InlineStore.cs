@@ -17,6 +17,9 @@ internal class InlineStore(Bench bench, TimeProvider time) : IReplicationStore, 
     /// <summary>The one key of the keyring; null if it has none.</summary>
     public string? Keyring { get; set; } = "same";
 
+    /// <summary>A wrapped key that the keyring cannot unwrap.</summary>
+    public string? UnknownKey { get; set; }
+
     public static InlineData Of(ReadOnlySpan<byte> body)
         => new() { Size = (ulong)body.Length, Sealed = ByteString.CopyFrom(body) };
 
@@ -41,7 +44,10 @@ internal class InlineStore(Bench bench, TimeProvider time) : IReplicationStore, 
 
     public InlineData? TrySeal(BucketRow bucket, ReadOnlySpan<byte> body) => Of(body);
 
-    public Task<InnerSeal> ExportAsync(InnerSeal seal, RemoteRow remote, CancellationToken cancel) => Task.FromResult(seal);
+    public Task<InnerSeal> ExportAsync(InnerSeal seal, RemoteRow remote, CancellationToken cancel)
+        => seal.Key.ToStringUtf8() == UnknownKey
+            ? throw new ReplicationException(ReplicationFaultKind.Key, "The key does not fit.")
+            : Task.FromResult(seal);
 
     public Task<InnerSeal> ImportAsync(InnerSeal seal, ReplicationKeyRow key, CancellationToken cancel) => Task.FromResult(
         new InnerSeal(seal)

@@ -21,6 +21,9 @@ internal sealed class ChangeTracker(ApplyContext context, StreamCache streams, B
         if (Planted.Has(PlantedBug.ReplacedNullForgotten))
             slotWasEmpty = true;
 
+        // A former primary keeps its own replica of what it brings to lost and found, so a deletion must reach it.
+        bool isAtOtherSite = inbound.Header is { Site: true } && context.HasFeature(Feature.SafeRejoin);
+
         // Only a standby gets every deletion, so another target may still have a version that rewind puts back.
         bool isRestored = context.Command.ChangeRewind is not null;
         foreach (BucketLink link in LinksFor(bucket, row))
@@ -29,7 +32,7 @@ internal sealed class ChangeTracker(ApplyContext context, StreamCache streams, B
             if (replaced is not null)
                 HoldDeletion(link, replaced);
             if (link.Fits(row))
-                backlog.EnqueueVersion(streams.Get(link.Id), row, slotWasEmpty && (link.Site || !isRestored));
+                backlog.EnqueueVersion(streams.Get(link.Id), row, slotWasEmpty && !(link.Site ? isAtOtherSite : isRestored));
             else if (replaced is not null)
                 backlog.Withdraw(streams.Get(link.Id), row);
         }

@@ -64,13 +64,22 @@ internal sealed class RejoinSteps(ApplyContext context, ReplicationApplier repli
     public CommandResult? Acknowledge(SettleRejoin verdicts)
     {
         if (site.Role != SiteRole.SiteFormer
-            || _rows.Stream(verdicts.Link) is not { Site: true, State: ReplicationStreamState.Active })
+            || _rows.Stream(verdicts.Link) is not { Site: true, State: ReplicationStreamState.Active } stored)
             return InvalidState("This site is no former primary.");
+
+        // A delayed command must not remove entries that were requeued because the primary has lost them since.
+        if (verdicts.HasChanges && (stored.Scanning || stored.Changes != verdicts.Changes))
+            return InvalidState("The backlog has changed since the primary judged it.");
+        var writes = new RejoinedWrites(context, replication, effects, site, _rows.Bucket(stored.BucketId)!);
+        if (writes.Check([.. verdicts.Kept.Select(kept => kept.LostAndFound).OfType<BucketRow>()]) is { } refusal)
+            return refusal;
         ReplicationStreamRow stream = replication.Streams.Get(verdicts.Link);
-        foreach (SiteNote note in verdicts.Items)
+        foreach ((int index, SiteNote note) in verdicts.Items.Index())
         {
             if (_rows.Backlog(stream.Id, note.Key, note.Slot) is not { } entry)
                 continue;
+            if (verdicts.Kept.FirstOrDefault(one => one.Item == index) is { } write)
+                writes.Keep(note, write);
 
             // A bucket that the primary lacks is dropped later, under the rule for locked versions.
             if (OverruledVersion(note) is var (bucket, row))

@@ -72,7 +72,7 @@ internal sealed class RoleTransitions(ApplyContext context, ReplicationApplier r
     }
 
     /// <summary>At the drained primary: gives up the role. From now on the switchover cannot be cancelled.</summary>
-    public CommandResult? StepDown(SiteState standby)
+    public CommandResult? StepDown(SiteState standby, long standbySeenMs)
     {
         bool hasSentVersions = _rows.SiteProgress().IsDrained;
         if (Planted.Has(PlantedBug.SwitchNotDrained))
@@ -84,7 +84,9 @@ internal sealed class RoleTransitions(ApplyContext context, ReplicationApplier r
             || standby.Origin != site.PeerOrigin || site.WasRestored(_rows.Counters()))
             return InvalidState("The standby does not have everything yet.");
         effects.BecomeStandby(site, SiteRole.SiteHandingOver, site.Era + 1);
-        (site.Inbox.Staged, site.UntilMs) = (site.Settings.Clone(), context.TimeMs);
+
+        // The standby may have been promoted since it was last seen, and may have acknowledged writes of its own.
+        (site.Inbox.Staged, site.UntilMs) = (site.Settings.Clone(), standbySeenMs > 0 ? standbySeenMs : context.TimeMs);
         return null;
     }
 

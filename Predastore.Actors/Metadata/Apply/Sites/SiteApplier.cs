@@ -139,7 +139,7 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
             Step.Meet => Always(() => roles.ObservePeer(change.Meet)),
             Step.DrainSeconds => roles.BeginSwitchover(change.DrainSeconds),
             Step.GiveUp => roles.CancelSwitchover(change.GiveUp),
-            Step.StepDown => roles.StepDown(change.StepDown),
+            Step.StepDown => roles.StepDown(change.StepDown, change.StandbySeenMs),
             Step.TakeOver => roles.TakeOver(change.TakeOver),
             Step.Promote => roles.Promote(),
             Step.OpenRejoin => rejoin.Open(change.OpenRejoin),
