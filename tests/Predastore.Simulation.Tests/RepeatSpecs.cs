@@ -1,5 +1,6 @@
 using Predastore.Actors.Objects;
 using Predastore.Shards;
+using Predastore.Shards.Protocol;
 using Predastore.Simulation.Tests.Raft;
 using Predastore.Simulation.Tests.Replication;
 using Predastore.Simulation.Tests.Rewind;
@@ -49,6 +50,22 @@ public sealed class RepeatSpecs
         TransferArrays.Pool.Return(used);
         using var simulation = new ClusterSimulation(ClusterSettings.Draw(1));
         Assert.DoesNotContain((byte)1, TransferArrays.Pool.Rent(4096));
+    });
+
+    // A read-ahead is cancelled while it pauses.
+    [Fact]
+    public void Cancelled_pause_should_continue_on_the_thread_of_the_run() => SeedRunner.Run(() =>
+    {
+        using var world = new ReplicationWorld(ReplicationSettings.Draw(1));
+        using var cluster = new SimCluster(world, "east");
+        using var cancel = new CancellationTokenSource();
+        Task waiting = WaitAsync();
+        Assert.False(waiting.IsCompleted);
+
+        cancel.Cancel();
+        Assert.Equal((true, null), (waiting.IsCanceled, world.Clock.LeftThreadAt));
+
+        async Task WaitAsync() => await cluster.AnyNode.PauseAsync(TimeSpan.FromSeconds(1), cancel.Token);
     });
 
     // The second pass runs backwards and on another thread, so each seed follows other ones than the first time.

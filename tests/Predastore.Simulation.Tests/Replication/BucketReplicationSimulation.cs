@@ -21,8 +21,8 @@ internal sealed class BucketReplicationSimulation : TwoClusters
     {
         (_east, _west) = (new SimClient(World, East), new SimClient(World, West));
         bool takesDeletes = World.Random.Chance(750) && settings.Lean != PlantedBug.ForbiddenDeletionTaken;
-        _judge = new StreamJudge(East, West) { TargetTakesDeletes = takesDeletes };
-        _sendsDeletes = World.Random.Chance(_judge.TargetTakesDeletes ? 900 : 400);
+        _judge = new StreamJudge(East, West) { TargetTakesDeletes = takesDeletes || settings.Script is not null };
+        _sendsDeletes = World.Random.Chance(_judge.TargetTakesDeletes ? 900 : 400) || settings.Script is not null;
         East.Observe = West.Observe = applied =>
         {
             Check(applied);
@@ -38,7 +38,7 @@ internal sealed class BucketReplicationSimulation : TwoClusters
     protected override void Start()
     {
         IssueKey();
-        for (int count = 1 + World.Random.Next(2); count > 0; count--)
+        for (int count = World.Settings.Script is null ? 1 + World.Random.Next(2) : 0; count > 0; count--)
         {
             bool locks = World.Random.Chance(400)
                 || World.Settings.Lean is PlantedBug.LinkIgnoresLock or PlantedBug.TombstoneWithoutLocks;
@@ -84,7 +84,8 @@ internal sealed class BucketReplicationSimulation : TwoClusters
         World.Run(4_000);
 
         // A late request from before a restore can take the key over. The error then tells the administrator to issue another.
-        if (West.Rows.InboundStreams().Exists(inbound => inbound.FormerOrigins.Contains(East.Rows.Counters().Origin)))
+        if (AllowedOutcomes.KeyTakenOver.Allows(
+            West.Rows.InboundStreams().Exists(inbound => inbound.FormerOrigins.Contains(East.Rows.Counters().Origin))))
             IssueKey();
         Repair();
 

@@ -78,6 +78,12 @@ internal sealed record ReplicationSettings(
     /// <summary>The administrators of two sites replace their replication keys.</summary>
     public bool ReplacesSiteKeys => Seed % 4 == 2 && Has(ReplicationTrouble.Keys);
 
+    /// <summary>Takes the place of the random clients, administrators and faults. The checkers stay.</summary>
+    public Action<TwoClusters>? Script { get; init; }
+
+    /// <summary>The run begins with a failover and a complete rejoin, which faults would often prevent.</summary>
+    public bool BeginsWithRejoin => Lean == PlantedBug.None && Script is null && Seed % 8 is 2 or 4;
+
     public static ReplicationSettings Draw(ulong seed)
     {
         var random = new SimRandom(~seed);

@@ -24,35 +24,21 @@ public sealed class ReplicationSimulationSpecs(ITestOutputHelper output)
 
         SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInCi);
         output.WriteLine($"Seeds of two clusters: {range}");
-        (TimeSpan before, int brought) = (Environment.CpuUsage.TotalTime, 0);
+        (TimeSpan before, int brought, int rejoins) = (Environment.CpuUsage.TotalTime, 0, 0);
         (int seeds, ulong digest) = range.Run(seed =>
         {
-            (ulong Digest, int Brought) run = TwoClusters.Run(Draw(seed));
+            (ulong Digest, int Brought, int Rejoins) run = TwoClusters.Run(Draw(seed));
             Interlocked.Add(ref brought, run.Brought);
+            Interlocked.Add(ref rejoins, run.Rejoins);
             return run.Digest;
         }, seed => $"-l -s {seed}", SeedRunner.Until);
         output.WriteLine(
-            $"{seeds} seeds, digest {digest:x16}, {brought} changes arrived, CPU {Environment.CpuUsage.TotalTime - before}");
+            $"{seeds} seeds, digest {digest:x16}, {brought} changes arrived, {rejoins} rejoins completed, "
+            + $"CPU {Environment.CpuUsage.TotalTime - before}");
+        output.WriteLine(range.UsedLimits);
+        Assert.True(Draw(range.First).Lean != PlantedBug.None || rejoins >= seeds / 8 * 2, "too few rejoins have completed");
         Assert.True(seeds < SeedsInTests || brought > seeds * 10, "the simulation hardly does anything");
     }
-
-    // In this seed a site rejoins a primary that was restored meanwhile, and is then promoted.
-    [Fact]
-    public void Promoted_site_should_send_again_what_a_restore_has_lost() => SeedRunner.Run(() => RunOne(Draw(1204)));
-
-    // In this seed lifecycle removes a replicated version, rewind puts it back, and a client deletes it before it is sent again.
-    [Fact]
-    public void Deletion_of_a_restored_version_should_reach_the_target() => SeedRunner.Run(() => RunOne(Draw(163)));
-
-    // In this seed the source is restored, and the target is rolled back before it gets a token of the new chain.
-    [Fact]
-    public void Restored_source_should_send_again_what_a_rollback_of_its_target_has_lost()
-        => SeedRunner.Run(() => RunOne(Draw(1073899711837)));
-
-    // In this seed rewind puts a deleted object back, and a multipart upload replaces it while it is being sent.
-    [Fact]
-    public void Standby_should_keep_a_restored_object_that_its_recovery_point_covers()
-        => SeedRunner.Run(() => RunOne(Draw(703730)));
 
     private static ReplicationSettings Draw(ulong seed)
     {

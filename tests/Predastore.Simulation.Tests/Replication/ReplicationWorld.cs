@@ -52,10 +52,10 @@ internal sealed class ReplicationWorld : IDisposable
 
     public bool Strikes(ReplicationTrouble trouble, int perMille) => !Calm && Settings.Has(trouble) && Random.Chance(perMille);
 
-    /// <summary>Does something again and again, until the world is calm.</summary>
+    /// <summary>Does something again and again, until the world is calm. A scripted run does none of it.</summary>
     public void Repeat(int meanMs, Action action) => Clock.After(Random.Next(2 * meanMs), () =>
     {
-        if (Calm)
+        if (Calm || Settings.Script is not null)
             return;
         action();
         Repeat(meanMs, action);
@@ -87,6 +87,13 @@ internal sealed class ReplicationWorld : IDisposable
     {
         AfterStep();
         Clock.RunUntil(Clock.Now + ms, until);
+    }
+
+    /// <summary>Runs until a step of a scenario has occurred, and fails if it does not.</summary>
+    public void Await(string what, Func<bool> hasOccurred)
+    {
+        Run(5 * MinuteMs, hasOccurred);
+        InvariantException.Check(hasOccurred(), $"The scenario has not occurred: {what}");
     }
 
     public string Describe() => string.Concat(_notes.TakeLast(25).Select(line => $"  {line}\n"));

@@ -17,6 +17,14 @@ internal sealed class RewindOperator(ReplicationWorld world, SimCluster cluster)
         Repeat(8 * world.Settings.ClientMs, Rename);
     }
 
+    /// <summary>Runs a restore to its end.</summary>
+    public static void Restore(SimCluster cluster, StartRestore request)
+    {
+        CommandResult step = cluster.Apply(new Command { ChangeRewind = new() { Restore = request } });
+        while (step.Rewind?.Restores is [{ State: RestoreState.Running } job])
+            step = cluster.Apply(new Command { ChangeRewind = new() { Advance = job.Id } });
+    }
+
     private void Repeat(int meanMs, Action<RewindRow> action) => world.Repeat(meanMs, () =>
     {
         if (cluster.Answer(new Query { Rewind = new() { Buckets = new ListRewind() } }).Rewind.Buckets is { Count: > 0 } buckets)
@@ -40,9 +48,7 @@ internal sealed class RewindOperator(ReplicationWorld world, SimCluster cluster)
         var request = new StartRestore { Point = point, Mode = (RestoreMode)world.Random.Next(3), AllowUnverified = true };
         if (state.Deleted is not null && cluster.Rows.Bucket(state.Name) is { } successor && world.Random.Chance(300))
             new SimClient(world, cluster).Remove(successor);
-        for (CommandResult step = Apply(new() { Restore = request });
-            step.Rewind?.Restores is [{ State: RestoreState.Running } job];)
-            step = Apply(new ChangeRewind { Advance = job.Id });
+        Restore(cluster, request);
     }
 
     private void Rename(RewindRow state)

@@ -137,6 +137,8 @@ internal sealed class SimCluster : IDisposable
         return result;
     }
 
+    public void ChangeSite(ChangeSite step) => Must(new Command { ChangeSite = new(step) { Era = Rows.Site()!.Era } });
+
     /// <summary>The first node begins to lead. The leader before it learns that so much later.</summary>
     public void Lead(int overlapMs = 0)
     {

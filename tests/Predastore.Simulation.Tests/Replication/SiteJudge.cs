@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Sites;
 using static Predastore.Simulation.Tests.Raft.InvariantException;
+using static Predastore.Simulation.Tests.Replication.AllowedOutcomes;
 
 namespace Predastore.Simulation.Tests.Replication;
 
@@ -17,13 +18,7 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
     private readonly Dictionary<SimCluster, List<(string Print, long AckedMs)>> _settings = new() { [east] = [], [west] = [] };
     private readonly HashSet<Slot> _undone = [], _lostNotes = [];
     private readonly HashSet<SlotState> _deletedBeforeRestore = new(ReferenceEqualityComparer.Instance);
-
-    // What a primary had in lost and found when the rejoining site checked it for a rollback, and when it checked itself after
-    // the rejoin. A later restore loses that like any unreplicated write.
-    private readonly HashSet<(string Bucket, string? Core)> _handedOverInRejoin = [], _handedOver = [];
-
-    // The recovery point of a site that stepped down without knowing that its standby had just been promoted.
-    private long _lateStepDownMs;
+    private readonly HashSet<string?> _lostByRestore = [];
     private bool _wasPromoted;
 
     private bool WasRestored => east.Restores + west.Restores > 0;
@@ -36,6 +31,8 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
         // The backup may still owe a version that had arrived, and that the other site has deleted and forgotten since.
         _deletedBeforeRestore.UnionWith(
             other.Ledger.Slots.Keys.Select(slot => other.Ledger.Last(slot)!).Where(state => !state.IsLive));
+        _lostByRestore.UnionWith((other == east ? west : east).Ledger.Ever.Select(change => change.After.Core)
+            .Except(CoresOf(east)).Except(CoresOf(west)));
         _lostNotes.UnionWith(_undone);
         _settings[east].Clear();
         _settings[west].Clear();
@@ -48,12 +45,6 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
             return;
         ChangeSite? step = applied.Result.Code == ResultCode.ResultOk ? applied.Command.ChangeSite : null;
         _wasPromoted |= step is { Promote: true };
-        if (step?.StepDown is not null && otherRow.Leads)
-            _lateStepDownMs = row.UntilMs;
-        if (applied.Command.ChangeHistory?.Confirm is not null && row is { Leads: true, Rejoin: RejoinPhase.RejoinNone })
-            _handedOver.UnionWith(LostAndFoundOf(site));
-        if (applied.Command.ChangeHistory?.Accept is not null && row.Leads)
-            _handedOverInRejoin.UnionWith(LostAndFoundOf(site));
         foreach (SiteNote note in step?.Notes?.Items.Where(one => one.Kind == SiteNoteKind.SiteNoteUndone) ?? [])
             _undone.Add(new Slot(note.Bucket, note.Key, note.Slot is null ? VersionId.Null : VersionId.Format(note.Slot)));
         Check(!row.Leads || (_primaries.TryAdd(row.Era, site) || _primaries[row.Era] == site),
@@ -76,18 +67,18 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
     {
         (SimCluster primary, SimCluster standby) = east.Rows.Site()!.Leads ? (east, west) : (west, east);
         CheckEqual(primary, standby, "After the repair");
-        if (WasRestored)
-            return;
 
         // Each write is at the primary, if need be in lost and found, unless a client has deleted or replaced it.
         List<SlotChange> all = [.. east.Ledger.Ever.Concat(west.Ledger.Ever).Where(change => change.After.Cause != Cause.Link)];
         HashSet<string?> known =
         [
-            .. primary.Ledger.Slots.Keys.Select(slot => Held(primary, slot)?.Core),
+            .. CoresOf(primary),
             .. all.Where(change => change.Before?.Core != change.After.Core).Select(change => change.Before?.Core),
         ];
         SlotChange? lost = all.Find(
-            change => change.After is { IsLive: true, Row.DeleteMarker: false } && !known.Contains(change.After.Core));
+            change => change.After is { IsLive: true, Row.DeleteMarker: false } && !known.Contains(change.After.Core)
+                && !LostByRestore.Allows(_lostByRestore.Contains(change.After.Core))
+                && !DiffersAfterRestore.Allows(WasRestored && CoresOf(standby).Contains(change.After.Core)));
         Check(lost is null, $"{lost?.Slot} was acknowledged as {lost?.After}, and no site has it");
     }
 
@@ -96,10 +87,9 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
         => site.Ledger.Last(slot) is { IsLive: true } state && state.Row.BucketId == site.Rows.Bucket(slot.Bucket)?.Id
             ? state : null;
 
-    private static bool IsLostAndFound(Slot slot) => slot.Bucket.StartsWith("lost-found-", StringComparison.Ordinal);
+    private static IEnumerable<string?> CoresOf(SimCluster site) => site.Ledger.Slots.Keys.Select(slot => Held(site, slot)?.Core);
 
-    private static IEnumerable<(string, string?)> LostAndFoundOf(SimCluster site)
-        => site.Ledger.Slots.Keys.Where(IsLostAndFound).Select(slot => (slot.Bucket, Held(site, slot)?.Core));
+    private static bool IsLostAndFound(Slot slot) => slot.Bucket.StartsWith("lost-found-", StringComparison.Ordinal);
 
     // Two sites can write the same version only with rewind. Each restore is a write of its own.
     private static bool HasPutBack(SimCluster site, SlotChange change) => site.Ledger.Ever.Exists(
@@ -132,9 +122,10 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
         {
             Check(row.Rejoin == RejoinPhase.RejoinOpen, $"The primary {site.Name} has taken {slot} outside a rejoin");
             Check(
-                before is not { IsLive: false, Cause: not Cause.Link } || before.Index < row.LeadsFrom || IsLostAndFound(slot)
-                    || !before.Row.Position.Equals(after.Row.Position) || _deletedBeforeRestore.Contains(before)
-                    || (HasPutBack(site, change) && HasPutBack(other, change)),
+                before is not { IsLive: false, Cause: not Cause.Link } || before.Index < row.LeadsFrom
+                    || !before.Row.Position.Equals(after.Row.Position)
+                    || RestoredSiteUndeletes.Allows(_deletedBeforeRestore.Contains(before))
+                    || RejoinRepeats.Allows(IsLostAndFound(slot) || (HasPutBack(site, change) && HasPutBack(other, change))),
                 $"{slot} was deleted at the primary {site.Name}, and is back");
         }
 
@@ -154,11 +145,9 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
     private void CheckNotLastCopy(SimCluster site, Slot slot, SlotState removed)
     {
         SimCluster[] both = [east, west];
-        var handedOver = site.Rows.Site()!.Role == SiteRole.SiteFormer ? _handedOverInRejoin : _handedOver;
         Check(
             both.SelectMany(one => one.Ledger.Ever).Any(IsDeletion)
-                || (WasRestored && handedOver.Any(copy => copy.Core == removed.Core && copy.Bucket != slot.Bucket))
-                || both.Any(one => one.Ledger.Slots.Keys.Any(place => Held(one, place)?.Core == removed.Core)),
+                || both.SelectMany(CoresOf).Contains(removed.Core),
             $"{site.Name} has destroyed the last copy of {slot}, which was {removed}");
 
         // Without versioning, any later write or deletion of the key replaces the version.
@@ -180,7 +169,8 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
         {
             (SlotState? one, SlotState? copy) = (Held(from, slot), Held(to, slot));
             Check(
-                one?.Print == copy?.Print || (IsForked(slot) && (one is null || copy is not null || from.Rows.Site()!.Follows)),
+                one?.Print == copy?.Print || DiffersAfterRestore.Allows(
+                    IsForked(slot) && (one is null || copy is not null || from.Rows.Site()!.Follows)),
                 $"{when} {from.Name} has {slot} as {one}, and {to.Name} as {copy}");
         }
     }
@@ -188,34 +178,48 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
     private void CheckPromise(SimCluster primary, SimCluster standby)
     {
         (SiteView view, SiteRow row) = (ViewOf(primary), standby.Rows.Site()!);
-        if (view.IsRestored || view.Row.Rejoin != RejoinPhase.RejoinNone || !row.Follows || primary.IsSecretlyBehind)
+        if (view.IsRestored || view.Row.Rejoin != RejoinPhase.RejoinNone || !row.Follows)
             return;
-        long promised = view.Row.PeerOrigin == standby.Rows.Counters().Origin && !standby.IsSecretlyBehind
-            ? view.UntilMs ?? 0
-            : 0;
-        long heard = row.UntilMs == _lateStepDownMs ? 0 : row.UntilMs;
-        (long untilMs, string who) = promised >= heard ? (promised, primary.Name) : (heard, standby.Name);
+        long promised = view.UntilMs ?? 0;
+        if (promised > row.UntilMs)
+        {
+            if (FindMissing(primary, standby, promised) is not { } unsent)
+                return;
+            bool isStale = primary.IsSecretlyBehind || standby.IsSecretlyBehind
+                || view.Row.PeerOrigin != standby.Rows.Counters().Origin;
+            Check(UnnoticedRollback.Allows(isStale), $"{primary.Name} says that all before {promised} has arrived. But {unsent}");
+        }
+
+        string? missing = FindMissing(primary, standby, row.UntilMs);
+        Check(
+            missing is null || UnnoticedRollback.Allows(primary.IsSecretlyBehind),
+            $"{standby.Name} says that all before {row.UntilMs} has arrived. But {missing}");
+    }
+
+    private string? FindMissing(SimCluster primary, SimCluster standby, long untilMs)
+    {
         List<(string Print, long AckedMs)> settings = _settings[primary];
         (int first, string has) = (settings.FindLastIndex(one => one.AckedMs < untilMs), SettingsOf(standby));
-        Check(
-            first < 0 || settings.Skip(first).Any(one => one.Print == has),
-            $"{who} says that all before {untilMs} has arrived. "
-                + $"But the settings were {settings[first]}, and the standby has {has}");
+        if (first >= 0 && settings.Skip(first).All(one => one.Print != has))
+            return $"the settings were {settings[first]}, and the standby has {has}";
         foreach ((Slot slot, ImmutableArray<SlotState> states) in primary.Ledger.Slots)
         {
             int last = states.Length - 1;
             while (last >= 0 && states[last].AckedMs >= untilMs)
                 last--;
             SlotState? copy = last < 0 ? null : Held(standby, slot);
-
-            // The T of a primary no longer counts a bucket that it has deleted. That of the standby does.
-            Check(
-                last < 0 || states.Skip(last).Any(state => state.Print == copy?.Print) || IsForked(slot)
-                    || copy?.AwaitsRetentionOf(states[last..]) == true
-                    || (last < states.Length - 1 && copy?.Core == states[last].Core && HasOwnChanges(standby, slot))
-                    || (!IsIn(states[last], primary.Rows.Bucket(slot.Bucket))
-                        && (copy is null || states[last].AckedMs >= row.UntilMs)),
-                $"{who} says that all before {untilMs} has arrived. But {slot} was {states[last]}, and the standby has {copy}");
+            if (last < 0 || states.Skip(last).Any(state => state.Print == copy?.Print))
+                continue;
+            bool isAllowed = DiffersAfterRestore.Allows(IsForked(slot))
+                || RetentionStillRuns.Allows(copy?.AwaitsRetentionOf(states[last..]) == true)
+                || MergePending.Allows(
+                    last < states.Length - 1 && copy?.Core == states[last].Core && HasOwnChanges(standby, slot))
+                || DeletedBucket.Allows(!IsIn(states[last], primary.Rows.Bucket(slot.Bucket))
+                    && (copy is null || states[last].AckedMs >= standby.Rows.Site()!.UntilMs));
+            if (!isAllowed)
+                return $"{slot} was {states[last]}, and the standby has {copy}";
         }
+
+        return null;
     }
 }

@@ -54,9 +54,11 @@ internal sealed class SiteSimulation : TwoClusters
 
     protected override void Start()
     {
-        for (int i = 0; i < 10; i++)
+        for (int i = 0; i < 10 && World.Settings.Script is null; i++)
             Work(East);
         Join();
+        if (World.Settings.BeginsWithRejoin)
+            FailOverAndRejoin();
         World.Repeat(World.Settings.ClientMs / 2, () => Work(AnyCluster));
         World.Repeat(1_500, () => ChangeSettings(AnyCluster));
         World.Repeat(
@@ -115,6 +117,25 @@ internal sealed class SiteSimulation : TwoClusters
         World.Calm = false;
         East.Lead();
         West.Lead();
+    }
+
+    private void FailOverAndRejoin()
+    {
+        World.Calm = true;
+        World.Run(World.Random.Next(4_000));
+        West.ChangeSite(new ChangeSite { Promote = true });
+        for (int i = 0; i < 30; i++)
+            Work(AnyCluster);
+        Action restore = West.Backup();
+        West.ChangeSite(new ChangeSite { OpenRejoin = new OpenRejoin() });
+        World.Await("the rejoin completes", () => East.Rows.Site()!.Follows);
+        if (World.Settings.Has(ReplicationTrouble.Restores))
+        {
+            World.Run(World.Random.Next(3_000));
+            GoBack(West, restore);
+        }
+
+        World.Calm = false;
     }
 
     private void ReplaceKey(SimCluster source)

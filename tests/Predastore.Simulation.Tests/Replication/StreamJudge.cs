@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
 using static Predastore.Simulation.Tests.Raft.InvariantException;
+using static Predastore.Simulation.Tests.Replication.AllowedOutcomes;
 
 namespace Predastore.Simulation.Tests.Replication;
 
@@ -41,9 +42,17 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
         foreach (StreamRules terms in _terms.Values)
         {
             ReplicationStreamRow stream = terms.Link;
-            long promised = KnowsTarget(stream) ? stream.CompleteUntilMs(long.MaxValue) ?? 0 : 0;
+            long promised = stream.CompleteUntilMs(long.MaxValue) ?? 0;
             long heard = inbounds.Where(inbound => IsOf(inbound, terms)).Max(inbound => (long?)inbound.UntilMs) ?? 0;
-            CheckArrived(terms, Math.Max(promised, heard), promised >= heard ? source.Name : target.Name);
+            if (promised > heard)
+            {
+                if (FindMissing(terms, promised) is not { } unsent)
+                    continue;
+                Check(UnnoticedRollback.Allows(!KnowsTarget(stream)), $"{source.Name} says that {unsent}");
+            }
+
+            string? missing = FindMissing(terms, heard);
+            Check(missing is null, $"{target.Name} says that {missing}");
         }
     }
 
@@ -109,7 +118,7 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
         && inbound.UntilMs > terms.SinceMs && terms.Link.State == ReplicationStreamState.Active
         && inbound.Origin == source.Rows.Counters().Origin;
 
-    private void CheckArrived(StreamRules terms, long untilMs, string who)
+    private string? FindMissing(StreamRules terms, long untilMs)
     {
         foreach ((_, Slot slot, ImmutableArray<SlotState> states) in SlotsOf(terms))
         {
@@ -117,10 +126,11 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
             while (last >= 0 && states[last].AckedMs >= untilMs)
                 last--;
             SlotState? copy = target.Ledger.Last(At(terms, slot));
-            Check(
-                last < 0 || IsThere(terms, slot, states, last, copy),
-                $"{who} says that all before {untilMs} has arrived. But {slot} was {states[last]}, and {target.Name} has {copy}");
+            if (last >= 0 && !IsThere(terms, slot, states, last, copy))
+                return $"all before {untilMs} has arrived. But {slot} was {states[last]}, and {target.Name} has {copy}";
         }
+
+        return null;
     }
 
     // The copy is this state or a later one, or one of them is not to be sent.
@@ -130,14 +140,18 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
         {
             if (states[at].Print == copy?.Print || !terms.MustReplicate(states, at))
                 return true;
-            if (copy is { IsLive: true } && IsBelowKeptVersion(states, at, copy))
-                return true;
-            if (!states[at].IsLive && (MayKeep(At(terms, slot), states[at]) || !Removes(terms, states, at, copy!)))
+            if (!states[at].IsLive && (states[at].Index <= _keptUntil || !Removes(terms, states, at, copy!)))
                 return true;
         }
 
-        return IsTouched(At(terms, slot)) || source.Ledger.Forked.Contains(slot)
-            || copy?.AwaitsRetentionOf(states[from..]) == true;
+        ImmutableArray<SlotState> due = states[from..];
+        return ChangedAtTarget.Allows(IsTouched(At(terms, slot)))
+            || DiffersAfterRestore.Allows(source.Ledger.Forked.Contains(slot)
+                || (target.Ledger.Forked.Contains(At(terms, slot)) && due.Any(state => !state.IsLive)))
+            || ForgottenDeletion.Allows(due.Any(_forgottenDeletions.Contains))
+            || RetentionStillRuns.Allows(copy?.AwaitsRetentionOf(due) == true)
+            || OlderNullVersion.Allows(
+                copy is { IsLive: true } && Enumerable.Range(from, due.Length).Any(at => IsBelowKeptVersion(states, at, copy)));
     }
 
     // Rewind has put an older null version back. It does not replace a newer one that the target still has.
@@ -148,9 +162,6 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
     private bool IsTouched(Slot slot) => target.Rows.Bucket(slot.Bucket) is { } bucket
         && target.Ledger.Slots.GetValueOrDefault(slot, [])
             .Any(state => state.Cause != Cause.Link && state.Row.BucketId == bucket.Id);
-
-    private bool MayKeep(Slot slot, SlotState removal)
-        => removal.Index <= _keptUntil || target.Ledger.Forked.Contains(slot) || _forgottenDeletions.Contains(removal);
 
     private bool IsUnqueuedDeletion(SlotState state) => !state.IsLive && _terms.Values.All(
         terms => terms.Link.BucketId != state.Row.BucketId
@@ -173,10 +184,11 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
         foreach (SlotChange change in applied.Changes.Where(change => applied.Cause == Cause.Lifecycle && !change.After.IsLive))
         {
             ImmutableArray<SlotState> states = source.Ledger.Slots[change.Slot];
-            foreach (StreamRules terms in _terms.Values.Where(terms => !terms.Link.Scanning && KnowsTarget(terms.Link)))
+            foreach (StreamRules terms in _terms.Values.Where(terms => !terms.Link.Scanning))
             {
                 Check(
-                    IsThere(terms, change.Slot, states[..^1], states.Length - 2, target.Ledger.Last(At(terms, change.Slot))),
+                    IsThere(terms, change.Slot, states[..^1], states.Length - 2, target.Ledger.Last(At(terms, change.Slot)))
+                        || UnnoticedRollback.Allows(!KnowsTarget(terms.Link)),
                     $"Lifecycle has removed {change.Slot} before it was sent");
             }
         }

@@ -19,6 +19,7 @@ internal abstract class TwoClusters : IDisposable
     private readonly HashSet<ulong> _freshTokens = [];
     private readonly SimWan _fromEast;
     private readonly SimWan _fromWest;
+    private int _rejoins;
 
     protected TwoClusters(ReplicationSettings settings)
     {
@@ -38,16 +39,16 @@ internal abstract class TwoClusters : IDisposable
     protected SimCluster AnyCluster => World.Random.Chance(500) ? East : West;
 
     /// <summary>Runs a seed to its end.</summary>
-    /// <returns>Its digest, and how many changes of versions a stream has brought.</returns>
+    /// <returns>Its digest, how many changes of versions a stream has brought, and how many rejoins have completed.</returns>
     /// <exception cref="InvariantException">Something did not hold.</exception>
-    public static (ulong Digest, int Brought) Run(ReplicationSettings settings)
+    public static (ulong Digest, int Brought, int Rejoins) Run(ReplicationSettings settings)
     {
         using TwoClusters pair = settings.Sites ? new SiteSimulation(settings) : new BucketReplicationSimulation(settings);
         try
         {
             pair.Run();
             return (pair.World.Digest.Value,
-                pair.East.Ledger.Ever.Concat(pair.West.Ledger.Ever).Count(c => c.After.Cause == Cause.Link));
+                pair.East.Ledger.Ever.Concat(pair.West.Ledger.Ever).Count(c => c.After.Cause == Cause.Link), pair._rejoins);
         }
         catch (Exception error)
         {
@@ -65,6 +66,18 @@ internal abstract class TwoClusters : IDisposable
     public virtual Task<ReplicationResponse> AnswerAsync(
         SimNode gate, ReplicationKeyRow key, ReplicationRequest request, Stream body)
         => new ReplicationReceiver(gate.Store, gate.Cluster.Bytes).HandleAsync(key, request, body, CancellationToken.None);
+
+    /// <summary>Takes a cluster back to its <see cref="SimCluster.Backup"/> or <see cref="SimCluster.Snapshot"/>.</summary>
+    public void GoBack(SimCluster cluster, Action goBack)
+    {
+        int rollbacks = cluster.Rollbacks;
+        StopClones();
+        goBack();
+        World.Note($"{cluster.Name} is {(cluster.Rollbacks > rollbacks ? "rolled back" : "restored")}");
+        if (cluster.Rollbacks > rollbacks)
+            _freshTokens.Clear();
+        Restored(cluster);
+    }
 
     public virtual void Dispose()
     {
@@ -96,11 +109,13 @@ internal abstract class TwoClusters : IDisposable
     protected void Check(Applied applied)
     {
         OwnWrites.Check(applied);
+        _rejoins += applied is { Command.ChangeSite.Rejoined: not null, Result.Code: ResultCode.ResultOk } ? 1 : 0;
         bool isAlarm = applied.Command.MarkRollback is not null
             || applied.Command.ChangeHistory?.Confirm is { TargetBehindMs: not 0 };
         InvariantException.Check(
             !isAlarm || East.Rollbacks + West.Rollbacks > 0
-                || (applied.Command.MarkRollback is null && World.Settings.Has(ReplicationTrouble.Keys)),
+                || AllowedOutcomes.AlarmAfterNewKey.Allows(
+                    applied.Command.MarkRollback is null && World.Settings.Has(ReplicationTrouble.Keys)),
             $"{applied.Cluster.Name} reports a rollback, and there was none");
         if (applied.Command.ChangeHistory?.Begin is { } begun)
             _freshTokens.Add(begun.Nonce);
@@ -133,6 +148,7 @@ internal abstract class TwoClusters : IDisposable
         Start();
         foreach (SimCluster cluster in World.Settings.HasRewind ? Both : [])
             new RewindOperator(World, cluster).Start(writes: World.Settings.Sites || cluster == East);
+        World.Settings.Script?.Invoke(this);
         Disturb();
         World.Run(World.Settings.TroubledMs);
         World.Calm = true;
@@ -208,11 +224,7 @@ internal abstract class TwoClusters : IDisposable
             {
                 if (World.Calm || cluster.Restores != restores)
                     return;
-                World.Note($"{cluster.Name} is rolled back");
-                StopClones();
-                _freshTokens.Clear();
-                rollBack();
-                Restored(cluster);
+                GoBack(cluster, rollBack);
             });
         });
     }
@@ -258,10 +270,7 @@ internal abstract class TwoClusters : IDisposable
         {
             if (World.Calm || cluster.Restores != restores)
                 return;
-            World.Note($"{cluster.Name} is restored");
-            StopClones();
-            restore();
-            Restored(cluster);
+            GoBack(cluster, restore);
         });
     }
 }

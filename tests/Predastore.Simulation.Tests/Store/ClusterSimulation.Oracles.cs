@@ -13,6 +13,8 @@ namespace Predastore.Simulation.Tests.Store;
 /// <content>What must hold of bytes and rows, judged from outside with full knowledge.</content>
 internal sealed partial class ClusterSimulation
 {
+    private static readonly KnownLimit UndecidedHistory = new("undecided-history");
+
     private readonly Dictionary<ShardKey, UInt128> _sealed = [];
     private readonly HashSet<(ShardKey Shard, uint StorageId, Guid Attempt)> _damaged = [];
     private readonly HashSet<string> _deleting = [];
@@ -221,6 +223,7 @@ internal sealed partial class ClusterSimulation
         AddPending();
         string? wrong = History.Judge();
         InvariantException.Check(wrong is null, wrong ?? "");
+        UndecidedHistory.Allows(History.Undecided > 0);
     }
 
     // Every key is read once more, everywhere: nothing that was acknowledged may be missing, and no bytes may be wrong.

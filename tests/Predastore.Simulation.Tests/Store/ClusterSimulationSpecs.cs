@@ -38,18 +38,10 @@ public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
         output.WriteLine(
             $"{seeds} seeds, digest {digest:x16}, {definite} of {all} operations answered, {undecided} histories undecided, "
             + $"{flips} shards damaged, CPU {Environment.CpuUsage.TotalTime - before}");
+        output.WriteLine(range.UsedLimits);
         Assert.True(seeds < SeedsInTests || definite > seeds * 60, "the simulation hardly does anything");
         Assert.True(undecided * 1000 <= all, "too many histories were not decided");
     }
-
-    /// <summary>Seeds that have found something once.</summary>
-    [Theory]
-    [InlineData(136)] // an entry was left out of a journal that began anew: one after it had been replaced during the write
-    [InlineData(5284)] // a read ahead that was cancelled went on outside the simulation
-    [InlineData(31919)] // a damaged shard was copied as it was when it moved
-    [Trait("Tier", "CI")]
-    public void Seed_that_has_found_a_bug_should_find_it_no_more(ulong seed)
-        => SeedRunner.Run(() => Seeds.Run(Seeds.Draw(seed)).Dispose());
 
     private void RunOne(ulong seed)
     {

@@ -14,6 +14,9 @@ namespace Predastore.Simulation.Tests.Store.Recovery;
 /// </summary>
 internal sealed class LastCopyLedger(RecoverySimulation store)
 {
+    private static readonly KnownLimit RemovedDisk = new("removed-disk"), ReleasedShards = new("released-shards");
+    private static readonly KnownLimit Reencoded = new("re-encoded-since-backup");
+
     // With the digest, because a clone gives the same names to other bytes.
     private readonly Dictionary<uint, HashSet<(ShardKey Shard, UInt128 Digest)>> _disks = [];
     private readonly Dictionary<string, List<DataRow>> _byEtag = [];
@@ -61,20 +64,21 @@ internal sealed class LastCopyLedger(RecoverySimulation store)
     public void RemoveDisk(uint storageId)
     {
         _disks.Remove(storageId);
-        GiveUp(IsLost);
+        GiveUp(RemovedDisk, IsLost);
     }
 
     /// <summary>An administrator gives up the shards that the current metadata does not refer to.</summary>
-    public void Release() => GiveUp(write => write.Encodings.Exists(
+    public void Release() => GiveUp(ReleasedShards, write => write.Encodings.Exists(
         encoding => encoding.ObjectHash != CurrentEncoding(write)?.ObjectHash && IsStored(encoding)));
 
     /// <summary>True if the write was re-encoded, and only other metadata than the current one knows the new shards.</summary>
     public bool NeedsOtherMetadata(AcknowledgedWrite write)
-        => write.Encodings.Count > 1 && CurrentEncoding(write) is { } encoding && !IsStored(encoding);
+        => Reencoded.Allows(write.Encodings.Count > 1 && CurrentEncoding(write) is { } encoding && !IsStored(encoding));
 
     private DataRow? CurrentEncoding(AcknowledgedWrite write) => store.Peek(new Query { GetVersion = write.Request }).Data;
 
-    private void GiveUp(Predicate<AcknowledgedWrite> which) => _writes.FindAll(which).ForEach(write => write.KeepUntilMs = 0);
+    private void GiveUp(KnownLimit limit, Predicate<AcknowledgedWrite> which)
+        => _writes.FindAll(write => limit.Allows(MustKeep(write) && which(write))).ForEach(write => write.KeepUntilMs = 0);
 
     private bool IsLost(AcknowledgedWrite write) => write.Encodings.Count > 0 && !write.Encodings.Exists(IsStored);
 

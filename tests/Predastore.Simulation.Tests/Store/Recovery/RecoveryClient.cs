@@ -18,6 +18,8 @@ internal sealed class RecoveryClient(RecoverySimulation store, SimRandom random)
 
     private static readonly string[] Buckets = [Plain, Expiring, Locked];
 
+    private static readonly KnownLimit ClockAhead = new("retention-by-wrong-clock");
+
     private readonly Bodies _bodies = new();
     private int _puts;
 
@@ -66,7 +68,7 @@ internal sealed class RecoveryClient(RecoverySimulation store, SimRandom random)
         // Only the clock of this very request may lengthen its retention.
         long untilMs = result.Version.Retention.UntilMs;
         InvariantException.Check(
-            untilMs >= startMs + AgeMsMin && untilMs <= Math.Max(startMs, clockMs) + AgeMsMax,
+            untilMs >= startMs + AgeMsMin && (untilMs <= startMs + AgeMsMax || ClockAhead.Allows(untilMs <= clockMs + AgeMsMax)),
             $"{write} is locked for {(untilMs - startMs) / TimeSpan.MillisecondsPerDay} days instead of {Days}");
     }
 

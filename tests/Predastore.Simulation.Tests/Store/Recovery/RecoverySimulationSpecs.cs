@@ -25,6 +25,7 @@ public sealed class RecoverySimulationSpecs(ITestOutputHelper output)
             return run.Digest;
         }, seed => $"-o {seed} {seed}", SeedRunner.Until);
         output.WriteLine($"{seeds} seeds, digest {digest:x16}, {writes} writes, CPU {Environment.CpuUsage.TotalTime - before}");
+        output.WriteLine(range.UsedLimits);
         Assert.True(seeds < SeedsInTests || writes > seeds * 12, "the simulation hardly writes anything");
     }
 
