@@ -15,6 +15,9 @@ public sealed class BackgroundJobs(ILogger log, TimeProvider time)
     /// <summary>True while jobs with <see cref="JobEffects"/> must wait, and until the node knows whether they must.</summary>
     public Func<bool> IsPaused { get; init; } = static () => false;
 
+    /// <summary>True while jobs with <see cref="JobEffects.DeletesData"/> must wait, even if the others run.</summary>
+    public Func<bool> PausesDeletions { get; init; } = static () => false;
+
     /// <summary>Stores the cursors of jobs that walk; null if every walk starts at the beginning.</summary>
     public IJobCursors? Cursors { get; set; }
 

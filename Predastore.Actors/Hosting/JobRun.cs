@@ -21,7 +21,9 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
 
     private bool CanPause => job.Effects != JobEffects.None && !job.Effects.HasFlag(JobEffects.PausesItself);
 
-    private bool MayRun => IsMine && !(CanPause && host.IsPaused());
+    private bool IsHeld => host.IsPaused() || (job.Effects.HasFlag(JobEffects.DeletesData) && host.PausesDeletions());
+
+    private bool MayRun => IsMine && !(CanPause && IsHeld);
 
     /// <summary>Runs until the job is done or cancelled. A job without a first pause always gets its first round.</summary>
     public async Task RunAsync(CancellationToken cancel)

@@ -50,7 +50,8 @@ internal sealed class OrphanSearch(
     /// <summary>Checks the next page, if a search is due or under way. True if it has more pages.</summary>
     public async Task<bool> StepAsync(CancellationToken cancel)
     {
-        if (parts.Cluster.Current is not { } cluster || parts.Proposer.Sessions.Current is not { Closed: false })
+        if (parts.Cluster.Current is not { Holds.Divergence: null } cluster
+            || parts.Proposer.Sessions.Current is not { Closed: false })
             return false;
         if (!_state.Running)
         {

@@ -48,7 +48,7 @@ internal sealed class OrphanWork(MaintenanceParts parts, ILogger log)
             WriteId = row.WriteId,
         }));
         QueryResult answer = await parts.QueryAsync(new Query { CheckExtents = check }, cancel).ConfigureAwait(false);
-        if (answer.Extents.Count != rows.Count)
+        if (answer.Extents.Count != rows.Count || answer.Holds?.Divergence is not null)
             return 0;
         HashSet<ShardRow> kept = [];
         if (parts.Cluster.Require().WasRestored)

@@ -57,7 +57,7 @@ internal sealed class PartitionWork : IPartitionWork
             _news.Look();
             more |= await _rebalance.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             // Newer metadata may still name what this one has deleted or rewritten.
-            more |= !_parts.Cluster.Require().Holds.PausesJobs && _parts.Metadata.News is not { HasGarbage: false }
+            more |= !_parts.Cluster.Require().Holds.PausesDeletions && _parts.Metadata.News is not { HasGarbage: false }
                 && await _garbage.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             _hasMore[partition] = more;
         }

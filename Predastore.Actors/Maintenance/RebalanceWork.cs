@@ -32,7 +32,7 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, Re
             return true;
 
         // The old shards would not be deleted now, so the disks would fill up.
-        if (cluster.Holds.PausesJobs)
+        if (cluster.Holds.PausesDeletions)
             return false;
 
         bool allHere = !disks[StorageCondition.Away].Any();

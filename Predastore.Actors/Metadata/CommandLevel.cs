@@ -44,6 +44,7 @@ public static class CommandLevel
         Op.ChangeRewind when command.ChangeRewind is { Evict: not null } or { HasLimitBytes: true } => Feature.RewindByNeed,
         Op.ChangeRewind => Feature.Rewind,
         Op.RecordClock => Feature.ClockChecks,
+        Op.CompareReplicas => Feature.ReplicaHashes,
         Op.MarkRollback => Feature.RollbackDetection,
         Op.ChangeSite => Of(command.ChangeSite),
         Op.ChangeHistory => command.ChangeHistory.Token?.Window is null ? Feature.RollbackDetection : Feature.CarriedTokens,

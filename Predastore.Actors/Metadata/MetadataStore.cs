@@ -1,6 +1,4 @@
 using Predastore.Shards;
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Predastore.Actors.Metadata.Apply;
 using Predastore.Actors.Metadata.Queries;
 using Predastore.Actors.Metadata.Storage;
@@ -48,6 +46,9 @@ public sealed class MetadataStore : IDisposable
     /// <summary>Called after a batch that changed an outbox, on the thread that applies.</summary>
     public Action? OutboxChanged { get; init; }
 
+    /// <summary>Called on the thread that applies, while the rows stand at an entry that begins a comparison.</summary>
+    public Action<MetadataStore>? ComparisonBegan { get; init; }
+
     /// <summary>Hear of the changes of objects as they are applied; null for nobody.</summary>
     public BucketListeners? Listeners { get; init; }
 
@@ -68,17 +69,26 @@ public sealed class MetadataStore : IDisposable
 
     /// <summary>
     /// Applies committed entries as one batch and returns a result for each; entries at or below <see cref="AppliedIndex"/> are skipped
-    /// and get an empty result.
+    /// and get an empty result. An entry that begins a comparison of the replicas ends a batch, and the rest is another.
     /// </summary>
     /// <exception cref="UnknownCommandException">The replica must halt. Nothing of the batch was written.</exception>
     public CommandResult[] Apply(IReadOnlyList<MetadataEntry> entries)
     {
         var results = new CommandResult[entries.Count];
+        for (int next = 0; next < entries.Count;)
+            next = ApplyBatch(entries, next, results);
+        return results;
+    }
+
+    // Returns the position of the first entry that is left.
+    private int ApplyBatch(IReadOnlyList<MetadataEntry> entries, int first, CommandResult[] results)
+    {
         using IKvView view = _database.View();
         var rows = new MetadataWriter(view) { Listeners = Listeners, Hosts = _hosts };
         ulong index = AppliedIndex;
         ulong term = AppliedTerm;
-        for (int i = 0; i < entries.Count; i++)
+        int i = first;
+        for (; i < entries.Count && !rows.BeganComparison; i++)
         {
             MetadataEntry entry = entries[i];
             if (entry.Index <= index)
@@ -92,12 +102,13 @@ public sealed class MetadataStore : IDisposable
             term = entry.Term;
         }
 
-        if (index == AppliedIndex) return results;
+        if (index == AppliedIndex) return i;
         _database.Write(rows.ToBatch(Planted.Has(PlantedBug.ReplayedTwice) ? index - 1 : index, term), sync: false);
         (AppliedIndex, AppliedTerm) = (index, term);
         News = News.After(rows.Changes, rows.BootCounts, rows.Counters());
         if (rows.ChangedOutbox) OutboxChanged?.Invoke();
-        return results;
+        if (rows.BeganComparison) ComparisonBegan?.Invoke(this);
+        return i;
     }
 
     /// <summary>Answers a query from the rows as they stand. Never throws for what a query says: that is a code in the result.</summary>
@@ -113,25 +124,11 @@ public sealed class MetadataStore : IDisposable
     /// <summary>On return everything applied survives a crash.</summary>
     public void Flush() => _database.Flush();
 
-    /// <summary>
-    /// SHA-256 over all rows in key order (key length 4, key, value length 4, value): equal on replicas that applied the same entries.
-    /// </summary>
+    /// <summary>The hash of all rows: equal on replicas that applied the same entries.</summary>
     public static byte[] Hash(IKvView view)
     {
-        using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        Span<byte> length = stackalloc byte[4];
-        using IKvCursor cursor = view.Cursor();
-        for (cursor.Seek([]); cursor.Valid; cursor.Next())
-        {
-            BinaryPrimitives.WriteInt32BigEndian(length, cursor.Key.Length);
-            sha.AppendData(length);
-            sha.AppendData(cursor.Key);
-            BinaryPrimitives.WriteInt32BigEndian(length, cursor.Value.Length);
-            sha.AppendData(length);
-            sha.AppendData(cursor.Value);
-        }
-
-        return sha.GetHashAndReset();
+        using var hasher = new StateHasher(view);
+        return hasher.Step(long.MaxValue)!;
     }
 
     /// <inheritdoc/>

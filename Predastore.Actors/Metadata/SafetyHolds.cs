@@ -12,6 +12,9 @@ public sealed partial class SafetyHolds
     /// <summary>True while jobs that delete data or contact other systems must not run.</summary>
     public bool PausesJobs => Jobs.Length > 0;
 
+    /// <summary>True while the metadata is no evidence that data may be deleted.</summary>
+    public bool PausesDeletions => PausesJobs || Divergence is not null;
+
     /// <summary>True while nothing may be deleted only because this metadata does not know it.</summary>
     public bool KeepsUnknownShards => Shards.Length > 0;
 

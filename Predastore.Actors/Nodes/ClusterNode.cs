@@ -82,6 +82,7 @@ public sealed class ClusterNode : IAsyncDisposable
         {
             Leads = () => _replica is { Leads: true },
             IsPaused = () => !_readiness!.Joined || _objects!.Cluster.Current is not { Holds.PausesJobs: false },
+            PausesDeletions = () => _objects!.Cluster.Current is { Holds.PausesDeletions: true },
         };
         Config files = NodeConfiguration.Load(settings.System.Timing);
         _hocon = settings.System.Overrides?.WithFallback(files) ?? files;

@@ -34,6 +34,8 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
                 : Array.Empty<Measurement<double>>());
         Gauge(meter, "predastore.recovery.waiting", null, "1 while work is paused after a restore, a rollback or a clock jump.", () =>
             One(node.Reports.LastSeen is { } view && WaitsForAdministrator(view) ? 1 : 0));
+        Gauge(meter, "predastore.metadata.diverged_replicas", null, "Metadata replicas whose state differs from the rest.", () =>
+            One(node.Reports.LastSeen?.Holds.Divergence?.Suspects.Count ?? 0));
         ObservePeers(meter);
         ObserveDisks(meter);
         ObserveMaintenance(meter);

@@ -37,7 +37,7 @@ internal sealed class NodeRun(
             readiness.Joined = true;
             Log.Joined(log, node.Node);
             if (replica is not null)
-                loops.Add(node.Jobs.RunAsync(replica.Scrub.JobOf(objects.Maintenance.Settings), cancel));
+                loops.Add(node.Jobs.RunAsync(replica.Scrub.JobsOf(objects.Maintenance, log), cancel));
             var counts = new BootCounts(disk, node.Disks, registrar, node.TimeOf("predastore.count-interval"), log);
             node.Disks.RunForEach(id => [counts.OfDisk(id), rollbacks.JobOf(id, node.Disks.FolderOf)]);
             IEnumerable<Job> counting = counts.Jobs(replica?.Raft, refused => ended.TrySetException(refused));

@@ -129,7 +129,7 @@ public sealed class NodeScrubs
 
         Task.WhenAll(beginning).Wait(NodePeers.Timeout / 2);
         if (request.StorageIds.Count == 0 || reply.StorageIds.Count > 0)
-            Replica?.BeginNow();
+            Replica?.BeginWithComparison();
         return reply;
     }
 }

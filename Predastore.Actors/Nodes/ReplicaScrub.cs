@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Maintenance.Wire;
@@ -25,12 +26,13 @@ internal sealed class ReplicaScrub(
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2), RetryMax = TimeSpan.FromMinutes(10);
 
     // All objects depend on the metadata, and it is small beside them. So it is read more often than the shards.
-    private static readonly TimeSpan PeriodMax = TimeSpan.FromDays(1);
+    internal static readonly TimeSpan PeriodMax = TimeSpan.FromDays(1);
 
     private readonly CursorFile<ScrubState> _file = new(replica.Settings.Disk, replica.Settings.DataPath, "scrub");
     private long? _verifiedMs;
     private (string What, int Count, long At)? _fault;
     private int _isRequested;
+    private ulong _comparisonRequestedAt;
 
     /// <summary>The copies on the data disks.</summary>
     public required Func<IStateCopy?> DiskCopies { get; init; }
@@ -40,7 +42,22 @@ internal sealed class ReplicaScrub(
     /// <summary>Asks for a pass. Thread-safe.</summary>
     public void BeginNow() => Volatile.Write(ref _isRequested, 1);
 
-    public Job JobOf(MaintenanceSettings settings) => new(JobName, JobEffects.None, Pause, async round =>
+    /// <summary>Asks for a pass, and for a comparison with the other replicas. Thread-safe.</summary>
+    public void BeginWithComparison()
+    {
+        Volatile.Write(ref _comparisonRequestedAt, replica.Group.Status.Applied);
+        BeginNow();
+    }
+
+    /// <summary>The comparison has its own job, so that a repair never waits for a hash.</summary>
+    public Job[] JobsOf(MaintenanceParts parts, ILogger log) =>
+    [
+        JobOf(parts.Settings),
+        new ReplicaComparer(replica.Group, machine, parts, log) { RequestedAt = () => Volatile.Read(ref _comparisonRequestedAt) }
+            .Job,
+    ];
+
+    private Job JobOf(MaintenanceSettings settings) => new(JobName, JobEffects.None, Pause, async round =>
     {
         if (replica.Group.Status is { Phase: RaftPhase.Running, Readable: true } && IsDue(settings))
         {

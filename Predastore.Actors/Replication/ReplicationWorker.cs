@@ -189,8 +189,8 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
     }
 
     // Only changes up to the stream's Taken mark may be sent. The target cannot know a newer version, so deleting one leaves no
-    // backlog entry. The command that advances the mark also enqueues the next existing versions of a running scan, and creates the
-    // history token for the changes. Returns the result of the last command.
+    // backlog entry. The command that advances the mark also enqueues the next existing versions of a running scan, and
+    // creates the history token for the changes. Returns the result of the last command.
     private async Task<ReplicationPage?> TakeChangesAsync(ReplicationView view, CancellationToken cancel)
     {
         if (!CanScan(view) && (view.Stream.Backlog == 0 || view.Stream.Changes <= view.Stream.Taken))

@@ -136,7 +136,8 @@ public sealed class SiteSender(SiteContext context)
 
     private async Task SweepDroppedBucketAsync(SiteView view, JobRound round)
     {
-        if (view.IsOnSafetyHold || view.Page.Dropped is not { } dropped || dropped.NextMs > view.ReadMs)
+        if (view.Result.Holds is { PausesDeletions: true }
+            || view.Page.Dropped is not { } dropped || dropped.NextMs > view.ReadMs)
             return;
 
         await context.ChangeAsync(view, new ChangeSite { Sweep = dropped.BucketId }, round.Cancel).ConfigureAwait(false);

@@ -168,9 +168,9 @@ internal sealed partial class ScheduledBackup(
         try
         {
             // After a jump of the clock, the date of the new snapshot must not decide which others are kept.
-            Counters counters = (await ScheduleState.ClusterAsync(node.Store, cancel)).Counters;
+            QueryResult cluster = await ScheduleState.ClusterAsync(node.Store, cancel);
             long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-            if (rule.IsEmpty || counters.Clock?.HasJumped(nowMs) == true
+            if (rule.IsEmpty || cluster.Counters.Clock?.HasJumped(nowMs) == true || cluster.Holds?.Divergence is not null
                 || await ScheduleState.IsPausedAsync(node.Store, cancel))
                 return null;
             PruneResult done = await new RepositoryPrune(repository, time).RunAsync(rule, cancel);

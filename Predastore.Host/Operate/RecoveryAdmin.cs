@@ -30,7 +30,7 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
         QueryResult rows = await store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel);
         SafetyHolds holds = rows.Holds ?? new SafetyHolds();
         DateTimeOffset now = time.GetUtcNow();
-        bool pausesLifecycle = holds.PausesJobs || rows.Counters.IsClockAhead(now.ToUnixTimeMilliseconds());
+        bool pausesLifecycle = holds.PausesDeletions || rows.Counters.IsClockAhead(now.ToUnixTimeMilliseconds());
         List<string> migrations = [], lifecycle = [];
         if (pausesLifecycle)
         {

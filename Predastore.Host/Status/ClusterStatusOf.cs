@@ -71,6 +71,7 @@ internal static class ClusterStatusOf
         {
             Copies = (int?)copied?.Copies,
             CopiesWanted = (int?)copied?.CopiesWanted,
+            DivergedNodes = inputs.Rows?.Holds?.Divergence?.Nodes,
         };
     }
 

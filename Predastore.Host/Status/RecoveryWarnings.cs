@@ -3,13 +3,16 @@ using Predastore.Shards;
 
 namespace Predastore.Host.Status;
 
-/// <summary>Says what is paused after a restore, a rollback or a jump of the clock, and names the command that ends it.</summary>
+/// <summary>Says what is paused after a restore, a rollback, a divergence or a clock jump, and how to end the pause.</summary>
 internal static class RecoveryWarnings
 {
     /// <param name="rows">The response to <see cref="GetCluster"/>; null if the metadata is unavailable.</param>
     /// <param name="now">The clock of this node.</param>
     public static IEnumerable<string> Of(QueryResult? rows, DateTimeOffset now)
     {
+        if (rows?.Holds?.Divergence is { } divergence)
+            yield return divergence.Describe();
+
         if (rows?.Holds is { PausesJobs: true, Jobs: var paused })
         {
             yield return $"Background jobs that delete data or contact other systems are paused, because {paused}. Deleting "

@@ -46,7 +46,7 @@ public static class ClusterHealth
             return Critical;
         bool lacks = votersAway || lacking > 0 || status.Nodes.Any(node => node.State is not NodeStates.Up)
             || spared < status.Redundancy?.HostsSpared || status.Maintenance.HealBacklog > 0
-            || disks.Any(disk => disk.State is DiskStates.Full);
+            || disks.Any(disk => disk.State is DiskStates.Full) || raft.DivergedNodes is not null;
         return lacks ? Degraded : status.Warnings.Count > 0 ? Warning : Ok;
     }
 

@@ -79,6 +79,9 @@ public sealed record RaftStatus(uint? Leader, ulong Term, ulong CommitIndex, int
 
     /// <summary>The target number of those copies.</summary>
     public int? CopiesWanted { get; init; }
+
+    /// <summary>The nodes whose metadata replica differs from the others; null if none is known to.</summary>
+    public IReadOnlyList<uint>? DivergedNodes { get; init; }
 }
 
 /// <summary>The hash ring: its epoch, and the erasure coding scheme of new objects.</summary>

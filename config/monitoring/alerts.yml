@@ -156,6 +156,14 @@ groups:
           summary: "The last successful backup is {{ $value | humanizeDuration }} old"
           description: "If the cluster is lost now, everything written since that backup is lost."
 
+      - alert: PredastoreMetadataDiverged
+        expr: max by (job) (predastore_metadata_diverged_replicas) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The metadata replicas differ"
+          description: "A node may give wrong responses, and deletions free no space. 's3d status' names the replica to replace."
+
       - alert: PredastoreRecoveryWaiting
         expr: max by (job) (predastore_recovery_waiting) == 1
         for: 10m

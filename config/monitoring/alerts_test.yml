@@ -219,6 +219,20 @@ tests:
           - labels: '{alertname="PredastoreReplicationSilent", source="gone"}'
             value: 1
 
+  - name: the replicas of one cluster differ
+    interval: 1m
+    input_series:
+      - series: predastore_metadata_diverged_replicas{job="diverged", instance="a"}
+        values: "0x2 1x5"
+      - series: predastore_metadata_diverged_replicas{job="repaired", instance="a"}
+        values: "1x2 0x5"
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertstate="firing", alertname="PredastoreMetadataDiverged"})
+        eval_time: 5m
+        exp_samples:
+          - labels: '{job="diverged"}'
+            value: 1
+
   - name: one restored store was resumed in time, and the other is forgotten
     interval: 1m
     input_series:

@@ -169,6 +169,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.ChangeHistory => _replication.Apply(_command.ChangeHistory),
             Command.OpOneofCase.ChangeSite => _sites.Apply(_command.ChangeSite),
             Command.OpOneofCase.RecordClock => Record(_command.RecordClock),
+            Command.OpOneofCase.CompareReplicas => ReplicaComparisons.Apply(_context, _command.CompareReplicas),
             Command.OpOneofCase.MarkRollback => HistoryFork.Apply(_rows, _command.MarkRollback, _index, TimeMs),
             Command.OpOneofCase.ChangeRewind => RewindCommands.Apply(_context, _replication, _command.ChangeRewind),
             _ => throw Unknown(_index, $"command {_command.OpCase} is unknown here"),

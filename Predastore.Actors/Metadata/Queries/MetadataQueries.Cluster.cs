@@ -11,6 +11,9 @@ public sealed partial class MetadataQueries
 
     private QueryResult Answer(GetCluster query)
     {
+        if (query.Comparison)
+            return new QueryResult { Comparison = _rows.ReplicaComparison() };
+
         Counters counters = _rows.Counters();
         var result = new QueryResult
         {

@@ -20,6 +20,7 @@ public sealed class MetadataMachine : IStateMachine
     private readonly Quarantine _quarantine;
     private readonly StateDirectories _states;
     private StateLease? _current;
+    private volatile PinnedState? _pinned;
 
     // The state that was in use before the last Open. Queries and snapshots may still hold it.
     private StateLease? _previous;
@@ -76,6 +77,9 @@ public sealed class MetadataMachine : IStateMachine
 
     /// <summary>The directory name of the open state.</summary>
     internal string Name => Current().Name;
+
+    /// <summary>The state of the last comparison that this machine has applied; null if there was none.</summary>
+    internal PinnedState? Pinned => _pinned;
 
     /// <summary>True after a restore or a rollback, until the administrator has accepted what it lost.</summary>
     internal bool MayBeOutdated => Answer(new Query { GetCluster = new GetCluster() }).Holds is { KeepsUnknownShards: true };
@@ -258,6 +262,7 @@ public sealed class MetadataMachine : IStateMachine
         StateLease? old;
         lock (_lock) old = _current;
         Use(next);
+        _pinned?.Dispose();
         Listeners?.Skip();
         old?.Retire(() => Delete(old.Name));
 
@@ -316,7 +321,23 @@ public sealed class MetadataMachine : IStateMachine
     }
 
     private StateLease Start(string name, Action<string, IKvView?>? precheck = null) => new(name,
-        new MetadataStore(OpenDatabase(name, precheck)) { OutboxChanged = () => OutboxChanged?.Invoke(), Listeners = Listeners });
+        new MetadataStore(OpenDatabase(name, precheck))
+        {
+            OutboxChanged = () => OutboxChanged?.Invoke(),
+            ComparisonBegan = Pin,
+            Listeners = Listeners,
+        });
+
+    private void Pin(MetadataStore store)
+    {
+        lock (_lock)
+        {
+            // A batch that hung with its disk may end after the state was closed.
+            if (_current?.Store != store) return;
+            _pinned?.Dispose();
+            _pinned = new PinnedState(_current);
+        }
+    }
 
     private IOrderedKv OpenDatabase(string name, Action<string, IKvView?>? precheck = null)
     {
@@ -365,6 +386,7 @@ public sealed class MetadataMachine : IStateMachine
             (_previous, _current) = (old ?? _previous, null);
         }
 
+        _pinned?.Dispose();
         old?.Retire(static () => { });
     }
 

@@ -22,6 +22,7 @@ internal static class HoldRows
             Jobs = ReasonOf(SafetyHolds.JobsName),
             Shards = ReasonOf(SafetyHolds.ShardsName),
             ShardsReleased = rows.JobCursor(SafetyHolds.ShardsName) == SafetyHolds.Released,
+            Divergence = rows.ReplicaComparison().Divergence,
         };
 
         string ReasonOf(string name) => rows.JobCursor(name) switch

@@ -17,6 +17,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 00 06 name                                        cursor of a job  -> text, UTF-8
 /// 00 07                                             site             -> SiteRow (A0 to A5: see KeySchema.Sites.cs)
 /// 00 08                                             hosts, settings  -> DefinitionRow
+/// 00 09                                             replica hashes   -> ReplicaComparisonRow
 /// 10 name                                           bucket           -> BucketRow
 /// 11 bucket 8                                       bucket by id     -> name, UTF-8
 /// 12 bucket 8                                       bucket usage     -> UsageRow
@@ -131,6 +132,9 @@ public static partial class KeySchema
 
     /// <summary>The row of the hosts and shared settings.</summary>
     public static byte[] Definition { get; } = [MetaTable, 8];
+
+    /// <summary>The row of the last comparison of the replicas.</summary>
+    public static byte[] ReplicaComparison { get; } = [MetaTable, 9];
 
     /// <summary>Key of the cursor of a background job.</summary>
     public static byte[] JobCursor(string name) => [MetaTable, 6, .. Encoding.UTF8.GetBytes(name)];

@@ -32,6 +32,9 @@ public partial class MetadataReader(IKvView view)
     /// <summary>The hosts and shared settings; null for a cluster with a cluster file.</summary>
     public DefinitionRow? Definition() => Row(KeySchema.Definition, DefinitionRow.Parser);
 
+    /// <summary>The last comparison of the replicas; its index is 0 if there was none.</summary>
+    public ReplicaComparisonRow ReplicaComparison() => Row(KeySchema.ReplicaComparison, ReplicaComparisonRow.Parser) ?? new();
+
     /// <summary>A bucket by name. A deleted bucket that rewind keeps is found only by its id.</summary>
     public BucketRow? Bucket(string name) =>
         name.StartsWith(KeySchema.DeletedBucketPrefix, StringComparison.Ordinal) ? null : Row(KeySchema.Bucket(name), BucketRow.Parser);

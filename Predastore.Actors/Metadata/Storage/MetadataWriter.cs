@@ -37,6 +37,9 @@ internal sealed partial class MetadataWriter : MetadataReader
     /// <summary>True if an outbox was written.</summary>
     public bool ChangedOutbox { get; private set; }
 
+    /// <summary>True if the last entry began a comparison of the replicas, so the batch must end with it.</summary>
+    public bool BeganComparison { get; set; }
+
     /// <summary>Commands so far that count as <see cref="MetadataNews.Changes"/>.</summary>
     public ulong Changes { get; set; }
 
