@@ -60,7 +60,8 @@ internal sealed class NodeRewind
         if (!_isGarbageUrgent || _objects.MaintenanceSessions.Current is not { Closed: false })
             return;
         _isGarbageUrgent = false;
-        for (uint partition = 0; partition < KeySchema.Partitions && !_objects.Cluster.Require().Holds.PausesJobs; partition++)
+        for (uint partition = 0;
+            partition < KeySchema.Partitions && !_objects.Cluster.Require().Holds.PausesDeletions; partition++)
             await _garbage.RunAsync(partition, round.Cancel).ConfigureAwait(false);
     }
 

@@ -56,7 +56,7 @@ internal sealed class Evictor(ExpiryParts parts)
         if (counters?.Rewind is not { Rows: > 0 })
             _rate.Restart(null);
         if (counters is null || (request is null && !IsCheckDue(counters))
-            || parts.Rows.Ask(new Query { GetCluster = new() }) is not { Holds: not { PausesJobs: true } } cluster)
+            || parts.Rows.Ask(new Query { GetCluster = new() }) is not { Holds: not { PausesDeletions: true } } cluster)
             return new() { IsRequested = request is not null };
 
         (_checkedMs, _checkedChanges) = (parts.UptimeMs, parts.Changes());
