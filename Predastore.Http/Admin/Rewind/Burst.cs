@@ -9,6 +9,9 @@ internal sealed record Burst(
     ulong FirstChange, ulong LastChange, DateTimeOffset Started, DateTimeOffset Ended, long Changes, long Bytes, long Evicted,
     string Path, bool IsOneKey, string Address)
 {
+    /// <summary>Changes that removed a delete marker.</summary>
+    public long Markers { get; init; }
+
     public long Slices { get; init; }
 
     /// <summary>The sum of the rates of its slices.</summary>
@@ -30,7 +33,10 @@ internal sealed record Burst(
     {
         var time = DateTimeOffset.FromUnixTimeMilliseconds(row.Time.WallMs);
         return new(
-            row.Until, row.Until, time, time, 1, (long)row.Version.Size, row.Evicted ? 1 : 0, row.Version.Key, true, row.Address);
+            row.Until, row.Until, time, time, 1, (long)row.Version.Size, row.Evicted ? 1 : 0, row.Version.Key, true, row.Address)
+        {
+            Markers = row is { IsLogOnly: false, Version.DeleteMarker: true } ? 1 : 0,
+        };
     }
 
     public static Burst? Join(Burst? newer, Burst? older)
@@ -51,6 +57,7 @@ internal sealed record Burst(
             Path = isOneKey ? newer.Path : newer.Path[..(common.LastIndexOf('/') + 1)],
             IsOneKey = isOneKey,
             Address = newer.Address == older.Address ? newer.Address : "",
+            Markers = newer.Markers + older.Markers,
             Slices = newer.Slices + older.Slices,
             RateSum = newer.RateSum + older.RateSum,
             Adjoins = newer.Adjoins || older.Adjoins,

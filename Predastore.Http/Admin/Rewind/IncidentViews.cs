@@ -35,10 +35,11 @@ internal sealed class IncidentViews(RewindBucket bucket, IReadOnlyList<RewindRes
                 && burst.Path.StartsWith(restore.Request.Prefix ?? "", StringComparison.Ordinal));
         if (of.Kind == Deleted && burst.FirstChange <= bucket.Row.CompleteFrom)
             undo = undo with { Incident = null, Deleted = true };
+        ulong change = isCounted && !burst.Adjoins ? burst.FirstChange : burst.PeakChange;
         return new RewindIncident(
-            $"{of.Kind}-{burst.PeakChange}", $"{Who(of.Principal)} {Verb(of.Kind)} {What(burst, isCounted ? "" : "at least ")}",
+            $"{of.Kind}-{change}", $"{Who(of.Principal)} {Verb(of.Kind)} {What(burst, isCounted ? "" : "at least ")}",
             of.Kind, of.Principal, burst.Address, burst.Path, burst.Started, burst.Ended, burst.FirstChange, burst.LastChange,
-            burst.Changes, burst.Bytes, burst.Evicted, undone?.Id, [.. Warnings(burst)], isCounted ? undo : null);
+            burst.Changes, burst.Bytes, burst.Evicted, undone?.Id, [.. Warnings(of, burst)], isCounted ? undo : null);
     }
 
     private static string Verb(string kind) => kind switch
@@ -48,13 +49,14 @@ internal sealed class IncidentViews(RewindBucket bucket, IReadOnlyList<RewindRes
         _ => kind,
     };
 
-    private static string What(Burst burst, string bound) => burst switch
+    private static string What(Burst burst, string bound)
     {
-        { Changes: 1 } => bound + burst.Path,
-        { IsOneKey: true } => $"{burst.Path} {bound}{Plural.Count(burst.Changes, "time")}",
-        { Path: "" } => bound + Plural.Count(burst.Changes, "object"),
-        _ => $"{bound}{Plural.Count(burst.Changes, "object")} under {burst.Path}",
-    };
+        if (burst is { IsOneKey: true, Markers: 0 })
+            return burst.Changes == 1 ? bound + burst.Path : $"{burst.Path} {bound}{Plural.Count(burst.Changes, "time")}";
+        (long Count, string Noun)[] parts = [(burst.Changes - burst.Markers, "object"), (burst.Markers, "delete marker")];
+        IEnumerable<string> counts = parts.Where(part => part.Count > 0).Select(part => Plural.Count(part.Count, part.Noun));
+        return bound + string.Join(" and ", counts) + (burst.Path.Length == 0 ? "" : $" under {burst.Path}");
+    }
 
     private string Who(string principal) => principal.Split(':', 6) switch
     {
@@ -72,7 +74,7 @@ internal sealed class IncidentViews(RewindBucket bucket, IReadOnlyList<RewindRes
         _ => principal,
     };
 
-    private IEnumerable<string> Warnings(Burst burst)
+    private IEnumerable<string> Warnings(BurstSplitter of, Burst burst)
     {
         if (burst.FirstChange <= bucket.Row.CompleteFrom)
         {
@@ -89,6 +91,14 @@ internal sealed class IncidentViews(RewindBucket bucket, IReadOnlyList<RewindRes
         {
             yield return "The same principal made more such changes just before or after, at a very different rate. "
                 + "They are listed as a separate incident, and this undo leaves them as they are.";
+        }
+
+        if (burst.Address.Length == 0 && of.Principal.StartsWith("arn:", StringComparison.Ordinal))
+            yield return "The changes came from several addresses, so they may be those of several clients that share a user.";
+        if (of.Kind == Updated)
+        {
+            yield return "The undo writes the objects again with their old tags and ACLs. It does not put back a legal hold, and "
+                + "in a versioned bucket the changed versions stay as they are, also if they were made public.";
         }
 
         if (now - burst.Ended < Recent && bucket.Row.Deleted is null)

@@ -94,6 +94,8 @@ internal static class RewindLogCommand
             yield return $"in {DurationText.Format(seconds)}";
         if (incident.Address.Length > 0)
             yield return $"from {incident.Address}";
+        if (incident.Undo is not null)
+            yield return $"first change {incident.FirstChange}";
         if (incident.Evicted > 0)
             yield return $"{incident.Evicted:N0} evicted";
         if (incident.UndoneBy is { } restore)

@@ -35,7 +35,7 @@ internal static class RewindUndoCommand
             await new RewindRestoreCommand(run)
                 .RunAsync(request, flags.GetValue(dryRun), flags.GetValue(yes), flags.GetValue(list));
         });
-        undo.Description = "Undo an incident, such as a bulk deletion. The changes of other clients stay.";
+        undo.Description = "Undo an incident, such as a bulk deletion. The changes of other users stay.";
         return undo;
     }
 

@@ -44,7 +44,7 @@ const listOf = (page, bucket, incidents) => el('ul.incidents', { ariaLabel: 'Inc
   const { id, started, ended, bytes, address, evicted, undoneBy, prefix } = incident;
   const seconds = (Date.parse(ended) - Date.parse(started)) / 1000;
   const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
-  const details = [moment(started), seconds >= 1 && `in ${span(seconds)}`, size(bytes), address && `from ${address}`];
+  const details = [moment(started), seconds >= 1 && `lasted ${span(seconds)}`, size(bytes), address && `from ${address}`];
   const before = href('rewind', bucket.name, folder, '', bucket.id, secondOf(started));
   const isBrowsable = incident.undo && Date.parse(started) >= Date.parse(`${bucket.earliest}`);
   return el('li', {},

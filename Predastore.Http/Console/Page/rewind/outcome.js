@@ -54,7 +54,8 @@ function keyList(title, keys, open) {
     }
     if (part.length < KEYS_SHOWN) more.remove();
     if (part.length === 0) return;
-    fill(rows, part.map(({ key, outcome, reason }) => el('li', {}, key, ' ', el('span.hint', {}, reason ?? outcome))));
+    fill(rows, part.map(({ key, outcome, reason }) => el('li', {}, key, ' ', el('span.hint', {},
+      reason ?? (outcome === 'versions-restored' ? 'will get versions back' : `will be ${outcome}`)))));
     rows.scrollTop = 0;
   });
   return el('details', { open, ontoggle: () => rows.hasChildNodes() || more.click() }, el('summary', {}, title), rows, more);
