@@ -72,7 +72,7 @@ internal sealed class RewindIncidents(Gate gate, TimeSpan timeBudget)
         var views = new IncidentViews(bucket, undos, gate.Time.GetUtcNow());
         IEnumerable<RewindIncident> incidents = scan.Complete
             .Select((found, at) => views.Of(found.Of, found.Burst, isCounted: after.IsEmpty || at < counted));
-        return new(bucket.Row.Name, RewindViews.Id(id), [.. incidents.OrderByDescending(one => one.LastChange)], notes, next);
+        return new(bucket.Row.Name, RewindViews.Id(id), [.. incidents.OrderByDescending(one => one.FirstChange)], notes, next);
     }
 
     private static AdminException NotFound(string id, RewindBucket bucket) => new(

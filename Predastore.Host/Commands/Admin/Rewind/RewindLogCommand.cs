@@ -60,7 +60,7 @@ internal static class RewindLogCommand
 
         return list with
         {
-            Incidents = [.. list.Incidents.OrderByDescending(incident => incident.LastChange).Take(limit)],
+            Incidents = [.. list.Incidents.OrderByDescending(incident => incident.FirstChange).Take(limit)],
             Next = list.Incidents.Count > limit ? "" : list.Next,
         };
     }

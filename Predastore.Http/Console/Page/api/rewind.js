@@ -14,7 +14,7 @@ import { admin, consoleAsk } from './client.js';
  * @typedef {{ change: number, time: string, cause: string, key: string, size: number, principal: string, address: string,
  *   evicted: boolean }} Change
  * @typedef {{ id: string, summary: string, kind: string, address: string, prefix: string, started: string, ended: string,
- *   lastChange: number, bytes: number, evicted: number, undoneBy: ?number, warnings: string[], undo: ?RestoreRequest }} Incident
+ *   firstChange: number, bytes: number, evicted: number, undoneBy: ?number, warnings: string[], undo: ?RestoreRequest }} Incident
  * @typedef {{ incidents: Incident[], notes: string[], next: ?string }} IncidentList
  */
 /**

@@ -67,7 +67,7 @@ export function incidentCard(page, bucket, folder, first) {
     if (list.next && list.incidents.length < shown) {
       const older = await readIncidents({ bucketId: bucket.id, prefix: folder, after: list.next }, page.signal);
       const incidents = [...list.incidents.filter(incident => incident.undo), ...older.incidents];
-      list = { ...older, incidents: incidents.sort((a, b) => b.lastChange - a.lastChange) };
+      list = { ...older, incidents: incidents.sort((a, b) => b.firstChange - a.firstChange) };
     }
     draw();
   }
