@@ -1,4 +1,6 @@
 using System.Text.RegularExpressions;
+using Amazon.S3;
+using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
 using Xunit.Abstractions;
@@ -11,6 +13,29 @@ public sealed partial class RewindTourSpecs(ITestOutputHelper output) : IDisposa
     private readonly OneServer _server = new();
 
     public void Dispose() => _server.Dispose();
+
+    [SkippableFact]
+    public async Task First_restore_that_the_console_offers_should_undo_a_whole_recursive_deletion()
+    {
+        const int Objects = 1500;
+        Tour.RequireBrowser();
+        Skip.IfNot(Tour.IsOnPath("aws"), "The AWS CLI is not on the PATH.");
+        await _server.StartAsync(_server["data"]);
+        using AmazonS3Client s3 = _server.Client();
+        await s3.PutBucketAsync("media");
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = 16 };
+        await Parallel.ForAsync(0, Objects, parallel, async (n, cancel) => await s3.PutObjectAsync(
+            new PutObjectRequest { BucketName = "media", Key = $"photos/{n}.jpg", ContentBody = $"photo {n}" }, cancel));
+
+        await PlayAsync("tour-incident.mjs");
+
+        await Parallel.ForAsync(0, Objects, parallel, async (n, cancel) =>
+        {
+            using GetObjectResponse restored = await s3.GetObjectAsync("media", $"photos/{n}.jpg", cancel);
+            using var reader = new StreamReader(restored.ResponseStream);
+            Assert.Equal($"photo {n}", await reader.ReadToEndAsync(cancel));
+        });
+    }
 
     [SkippableFact]
     public async Task Console_should_undo_deletions_on_a_server_that_nobody_prepared()

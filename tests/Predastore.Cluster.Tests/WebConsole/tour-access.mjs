@@ -76,7 +76,7 @@ export default {
     assert(await role('button', 'Upload files').isDisabled());
     await look('denied');
     await follow('ann/');
-    await see('No objects yet');
+    await see('No objects');
     await choose('Upload files', file('mine.txt', 'mine'));
     await role('button', 'mine.txt').waitFor();
     await follow('My keys');

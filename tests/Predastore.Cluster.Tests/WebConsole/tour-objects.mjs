@@ -50,7 +50,7 @@ export default {
     await see(/has “N”/, dialog);
     await look('new-bucket');
     await answer('Create bucket', { Name: 'photos' });
-    await see('No objects yet');
+    await see('No objects');
     for (const name of ['backups', 'reports', 'logs']) assert.equal(await s3('PUT', `/${name}`), '');
   },
 
@@ -167,7 +167,7 @@ export default {
   async 'an error is no empty list'() {
     await visit('objects/missing');
     await see(/NoSuchBucket · request [0-9A-F]{16}/);
-    assert.equal(await page.getByText('No objects yet').count(), 0);
+    assert.equal(await page.getByText('No objects').count(), 0);
     await context.setOffline(true);
     await visit('objects/photos');
     await see('The server does not respond');
@@ -179,7 +179,7 @@ export default {
   async 'make a folder, and delete chosen objects and folders'() {
     await click('New folder');
     await answer('Create folder', { Name: 'family' });
-    await see('No objects yet');
+    await see('No objects');
     await follow('photos');
     await enter({ 'Choose drafts/': true, [`Choose ${ODD_NAME}`]: true }, page);
     await look('chosen');

@@ -10,6 +10,8 @@ import {
 } from './browser.mjs';
 
 const MARKUP = '<img src=x>.txt';
+const CORS = '<CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod><AllowedOrigin>*</AllowedOrigin></CORSRule>'
+  + '</CORSConfiguration>';
 const exec = promisify(execFile);
 const aws = (...words) => exec('aws', ['--endpoint-url', process.env.S3_ENDPOINT, 's3', ...words]);
 const admin = (action, request) => s3('POST', `/_/admin/${action}`, { body: JSON.stringify(request) });
@@ -22,17 +24,22 @@ async function nextSecond() {
 }
 
 // The page is drawn again after a restore, which would discard a selection or a typed time.
-async function confirm(action) {
+async function confirm(action, result = 'The restore is done') {
   await see('Nothing has changed yet', dialog);
   const old = await page.locator('h1').elementHandle();
   await click(action, dialog);
-  await see('The restore is done', dialog);
+  await see(result, dialog);
   await old.waitForElementState('hidden');
 }
 
 async function pick(time) {
   await enter({ 'Point in time': time }, page);
   await click('Show');
+}
+
+async function save(values) {
+  await enter(values);
+  await click('Save', dialog);
 }
 
 await run({
@@ -43,6 +50,7 @@ await run({
     file(`photos/${MARKUP}`, 'markup');
     await signIn();
     await s3('PUT', '/photos');
+    await s3('PUT', '/photos', { query: { cors: '' }, body: CORS });
     await aws('sync', join(scratch, 'photos'), 's3://photos');
     await aws('rb', '--force', 's3://photos');
     await visit('buckets');
@@ -55,8 +63,12 @@ await run({
     await click('Preview', dialog);
     await see('203 objects, 9 MiB', dialog);
     assert.equal(await s3('GET', '/photos'), 'NoSuchBucket');
+    await see(/cors.*does not come back/i, dialog);
     await look('rewind-dry-run');
+    await role('checkbox', 'Keep the bucket settings').click();
+    await see(/cors.*comes back/i, dialog);
     await confirm('Restore');
+    assert.match(await s3('GET', '/photos', { query: { cors: '' } }), /AllowedOrigin/);
     await look('rewind-done');
     await follow('Open the bucket');
     await role('link', 'notes/').waitFor();
@@ -124,6 +136,46 @@ await run({
     assert.deepEqual(await Promise.all(keys.map(key => s3('GET', `/photos/${key}`))), ['note 0', 'NoSuchKey', 'stays']);
   },
 
+  async 'find an overwrite, restore it, and undo the restore'() {
+    await s3('PUT', '/photos/outside.txt', { body: 'newer' });
+    await visit('rewind/photos');
+    await see('The root user overwrote');
+    await look('rewind-incidents');
+    await follow('Show single changes');
+    await see(/^overwritten$/);
+    await look('rewind-changes');
+    await click('Restore outside.txt as it was before');
+    await confirm('Restore');
+    assert.equal(await s3('GET', '/photos/outside.txt'), 'stays');
+    await click('Undo restore', dialog);
+    await confirm('Restore');
+    assert.equal(await s3('GET', '/photos/outside.txt'), 'newer');
+  },
+
+  async 'be told which keys an undo leaves out'() {
+    for (const key of ['1.txt', '2.txt']) await s3('DELETE', `/copy/notes/${key}`);
+    await s3('PUT', '/copy/notes/2.txt', { body: 'recreated' });
+    await visit('rewind/copy');
+    await click('Undo');
+    await see('notes/2.txt', role('list', '1 key will be left out'));
+    await confirm('Restore', 'The restore left out 1 key');
+    await see('notes/2.txt', role('list', '1 key left out'));
+    await look('rewind-left-out');
+  },
+
+  async 'see what was evicted'() {
+    await page.route('**/_/admin/rewind/{status,log}', async route => {
+      const json = await (await route.fetch()).json();
+      for (const row of json.buckets ?? json.changes) row.evicted = json.now ?? true;
+      await route.fulfill({ json });
+    }, { times: 2 });
+    await visit('undelete/photos');
+    await see('history was evicted to free space');
+    await see(/^evicted$/);
+    assert(await role('button', 'Restore notes/new.txt').isDisabled());
+    await look('rewind-evicted');
+  },
+
   async 'browse a deleted bucket whose name is taken, and restore it under another'() {
     await s3('PUT', '/docs');
     await s3('PUT', '/docs/plan.txt', { body: 'the plan' });
@@ -131,9 +183,11 @@ await run({
     await s3('DELETE', '/docs/plan.txt');
     await s3('DELETE', '/docs');
     await s3('PUT', '/docs');
+    await visit('objects/docs');
+    await see('A bucket with this name was deleted');
     await visit('deleted');
     await follow('docs', role('region', 'Deleted buckets'));
-    await follow('Rewind');
+    await follow('Browse before');
     assert.equal(readFileSync(await download('Download plan.txt'), 'utf8'), 'the plan');
     await click('Restore bucket');
     await click('Preview', dialog);
@@ -171,6 +225,9 @@ await run({
     await visit('safety');
     await see('Every bucket keeps deleted and overwritten objects for 1 day.');
     await see('The failure of one disk loses data.');
+    await see(/iB more history fits/);
+    await see('s3d grow --server');
+    await see('_predastore/master.key');
     await see('No backups are scheduled.');
     await look('safety');
     await visit('backups');
@@ -181,15 +238,24 @@ await run({
     await click('Edit', setting);
     await role('checkbox', 'Follow the default').uncheck();
     await look('rewind-setting');
-    await answer('Save', { Window: '36', Unit: ['hours'], 'Lock the window': true });
+    await save({ Window: '36', Unit: ['hours'], 'Lock the window': true });
+    await answer('Change the lock');
     await see('36 hours, locked', setting);
     await click('Edit', setting);
-    await answer('Save', { 'Follow the default': true });
+    await save({ 'Follow the default': true });
+    await answer('Erase history');
     await see('1 day, not before', setting);
     await visit('deleted');
     await look('rewind-restores');
     await click('Set the default window');
-    await answer('Save', { Window: '0' });
+    await save({ Unit: ['seconds'] });
+    await see('from 1 day to 1 second?', dialog);
+    await look('rewind-shorten');
+    await answer('Cancel');
+    assert.equal(JSON.parse(await admin('rewind/status', {})).default.keepSeconds, 86_400);
+    await click('Set the default window');
+    await save({ Window: '0' });
+    await answer('Erase history');
     await see('The default window is off.');
     await visit('safety');
     await see('unlocked or shortened for docs. Rewind is off for copy, old-docs, photos.');

@@ -60,6 +60,14 @@ await run({
     })) assert.equal(await stateOf('redundancyCheck', { ...status, ...change }), state);
   },
 
+  async 'rewind is good only if the history has room for each bucket'() {
+    const window = { keepSeconds: 86_400 };
+    const status = { default: window, buckets: [{ name: 'photos', window }], notes: [] };
+    for (const [state, roomBytes] of Object.entries({ on: 500, 'little room': 499, unknown: null })) {
+      assert.equal(await stateOf('rewindCheck', status, [{ name: 'photos', used: { bytes: 500 } }], { roomBytes }), state);
+    }
+  },
+
   async 'replication is good only if every stream is current'() {
     const stream = { bucket: 'photos', state: 'current', lagSeconds: 0 };
     for (const [state, change] of Object.entries({ current: {}, behind: { lagSeconds: 301 }, paused: { state: 'paused' } })) {

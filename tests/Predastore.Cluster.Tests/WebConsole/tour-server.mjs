@@ -40,7 +40,7 @@ await run({
     await see('You see only the folders that your key may open.');
     await look('own-folders');
     await follow('ann/');
-    await see('No objects yet');
+    await see('No objects');
     assert.equal(await s3('PUT', '/home/bob/file'), 'AccessDenied');
   },
 
@@ -71,7 +71,7 @@ await run({
     await look('select-all');
     await click('Delete');
     await answer('Delete');
-    await see('No objects yet');
+    await see('No objects');
     await look('deleted');
   },
 });

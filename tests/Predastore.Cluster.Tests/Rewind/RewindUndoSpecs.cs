@@ -1,0 +1,31 @@
+using System.Text.Json.Nodes;
+using Amazon.S3;
+using Predastore.Cluster.Tests.Server;
+
+namespace Predastore.Cluster.Tests.Rewind;
+
+/// <summary><c>s3d admin rewind log</c> and <c>undo</c> against a real server.</summary>
+public sealed class RewindUndoSpecs
+{
+    [Fact]
+    public async Task Command_that_the_log_prints_should_bring_back_a_deleted_bucket()
+    {
+        using var server = new OneServer();
+        await server.StartAsync(server["data"]);
+        using AmazonS3Client s3 = server.Client();
+        var bucket = new SampleBucket(12);
+        await bucket.CreateAsync(s3);
+        await bucket.DeleteAsync(s3);
+
+        string log = await server.TypeAsync("admin rewind log --bucket photos");
+        Assert.Contains("the root user deleted 12 objects", log);
+        JsonNode json = JsonNode.Parse(await server.TypeAsync("admin rewind log --bucket photos --limit 5 --json"))!;
+        Assert.Equal((5, 12), (json["changes"]!.AsArray().Count, (int)json["incidents"]![0]!["changes"]!));
+        Assert.Contains("12 objects to restore", await server.TypeAsync("admin rewind undo --bucket photos --dry-run"));
+        Assert.Contains("12 objects restored", await server.TypeAsync($"{log.Split("run: s3d ")[1].Trim()} --yes"));
+        await bucket.VerifyAsync(s3);
+
+        await bucket.DeleteAsync(s3);
+        Assert.Contains("select an incident", await server.TypeAsync("admin rewind undo --bucket photos --yes", exit: 6));
+    }
+}
