@@ -67,8 +67,9 @@ public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine, M
         try
         {
             QueryResult result = machine.Answer(query, index);
+            // Each byte of new metadata also raises the floor by one.
             if (result.Rewind?.Findings is { } findings && space?.Budget is { Space.TotalBytes: > 0 } budget)
-                findings.RoomBytes = budget.Room(SpaceUse.Maintenance);
+                findings.RoomBytes = budget.Room(SpaceUse.Maintenance) / 2;
             return result;
         }
         catch (Exception e) when (e is KvException || (e is InvalidOperationException && !group.Status.Readable))

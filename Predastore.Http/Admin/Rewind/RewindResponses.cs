@@ -82,8 +82,8 @@ public sealed record RewindPlan(
 
 /// <summary>What a restore does with one key.</summary>
 /// <param name="Outcome">
-/// restored, replaced, deleted or versions-restored; if it is left out: changed, refused, evicted, versions-evicted, recreated or
-/// renamed.
+/// restored, replaced, deleted or versions-restored; if it is left out: changed, refused, evicted, versions-evicted, recreated,
+/// renamed or unprotected.
 /// </param>
 /// <param name="Reason">Why it is left out, in words; otherwise null.</param>
 public sealed record RewindKey(string Key, string Outcome, string? Reason);
@@ -115,7 +115,7 @@ public sealed record RewindRestore(
 /// <param name="Overwritten">Those of the restored keys that had another current object.</param>
 /// <param name="Versions">Permanently deleted versions and delete markers that came back with their IDs.</param>
 /// <param name="Deleted">Keys that did not exist at the given time.</param>
-/// <param name="Skipped">Keys that are left out because they were changed meanwhile, refused or evicted.</param>
+/// <param name="Skipped">Keys that are left out for any reason except those of <c>kept</c>.</param>
 /// <param name="SkippedKeys">The first 20 of them.</param>
 /// <param name="MadePrivate">Versions that lost a public ACL.</param>
 /// <param name="Unverified">Versions that were deleted before the metadata was restored or rolled back.</param>

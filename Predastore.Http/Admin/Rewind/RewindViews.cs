@@ -64,6 +64,7 @@ internal static class RewindViews
         KeyResult.VersionsEvicted => new(one.Key, "versions-evicted", "some deleted versions were evicted for space"),
         KeyResult.Recreated => new(one.Key, "recreated", "recreated after the deletion"),
         KeyResult.Renamed => new(one.Key, "renamed", "renamed, so the object stays under its new key"),
+        KeyResult.Unprotected => new(one.Key, "unprotected", "a version stays public or unlocked; change it by its version ID"),
         _ => new(one.Key, "refused", "refused by the bucket"),
     };
 

@@ -25,7 +25,8 @@ internal sealed record UndoForecast(long? Seconds, string? Note, string? Warning
             locked = pending.Locked ? window : due;
         }
 
-        long spared = level >= Feature.UndoableRestores ? PastRow.RestoreProtectionSeconds : 0;
+        bool displaces = plan.Counts.Overwritten + plan.Counts.Deleted > 0;
+        long spared = displaces && level >= Feature.UndoableRestores ? PastRow.RestoreProtectionSeconds : 0;
         long seconds = Math.Min(window, Math.Max(locked, spared));
         string? obstacle = findings switch
         {
@@ -50,9 +51,9 @@ internal sealed record UndoForecast(long? Seconds, string? Note, string? Warning
         }
 
         seconds = obstacle is null ? seconds : 0;
-        return plan.Counts.Overwritten + plan.Counts.Deleted == 0
-            ? new UndoForecast(seconds, "No existing object is replaced or deleted.", null)
-            : new UndoForecast(seconds, null, $"Assume that this restore cannot be undone: {risk}");
+        return displaces
+            ? new UndoForecast(seconds, null, $"Assume that this restore cannot be undone: {risk}")
+            : new UndoForecast(seconds, "No existing object is replaced or deleted.", null);
     }
 
     private static string Text(long seconds) => new RewindWindow(seconds, Locked: false).ToString();

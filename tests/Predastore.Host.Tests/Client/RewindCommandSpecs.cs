@@ -32,6 +32,7 @@ public sealed class RewindCommandSpecs : IDisposable
     [InlineData("set --bucket one --keep 1h", ExitCode.Refused, "from 24 hours to 1 hour")]
     [InlineData("set --default --keep 0", ExitCode.Refused, "All history")]
     [InlineData("set --bucket one --lock", ExitCode.Refused, "never evicted")]
+    [InlineData("set --bucket one --unlock --override-lock", ExitCode.Refused, "history is then evicted")]
     [InlineData("set --bucket one --yes --keep 7", ExitCode.Usage, "with a unit")]
     [InlineData("purge --bucket one --yes --prefix ", ExitCode.Usage, "must not be empty")]
     public async Task Unconfirmed_or_mistyped_command_should_change_nothing(string line, ExitCode exit, string text)
@@ -47,6 +48,16 @@ public sealed class RewindCommandSpecs : IDisposable
         (_isLeaderLost, _runner.Answers) = (true, "yes\n");
         await RunAsync(Restore, ExitCode.Ok, "--bucket one --before-change 7 --exact --prefix \"my files/\"");
         Assert.Equal(Pinned, Assert.Single(_changes));
+    }
+
+    [Theory]
+    [InlineData(Restore + " --yes")]
+    [InlineData("progress --id 7 --json")]
+    public async Task Result_should_name_the_left_out_keys_of_all_pages(string line)
+    {
+        _result = _result with { Counts = OneKey with { Kept = 2 }, LeftOut = [new("first.txt", "", "why")], Next = "last.txt" };
+        await RunAsync(line, ExitCode.Ok, "first.txt");
+        Assert.Contains("page-last.txt", Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -80,9 +91,11 @@ public sealed class RewindCommandSpecs : IDisposable
             RewindActions.Plan.By(_ => Task.FromResult(
                 new RewindPlan(Pinned, "one", "one", false, _planned, ["History was evicted."], null))),
             RewindActions.Restore.By((request, _) => ChangeAsync(request, Running)),
-            RewindActions.Progress.By(_ => _isLeaderLost && polls++ == 0
+            RewindActions.Progress.By((request, _) => _isLeaderLost && polls++ == 0
                 ? throw new AdminException(AdminFault.Unavailable, "No leader.")
-                : Task.FromResult(_result)));
+                : Task.FromResult(request.After is { } after
+                    ? _result with { LeftOut = [new($"page-{after}", "", "why")], Next = null }
+                    : _result)));
         _runner.Environment["AWS_ACCESS_KEY_ID"] = RealDoor.Admin.AccessKeyId;
         _runner.Environment["AWS_SECRET_ACCESS_KEY"] = RealDoor.Admin.SecretAccessKey;
         int code = await _runner.RunAsync(

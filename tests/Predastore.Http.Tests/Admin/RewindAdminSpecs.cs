@@ -111,7 +111,7 @@ public sealed class RewindAdminSpecs : IAsyncLifetime
         await Admin.AskAsync(RewindActions.Restore, new("one", BeforeChange: wrong.Id, Exact: true));
 
         RewindPlan plan = await Admin.AskAsync(RewindActions.Plan, new(Undelete));
-        Assert.Matches($"^Restore {wrong.Id} .*--at", Assert.Single(plan.Warnings));
+        Assert.Matches($"^Restore {wrong.Id} .*--at", plan.Warnings[^1]);
     }
 
     [Fact]

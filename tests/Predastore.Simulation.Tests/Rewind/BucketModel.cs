@@ -2,12 +2,13 @@ using System.Buffers.Binary;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Disk;
+using Predastore.Simulation.Tests.Raft;
 
 namespace Predastore.Simulation.Tests.Rewind;
 
 /// <summary>
 /// What every bucket held after every log index. It reads only the writes to the version table, never a history row or
-/// <see cref="VersionRow.Since"/>, so it shares no fault with rewind.
+/// <see cref="VersionRow.Since"/>, so it shares no fault with rewind. It is only told which rows were freed early.
 /// </summary>
 internal sealed class BucketModel
 {
@@ -49,6 +50,28 @@ internal sealed class BucketModel
         }
 
         return changed;
+    }
+
+    /// <summary>Notes what an eviction has chosen, and which former names a purge has followed.</summary>
+    public void RecordLosses(Command command, MetadataReader before, KvBatch batch)
+    {
+        if (command.ChangeRewind is not ({ Evict: not null } or { Purge: not null }))
+            return;
+        List<(PastRow Row, bool IsGone)> losses = [.. batch.Operations.Where(write => write.Key[0] == KeySchema.PastTable)
+            .Select(write => (before.Past(write.Key)!, write.Value is null))];
+        foreach ((PastRow row, bool isGone) in losses)
+        {
+            KeyTimeline key = Key(row.Version.BucketId, row.Version.Key);
+            key.PurgedAt = Math.Max(key.PurgedAt, isGone ? row.Until : 0);
+            VersionState? state = key.At(row.Until - 1).FirstOrDefault(one => one.Row.Position.Equals(row.Version.Position));
+            if (row.IsLogOnly || state is null)
+                continue;
+            InvariantException.Check(
+                command.ChangeRewind.Purge is null
+                    || losses.Exists(next => next.Row.Version.Since == row.Until && next.Row.Version.Etag == state.Row.Etag),
+                $"A purge has erased the unrelated {state} of {key}");
+            (state.IsPurged, state.IsEvicted) = (isGone, !isGone);
+        }
     }
 
     private static PastCause EndOf(VersionState old, VersionState[] written, Command command)

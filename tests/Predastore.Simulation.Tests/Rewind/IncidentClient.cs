@@ -37,7 +37,8 @@ internal sealed class IncidentClient(RewindWorld world, ObjectClient client, Res
     {
         ulong[] changes = [.. key.Changes.Where(index => index < job.Id).SkipWhile(index => !own.Contains(index))];
         string name = $"The undo #{job.Id} of {string.Join(',', own)} ({leftOut})";
-        Check((changes.Length > 0 && leftOut is null) || key.Changes.All(index => index < job.Id), $"{name} has changed {key}");
+        bool mayChange = changes.Length > 0 && leftOut is null or KeyResult.Unprotected;
+        Check(mayChange || key.Changes.All(index => index < job.Id), $"{name} has changed {key}");
         if (changes.Length == 0)
         {
             Check(leftOut is null, $"{name} names the unrelated {key}");
@@ -50,10 +51,15 @@ internal sealed class IncidentClient(RewindWorld world, ObjectClient client, Res
         Check(!isReplaced || now == before?.Content, $"{name} has overwritten a later change of {key}");
         if (wanted is null || !changes.All(own.Contains))
             return;
-        bool isRecreated = before is not null && changes.Any(index => key.ObjectAt(index) is null);
+        bool isRecreated = changes.Any(index => key.ObjectAt(index - 1) is null && key.ObjectAt(index) is not null)
+            || changes.Any(index => key.At(index).Skip(1).ExceptBy(key.At(index - 1).Select(Order), Order).Any());
+        bool isRenamedTo = leftOut == KeyResult.Renamed && world.Model.KeysOf(key.BucketId).Any(other => other != key
+            && changes.Any(index => key.ObjectAt(index) is { } moved && other.ObjectAt(index - 1)?.Row.Etag == moved.Row.Etag));
         Check(
-            now == wanted.Content || OwnRecreation.Allows(isRecreated && leftOut == KeyResult.Changed),
+            now == wanted.Content || isRenamedTo || OwnRecreation.Allows(isRecreated && leftOut == KeyResult.Changed),
             $"{name} has not brought back {wanted} of {key}");
         world.Reached.Add("incident undone");
+
+        static (ulong, uint) Order(VersionState version) => version.Order;
     }
 }

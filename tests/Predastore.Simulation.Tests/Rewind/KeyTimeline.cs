@@ -15,13 +15,17 @@ internal sealed class VersionState(VersionRow row)
     /// <summary>How it left the version table; null while it is live.</summary>
     public PastCause? End { get; set; }
 
+    /// <summary>True if a purge or an eviction has deleted its history row.</summary>
     public bool IsPurged { get; set; }
+
+    /// <summary>True if its history row has lost its data.</summary>
+    public bool IsEvicted { get; set; }
 
     public (ulong, uint) Order => (row.Position.Index, row.Position.Place);
 
     public override string ToString() => $"{(row.DeleteMarker ? "marker" : row.Etag[..4])}{row.Tags.FirstOrDefault()?.Value}"
         + $"@{(uint)row.Position.Index:x}{(row.IsNull ? "/null" : "")}{(ObjectAcl.IsPublic(row) ? "/public" : "")}"
-        + (IsPurged ? "/purged" : "");
+        + (IsPurged ? "/purged" : "") + (IsEvicted ? "/evicted" : "");
 }
 
 /// <summary>A snapshot of the live versions of one key after each command that changed them, highest version first.</summary>
@@ -37,7 +41,7 @@ internal sealed class KeyTimeline(ulong bucketId, string key)
 
     public IEnumerable<ulong> Changes => _snapshots.Skip(1).Select(snapshot => snapshot.Index);
 
-    public ulong PurgedAt { get; private set; }
+    public ulong PurgedAt { get; set; }
 
     public void Purge(ulong index)
     {

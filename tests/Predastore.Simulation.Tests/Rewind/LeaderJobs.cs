@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
 
@@ -30,11 +31,28 @@ internal sealed class LeaderJobs(RewindWorld world)
         }
     }
 
-    /// <summary>It also tries this on a locked history.</summary>
+    /// <summary>It also tries this on protected history, and sometimes with the command of feature level 4.</summary>
     public void Evict(BucketRow bucket)
     {
-        if (world.Rows.Rewind(bucket.Id) is { Rows: > 0 } state)
+        if (world.Rows.Rewind(bucket.Id) is not { Rows: > 0 } state)
+            return;
+        if (world.Random.Chance(200))
+        {
             Send(new() { Expire = new() { BucketId = bucket.Id, EvictBytes = state.Weight / 3, IfHorizon = state.Horizon } });
+            return;
+        }
+
+        var find = new FindEvictable { BucketId = bucket.Id, Pass = (EvictionPass)world.Random.Next(4), Until = world.Index };
+        (find.Bytes, find.NowMs) = (state.Weight / 3, world.ReadClock());
+        EvictRewind evict = world.Answer(new QueryRewind { Evictable = find }).Rewind.Evictable;
+        if (world.Random.Chance(300))
+        {
+            evict.Rows.Clear();
+            evict.Rows.Add(world.Rows.Page(KeySchema.OfBucket(KeySchema.PastLogTable, bucket.Id), [], 500)
+                .Where(_ => world.Random.Chance(500)).Select(row => ByteString.CopyFrom(row.Key)));
+        }
+
+        Send(new() { Evict = evict });
     }
 
     public void AdvanceRestores()

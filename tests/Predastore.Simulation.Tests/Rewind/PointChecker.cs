@@ -47,7 +47,7 @@ internal sealed class PointChecker(RewindWorld world)
     /// <summary>Mostly inside the window, and often at its start. Null if the point was rightly refused.</summary>
     public ResolvedPoint? Pick(BucketRow bucket)
     {
-        int first = (int)(world.Rows.Rewind(bucket.Id)?.Horizon ?? bucket.Id), span = (int)world.Index - first + 1;
+        int first = (int)(world.Rows.Rewind(bucket.Id)?.EarliestIndex ?? bucket.Id), span = (int)world.Index - first + 1;
         int change = first + world.Random.Next(world.Random.Chance(150) ? Math.Min(span, 3) : span);
         RewindPoint point = bucket.Dropped || world.Random.Chance(300)
             ? new() { BucketId = bucket.Id }
@@ -74,7 +74,7 @@ internal sealed class PointChecker(RewindWorld world)
         RewindRow? state = world.Rows.Rewind(bucket.Id);
         bool isOn = state?.Setting.KeepSeconds > 0;
         ulong next = point.HasSecond && isOn ? FirstChangeFrom(point.Second) : point.BeforeChange;
-        bool isInside = isOn && next > state!.Horizon && (!bucket.Dropped || next <= _deletedAt[bucket.Id]);
+        bool isInside = isOn && next > state!.EarliestIndex && (!bucket.Dropped || next <= _deletedAt[bucket.Id]);
         Check(
             found.Code == (isInside ? ResultCode.ResultOk : ResultCode.ResultOutsideWindow),
             $"{point} is before change {next} of {state}, and got {found.Code} {found.Message}");

@@ -13,6 +13,12 @@ internal sealed class ReadChecker(RewindWorld world)
         VersionRow? expected = key.ObjectAt(at.Index)?.Row;
         QueryResult found =
             world.Answer(new Query { GetVersion = new GetVersion { At = at.Point, Key = name, WithData = true } });
+        if (key.ObjectAt(at.Index) is { IsEvicted: true })
+        {
+            Check(found.Code == ResultCode.ResultOutsideWindow, $"A read after #{at.Index} got {found.Code} for {key}");
+            return found;
+        }
+
         Check(
             expected is null ? found.Code == ResultCode.ResultNoSuchKey : expected.Equals(BucketModel.Visible(found.Version)),
             $"A read after #{at.Index} got {found.Code} {Brief.Of(found.Version)} for {key}");
@@ -67,7 +73,8 @@ internal sealed class ReadChecker(RewindWorld world)
             string name = cut < 0 ? key.Key : key.Key[..(cut + query.Delimiter.Length)];
             if (string.CompareOrdinal(name, query.After) <= 0 || entries.LastOrDefault()?.CommonPrefix == name)
                 continue;
-            entries.Add(cut < 0 ? new() { Version = version.Row.Clone(), IsLatest = true } : new() { CommonPrefix = name });
+            VersionRow row = version.IsEvicted ? version.Row.WithoutContent() : version.Row.Clone();
+            entries.Add(cut < 0 ? new() { Version = row, IsLatest = true } : new() { CommonPrefix = name });
             entries[^1].Version?.ClearData();
         }
 

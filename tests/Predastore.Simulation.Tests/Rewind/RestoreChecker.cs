@@ -102,7 +102,14 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             (VersionState? before, VersionState? now) = (key.ObjectAt(Start), key.ObjectAt(world.Index));
             List<VersionState> wanted = Wanted(source);
             // A clone that is continued leaves the keys alone that it has already.
-            VersionState? expected = IsClone && key.At(Start).Any() ? before : Expected(wanted, before);
+            bool isEvicted = ObjectOf(wanted) is { IsEvicted: true };
+            if (isEvicted && !(IsUndelete && before is not null))
+            {
+                Check(leftOut.GetValueOrDefault(key.Key) == KeyResult.Evicted, $"{Name} does not name the evicted {source}");
+                world.Reached.Add("evicted key named");
+            }
+
+            VersionState? expected = isEvicted || (IsClone && key.At(Start).Any()) ? before : Expected(wanted, before);
             Check(
                 now?.Content == expected?.Content || (IsUndelete && !IsClone && (before is null
                     ? UnloggedDeletion.Allows(now is null && HasNoDeletion(key, wanted))
@@ -113,11 +120,12 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
                 CheckRecreated(key, now, leftOut.ContainsKey(key.Key));
             VersionState? missing = wanted.Where(version => !version.Row.DeleteMarker).OrderBy(version => version.Row.IsNull)
                 .Where(version => !version.Row.IsNull || (version != wanted[0] && !IsUndelete))
+                .Where(version => !(version.IsEvicted && leftOut.ContainsKey(key.Key)))
                 .ExceptBy(key.Live.Select(version => version.Order), version => version.Order).FirstOrDefault();
             Check(
                 IsClone || missing is null || NullVersion.Allows(missing.Row.IsNull),
                 $"{Name} has not brought back {missing} of {key}");
-            bool isRestored = now is not null && now != before && ObjectOf(wanted) is not null;
+            bool isRestored = now is not null && now != before && ObjectOf(wanted) is { IsEvicted: false };
             seen.Restored += isRestored ? 1 : 0;
             seen.Overwritten += isRestored && before is not null ? 1 : 0;
             seen.Deleted += now is null && before is not null ? 1 : 0;

@@ -70,7 +70,7 @@ internal sealed class RewindSimulation
             (100, () => _client.Change(LiveBucket, _client.AnyKey)), (30, () => Read(AnyBucket)), (4, CopyLive),
             (16, () => _restores.Restore(AnyBucket)), (10, _leader.AdvanceRestores), (1, _restores.Continue),
             (4, () => ChangeBucket(LiveBucket)), (3, () => DeleteBucket(LiveBucket)), (4, ChangeSetting), (2, Purge),
-            (14, _leader.Expire), (2, () => _leader.Evict(AnyBucket)), (1, _leader.CollectGarbage), (2, _leader.RepeatOldCommand),
+            (14, _leader.Expire), (5, () => _leader.Evict(AnyBucket)), (1, _leader.CollectGarbage), (2, _leader.RepeatOldCommand),
             (2, Kill), (_world.HasClockJumps ? 4 : 0, ChangeClocks),
             (4, () => new IncidentClient(_world, _client, _restores).Run(LiveBucket)),
         ];

@@ -107,7 +107,9 @@ internal sealed class RewindWorld : IDisposable
         Check(
             result.Code == ResultCode.ResultOk || _database.Last.Operations.All(write => write.Key[0] == KeySchema.MetaTable),
             $"{Brief.Of(command)} was refused, and has written rows");
-        Observe(new LogEntry(command, result, before, _database.Last, Model.Record(command, result, _database.Last)));
+        List<KeyTimeline> keys = Model.Record(command, result, _database.Last);
+        Model.RecordLosses(command, before, _database.Last);
+        Observe(new LogEntry(command, result, before, _database.Last, keys));
         return result;
     }
 

@@ -18,6 +18,7 @@ internal sealed class WindowChecker(RewindWorld world)
     private readonly List<(long Ms, long TickMs)> _times = [(world.NowMs, world.NowMs)];
     private readonly Dictionary<ulong, RewindSetting?> _ownSettings = [];
     private readonly Dictionary<ulong, (RewindSetting Setting, ulong Since)> _wanted = [];
+    private readonly HashSet<ulong> _restoreSteps = [];
     private RewindSetting _default = Off;
 
     public void Observe(LogEntry entry)
@@ -25,6 +26,8 @@ internal sealed class WindowChecker(RewindWorld world)
         ChangeRewind? change = entry.Result.Code == ResultCode.ResultOk ? entry.Command.ChangeRewind : null;
         long proposedMs = world.HasClockJumps ? world.NowMs : Math.Min(world.NowMs, entry.Command.TimeMs);
         _times.Add((proposedMs, change?.Tick is null ? _times[^1].TickMs : world.NowMs));
+        if (change is { Restore: not null } or { HasAdvance: true })
+            _restoreSteps.Add(world.Index);
         if (entry.Command.RaiseLevel is { Level: Feature.Rewind } raise)
             _default = new RewindSetting { KeepSeconds = raise.RewindSeconds };
         else if (change?.Set is { BucketId: 0 })
@@ -40,6 +43,8 @@ internal sealed class WindowChecker(RewindWorld world)
                 continue;
             if (key[0] == KeySchema.RewindTable)
                 CheckHorizon(entry, RewindRow.Parser.ParseFrom(old));
+            else if (key[0] == KeySchema.PastTable && change?.Evict is not null)
+                CheckEviction(entry, PastRow.Parser.ParseFrom(old), isGone: value is null);
             else if (key[0] == KeySchema.PastTable && PastRow.Parser.ParseFrom(old) is var row)
                 CheckLoss(entry, entry.Before.Rewind(row.Version.BucketId)!, row.Until);
             else if (key[0] == KeySchema.TimeMarkTable && value is null)
@@ -73,6 +78,17 @@ internal sealed class WindowChecker(RewindWorld world)
             CheckLoss(entry, before, before.DeletedIndex == 0 ? world.Index : before.DeletedIndex);
         else if (now is not null && before.Setting.KeepSeconds > 0)
             CheckLoss(entry, before, now.Horizon);
+    }
+
+    private void CheckEviction(LogEntry entry, PastRow row, bool isGone)
+    {
+        RewindRow state = world.Rows.Rewind(row.Version.BucketId)!;
+        Check(!state.Setting.Locked, $"Change {row.Until} was evicted from the locked {state}");
+        Check(
+            !_restoreSteps.Contains(row.Until) || IsOlder(row.Until, PastRow.RestoreProtectionSeconds),
+            $"{Brief.Of(entry.Command)} has evicted what the restore step #{row.Until} displaced");
+        Check(!isGone || state.EarliestIndex >= row.Until, $"The time before change {row.Until} lacks a row, and can be read");
+        world.Reached.Add(isGone ? "row evicted" : "data evicted");
     }
 
     // The state before this change can no longer be read.

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Objects;
 using static Predastore.Simulation.Tests.Raft.InvariantException;
 
@@ -19,6 +20,7 @@ internal sealed class RewindClients(SimWorld world, string[] buckets, Func<IObje
     private readonly List<Change> _changes = [];
     private readonly List<RestoreRow> _clones = [];
     private readonly HashSet<ulong> _evicted = [];
+    private readonly HashSet<ulong> _evictedChanges = [];
     private ulong _enabledAt = ulong.MaxValue;
     private int _clonesTried;
 
@@ -35,6 +37,8 @@ internal sealed class RewindClients(SimWorld world, string[] buckets, Func<IObje
             _enabledAt = Math.Min(_enabledAt, result.Index);
         else if (command.ChangeRewind?.Expire is { } expire)
             _evicted.Add(expire.BucketId);
+        else if (command.ChangeRewind?.Evict is { } evict)
+            _evictedChanges.UnionWith(evict.Rows.Select(row => KeySchema.NumberIn(row.Span)));
         else if (command.ChangeRewind?.Restore is { To.Length: > 0 })
             _clones.Add(result.Rewind.Restores[0]);
     }
@@ -86,9 +90,12 @@ internal sealed class RewindClients(SimWorld world, string[] buckets, Func<IObje
             await MustAsync(store, new() { Purge = new PurgeRewind { BucketId = (await RowAsync(store, bucket)).BucketId } });
         foreach (RestoreRow clone in _clones.ToArray())
         {
-            await MustAsync(
-                store, new() { Restore = new() { Point = new() { BucketId = clone.TargetId }, Mode = RestoreMode.Undelete } });
-            foreach (string key in Keys)
+            var undelete = new StartRestore { Point = new() { BucketId = clone.TargetId }, Mode = RestoreMode.Undelete };
+            RestoreRow back = (await MustAsync(store, new() { Restore = undelete })).Restores[0];
+            // Shared data is evicted together with its rows in deleted clones.
+            string[] named = [.. clone.Counts.SkippedKeys, .. back.Counts.SkippedKeys];
+            Check(named.Length == 0 || _evictedChanges.Count > 0, $"{clone.Target} lacks keys, although nothing was evicted");
+            foreach (string key in Keys.Except(named))
             {
                 await using IObjectReader reader =
                     await store.OpenAsync(new GetVersion { Bucket = clone.Target, Key = key }, default);
@@ -100,19 +107,29 @@ internal sealed class RewindClients(SimWorld world, string[] buckets, Func<IObje
     private static Task<CommandResult> ExecuteAsync(IObjectStore store, ChangeRewind change)
         => store.ExecuteAsync(new Command { ChangeRewind = change }, default);
 
-    private static async Task MustAsync(IObjectStore store, ChangeRewind change)
+    private static async Task<RewindPage> MustAsync(IObjectStore store, ChangeRewind change)
     {
         CommandResult result = await ExecuteAsync(store, change);
         Check(result.Code == ResultCode.ResultOk, $"{change} got {result}");
+        return result.Rewind;
     }
 
     private static async Task<RewindRow> RowAsync(IObjectStore store, string bucket)
         => (await store.QueryAsync(new Query { Rewind = new() { Buckets = new() { Name = bucket } } }, default))
             .Rewind.Buckets[0].Row;
 
-    private static async Task EvictAsync(IObjectStore store, string bucket)
+    private async Task EvictAsync(IObjectStore store, string bucket)
     {
         RewindRow row = await RowAsync(store, bucket);
+        if (store.FeatureLevel >= Feature.RewindByNeed)
+        {
+            var find = new FindEvictable { BucketId = row.BucketId, Until = ulong.MaxValue, Bytes = row.Weight / 3 };
+            find.Pass = (EvictionPass)_random.Next(4);
+            QueryResult found = await store.QueryAsync(new Query { Rewind = new() { Evictable = find } }, default);
+            await ExecuteAsync(store, new() { Evict = found.Rewind.Evictable });
+            return;
+        }
+
         await ExecuteAsync(
             store, new() { Expire = new() { BucketId = row.BucketId, EvictBytes = row.Weight / 3, IfHorizon = row.Horizon } });
     }
@@ -129,7 +146,8 @@ internal sealed class RewindClients(SimWorld world, string[] buckets, Func<IObje
         await using IObjectReader reader =
             await store.OpenAsync(new GetVersion { At = change.Before, Key = change.Key }, default);
         if (reader.Version.Code == ResultCode.ResultOutsideWindow && await RowAsync(store, change.Bucket) is var row
-            && _evicted.Contains(row.BucketId) && change.Index <= row.Horizon)
+            && (_evictedChanges.Contains(change.Index) || (change.Index <= row.EarliestIndex
+                && (_evicted.Contains(row.BucketId) || _evictedChanges.Contains(row.EarliestIndex)))))
             return;
         await CheckAsync(reader, change.Before, change.Key);
     }

@@ -40,15 +40,11 @@ internal sealed class IncidentKeys(MetadataReader rows, RestorePlan plan, Restor
     public KeyResult? Obstacle(string key, IncidentProgress found)
     {
         (VersionRow? current, PastRow? before) = (Current(key), _history.ObjectAt(key, found.FirstChange - 1));
-        if (IsSame(current, before is null ? null : admission.Prepare(before, current)))
+        if (!found.IsMixed && IsSame(current, before is null ? null : admission.Prepare(before, current)))
             return null;
         if (IsChanged(key, found))
             return KeyResult.Changed;
-        PastRow? source = before is null
-            ? RenamedFrom(_history.ObjectAt(key, found.LastChange)?.Version)
-                ?? RenamedFrom(_history.ObjectAt(key, found.FirstChange)?.Version)
-            : null;
-        return source is null || ComesBack(source, RenamesInChainMax) ? null : KeyResult.Renamed;
+        return IsLastKeyOfObject(key, found, [key]) ? KeyResult.Renamed : null;
     }
 
     private static bool IsSame(VersionRow? current, VersionRow? other)
@@ -57,30 +53,53 @@ internal sealed class IncidentKeys(MetadataReader rows, RestorePlan plan, Restor
     // False if no later row matters.
     private bool Follow(PastRow row, IncidentProgress found)
     {
-        if (row.Until > _scope.LastChange)
-            return false;
+        // A key that was written and deleted again only looks as the incident left it.
+        bool isAbsent = found.FirstChange != 0 && Current(row.Version.Key) is null;
+        found.IsMixed = isAbsent && !row.ByRestore && EndsNewObject(row, found.LastChange);
+        if (found.IsMixed || row.Until > _scope.LastChange)
+            return isAbsent && !found.IsMixed;
         // Some clients set the tags or the ACL of each object that they write.
         bool belongs = found.FirstChange != 0 && row.Cause == PastCause.Updated
             ? row.Principal == _scope.Principal && row.Version.Since <= found.LastChange
             : Matches(row) || row.Until == found.LastChange
                 || (row.Cause is PastCause.Overwritten or PastCause.NewVersion && OldKey(row.Until, row.Version.Key) is not null);
-        if (belongs)
+        found.IsInterrupted |= found.FirstChange != 0 && (!belongs || EndsNewObject(row, found.LastChange));
+        found.IsMixed = found.IsInterrupted && Matches(row);
+        found.IsUnprotected |= row.Cause == PastCause.Updated && Matches(row) && StaysUnprotected(row.Version);
+        if (belongs && !found.IsInterrupted)
             (found.FirstChange, found.LastChange) = (found.FirstChange == 0 ? row.Until : found.FirstChange, row.Until);
-        found.IsInterrupted = !belongs && found.FirstChange != 0;
-        return !found.IsInterrupted;
+        return !found.IsMixed;
     }
+
+    private bool EndsNewObject(PastRow row, ulong lastChange)
+        => row.Cause != PastCause.NewVersion && row.Version.Since > lastChange
+            && _history.ObjectAt(row.Version.Key, row.Until - 1)?.Version is { } ended && ended.Since > lastChange
+            && RenamedFrom(ended) is null;
+
+    // A restore writes a new version, so the old one can still be read or deleted by its id.
+    private bool StaysUnprotected(VersionRow old)
+        => rows.Version(_bucketId, old.Key, old.Position) is { } now
+            && (plan.Target.Versioning == Versioning.Enabled || !now.IsNull || !now.Equals(Current(old.Key)))
+            && ((ObjectAcl.IsPublic(now) && !ObjectAcl.IsPublic(old)) || (old.LegalHold && !now.LegalHold)
+                || old.Retention?.UntilMs > (now.Retention?.UntilMs ?? 0));
 
     private bool IsChanged(string key, IncidentProgress found)
     {
         VersionRow? left = _history.ObjectAt(key, found.LastChange)?.Version;
-        return !IsSame(Current(key), left)
+        return found.IsMixed || !IsSame(Current(key), left)
             || (left?.Since > found.FirstChange && RowsOf(left.Since).FirstOrDefault()?.Principal != _scope.Principal);
     }
 
-    private bool ComesBack(PastRow source, int renamesLeft)
+    // True if a rename has brought the object, and its old key does not get it back. Renames can form a cycle.
+    private bool IsLastKeyOfObject(string key, IncidentProgress found, HashSet<string> visited)
+        => (RenamedFrom(_history.ObjectAt(key, found.LastChange)?.Version)
+            ?? RenamedFrom(_history.ObjectAt(key, found.FirstChange)?.Version)) is { } source
+            && (visited.Count > RenamesInChainMax || !ComesBack(source, RenamesInChainMax, visited));
+
+    private bool ComesBack(PastRow source, int renamesLeft, HashSet<string> visited)
     {
         if (RenamedFrom(source.Version) is { } earlier)
-            return renamesLeft > 0 && ComesBack(earlier, renamesLeft - 1);
+            return renamesLeft > 0 && ComesBack(earlier, renamesLeft - 1, visited);
         (string key, string etag) = (source.Version.Key, source.Version.Etag);
         if (Current(key)?.Etag == etag)
             return true;
@@ -88,7 +107,7 @@ internal sealed class IncidentKeys(MetadataReader rows, RestorePlan plan, Restor
         Search(key, found, SourceRowsMax);
         return found is { IsComplete: true, FirstChange: > 0 } && plan.Covers(key) && plan.Target.RefusalOfKey(key) is null
             && !IsChanged(key, found) && _history.ObjectAt(key, found.FirstChange - 1) is { Evicted: false } wanted
-            && wanted.Version.Etag == etag;
+            && wanted.Version.Etag == etag && !(visited.Add(key) && IsLastKeyOfObject(key, found, visited));
     }
 
     // The object under its old key, if a rename of the incident has made this version.

@@ -74,6 +74,8 @@ internal sealed class RestoreTally(RestoreCounts counts, RestoreFindings finding
     {
         if (progress.Top is not null && Keys.LastOrDefault()?.Key != key)
             Name(key, KeyResult.VersionsRestored);
+        if (progress.Incident is { IsUnprotected: true })
+            LeftOut(key, KeyResult.Unprotected);
         if (progress.HasEvicted)
             LeftOut(key, KeyResult.VersionsEvicted);
     }

@@ -138,7 +138,7 @@ internal sealed class RewindRestoreCommand(RewindRun run)
         string why = plan.Request switch
         {
             _ when counts.Kept > 0 => "the keys that match were recreated or renamed. To get their old objects, use --at",
-            { Incident: not null } => "the keys of the incident already are as they were before it",
+            { Incident: not null } => "the objects already are as before the incident, apart from locks, which an undo keeps",
             { Deleted: true } => "no deleted object matches. To undo overwrites, use --at without --deleted",
             _ => "the selected objects did not exist at that time, or have not changed since. Try another time, or --deleted",
         };

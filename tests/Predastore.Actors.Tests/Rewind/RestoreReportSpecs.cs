@@ -1,0 +1,240 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Tests.Rewind;
+
+/// <summary>Restores at feature level 5: incidents, evicted versions, and the keys that are left out.</summary>
+public sealed class RestoreReportSpecs : HistoryBench
+{
+    private static readonly StartRestore Undelete = new() { Point = new() { Bucket = "b" }, Mode = RestoreMode.Undelete };
+    private static readonly EventOrigin Script = new() { Principal = "script" };
+
+    public RestoreReportSpecs() => Run(new() { RaiseLevel = new() { Level = Feature.UndoableRestores } });
+
+    public static TheoryData<Versioning> Versionings => [.. Enum.GetValues<Versioning>()];
+
+    [Theory]
+    [MemberData(nameof(Versionings))]
+    public void Undelete_should_name_recreated_keys_but_not_those_that_it_has_restored(Versioning versioning)
+    {
+        BucketRow bucket = Bench.Bucket(versioning: versioning);
+        Put(bucket, "catalog=1 overwritten=1 table=1");
+        Delete("catalog", "table");
+        Put(bucket, "catalog=2 catalog=3 overwritten=2");
+
+        Assert.Equal(["catalog Recreated"], LeftOut(Restore(Undelete)));
+        Assert.Equal(["catalog Recreated"], LeftOut(Restore(Undelete)));
+        Assert.Equal("catalog=3 overwritten=2 table=1", Objects());
+    }
+
+    [Fact]
+    public void All_left_out_keys_should_be_listed_in_pages_until_their_restore_is_forgotten()
+    {
+        BucketRow bucket = Bench.Bucket();
+        PutMany(bucket, 650, "1");
+        Delete([.. VersionIds().Select(one => one.Key)]);
+        PutMany(bucket, 650, "2");
+
+        RestoreRow job = Restore(Undelete);
+        Assert.Equal(600, Ask(new() { Plan = new() { Request = Undelete } }).Rewind.Keys.Count);
+        Assert.Equal(600, Ask(new() { LeftOut = new() { RestoreId = job.Id } }).Rewind.Keys.Count);
+        Assert.Equal(VersionIds().Select(one => $"{one.Key} Recreated"), LeftOut(job));
+        for (int later = 0; later < 64; later++)
+            Start(new(Undelete) { Prefix = "none" });
+        Assert.Empty(LeftOut(job));
+    }
+
+    [Theory]
+    [MemberData(nameof(Versionings))]
+    public void Exact_restore_should_keep_the_current_object_of_a_key_whose_version_was_evicted(Versioning versioning)
+    {
+        BucketRow bucket = Bench.Bucket(versioning: versioning);
+        Put(bucket, "a=1 c=1");
+        RewindPoint point = Now(bucket);
+        DeleteAllVersions();
+        Put(bucket, "a=2");
+        EvictAll(bucket, EvictionPass.AllData);
+
+        Assert.Equal(["a Evicted", "c Evicted"], LeftOut(Restore(new() { Point = point, Mode = RestoreMode.Exact })));
+        Assert.Equal(("a=2", 1), (Objects(), VersionIds().Count));
+    }
+
+    [Fact]
+    public void Restore_to_the_wrong_time_should_be_undone_after_everything_else_was_evicted()
+    {
+        BucketRow bucket = Bench.Bucket();
+        Put(bucket, "a=1");
+        RewindPoint point = Now(bucket);
+        Put(bucket, "a=2 new=1");
+        RestoreRow job = Restore(new() { Point = point, Mode = RestoreMode.Exact });
+        Wait(50);
+        Array.ForEach(Enum.GetValues<EvictionPass>(), pass => EvictAll(bucket, pass));
+
+        Change(new() { Restore = new() { Point = point } }, ResultCode.ResultOutsideWindow);
+        Restore(new() { Point = new() { Bucket = "b", BeforeChange = job.Id }, Mode = RestoreMode.Exact });
+        Assert.Equal("a=2 new=1", Objects());
+    }
+
+    [Fact]
+    public void Versioned_undelete_and_its_undo_should_fit_a_full_quota()
+    {
+        BucketRow bucket = Bench.Bucket(versioning: Versioning.Enabled);
+        Run(new() { UpdateBucket = new() { Name = "b", Quota = new() { Bytes = 200 } } });
+        Put(bucket, "a=1 c=1");
+        List<(string, string)> ids = VersionIds();
+        Delete("a", "c", "c");
+
+        RestoreRow job = Restore(Undelete);
+        Assert.Equal(ids, VersionIds());
+        Restore(new() { Point = new() { Bucket = "b", BeforeChange = job.Id }, Mode = RestoreMode.Exact });
+        Assert.Equal("", Objects());
+    }
+
+    [Fact]
+    public void Undelete_should_take_the_last_state_of_a_version_that_was_deleted_in_two_of_its_steps()
+    {
+        Put(Bench.Bucket(versioning: Versioning.Enabled), "a=1");
+        Tag("a", "first");
+        DeleteAllVersions();
+        Restore(Undelete);
+        for (int number = 1; number <= 1000; number++)
+            Tag("a", $"{number}");
+        DeleteAllVersions();
+
+        Assert.Equal((1, "1000"), (Restore(Undelete).Counts.Versions, Bench.Get("b", "a").Version.Tags[0].Value));
+    }
+
+    [Theory]
+    [MemberData(nameof(Versionings))]
+    public void Incident_should_be_undone_without_the_changes_of_others(Versioning versioning)
+    {
+        BucketRow bucket = Bench.Bucket(versioning: versioning);
+        Put(bucket, "early=1 first=1 late=1 other=1 twice=1");
+        ulong first = Delete("first");
+        Put(bucket, "early=2 new=1");
+        Bench.Delete("b", "other");
+        Overwrite(bucket, "twice");
+        StartRestore undo = Incident(bucket, first, Delete("early", "late", "twice"));
+        Put(bucket, "late=2");
+
+        Assert.Equal(["late Changed"], LeftOut(Restore(undo)));
+        Assert.Equal("early=2 first=1 late=2 new=1 twice=1", Objects());
+        Assert.Equal(["late Changed"], LeftOut(Restore(undo)));
+    }
+
+    [Fact]
+    public void Incident_of_deletions_should_leave_the_overwrites_of_its_principal_however_many()
+    {
+        BucketRow bucket = Bench.Bucket();
+        Put(bucket, "a=1 busy=1 c=1");
+        ulong first = Delete("a");
+        Overwrite(bucket, "c");
+        for (int write = 0; write < 1000; write++)
+            Overwrite(bucket, "busy");
+        StartRestore undo = Incident(bucket, first, Delete("busy"));
+        undo.Incident.Causes.Add(PastCause.Deleted);
+
+        Restore(undo);
+        Assert.Equal("a=1 busy=script c=script", Objects());
+    }
+
+    [Theory]
+    [MemberData(nameof(Versionings))]
+    public void Renames_should_be_undone_but_never_remove_the_only_key_of_an_object(Versioning versioning)
+    {
+        BucketRow bucket = Bench.Bucket(versioning: versioning);
+        Put(bucket, "m=1 reused=2 x=3 y=4");
+        ulong first = Rename("m", "z");
+        Rename("z", "a");
+        Rename("x", "y");
+        StartRestore undo = Incident(bucket, first, Rename("reused", "moved"));
+        undo.Incident.Causes.Add(versioning == Versioning.Enabled ? PastCause.DeleteMarker : PastCause.Renamed);
+        Put(bucket, "reused=5");
+
+        Assert.Equal(["moved Renamed", "reused Changed"], LeftOut(Restore(undo)));
+        Assert.Equal("m=1 moved=2 reused=5 x=3 y=4", Objects());
+    }
+
+    [Fact]
+    public void Incident_should_bring_back_a_deleted_bucket_with_its_settings_and_without_what_was_lost()
+    {
+        BucketRow bucket = Bench.Bucket();
+        Run(new() { UpdateBucket = new() { Name = "b", Quota = new() { Objects = 9 } } });
+        Change(new() { LimitBytes = 1 << 30 });
+        Put(bucket, "a=0 a=1 c=1 earlier=1 tmp=2");
+        EvictAll(bucket, EvictionPass.SupersededRows);
+        Rename("tmp", "secret");
+        Delete("earlier", "secret");
+        Change(new() { Purge = new() { BucketId = bucket.Id, Key = "secret" } });
+        ulong first = Delete("c");
+        EvictAll(bucket, EvictionPass.AllData);
+        StartRestore undo = Incident(bucket, first, Delete("a"));
+        DeleteBucket();
+
+        Assert.Equal(["c Evicted"], LeftOut(Restore(new(undo) { KeepSettings = true })));
+        Assert.Equal(("a=1", 9), (Objects(), Bench.Get("b", "a").Bucket.Quota.Objects));
+        WriteGoldenLog("rewind-incident");
+    }
+
+    [Theory]
+    [MemberData(nameof(Versionings))]
+    public void Incident_should_name_keys_that_others_wrote_between_its_changes(Versioning versioning)
+    {
+        BucketRow bucket = Bench.Bucket(versioning: versioning);
+        Put(bucket, "again=1 from=2 to=3");
+        ulong first = Delete("again");
+        Rename("from", "to");
+        Put(bucket, "again=4 from=5");
+
+        RestoreRow job = Restore(Incident(bucket, first, Delete("again")));
+        Assert.Equal(["again Changed", "from Changed", "to Renamed"], LeftOut(job));
+        Assert.Equal("from=5 to=2", Objects());
+    }
+
+    [Fact]
+    public void Incident_should_name_versions_that_stay_public_or_unlocked()
+    {
+        BucketRow bucket = Bench.Bucket(objectLock: true);
+        Put(bucket, "held=1 private=1");
+        var hold = new UpdateVersion { Bucket = "b", Key = "held", LegalHold = true, Origin = Script };
+        Run(new() { UpdateVersion = hold });
+        ulong first = Run(new() { UpdateVersion = new(hold) { LegalHold = false } }).Index;
+        Run(new() { UpdateVersion = new() { Bucket = "b", Key = "private", Acl = "public-read", Origin = Script } });
+
+        Assert.Equal(["held Unprotected", "private Unprotected"], LeftOut(Restore(Incident(bucket, first, Bench.Index))));
+    }
+
+    private static StartRestore Incident(BucketRow bucket, ulong first, ulong last) => new()
+    {
+        Point = new() { BucketId = bucket.Id, BeforeChange = first },
+        Mode = RestoreMode.Exact,
+        Incident = new() { FirstChange = first, LastChange = last, Principal = Script.Principal },
+    };
+
+    private ulong Delete(params string[] keys) => Run(new()
+    {
+        DeleteVersions = new() { Bucket = "b", Origin = Script, Items = { keys.Select(key => new DeleteItem { Key = key }) } },
+    }).Index;
+
+    private ulong Rename(string from, string to)
+        => Run(new() { RenameKey = new() { Bucket = "b", Source = from, Destination = to, Origin = Script } }).Index;
+
+    private void Overwrite(BucketRow bucket, string key)
+    {
+        Command put = Bench.PutCommand(bucket, key, "script");
+        put.PutVersion.Origin = Script;
+        Run(put);
+    }
+
+    private void EvictAll(BucketRow bucket, EvictionPass pass)
+    {
+        var find = new FindEvictable { BucketId = bucket.Id, Pass = pass, Until = Bench.Index, Bytes = long.MaxValue };
+        Change(new() { Evict = Ask(new() { Evictable = new(find) { NowMs = Bench.NowMs } }).Rewind.Evictable });
+    }
+
+    private List<string> LeftOut(RestoreRow job, ByteString? after = null)
+    {
+        RewindPage page = Ask(new() { LeftOut = new() { RestoreId = job.Id, After = after ?? ByteString.Empty } }).Rewind;
+        return [.. page.Keys.Select(one => $"{one.Key} {one.Result}"), .. page.Next.IsEmpty ? [] : LeftOut(job, page.Next)];
+    }
+}
