@@ -95,12 +95,12 @@ public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<R
         await Cluster.KillAsync(1);
         Directory.Delete(Cluster.Files.DbFolder(1), recursive: true);
 
-        Task<CommandResult> replacing = AdminAsync("replace", "--node", "1", "--timeout", "60");
-        await ListAsync();
         Cluster.StartNode(1, "--new-replica");
 
-        CommandResult replaced = await replacing;
-        Assert.True(replaced.ExitCode == 0, replaced.Error);
+        // The command runs in this process, so it arrives before the node has started.
+        string said = await new Administrator(Cluster).AdminAsync("replica", "replace", "--node", "1", "--timeout", "60");
+
+        Assert.Contains("is now a voter", said);
         await Cluster.WaitReadyAsync();
     });
 

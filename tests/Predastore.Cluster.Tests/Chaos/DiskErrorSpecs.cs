@@ -32,6 +32,7 @@ public sealed class DiskErrorSpecs(ITestOutputHelper output)
     {
         ChaosOptions.RequireLong();
         await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
+        chaos.Nodes.Logs.ExpectDiskErrors();
         S3Cluster cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {

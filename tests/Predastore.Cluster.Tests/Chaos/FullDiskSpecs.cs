@@ -125,6 +125,7 @@ public sealed class FullDiskSpecs(ITestOutputHelper output)
         string? why = SmallDisk.WhyNot();
         Skip.If(why is not null, $"a file system of a chosen size needs the right to mount: {why}");
         await using ChaosCluster chaos = await ChaosCluster.StartAsync(ClusterShape.Three with { NodeDiskBytes = NodeDiskBytes }, _options, output);
+        chaos.Nodes.Logs.ExpectDiskErrors();
         await chaos.Nodes.RunAsync(() => body(chaos));
     }
 

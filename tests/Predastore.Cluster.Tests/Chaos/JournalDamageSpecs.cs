@@ -90,6 +90,7 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
     {
         ChaosOptions.RequireLong();
         await using ChaosCluster chaos = await ChaosCluster.StartAsync(ClusterShape.Three, _options, output);
+        chaos.Nodes.Logs.ExpectDiskErrors();
         await chaos.Nodes.RunAsync(async () =>
         {
             AmazonS3Client s3 = chaos.Nodes.Client(1);

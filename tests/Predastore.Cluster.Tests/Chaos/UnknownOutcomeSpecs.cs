@@ -22,6 +22,7 @@ public sealed class UnknownOutcomeSpecs(ITestOutputHelper output)
 
         // With a second disk, the node would go on with the copy of its metadata there, and answer in time.
         await using S3Cluster cluster = await S3Cluster.StartAsync(new ClusterShape(1, 1, 0), output);
+        cluster.Logs.ExpectDiskErrors();
         await cluster.RunAsync(async () =>
         {
             await cluster.Client().PutBucketAsync("any");

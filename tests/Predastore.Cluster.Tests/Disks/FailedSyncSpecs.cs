@@ -19,6 +19,7 @@ public sealed class FailedSyncSpecs(ITestOutputHelper output)
     public async Task Write_whose_sync_fails_should_be_refused_and_cost_no_other_object()
     {
         await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(1), output);
+        cluster.Logs.ExpectDiskErrors();
         await cluster.RunAsync(async () =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();

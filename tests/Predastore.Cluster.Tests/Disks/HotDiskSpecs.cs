@@ -12,6 +12,7 @@ public sealed class HotDiskSpecs(ITestOutputHelper output)
     {
         ChaosOptions.RequireLong();
         await using S3Cluster cluster = await S3Cluster.CreateAsync(ClusterShape.Three with { DisksPerNode = 2 }, output);
+        cluster.Logs.ExpectDiskErrors();
         await cluster.RunAsync(async () =>
         {
             ObjectSet objects = await cluster.StartFilledAsync(30);
@@ -55,6 +56,7 @@ public sealed class HotDiskSpecs(ITestOutputHelper output)
         ChaosOptions.RequireLong();
         DiskCluster.RequireMounts();
         await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(3) with { CopiesUpToKib = 0 }, output);
+        cluster.Logs.ExpectDiskErrors();
         string folder = cluster.Files.StorageFolder(101);
         await cluster.RunAsync(async () =>
         {
@@ -77,6 +79,7 @@ public sealed class HotDiskSpecs(ITestOutputHelper output)
     {
         ChaosOptions.RequireLong();
         await using S3Cluster cluster = await S3Cluster.CreateAsync(new ClusterShape(1, 2, 2) { DisksPerNode = 4 }, output);
+        cluster.Logs.ExpectDiskErrors();
         await cluster.RunAsync(async () =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();

@@ -19,6 +19,7 @@ public sealed class OneFullDiskSpecs(ITestOutputHelper output)
         DiskCluster.RequireMounts();
         await using S3Cluster cluster = await S3Cluster.CreateAsync(
             DiskCluster.Shape(4) with { Hocon = $"predastore.maintenance.relocate-after = {RelocateSeconds}s" }, output);
+        cluster.Logs.ExpectDiskErrors();
         using SmallDisk disk = SmallDisk.Mount(cluster.Files.StorageFolder(Full), DiskCluster.DiskBytes);
         await cluster.RunAsync(async () =>
         {

@@ -16,6 +16,7 @@ public sealed class UnmountedDiskSpecs(ITestOutputHelper output)
 
         // Without copies, each object has a shard on each disk.
         await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(3) with { CopiesUpToKib = 0 }, output);
+        cluster.Logs.ExpectDiskErrors();
         string folder = cluster.Files.StorageFolder(Id);
         using SmallDisk disk = SmallDisk.Mount(cluster.Files["disk"], DiskCluster.DiskBytes);
         await cluster.RunAsync(async () =>

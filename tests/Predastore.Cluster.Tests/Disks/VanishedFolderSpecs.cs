@@ -17,6 +17,7 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
     public async Task Vanished_disk_should_fail_take_no_write_and_serve_again_when_it_is_back()
     {
         await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(1) with { MoreToml = "[metrics]" }, output);
+        cluster.Logs.ExpectDiskErrors();
         await cluster.RunAsync(async () =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();
@@ -48,6 +49,7 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
     public async Task Node_should_acknowledge_nothing_and_end_when_its_metadata_vanishes()
     {
         await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(1), output);
+        cluster.Logs.ExpectDiskErrors();
         await cluster.RunAsync(async () =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();

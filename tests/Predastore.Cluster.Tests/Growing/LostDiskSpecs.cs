@@ -19,6 +19,7 @@ public sealed class LostDiskSpecs : IDisposable
     public LostDiskSpecs(ITestOutputHelper output)
     {
         _load = new LedgerLoad(_server["ledger"], output);
+        _server.Logs.ExpectDiskErrors();
         _server.Variables["S3D_BUCKETS"] = Workload.Bucket;
     }
 

@@ -28,6 +28,7 @@ internal sealed class HardwareStore : IDisposable
     public HardwareStore(HardwareCase test, string library)
     {
         (_layout, _library) = (test.Layout, library);
+        _servers.Logs.ExpectDiskErrors();
         _hosts = [.. Enumerable.Range(1, _layout.Hosts)];
         File.WriteAllText(_servers.Variables["S3D_HOCON"] = PathOf("node.conf"), Hocon);
         if (_layout.Hosts > 1)

@@ -16,6 +16,12 @@ public sealed partial class LogCheck
     /// <summary>Allows later lines that match a regular expression, because the test injects that fault.</summary>
     public void Expect(string pattern) => _expected.Enqueue(pattern);
 
+    /// <summary>For a test that breaks, fills or removes a disk: allows I/O errors, and a journal that gives up.</summary>
+    public void ExpectDiskErrors() => Expect(
+        @"System\.IO\.\w+Exception|Shards\.(Disk|Segments)\.\w+Exception"
+        + "|(DiskAbsent|Identity|UnauthorizedAccess|StateLost|JournalDamaged)Exception"
+        + @"|RaftActor: .*persistenceId.*(Timeout|Canceled|OpenCircuit)Exception|OneForOneStrategy: ");
+
     public void Read(string line)
     {
         if (_findings.Count < FindingsMax && (Defect().IsMatch(line)
@@ -32,8 +38,10 @@ public sealed partial class LogCheck
         Assert.True(lines.Count == 0, $"s3d reported an unexpected exception:\n{string.Join('\n', lines)}");
     }
 
-    // Debug output has the stack traces of expected exceptions too.
-    [GeneratedRegex(@"^\S+Z (info|warn|error|fatal) .*\.\w*Exception\b.*   at |^Unhandled exception|^Process terminated")]
+    // Debug output has the stack traces of expected exceptions too. Akka's supervisor logs a crashed actor without one, and
+    // that is also how a broken connection ends, and how the replica moves to another disk.
+    [GeneratedRegex(@"^\S+Z (info|warn|error|fatal) .*\.\w*Exception\b.*   at |^Unhandled exception|^Process terminated"
+        + @"|Z warn .*OneForOneStrategy: (?!the metadata moves|.*(akka\.tls:|ssociat|transport))")]
     private static partial Regex StackTrace();
 
     // No fault explains these, even if a handler has kept only the message.

@@ -11,6 +11,7 @@ public sealed class StrictnessSpecs
     [InlineData("error Jobs: failed: System.InvalidOperationException: no    at Predastore.A.B()", true)]
     [InlineData("warn  Keeper: injected: Object reference not set to an instance of an object.", true)]
     [InlineData("error Jobs: injected: System.IO.IOException: no    at Predastore.A.B()", false)]
+    [InlineData("warn  OneForOneStrategy: an actor has thrown this", true)]
     [InlineData("debug Remoting: closed: System.IO.IOException: no    at Akka.A.B()", false)]
     [InlineData("warn  Topology: node 2 is offline", false)]
     public void Log_check_should_report_unexpected_exceptions(string line, bool isReported)

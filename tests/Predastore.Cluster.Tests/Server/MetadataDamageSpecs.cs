@@ -17,6 +17,7 @@ public sealed class MetadataDamageSpecs(ITestOutputHelper output)
     public async Task Sole_voter_should_exit_and_name_a_restore_that_works()
     {
         using var server = new OneServer();
+        server.Logs.ExpectDiskErrors();
         string data = server["data"], db = server["data/_predastore/node-1/db"];
         await server.StartAsync(data);
         await WriteAsync(server.Client());
@@ -53,6 +54,7 @@ public sealed class MetadataDamageSpecs(ITestOutputHelper output)
     {
         ChaosOptions.RequireLong();
         await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        cluster.Logs.ExpectDiskErrors();
         await cluster.RunAsync(async () =>
         {
             await WriteAsync(cluster.Client());

@@ -20,6 +20,12 @@ internal sealed class ClusterLayout(S3Cluster cluster) : StoreLayout
 
     private bool IsRefused => !cluster.IsRunning(1) || cluster.Process(1).Tail.Contains("--new-replica");
 
+    public static ClusterLayout Of(S3Cluster cluster)
+    {
+        cluster.Logs.ExpectDiskErrors();
+        return new ClusterLayout(cluster);
+    }
+
     public override async Task<bool> TryStartAsync()
     {
         _gate = 2;

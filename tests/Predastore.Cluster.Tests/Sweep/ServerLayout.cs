@@ -14,6 +14,7 @@ internal sealed class ServerLayout : StoreLayout
     public ServerLayout(int disks)
     {
         Directories = [.. Enumerable.Range(1, disks).Select(disk => _server[$"d{disk}"])];
+        _server.Logs.ExpectDiskErrors();
         _server.Variables.Clear();
         File.WriteAllText(_server.Variables["S3D_HOCON"] = _server["node.conf"], Hocon);
     }

@@ -40,7 +40,7 @@ internal abstract class StoreLayout : IAsyncDisposable
     {
         OneDisk => new ServerLayout(1),
         FourDisks => new ServerLayout(4),
-        ThreeNodes => new ClusterLayout(await S3Cluster.CreateAsync(ClusterShape.Three with { Hocon = Hocon })),
+        ThreeNodes => ClusterLayout.Of(await S3Cluster.CreateAsync(ClusterShape.Three with { Hocon = Hocon })),
         _ => throw new ArgumentException($"the layouts are {OneDisk}, {FourDisks} and {ThreeNodes}", nameof(name)),
     };
 
