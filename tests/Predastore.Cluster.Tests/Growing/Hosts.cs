@@ -41,7 +41,8 @@ internal sealed class Hosts(string root) : IDisposable
     public async Task FinishAsync(string shards)
     {
         using S3dProcess finish = S3dProcess.Start(
-            Logs, ["grow", "finish", "--config", Config, "--shards", shards, "--timeout", "120"], Path.Combine(root, "finish.log"),
+            Logs,
+            ["grow", "finish", "--config", Config, "--shards", shards, "--timeout", "120"], Path.Combine(root, "finish.log"),
             new Dictionary<string, string>());
         await S3Cluster.WaitUntilAsync(() => Task.FromResult(finish.HasExited), Limit, "the end of the command");
         Assert.True(finish.ExitCode == 0, $"{finish.Tail}\n\n{Tails}");

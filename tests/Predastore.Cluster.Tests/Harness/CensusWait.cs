@@ -11,7 +11,8 @@ public static class CensusWait
 
     /// <summary>Waits until every shard of every row is there and the disks have nothing else.</summary>
     /// <returns>How long that took.</returns>
-    public static async Task<TimeSpan> WaitExactAsync(this S3Cluster cluster, TimeSpan limit, Func<CensusResult, bool>? more = null)
+    public static async Task<TimeSpan> WaitExactAsync(
+        this S3Cluster cluster, TimeSpan limit, Func<CensusResult, bool>? more = null)
     {
         long started = Stopwatch.GetTimestamp();
         CensusResult? census = null;
