@@ -45,6 +45,24 @@ public sealed partial class RewindRow
 
     internal static long WeightOf(long bytes, long rows) => bytes + (rows * MetadataBytesPerRow);
 
+    /// <summary>Leaves out of the rows and bytes what restores have displaced, while the last of that is protected.</summary>
+    internal RewindRow WithoutProtected(RewindCounters counters, long nowMs)
+        => Displaced is null || counters.HasExpired(Displaced, PastRow.RestoreProtectionSeconds, nowMs)
+            ? this
+            : new(this) { Rows = Rows - DisplacedRows, Bytes = Bytes - DisplacedBytes };
+
+    /// <summary>Adds a history row to the sums, or with a sign of -1 takes it away.</summary>
+    internal void Count(PastRow row, int sign)
+    {
+        Rows += sign;
+        EvictedRows += row.Evicted ? sign : 0;
+        DisplacedRows += row.ByRestore ? sign : 0;
+        AddBytes(sign * row.CountedBytes, row.ByRestore);
+    }
+
+    internal void AddBytes(long bytes, bool byRestore)
+        => (Bytes, DisplacedBytes) = (Bytes + bytes, DisplacedBytes + (byRestore ? bytes : 0));
+
     internal bool IsPendingDue(RewindCounters counters, long nowMs)
         => Pending is not null && counters.HasExpired(PendingSince, Setting.KeepSeconds, nowMs);
 

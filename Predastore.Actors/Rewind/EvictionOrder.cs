@@ -9,18 +9,18 @@ namespace Predastore.Actors.Rewind;
 /// <param name="parts">The metadata and the clocks.</param>
 /// <param name="cursors">Outlive the round.</param>
 /// <param name="cluster">The response to <see cref="GetCluster"/>.</param>
-/// <param name="unlocked">The buckets that have an unlocked history.</param>
-internal sealed class EvictionOrder(ExpiryParts parts, EvictionCursors cursors, QueryResult cluster, RewindRow[] unlocked)
+/// <param name="evictable">The evictable part of each history.</param>
+internal sealed class EvictionOrder(ExpiryParts parts, EvictionCursors cursors, QueryResult cluster, RewindRow[] evictable)
 {
     private const long RoundMsMax = 2000;
 
     // RocksDB returns the space of deleted rows only when enough of them make a compaction worth its cost.
-    private const double CompactedShare = 0.125;
+    private const double CompactedShare = 1 / 16.0;
 
     private readonly long _endMs = parts.UptimeMs + RoundMsMax;
     private readonly Footprint _stored = Footprint.Stored(cluster);
     private readonly Dictionary<ulong, Footprint> _left =
-        unlocked.ToDictionary(row => row.BucketId, row => Footprint.Of(row, Footprint.Stored(cluster)));
+        evictable.ToDictionary(row => row.BucketId, row => Footprint.Of(row, Footprint.Stored(cluster)));
 
     /// <summary>What this round has evicted.</summary>
     public Footprint Freed { get; private set; }
@@ -34,7 +34,7 @@ internal sealed class EvictionOrder(ExpiryParts parts, EvictionCursors cursors, 
     public async Task EvictAsync(SpaceNeed need, CancellationToken cancel)
     {
         await RunPassesAsync(need, cancel).ConfigureAwait(false);
-        if (Lacking(need) > 0 && !IsCutShort && cursors.TryRestart(unlocked, parts.UptimeMs))
+        if (Lacking(need) > 0 && !IsCutShort && cursors.TryRestart(evictable, parts.UptimeMs))
             await RunPassesAsync(need, cancel).ConfigureAwait(false);
     }
 
@@ -59,7 +59,8 @@ internal sealed class EvictionOrder(ExpiryParts parts, EvictionCursors cursors, 
             bool isMostlyData = inRows * EvictionRules.MetadataExpansion < need.Volume.DataShare * left.DataBytes;
             if (inRows == 0 || isMostlyData || inRows * EvictionRules.MetadataExpansion < lacking - need.OptionalBytes)
                 continue;
-            double extra = need.IsAwaited && Freed.MetadataBytes == 0 ? Math.Max(0, (CompactedShare * inRows) - lacking) : 0;
+            double least = CompactedShare * need.Volume.Replicas * Footprint.AllMetadataBytes(cluster);
+            double extra = need.IsAwaited && Freed.MetadataBytes == 0 ? Math.Max(0, least - lacking) : 0;
             await RunAsync(pass, need with { Bytes = need.Bytes + extra }, cancel).ConfigureAwait(false);
         }
     }
@@ -67,7 +68,7 @@ internal sealed class EvictionOrder(ExpiryParts parts, EvictionCursors cursors, 
     private async Task RunAsync(EvictionPass pass, SpaceNeed need, CancellationToken cancel)
     {
         double share = pass.DeletesRows() ? need.Volume.Replicas : need.Volume.DataShare;
-        PriorityQueue<RewindRow, double> largest = new(unlocked.Select(row => (row, -SizeOf(row))));
+        PriorityQueue<RewindRow, double> largest = new(evictable.Select(row => (row, -SizeOf(row))));
         while (Lacking(need) > 0 && !IsCutShort && largest.TryDequeue(out RewindRow? bucket, out _))
         {
             double lacking = Lacking(need) / share;

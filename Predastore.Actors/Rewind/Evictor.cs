@@ -23,11 +23,7 @@ internal sealed class Evictor(ExpiryParts parts)
     private readonly EvictionCursors _cursors = new();
     private readonly WriteRate _rate = new();
     private readonly RecentSum _evictedData = new(CollectionMs);
-
-    // RocksDB frees deleted rows when it compacts them, and does not tell how much that will be. If writes wait, it does so
-    // within seconds, so older evictions will free nothing more.
-    private readonly RecentSum _evictedMetadata = new(5 * TimeSpan.MillisecondsPerMinute);
-    private readonly RecentSum _justEvictedMetadata = new(BusyCheckMs);
+    private readonly DeletedRows _evictedRows = new();
 
     // By file system: the last log index at which it had room.
     private readonly Dictionary<string, ulong> _roomyAt = [];
@@ -96,12 +92,11 @@ internal sealed class Evictor(ExpiryParts parts)
             volumes = await MeasureAsync(cluster, garbage, request, cancel).ConfigureAwait(false);
         }
 
-        if (!_cache.Refresh(parts.UptimeMs, isUrgent: true))
+        if (EvictableParts(total) is not { } buckets)
             return new() { IsRoomComing = request is not null && total.Rows > 0 };
-        RewindRow[] unlocked = [.. _cache.Buckets.Select(bucket => bucket.Row).Where(row => row.Rows > 0 && !row.Setting.Locked)];
-        SpaceNeed[] needs = Needs(new RewindRow { Rows = unlocked.Sum(row => row.Rows), Bytes = unlocked.Sum(row => row.Bytes) });
-        _cursors.Keep(unlocked);
-        var order = new EvictionOrder(parts, _cursors, cluster, unlocked);
+        SpaceNeed[] needs = Needs(new RewindRow { Rows = buckets.Sum(row => row.Rows), Bytes = buckets.Sum(row => row.Bytes) });
+        _cursors.Keep(buckets);
+        var order = new EvictionOrder(parts, _cursors, cluster, buckets);
         try
         {
             foreach (SpaceNeed need in needs.Where(need => need.Bytes > need.OptionalBytes))
@@ -109,16 +104,27 @@ internal sealed class Evictor(ExpiryParts parts)
         }
         finally
         {
-            Count(order.Freed);
+            Count(order.Freed, cluster);
         }
 
-        bool isBusy = order.IsCutShort || order.Freed != default || _justEvictedMetadata.At(parts.UptimeMs) > 0;
+        bool isBusy = order.IsCutShort || order.Freed != default || _evictedRows.Pending(parts.UptimeMs, isUrgent: true) > 0;
         return new(order.IsCutShort, needs.Any(need => need.IsAwaited && (isBusy || need.Bytes <= need.OptionalBytes)));
 
         SpaceNeed[] Needs(RewindRow history) => [.. volumes
             .SelectMany(volume => NeedsOf(volume, Footprint.Of(history, stored), expected, IsMetadataRefused(cluster, request)))
             .Append(new(Volume.OfSizeLimit, total.LimitBytes > 0 ? history.Weight - total.LimitBytes : 0))
             .Where(need => need.IsAwaited || need.Bytes > 0)];
+    }
+
+    // Counting what cannot be evicted would make the other buckets pay for it. Null if the buckets cannot be read now.
+    private RewindRow[]? EvictableParts(RewindCounters total)
+    {
+        if (!_cache.Refresh(parts.UptimeMs, isUrgent: true)
+            || parts.Rows.Ask(new Query { Rewind = new() { Restores = true } })?.Rewind is not { } page)
+            return null;
+        IEnumerable<ulong> restoring = page.Restores.Where(job => job.State == RestoreState.Running).Select(job => job.BucketId);
+        return [.. _cache.Buckets.Select(bucket => bucket.Row).ExceptBy(restoring, row => row.BucketId)
+            .Where(row => row.Rows > 0 && !row.Setting.Locked).Select(row => row.WithoutProtected(total, parts.NowMs))];
     }
 
     // Below level 5 no node asks for room, so a full replica stands for a refused write.
@@ -142,22 +148,26 @@ internal sealed class Evictor(ExpiryParts parts)
     {
         IReadOnlyDictionary<uint, NodeReport> reports = await parts.Reports(cancel).ConfigureAwait(false);
         bool isFull = request is not null || reports.Values.Any(report => report.Replica is { Full: true });
-        RecentSum metadata = isFull ? _justEvictedMetadata : _evictedMetadata;
-        var evicted = new Footprint(_evictedData.At(parts.UptimeMs), metadata.At(parts.UptimeMs));
+        var evicted = new Footprint(_evictedData.At(parts.UptimeMs), _evictedRows.Pending(parts.UptimeMs, isFull));
         Volume[] volumes = Volume.Of(reports.Values, cluster, garbage, evicted);
         _slackBytes = volumes.Select(volume => volume.Slack).DefaultIfEmpty().Min();
         foreach (string gone in _roomyAt.Keys.Except(volumes.Select(volume => volume.Key)).ToList())
             _roomyAt.Remove(gone);
         foreach (Volume volume in volumes.Where(volume => volume.Room >= 0))
             _roomyAt[volume.Key] = cluster.ReadIndex;
-        return volumes;
+
+        // Most refused shards go to another disk, and need nothing more.
+        bool isAwaited = request is not null || cluster.Cluster.FeatureLevel < Feature.RewindByNeed
+            || reports.Values.Any(report => report.Maintenance?.UnhealedShards.Values.Sum() > 0);
+        return isAwaited
+            ? volumes
+            : Array.ConvertAll(volumes, volume => volume with { SmallestRefusedBytes = null, LargestRefusedBytes = null });
     }
 
-    private void Count(Footprint freed)
+    private void Count(Footprint freed, QueryResult cluster)
     {
         _evictedData.Add(freed.DataBytes, parts.UptimeMs);
-        _evictedMetadata.Add(freed.MetadataBytes, parts.UptimeMs);
-        _justEvictedMetadata.Add(freed.MetadataBytes, parts.UptimeMs);
+        _evictedRows.Add(freed.MetadataBytes, Footprint.AllMetadataBytes(cluster), parts.UptimeMs);
         if (freed != default && parts.Rows.Ask(new Query { GetCluster = new() }) is { } after)
             _rate.Restart(Footprint.Stored(after));
     }

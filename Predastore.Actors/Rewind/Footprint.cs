@@ -23,6 +23,10 @@ internal readonly record struct Footprint(double DataBytes, double MetadataBytes
         return cluster.Counters.HasAllShapes ? new(inShards, Math.Max(0, all - inShards)) : new(all, all);
     }
 
+    /// <summary>An estimate of all metadata of the cluster, on each replica.</summary>
+    public static double AllMetadataBytes(QueryResult cluster) => Stored(cluster).MetadataBytes
+        + RewindRow.WeightOf(0, (long)cluster.Counters.Versions + (cluster.Counters.Rewind?.Rows ?? 0));
+
     public Footprint Plus(Footprint other) => new(DataBytes + other.DataBytes, MetadataBytes + other.MetadataBytes);
 
     public Footprint Times(double factor) => new(DataBytes * factor, MetadataBytes * factor);

@@ -111,12 +111,10 @@ internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedByte
                 Replicas = part.Replicas + other.Replicas,
                 ShardRoom = new[] { part.ShardRoom, other.ShardRoom }.Min(),
                 MetadataRoom = new[] { part.MetadataRoom, other.MetadataRoom }.Min(),
-                SmallestRefusedBytes = Sum(part.SmallestRefusedBytes, other.SmallestRefusedBytes),
-                LargestRefusedBytes = Sum(part.LargestRefusedBytes, other.LargestRefusedBytes),
+                SmallestRefusedBytes = new[] { part.SmallestRefusedBytes, other.SmallestRefusedBytes }.Max(),
+                LargestRefusedBytes = new[] { part.LargestRefusedBytes, other.LargestRefusedBytes }.Max(),
             };
         }
-
-        static double? Sum(double? one, double? other) => (one + other) ?? one ?? other;
     }
 
     /// <summary>The reserve that a node has reported. Older versions report none, and keep 5 % free.</summary>

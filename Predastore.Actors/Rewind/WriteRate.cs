@@ -9,7 +9,7 @@ internal sealed class WriteRate
     private Footprint? _stored;
     private long _storedMs;
 
-    /// <summary>As much as in the last ten seconds, or less if the clients have slowed down since the last call.</summary>
+    /// <summary>As much as in the ten seconds before, if the clients have kept that up. One upload announces no other.</summary>
     public Footprint Expected(Footprint stored, long uptimeMs)
     {
         Footprint written = stored.Plus((_stored ?? stored).Times(-1));
@@ -19,8 +19,9 @@ internal sealed class WriteRate
 
         double Of(RecentSum recent, double bytes)
         {
+            double before = recent.At(uptimeMs);
             recent.Add(bytes * Math.Min(1, intervals), uptimeMs);
-            return Math.Min(recent.At(uptimeMs), bytes * intervals);
+            return Math.Min(before, bytes * intervals);
         }
     }
 

@@ -16,4 +16,7 @@ public readonly record struct DiskSpace(long TotalBytes, long FreeBytes)
 
     /// <summary>The size of the node's metadata on it that may have to be rewritten.</summary>
     public long MetadataBytes { get; init; }
+
+    /// <summary>The data directories of the node on it, counted by their indexes; 0 if that is not known.</summary>
+    public int DataDirectories { get; init; }
 }

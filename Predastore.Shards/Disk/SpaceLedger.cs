@@ -38,13 +38,14 @@ public sealed class SpaceLedger(IDisk disk, DiskReserve? reserve = null)
     public DiskSpace Measure(string path)
     {
         DiskSpace space = disk.Space(path);
-        (long state, long others, bool holdsState) = (0, 0, false);
+        (long state, long others, int indexes, bool holdsState) = (0, 0, 0, false);
         foreach ((_, SpaceClaim claim) in Volatile.Read(ref _claims))
         {
             // The size of a ZFS dataset changes all the time, so it only stands in for a missing id.
             bool isHere = claim.FileSystem.FileSystemId == space.FileSystemId
                 && (space.FileSystemId != 0 || claim.FileSystem.TotalBytes == space.TotalBytes);
             holdsState |= isHere && claim.Kind != ClaimKind.Index;
+            indexes += isHere && claim.Kind == ClaimKind.Index ? 1 : 0;
             if (claim.Kind == ClaimKind.State)
                 state = Math.Max(state, claim.Bytes);
             else if (isHere)
@@ -56,6 +57,7 @@ public sealed class SpaceLedger(IDisk disk, DiskReserve? reserve = null)
         {
             ReserveBytes = reserve?.BytesOf(space.TotalBytes) ?? space.ReserveBytes,
             MetadataBytes = (holdsState ? state : 0) + (others / 2),
+            DataDirectories = indexes,
         };
     }
 }

@@ -21,7 +21,7 @@ public sealed partial class SegmentStore
         ThrowIfFailed();
         lock (_lock)
         {
-            AdmitShard(request.SizeHint);
+            AdmitShard(request);
             if (_reservations.Count >= _options.ReservationsMax)
                 throw new StoreBusyException(
                     $"too many shards ({_reservations.Count}) are being written to disk {_options.StorageId}");
@@ -45,7 +45,7 @@ public sealed partial class SegmentStore
             var footprint = ExtentHeader.Footprint(Math.Min(request.SizeHint, _options.FirstStepBytes));
             return _failure is null && _space == SpaceState.Normal && _checksLeft > 0 && _reservations.Count < _options.ReservationsMax
                 && _active is { Sealed: false } active && active.Tail + footprint <= Math.Min(active.AllocatedEnd, _options.SegmentBytesMax)
-                && HasRoomFor(request.SizeHint)
+                && HasRoomFor(request)
                 ? Reserve(request)
                 : null;
         }

@@ -24,8 +24,10 @@ public sealed partial class SegmentStore
 
     private SpaceBudget Budget => new(_lastSpace);
 
-    // What the shards that are being written have yet to allocate.
-    private long PromisedBytes => _reservations.Values.Sum(
+    private int Directories => Math.Max(1, _lastSpace.DataDirectories);
+
+    // What the shards that are being written have yet to allocate. Other directories on the file system have about as many.
+    private long PromisedBytes => Directories * _reservations.Values.Sum(
         writer => Math.Clamp(writer.Request.SizeHint - writer.AllocatedBytes, 0, PromisedBytesMax));
 
     /// <summary>Asks the file system how full it is.</summary>
@@ -52,13 +54,13 @@ public sealed partial class SegmentStore
     }
 
     // A shard that will not fit is refused at its start, because only then can its upload wait for room.
-    private void AdmitShard(long sizeHint)
+    private void AdmitShard(in ExtentRequest request)
     {
-        if (_space != SpaceState.Normal || --_checksLeft < 0 || !HasRoomFor(sizeHint))
+        if (_space != SpaceState.Normal || --_checksLeft < 0 || !HasRoomFor(request))
             RefreshSpace();
-        if (_space == SpaceState.Full || !HasRoomFor(sizeHint))
-            throw Refusal(sizeHint);
-        _refused.Accept(sizeHint);
+        if (_space == SpaceState.Full || !HasRoomFor(request))
+            throw Refusal(request);
+        _refused.Accept(ShardsHere(request) * request.SizeHint);
     }
 
     private void AdmitGrowth(ExtentWriter writer)
@@ -66,18 +68,22 @@ public sealed partial class SegmentStore
         if (_space != SpaceState.Normal || --_checksLeft < 0)
             RefreshSpace();
         if (!Budget.Allows(writer.Written < writer.Request.SizeHint ? SpaceUse.Metadata : SpaceUse.Shards))
-            throw Refusal(writer.Request.SizeHint);
+            throw Refusal(writer.Request);
     }
 
-    private bool HasRoomFor(long sizeHint)
+    // How many shards of the object this file system may get.
+    private int ShardsHere(in ExtentRequest request) => Math.Clamp(request.K + request.M, 1, Directories);
+
+    private bool HasRoomFor(in ExtentRequest request)
     {
-        long room = Budget.Room(SpaceUse.Shards) - Math.Max(0, sizeHint - _options.FirstStepBytes);
-        return room >= _reservations.Count * PromisedBytesMax || room >= PromisedBytes;
+        long later = ShardsHere(request) * Math.Max(0, request.SizeHint - _options.FirstStepBytes);
+        long room = Budget.Room(SpaceUse.Shards) - later;
+        return room >= Directories * _reservations.Count * PromisedBytesMax || room >= PromisedBytes;
     }
 
-    private StoreFullException Refusal(long sizeHint)
+    private StoreFullException Refusal(in ExtentRequest request)
     {
-        _refused.Refuse(sizeHint);
+        _refused.Refuse(ShardsHere(request) * request.SizeHint);
         return new StoreFullException($"disk {_options.StorageId} {Budget.Explain(SpaceUse.Shards)}");
     }
 }

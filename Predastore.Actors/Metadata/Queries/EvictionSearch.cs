@@ -96,10 +96,22 @@ internal sealed class EvictionSearch(MetadataReader rows, FindEvictable query)
         VersionRow version = row.Version;
         if (rows.Newest(bucket, version.Key) is { } live && live.Since < row.Until && IsSuccessor(live))
             return true;
-        return rows.Page(KeySchema.PastOf(bucket.Id, version.Key), [.. KeySchema.Past(row), 0], 1) is [var (_, value)]
-            && PastRow.Parser.ParseFrom(value) is { Cause: PastCause.Deleted or PastCause.Expired } next
-            && IsSuccessor(next.Version);
 
-        bool IsSuccessor(VersionRow other) => !other.DeleteMarker && !Stamp.IsBelow(other.Position, version.Position);
+        // Clients delete the versions of a key oldest first or newest first.
+        using IKvCursor cursor = rows.View.Cursor();
+        cursor.Seek([.. KeySchema.Past(row), 0]);
+        if (IsAtSuccessor())
+            return true;
+        if (bucket.Versioning == Versioning.Off)
+            return false;
+        cursor.Seek(KeySchema.Past(row));
+        cursor.Prev();
+        return IsAtSuccessor();
+
+        bool IsAtSuccessor() => cursor.Valid && cursor.Key.StartsWith(KeySchema.PastOf(bucket.Id, version.Key))
+            && PastRow.Parser.ParseFrom(cursor.Value) is { Cause: PastCause.Deleted or PastCause.Expired } other
+            && IsSuccessor(other.Version);
+
+        bool IsSuccessor(VersionRow other) => !other.DeleteMarker && Stamp.IsBelow(version.Position, other.Position);
     }
 }

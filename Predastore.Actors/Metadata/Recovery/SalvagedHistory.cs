@@ -83,8 +83,8 @@ internal sealed class SalvagedHistory(IOrderedKv database)
     {
         if (!_found.TryGetValue(row.Version.BucketId, out RewindRow? sum))
             sum = _found[row.Version.BucketId] = new RewindRow { Horizon = ulong.MaxValue };
-        (sum.Rows, sum.Bytes, sum.Horizon) = (sum.Rows + 1, sum.Bytes + row.CountedBytes, Math.Min(sum.Horizon, row.Until - 1));
-        sum.EvictedRows += row.Evicted ? 1 : 0;
+        sum.Count(row, 1);
+        sum.Horizon = Math.Min(sum.Horizon, row.Until - 1);
         if (row.Version.ContentId is { IsEmpty: false } id)
             _references[id] = _references.GetValueOrDefault(id) + 1;
     }
@@ -145,6 +145,7 @@ internal sealed class SalvagedHistory(IOrderedKv database)
         }
 
         (state.Name, state.Rows, state.Bytes, state.EvictedRows) = (name, found.Rows, found.Bytes, found.EvictedRows);
+        (state.DisplacedRows, state.DisplacedBytes) = (found.DisplacedRows, found.DisplacedBytes);
         state.Freed = Math.Min(state.Freed, found.Horizon + 1);
         if (!bucket.Dropped && state.Deleted is not null)
             (state.Deleted, state.DeletedIndex, state.UndeletedIndex) = (null, 0, state.DeletedIndex);

@@ -35,8 +35,6 @@ public static partial class KeySchema
     internal static byte[] PastLog(PastRow row)
         => [.. Numbered(PastLogTable, row.Version.BucketId, row.Until), .. BytesOf(row.Number).AsSpan(sizeof(uint))];
 
-    internal static ulong BucketOfPast(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadUInt64BigEndian(key[1..]);
-
     /// <summary>Also the prefix of its holders. The IDs of data rows and uploads differ in length.</summary>
     internal static byte[] Held(ByteString contentId) => [HeldTable, (byte)contentId.Length, .. contentId.Span];
 

@@ -176,6 +176,49 @@ public sealed class EvictionSpecs : IDisposable
             Assert.Equal(kept, Restore(new() { Bucket = "b", BeforeChange = id }, RestoreMode.Exact).Counts.Restored);
     }
 
+    [Fact]
+    public async Task Other_buckets_should_not_pay_for_what_a_restore_protects()
+    {
+        BucketRow other = _leader.Fill("other", 5);
+        _leader.Delete(other, 5);
+        _leader.Fill("b", 40);
+        Restore(new() { Bucket = "b", BeforeChange = _leader.Bench.Index - 39 }, RestoreMode.Exact);
+        await LimitAsync(20 * Megabyte);
+        _leader.OtherFilesBytes = _leader.RoomBytes;
+        Assert.False(await _leader.WaitForRoomAsync(30));
+        Assert.Equal(5, _leader.Kept(other).Count);
+    }
+
+    [Fact]
+    public async Task Upload_that_fitted_or_went_to_another_disk_should_evict_nothing()
+    {
+        BucketRow bucket = _leader.Fill("b", 50);
+        _leader.Delete(bucket, 50);
+        (_leader.OtherFilesBytes, _leader.RefusedBytes) = (870 * Megabyte, 40 * Megabyte);
+        await _leader.PassAsync(10);
+        _leader.Fill("new", 25);
+        await _leader.PassAsync(10);
+        Assert.Equal(50, _leader.Kept(bucket).Count);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Noncurrent_versions_should_go_first_in_whichever_order_they_were_deleted(bool isNewestFirst)
+    {
+        BucketRow bucket = _leader.Bench.Bucket("b", Versioning.Enabled);
+        foreach (string key in (string[])["a", "b", "c"])
+        {
+            VersionRow[] versions = [.. ((string[])["first", "second", "last"])
+                .Select(etag => _leader.Run(_leader.Bench.PutCommand(bucket, key, etag, size: 2 * Megabyte)).Version)];
+            foreach (VersionRow version in isNewestFirst ? Enumerable.Reverse(versions) : versions)
+                _leader.Bench.Delete("b", key, VersionId.Format(version));
+        }
+
+        await LimitAsync(7 * Megabyte);
+        Assert.Equal(["last", "last", "last"], _leader.Kept(bucket).Where(row => !row.IsLogOnly).Select(row => row.Version.Etag));
+    }
+
     [Theory]
     [InlineData(Feature.Rewind)]
     [InlineData(Feature.RewindByNeed)]

@@ -20,7 +20,7 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
     private readonly Queue<(long Second, ulong Index)> _uncollected = [];
     private Job _job = null!;
     private Evictor _evictor = null!;
-    private long _second, _nextRound, _refusedBytes;
+    private long _second, _nextRound;
 
     public LeaderBench(uint keepSeconds = RewindSetting.DefaultSeconds, uint level = Feature.RewindByNeed)
     {
@@ -41,6 +41,8 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
     }
 
     public Bench Bench { get; } = new();
+
+    public long RefusedBytes { get; set; }
 
     public long OtherFilesBytes { get; set; }
 
@@ -88,9 +90,9 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
     {
         for (long end = _second + 25; RoomBytes < megabytes * Megabyte && _second < end; await PassAsync(1))
         {
-            _refusedBytes = megabytes * Megabyte;
+            RefusedBytes = megabytes * Megabyte;
             bool isComing = (await _evictor.RunAsync(new RoomRequest(), default)).IsRoomComing;
-            _refusedBytes = 0;
+            RefusedBytes = 0;
             if (!isComing)
                 break;
         }
@@ -202,8 +204,8 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
             BytesTotal = DiskBytes,
             BytesFree = FreeBytes,
             BytesReserved = DiskBytes / 20,
-            SmallestRefused = _refusedBytes,
-            LargestRefused = _refusedBytes,
+            SmallestRefused = RefusedBytes,
+            LargestRefused = RefusedBytes,
             BytesLive = Shards * Megabyte,
             Shards = Shards,
             FileSystem = "hdd",

@@ -66,6 +66,18 @@ public sealed class NearlyFullDiskSpecs(ITestOutputHelper output)
         Assert.DoesNotContain("Size limit", await server.TypeAsync("admin rewind limit --off"));
     });
 
+    [SkippableFact]
+    public Task Large_upload_should_get_room_on_directories_that_share_a_file_system() => WithFilledAsync(
+        80,
+        async (server, s3, objects) =>
+        {
+            await WipeAsync(s3, objects);
+            await PutAsync(s3, Kept, objects, 60 * Mebibyte);
+            await server.TypeAsync(Undelete, exit: 6);
+            Assert.InRange(await ReadAllAsync(s3), 1, objects - 1);
+        },
+        directories: 4);
+
     private static Task<PutObjectResponse> PutAsync(AmazonS3Client s3, string bucket, int key, int bytes) => s3.PutObjectAsync(
         new() { BucketName = bucket, Key = $"{key}", InputStream = new MemoryStream(Content.Of(1, key, bytes)) });
 
@@ -85,12 +97,12 @@ public sealed class NearlyFullDiskSpecs(ITestOutputHelper output)
         return listed.Count;
     }
 
-    private async Task WithFilledAsync(int percent, Func<OneServer, AmazonS3Client, int, Task> test)
+    private async Task WithFilledAsync(int percent, Func<OneServer, AmazonS3Client, int, Task> test, int directories = 1)
     {
         DiskCluster.RequireMounts();
         using var server = new OneServer();
         using SmallDisk disk = SmallDisk.Mount(server["d"], DiskBytes);
-        await server.StartAsync(server["d"]);
+        await server.StartAsync([.. Enumerable.Range(1, directories).Select(number => server[$"d/{number}"])]);
         using AmazonS3Client s3 = server.Client();
         await s3.PutBucketAsync(Kept);
         await s3.PutBucketAsync(Wiped);

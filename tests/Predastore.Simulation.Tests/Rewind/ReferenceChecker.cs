@@ -38,6 +38,10 @@ internal sealed class ReferenceChecker(MetadataReader rows)
             Check(
                 (state.Rows, state.Bytes, state.EvictedRows) == (own.Count, own.Sum(BytesOf), own.Count(row => row.Evicted)),
                 $"{state} has {own.Count} rows with {own.Sum(BytesOf)} bytes");
+            List<PastRow> displaced = own.FindAll(row => row.ByRestore);
+            Check(
+                (state.DisplacedRows, state.DisplacedBytes) == (displaced.Count, displaced.Sum(BytesOf)),
+                $"Restores have displaced {displaced.Count} rows of {state}");
             Check(bucket.Dropped == state.Deleted is not null, $"{bucket.Name} has the state {state}");
             List<VersionRow> objects = live.FindAll(row => row.BucketId == bucket.Id && !row.DeleteMarker);
             Usage used = rows.BucketUsage(bucket.Id).Used;

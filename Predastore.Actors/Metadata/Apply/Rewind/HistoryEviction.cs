@@ -55,7 +55,7 @@ internal sealed class HistoryEviction(ApplyContext context)
         RewindRow state = _history.StateOf(row.Version.BucketId)!;
         (state.EvictedMs, state.EvictedChangeMs) = (context.TimeMs, Math.Max(state.EvictedChangeMs, row.Time.WallMs));
         _page.FreedRows++;
-        _page.FreedBytes += _rows.UnsharedBytes(row.Version);
+        _page.FreedBytes += Math.Max(_rows.UnsharedBytes(row.Version), row.Version.Inline is null ? row.CountedBytes : 0);
         if (!deletesRow)
         {
             _history.FreeData(state, row);

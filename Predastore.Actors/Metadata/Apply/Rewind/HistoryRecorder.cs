@@ -53,12 +53,12 @@ internal sealed class HistoryRecorder(ApplyContext context)
     /// <summary>Call it after the command has succeeded.</summary>
     public void Commit()
     {
-        _references?.Settle((bucketId, bytes) =>
+        _references?.Settle((held, sign) =>
         {
-            _rows.Counters().Rewind.Bytes += bytes;
-            if (StateOf(bucketId) is not { } state)
+            _rows.Counters().Rewind.Bytes += sign * held.Bytes;
+            if (StateOf(held.BucketId) is not { } state)
                 return;
-            state.Bytes += bytes;
+            state.AddBytes(sign * held.Bytes, held.ByRestore);
             Store(state);
         });
         Flush();
@@ -201,6 +201,8 @@ internal sealed class HistoryRecorder(ApplyContext context)
             (row.IsCounted, row.ByRestore) = (!version.ContentId.IsEmpty, command.ChangeRewind is not null);
         else
             RecordPeak(state, row);
+        if (row.ByRestore)
+            state.Displaced = row.Time;
         byte[] key = KeySchema.Past(row);
         _rows.Put(key, row);
         _rows.PutRaw(KeySchema.PastLog(row), key);
@@ -243,9 +245,8 @@ internal sealed class HistoryRecorder(ApplyContext context)
             References.Add(row);
         else if (row.IsCounted)
             References.Remove(row);
-        state.EvictedRows += row.Evicted ? sign : 0;
+        state.Count(row, sign);
         RewindCounters total = _rows.Counters().Rewind;
-        (state.Rows, state.Bytes) = (state.Rows + sign, state.Bytes + (sign * row.CountedBytes));
         (total.Rows, total.Bytes) = (total.Rows + sign, total.Bytes + (sign * row.CountedBytes));
         Store(state);
     }

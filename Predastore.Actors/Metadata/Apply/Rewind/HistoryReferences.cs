@@ -39,25 +39,24 @@ internal sealed class HistoryReferences(MetadataWriter rows)
     }
 
     /// <summary>Call it at the end of the command.</summary>
-    /// <param name="count">Adds bytes to the history of a bucket.</param>
-    public void Settle(Action<ulong, long> count)
+    /// <param name="count">Adds the data to the history of its bucket, or with a sign of -1 takes it away.</param>
+    public void Settle(Action<HeldRow, int> count)
     {
         foreach (ByteString id in _changed.Distinct())
         {
             if (rows.Held(id) is not { } held)
                 continue;
-            ulong before = held.BucketId;
-            held.BucketId = held.Rows > 0 && rows.ReferencesTo(id) <= held.Rows
-                ? KeySchema.BucketOfPast(rows.Holders(id, held, 1)[0])
-                : 0;
+            if (held.BucketId != 0)
+                count(held, -1);
+            bool isOnlyHistory = held.Rows > 0 && rows.ReferencesTo(id) <= held.Rows;
+            PastRow? newest = isOnlyHistory ? rows.Past(rows.Holders(id, held, 1)[0]) : null;
+            (held.BucketId, held.ByRestore) = (newest?.Version.BucketId ?? 0, newest?.ByRestore ?? false);
+            if (newest is not null)
+                count(held, 1);
             if (held.Rows == 0)
                 rows.Delete(KeySchema.Held(id));
-            else if (held.BucketId != before)
+            else
                 rows.Put(KeySchema.Held(id), held);
-            if (before != 0)
-                count(before, -held.Bytes);
-            if (held.BucketId != 0)
-                count(held.BucketId, held.Bytes);
         }
 
         _changed.Clear();
