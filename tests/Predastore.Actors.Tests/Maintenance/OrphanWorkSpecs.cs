@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Shards.Crypto;
@@ -42,6 +43,35 @@ public sealed class OrphanWorkSpecs
         fixture.Metadata.Apply(SafetyHolds.Release(SafetyHolds.ShardsName));
         await fixture.RoundAsync();
         fixture.AssertCensus();
+    }
+
+    [Fact]
+    public async Task Orphans_and_garbage_should_be_kept_while_the_replicas_differ()
+    {
+        await using var fixture = new MaintenanceFixture(2, 1, 3);
+        await fixture.PutAsync("key", 50_000);
+        for (uint level = 2; level <= Feature.ReplicaHashes; level++)
+            fixture.Metadata.Apply(new Command { RaiseLevel = new RaiseLevel { Level = level } });
+        ulong orphan = fixture.GateSession.Allocate(), index = 0;
+        await WriteAsync(fixture, orphan);
+        fixture.GateSession.Decide(orphan);
+        fixture.Delete("key");
+
+        Compare(1, 2);
+        await fixture.CollectAsync();
+        Assert.Equal(2, fixture.Stores.Rows(2).Count);
+        Compare(3, 3);
+        await fixture.CollectAsync();
+        Assert.Empty(fixture.Stores.Rows(2));
+
+        void Compare(params byte[] hashes)
+        {
+            ReplicaHash[] all =
+                [.. hashes.Select((one, at) => new ReplicaHash { Node = (uint)at, Hash = ByteString.CopyFrom(one) })];
+            index = fixture.Metadata.Apply(new Command { CompareReplicas = new() { Index = index, Begin = { all } } }).Index;
+            foreach (ReplicaHash report in all)
+                fixture.Metadata.Apply(new Command { CompareReplicas = new() { Index = index, Report = report } });
+        }
     }
 
     [Fact]

@@ -1,83 +1,89 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Sites;
 using Predastore.Http.Admin.Replication;
+using Predastore.Testing;
 using Xunit.Abstractions;
+using static Predastore.Cluster.Tests.Replication.LagMeter;
 
 namespace Predastore.Cluster.Tests.Replication;
 
 /// <summary>
 /// What replication costs. SITES_SECONDS is the time of a measurement, and SITES_WRITES and SITES_KEYS are the sizes.
-/// SITES_RATE sets the PUTs per second of the lag test, to compare two programs.
+/// SITES_RATE sets the PUTs per second of the lag benchmark.
 /// </summary>
 [Collection(Alone.Name)]
 public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
 {
-    private const string Linked = "linked", Plain = "plain";
-    private const int Clients = 16, ProbesPerSecond = 20;
-
     // Every cluster has slow seconds. In a measurement of 10 s they move the ratio of two rates by a quarter.
     private static readonly TimeSpan Time = TimeSpan.FromSeconds(TestVariables.Number("SITES_SECONDS", 45));
-    private long _written;
 
-    // One cluster reaches the top rate with all cores. At half of it, two clusters on the same cores would be saturated.
+    // Both pairs of clusters stay up and take turns, in the order A B B A A B B A. Both get half the top rate of the baseline.
     [SkippableFact]
-    public Task Lag_should_stay_under_two_seconds_at_a_quarter_of_the_top_rate() => TwoSites.RunAsync(output, async sites =>
+    public Task Lag_should_be_at_most_a_fifth_above_that_of_the_baseline()
     {
-        (Site here, Site there) = (sites.Here, sites.There);
-        await sites.LinkAsync(Linked);
-        await here.BucketAsync(Plain);
+        const int Rounds = 8;
+        const double RatioMax = 1.2;
+        string? program = Environment.GetEnvironmentVariable("LAG_BASELINE");
+        Skip.If(string.IsNullOrEmpty(program), "scripts/bench.sh lag runs it");
+        return TwoSites.RunAsync(output, old => TwoSites.RunAsync(output, sites => CompareAsync(old, sites)), program);
 
-        // The runtime still compiles in the first seconds, at both sites.
-        await Writers.RateAsync(Time / 2, Clients, _ => PutAsync(here, Linked));
-        await here.DrainAsync();
-        await Task.WhenAll(Enumerable.Range(1, ProbesPerSecond).Select(number => LagAsync(there, $"k{number}")));
-        double top = await Writers.RateAsync(Time / 3, Clients, _ => PutAsync(here, Plain));
-
-        ConcurrentQueue<Task<double>> probes = [];
-        double wanted = TestVariables.Number("SITES_RATE", (int)(top / 4));
-        long every = Math.Max(1, (long)(wanted / ProbesPerSecond));
-        double rate = await Writers.RateAsync(Time, Clients * 4, async number =>
+        static async Task CompareAsync(TwoSites old, TwoSites sites)
         {
-            string key = await PutAsync(here, Linked);
-            if (number % every == 0)
-                probes.Enqueue(LagAsync(there, key));
-        }, wanted);
-        double[] lags = [.. (await Task.WhenAll(probes)).Order()];
-        double p99 = lags[(int)Math.Ceiling(lags.Length * 0.99) - 1];
-        sites.Say(
-            $"lag: the top rate is {top:0} PUTs of 4 KiB a second. At {rate:0}, {lags.Length} writes could be read at the target "
-            + $"after {lags[lags.Length / 2]:0.00} s (median), {p99:0.00} s (p99) and {lags[^1]:0.00} s (longest)");
-        Assert.True(rate >= wanted * 0.95, "the source has not kept up with the writes");
-        Assert.True(p99 < 2, "the p99 is 2 s or more");
+            (LagMeter baseline, LagMeter current) = (new(old), new(sites));
+            await current.WarmUpAsync(Time / 2);
+            await baseline.WarmUpAsync(Time / 2);
+            (double ownTop, double top) = (await current.TopRateAsync(Time / 3), await baseline.TopRateAsync(Time / 3));
+            double wanted = TestVariables.Number("SITES_RATE", (int)(top / 2));
+            for (int round = 0; round < Rounds; round++)
+                await (round % 4 is 0 or 3 ? baseline : current).RoundAsync(Time * 0.4, wanted);
+
+            (double median, double p99) = (current.Lag(50) / baseline.Lag(50), current.Lag(99) / baseline.Lag(99));
+            sites.Say($"lag of the baseline: {baseline}; top rate {top:0}");
+            sites.Say($"lag of this program: {current}; top rate {ownTop:0}");
+            sites.Say($"lag ratios at {wanted:0} PUTs a second: median {median:0.00}, p99 {p99:0.00}");
+            SpeedGoal.Check(Math.Min(baseline.Rate, current.Rate) >= wanted * 0.95, "a source has not kept up with the writes");
+            SpeedGoal.Check(Math.Max(median, p99) <= RatioMax, $"the lag is more than {RatioMax} times that of the baseline");
+        }
+    }
+
+    [SkippableFact]
+    public Task Load_of_half_the_top_rate_should_arrive_in_full() => TwoSites.RunAsync(output, async sites =>
+    {
+        var meter = new LagMeter(sites);
+        await meter.WarmUpAsync(Time / 9);
+        await meter.RoundAsync(Time / 3, await meter.TopRateAsync(Time / 9) / 2);
+        sites.Say($"load: {meter}");
+        Assert.Equal((await sites.Here.VersionsAsync(Linked)).Keys, (await sites.There.VersionsAsync(Linked)).Keys);
     });
 
     [SkippableFact]
+    [Trait("Speed", "Goal")]
     public Task Puts_should_keep_their_rate_while_the_target_is_away() => TwoSites.RunAsync(output, async sites =>
     {
         // The rate of a cluster dips for seconds at a time. Rounds must be much shorter, or a dip counts against one bucket.
         const int Rounds = 76;
+        var meter = new LagMeter(sites);
         await sites.LinkAsync(Linked);
         await sites.Here.BucketAsync(Plain);
         await sites.There.KillAsync();
-        await Writers.RateAsync(Time / 2, Clients, number => PutAsync(sites.Here, number % 2 == 0 ? Linked : Plain));
+        await Writers.RateAsync(Time / 2, AtOnce, number => meter.PutAsync(number % 2 == 0 ? Linked : Plain));
 
         // In the order A B B A, a machine that gets faster or slower treats both alike.
         Dictionary<string, double> rates = new() { [Linked] = 0, [Plain] = 0 };
         for (int round = 0; round < 2 * Rounds; round++)
         {
             string bucket = round % 4 is 0 or 3 ? Plain : Linked;
-            rates[bucket] += await Writers.RateAsync(Time / 2 / Rounds, Clients, _ => PutAsync(sites.Here, bucket)) / Rounds;
+            rates[bucket] += await Writers.RateAsync(Time / 2 / Rounds, AtOnce, _ => meter.PutAsync(bucket)) / Rounds;
         }
 
         OutgoingReplication status = Assert.Single(await sites.Here.OutgoingAsync());
         sites.Say($"away: {rates[Linked]:0} PUTs of 4 KiB a second with a rule, and {rates[Plain]:0} without: "
             + $"{rates[Linked] / rates[Plain]:0.00}. {status.Waiting} versions wait, and the state is {status.State}");
         Assert.Equal(("unreachable", 0), (status.Error?.Class, status.Failed));
-        Assert.True(rates[Linked] >= 0.9 * rates[Plain], "the rate is under 0.9");
+        SpeedGoal.Check(rates[Linked] >= 0.9 * rates[Plain], "the rate is under 0.9");
     });
 
     [SkippableFact]
@@ -97,25 +103,4 @@ public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
         sites.Say($"overwrites: all had arrived {Stopwatch.GetElapsedTime(back).TotalSeconds:0.0} s after the target was back");
         Assert.Equal(waiting, await StoreComparison.RequireSameAsync(sites.Here.S3, sites.There.S3, Linked, hasVersions: false));
     });
-
-    // The pauses grow, so that a long lag does not become a load of its own. They add at most a tenth or 50 ms to the figure.
-    private static async Task<double> LagAsync(Site target, string key)
-    {
-        var since = Stopwatch.StartNew();
-        do
-        {
-            Assert.True(since.Elapsed < Site.Limit, $"{key} has not arrived");
-            await Task.Delay((int)Math.Max(50, since.ElapsedMilliseconds / 10));
-        }
-        while (!(await target.Lean.SendAsync(HttpMethod.Head, Linked, key)).IsOk);
-        return since.Elapsed.TotalSeconds;
-    }
-
-    private async Task<string> PutAsync(Site site, string bucket)
-    {
-        string key = $"k{Interlocked.Increment(ref _written)}";
-        Reply reply = await site.Lean.PutAsync(bucket, key, key);
-        Assert.True(reply.IsOk, $"{key}: {reply}");
-        return key;
-    }
 }

@@ -27,10 +27,11 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
     public WanLink Line { get => field ?? throw new InvalidOperationException("these sites share one network"); private set; }
 
     /// <summary>A long test, between two clusters of three nodes in two network namespaces.</summary>
-    public static Task RunAsync(ITestOutputHelper output, Func<TwoSites, Task> test, [CallerMemberName] string name = "")
+    public static Task RunAsync(
+        ITestOutputHelper output, Func<TwoSites, Task> test, string? program = null, [CallerMemberName] string name = "")
     {
         ChaosOptions.RequireLong();
-        return RunAsync(ClusterShape.Three with { Isolated = true }, output, async sites =>
+        return RunAsync(ClusterShape.Three with { Isolated = true, Program = program }, output, async sites =>
         {
             using WanLink line = sites.Line = new WanLink();
             await line.ConnectAsync(

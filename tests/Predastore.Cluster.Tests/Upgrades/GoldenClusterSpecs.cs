@@ -60,6 +60,8 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
                 Assert.Contains("admin upgrade/finish", await new Administrator(cluster).AdminAsync("audit", "--json"),
                     StringComparison.Ordinal);
             output.WriteLine($"{Assert.Single((await admin.CheckUsageAsync()).Accounts)}");
+            if (ChaosOptions.IsLong)
+                await Holds.DivergedReplicaSpecs.RequireAgreementAsync(cluster);
             if (ChaosOptions.IsLong || !GoldenLevelThree.IsIn(expected))
                 await ChangeCodeAsync(cluster);
         });

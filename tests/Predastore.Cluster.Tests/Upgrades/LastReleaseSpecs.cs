@@ -33,6 +33,7 @@ public sealed class LastReleaseSpecs(ITestOutputHelper output)
             await S3Cluster.WaitUntilAsync(
                 async () => (await cluster.StatusAsync()).Rewind is { DefaultKeepSeconds: 24 * 3600 },
                 TimeSpan.FromMinutes(1), "the rewind window from before the upgrade");
+            await Holds.DivergedReplicaSpecs.RequireAgreementAsync(cluster);
             chaos.Say($"upgrade: {chaos.Workload.Acked} acknowledged, {chaos.Workload.Unknown} unknown, 0 lost, 0 wrong");
         });
     }

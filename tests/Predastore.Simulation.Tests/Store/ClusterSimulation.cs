@@ -17,6 +17,8 @@ internal sealed partial class ClusterSimulation(ClusterSettings settings) : SimW
     private readonly FalseAlarms _alarms = new();
     private long _healsAt;
 
+    public ReplicaComparisons Comparisons => field ??= new(this);
+
     public override void ObserveCluster(SimProcess process, QueryResult cluster)
     {
         if (_alarms.Find(process, cluster) is { } alarm)
@@ -27,6 +29,8 @@ internal sealed partial class ClusterSimulation(ClusterSettings settings) : SimW
     {
         foreach (uint id in process.Host.NewDisks)
             process.After(1, () => _ = process.JoinAsync(id, RegisterDiskAsync(process, id)));
+        if (Settings.Bug.Length == 0 && Settings.Seed % 4 == 0)
+            Comparisons.Start(process, () => _ready && !_healed);
     }
 
     protected override void Play()

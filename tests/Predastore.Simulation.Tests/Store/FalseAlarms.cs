@@ -6,8 +6,8 @@ using Predastore.Shards.Disk;
 namespace Predastore.Simulation.Tests.Store;
 
 /// <summary>
-/// Unless an operator replaces the metadata, no fault may look like a rollback. This check sends and writes nothing: it keeps the
-/// newest checkpoint that each node could have written, and compares it with the next state that the node reads.
+/// Unless an operator replaces the metadata, no fault may look like a rollback or a diverged replica. This check sends and writes
+/// nothing: it keeps the newest checkpoint that each node could have written, and compares it with the next state that it reads.
 /// </summary>
 internal sealed class FalseAlarms
 {
@@ -16,7 +16,7 @@ internal sealed class FalseAlarms
     /// <summary>What would alarm an operator in a response to <see cref="GetCluster"/>, or null.</summary>
     public string? Find(SimProcess process, QueryResult cluster)
     {
-        if (cluster.Holds is { PausesJobs: true } or { KeepsUnknownShards: true })
+        if (cluster.Holds is { PausesDeletions: true } or { KeepsUnknownShards: true })
             return $"the cluster has the holds {cluster.Holds}";
         if (!process.Acts || cluster.Cluster is null)
             return null;

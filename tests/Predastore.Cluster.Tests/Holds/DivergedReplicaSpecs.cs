@@ -1,0 +1,97 @@
+using System.Text.RegularExpressions;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Actors.Raft.Bootstrap;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Sites;
+using Predastore.Host.Config;
+using Predastore.Http.Admin;
+using Predastore.Shards.Disk;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Holds;
+
+/// <summary>One of three replicas has a row that differs, with valid checksums.</summary>
+public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
+
+    [Fact]
+    public async Task Diverged_replica_should_be_named_and_pause_deletions_until_it_is_replaced()
+    {
+        ClusterShape shape = ClusterShape.Three with { MoreToml = "[metrics]" };
+        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
+        await cluster.RunAsync(async () =>
+        {
+            var admin = new Administrator(cluster);
+            using var s3 = new LeanClient(cluster);
+            await cluster.SetRewindAsync(0);
+            await cluster.Client().PutBucketAsync("data");
+            Assert.True((await s3.PutAsync("data", "deleted", "text", 300_000)).IsOk);
+            await cluster.Process(3).TerminateAsync();
+            Plant(cluster.Files.DbFolder(3));
+            cluster.StartNode(3);
+            await cluster.WaitReadyAsync();
+
+            await admin.AdminAsync("disk", "scrub");
+            await UntilAsync(cluster, "the alert", status => status.Raft.DivergedNodes is [3]
+                && status.Nodes.Any(node => node.Jobs?.Any(job => job is { Name: "rewind expiry", State: "paused" }) == true)
+                && cluster.Files.HasLogged(3, "replica of node 3 differs from the majority"));
+            Assert.Contains("replica replace --node 3", await admin.AdminAsync("recovery", "resume"), StringComparison.Ordinal);
+            await UntilMetricAsync(cluster, 1);
+            Assert.True((await s3.SendAsync(HttpMethod.Delete, "data", "deleted")).IsOk);
+
+            // A restart also ends the sessions, whose reads could keep the garbage too.
+            await cluster.KillAsync(1, 2, 3);
+            Directory.Move(cluster.Files.DbFolder(3), cluster.Files["diverged"]);
+            foreach (int node in cluster.Nodes)
+                cluster.StartNode(node, node == 3 ? ["--new-replica"] : []);
+            await cluster.WaitReadyAsync();
+            await RequireAgreementAsync(cluster, "2 of 3");
+            ClusterStatus held = await cluster.StatusAsync();
+            Assert.Equal([3u], held.Raft.DivergedNodes);
+            Assert.Equal(1, (long)held.Maintenance.GarbageBacklog);
+
+            await admin.AdminAsync("replica", "replace", "--node", "3");
+            await UntilAsync(cluster, "the end of the pause",
+                status => status is { FeatureLevel: not null, Raft.DivergedNodes: null, Maintenance.GarbageBacklog: 0 });
+            await UntilMetricAsync(cluster, 0);
+        });
+    }
+
+    /// <summary>Starts a scrub, and waits until a new comparison has so many equal hashes.</summary>
+    internal static async Task RequireAgreementAsync(S3Cluster cluster, string count = "3 of 3")
+    {
+        ulong before = (await cluster.StatusAsync()).Raft.CommitIndex;
+        string agree = $"{count} replicas agree at log index ";
+        await new Administrator(cluster).AdminAsync("disk", "scrub");
+        await UntilAsync(cluster, agree, status => status.Nodes.SelectMany(node => node.Jobs ?? []).Any(job
+            => job.Progress?.Split(agree) is ["", var text] && ulong.TryParse(text, out ulong index) && index > before));
+    }
+
+    private static Task UntilAsync(S3Cluster cluster, string what, Func<ClusterStatus, bool> holds)
+        => S3Cluster.WaitUntilAsync(async () => await cluster.TryStatusAsync() is { } status && holds(status), Limit, what);
+
+    private static async Task UntilMetricAsync(S3Cluster cluster, int value)
+    {
+        using var http = new HttpClient();
+        foreach (Uri page in MetricsAddress.Pages(ClusterFile.Load(cluster.Files.ConfigFile), _ => null))
+        {
+            await S3Cluster.WaitUntilAsync(
+                async () => Regex.IsMatch(
+                    await http.GetStringAsync(page), $@"\npredastore_metadata_diverged_replicas(\{{.*\}})? {value}\b"),
+                Limit, $"{page} shows {value} diverged replicas");
+        }
+    }
+
+    // No command writes this row, so the replay of the log cannot undo it.
+    private static void Plant(string replica)
+    {
+        string state = Assert.Single(Directory.GetDirectories(ReplicaFolder.StateOf(replica)));
+        using IOrderedKv database = new RocksKvFactory().Open(state, new OrderedKvOptions(WriteAheadLog: false));
+        var row = new VersionRow { BucketId = 99, Key = "stray", Position = new Position { Index = 1 } };
+        database.Write(new KvBatch().Put(KeySchema.VersionAt(99, row.Key, row.Position), row.ToByteArray()), sync: false);
+        database.Flush();
+    }
+}
