@@ -10,15 +10,17 @@ public sealed partial class Divergence
     public string Describe()
     {
         string nodes = string.Join(", ", Nodes);
-        (string found, string stop) = (Outvoted, Nodes.Count) switch
+        string paused = $"(log index {Index}). Garbage collection and expiry are paused until the replicas agree.";
+        if (!Outvoted)
         {
-            (true, 1) => ($"replica of node {nodes} differs from the majority", $"Stop node {nodes}"),
-            (true, _) => ($"replicas of nodes {nodes} differ from the majority", "For each of them, stop the node"),
-            _ => ($"replicas of nodes {nodes} differ, and no majority agrees",
-                "Start any offline replica. Once you know the wrong one, stop its node"),
-        };
-        return $"The metadata {found} (log index {Index}). Garbage collection and expiry are paused until the replicas agree. "
-            + $"{stop}, move its metadata directory aside, start it with --new-replica, and run "
-            + $"'s3d admin replica replace --node {(Nodes.Count == 1 ? nodes : "N")}'.";
+            return $"The metadata replicas of nodes {nodes} differ, and no majority agrees {paused} Start any offline replica. "
+                + "If that decides nothing, find the right replica, and run 's3d restore metadata' with it.";
+        }
+
+        (string found, string stop, string node) = Nodes.Count == 1
+            ? ($"replica of node {nodes} differs from the majority", $"Stop node {nodes}", nodes)
+            : ($"replicas of nodes {nodes} differ from the rest", "One at a time, stop each node", "N");
+        return $"The metadata {found} {paused} {stop}, move its metadata directory aside, and start it again. With a cluster "
+            + $"file, start it with --new-replica and run 's3d admin replica replace --node {node}'.";
     }
 }

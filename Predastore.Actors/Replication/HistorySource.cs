@@ -85,8 +85,8 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
     }
 
     /// <summary>Sends an offer with a token. The response is null if the target has not accepted the token.</summary>
-    /// <returns>Also the commit of the confirmation, which the delivery need not wait for.</returns>
-    public async Task<(ReplicationResponse? Response, Task Confirmation)> CarryAsync(
+    /// <returns>Also the commit of the confirmation, false if it fails. Only the acknowledgement waits for it.</returns>
+    public async Task<(ReplicationResponse? Response, Task<bool> Confirmation)> CarryAsync(
         LinkOffer offer, HistoryRow row, CancellationToken cancel)
     {
         Interlocked.Increment(ref _carriedInFlight);
@@ -95,7 +95,7 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
             var request = new ReplicationRequest { Offer = offer, Token = row.Token };
             return await peer.CallAsync(request, null, cancel).ConfigureAwait(false) is { History: { } held } response
                 ? (response, ConfirmCarriedAsync(row, held))
-                : (null, Task.CompletedTask);
+                : (null, Task.FromResult(true));
         }
         finally
         {
@@ -195,19 +195,20 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
             ReplicationFaultKind.Unreachable, $"The replication history could not be compared with {remote.Name}.");
     }
 
-    private async Task ConfirmCarriedAsync(HistoryRow sent, HistoryToken held)
+    private async Task<bool> ConfirmCarriedAsync(HistoryRow sent, HistoryToken held)
     {
         if (_confirmed?.Index >= sent.Index)
-            return;
+            return true;
 
         Interlocked.Increment(ref _carriedInFlight);
         try
         {
-            await ConfirmAsync(new(sent.Token) { ForkMs = held.ForkMs, Window = new() }, sent.Index).ConfigureAwait(false);
+            var atTarget = new HistoryToken(sent.Token) { ForkMs = held.ForkMs, Window = new() };
+            return await ConfirmAsync(atTarget, sent.Index).ConfigureAwait(false) is not null;
         }
         catch (StoreException)
         {
-            // The confirmation of the next token covers this one, and nothing is acknowledged before that.
+            return false;
         }
         finally
         {

@@ -8,7 +8,7 @@ namespace Predastore.Actors.Replication;
 /// </summary>
 internal sealed class TokenCarrier(HistorySource history, IReplicationPeer peer, ReplicationView view) : IReplicationPeer
 {
-    private Task _confirmation = Task.CompletedTask;
+    private Task<bool> _confirmation = Task.FromResult(true);
     private bool _isChecked;
 
     public async Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
@@ -33,6 +33,11 @@ internal sealed class TokenCarrier(HistorySource history, IReplicationPeer peer,
     }
 
     /// <inheritdoc cref="HistorySource.AfterDeliveryAsync"/>
-    public Task AfterDeliveryAsync(CancellationToken cancel)
-        => Task.WhenAll(_confirmation, history.AfterDeliveryAsync(view.Head, cancel));
+    public async Task AfterDeliveryAsync(CancellationToken cancel)
+    {
+        // While the token is unconfirmed, a target that has lost it with the batch would accept the further one.
+        if (!await _confirmation.ConfigureAwait(false))
+            throw new StoreException(StoreFailure.Unavailable, "the confirmation of a history token was not recorded");
+        await history.AfterDeliveryAsync(view.Head, cancel).ConfigureAwait(false);
+    }
 }

@@ -41,11 +41,25 @@ internal static class ReplicaComparisons
     private static Divergence? Judge(ReplicaComparisonRow row)
     {
         List<ReplicaHash> hashed = [.. row.Replicas.Where(one => !one.Hash.IsEmpty)];
-        ByteString? majority = hashed.Find(one => hashed.Count(other => other.Hash == one.Hash) > row.Replicas.Count / 2)?.Hash;
+        bool agree = hashed.TrueForAll(one => one.Hash == hashed[0].Hash);
+        if (agree && hashed.Count == row.Replicas.Count)
+            return null;
+
+        // An outvoted replica has no vote. Its snapshot may have spread its state, and must not outvote the last sound replica.
+        List<ReplicaHash> outvoted = row.Divergence is { Outvoted: true, Suspects: var suspects }
+            ? [.. suspects.Select(one => Find(row, one)).OfType<ReplicaHash>()]
+            : [];
+        List<ReplicaHash> voting = hashed.FindAll(one => !outvoted.Contains(one));
+        ByteString? majority = voting.Find(one => voting.Count(other => other.Hash == one.Hash) > row.Replicas.Count / 2)?.Hash;
+        if (majority is null && outvoted.Count > 0 && !agree)
+        {
+            IEnumerable<ReplicaHash> alike = voting.Where(one => outvoted.Exists(other => other.Hash == one.Hash));
+            return new Divergence { Index = row.Divergence!.Index, Outvoted = true, Suspects = { outvoted.Concat(alike) } };
+        }
 
         // Without a majority, the remaining reports may still confirm the earlier verdict.
         bool mayBeConfirmed = row.Divergence is not null && hashed.Count < row.Replicas.Count;
-        if (majority is null && (mayBeConfirmed || hashed.TrueForAll(one => one.Hash == hashed[0].Hash)))
+        if (majority is null && (mayBeConfirmed || agree))
             return row.Divergence;
 
         var found = new Divergence { Index = row.Divergence?.Index ?? row.Index, Outvoted = majority is not null };

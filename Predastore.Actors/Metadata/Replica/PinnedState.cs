@@ -18,7 +18,7 @@ internal sealed class PinnedState : IDisposable
     public PinnedState(StateLease lease)
     {
         (_lease, _view, Index) = (lease, lease.Store.View(), lease.Store.AppliedIndex);
-        _hasher = new StateHasher(_view);
+        _hasher = new StateHasher(_view) { SkipsResults = true };
         lease.Rent();
     }
 

@@ -13,12 +13,15 @@ internal sealed class StateHasher(IKvView view) : IDisposable
     private readonly IncrementalHash _sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private byte[] _next = [];
 
+    /// <summary>Hashes only the keys of kept results, whose values two releases may have worded differently.</summary>
+    public bool SkipsResults { get; init; }
+
     /// <summary>Reads about so many bytes. Returns the hash after the last row, and null before.</summary>
     public byte[]? Step(long bytes)
     {
         using IKvCursor cursor = view.Cursor();
         for (cursor.Seek(_next); cursor.Valid && bytes > 0; cursor.Next())
-            bytes -= Append(cursor.Key) + Append(cursor.Value);
+            bytes -= Append(cursor.Key) + Append(SkipsResults && cursor.Key is [KeySchema.ResultTable, ..] ? [] : cursor.Value);
         if (!cursor.Valid)
             return _sha.GetHashAndReset();
 

@@ -35,6 +35,8 @@ public sealed class ReplicaComparisonSpecs : IDisposable
     [InlineData("ab. cdd", "1", true)]
     [InlineData("aab cc. dd? ..e", "3", true)]
     [InlineData("aab c.d", "3", true)]
+    [InlineData("baa ccd eef", "12", true)]
+    [InlineData("baa ccd _eff", "2", true)]
     [InlineData("aab ccc", "", false)]
     [InlineData("aab cc_.", "", false)]
     [InlineData("aab c._.", "3", true)]
