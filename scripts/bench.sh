@@ -11,6 +11,7 @@
 #   scripts/bench.sh features                  what metrics with the access log cost, and what 10,000 users with a bucket policy cost
 #   scripts/bench.sh rewind                    what the rewind history costs; fails if a goal is missed
 #   scripts/bench.sh goals [WORD]              times of failovers, restarts, restores and more; fails if a goal is missed
+#   scripts/bench.sh lag [COMMIT]              replication lag of HEAD beside 0.3.0 or COMMIT; fails above 1.2 times; needs root
 #   scripts/bench.sh memory                    a node's memory under large transfers, slow readers and idle connections
 #   scripts/bench.sh disk                      raw writes with fsync
 #   scripts/bench.sh listing                   pages of buckets with 10,000 and with 1,000,000 keys; fails if the large one costs over 1.5 times as much
@@ -155,7 +156,7 @@ if [[ $# -gt 1 && ${!#} == --quick ]]; then
   set -- "${@:1:$#-1}"
 fi
 case ${1:-}/$# in
-  goals/2 | against/2 | minio/2 | loads/2 | other/3 | scale/* | real/2 | real/3) ;;
+  goals/2 | lag/2 | against/2 | minio/2 | loads/2 | other/3 | scale/* | real/2 | real/3) ;;
   against/* | other/* | real/* | -*) usage ;;
   */1) ;;
   *) usage ;;
@@ -176,6 +177,14 @@ if [[ $1 == goals ]]; then
   done | tee "$log"
   ! grep -q '^FAILED: ' "$log" || exit 1
   grep -q '^ *Passed ' "$log" || die "no benchmark with '${2:-}' in its name has run"
+  exit
+fi
+if [[ $1 == lag ]]; then
+  # Both programs are built in the same way, or the ratio would compare two compilers.
+  [[ -n ${S3D_PROGRAM:-} ]] || use_old_state HEAD
+  export S3D_PROGRAM=${S3D_PROGRAM:-$OLD_PROGRAM}
+  use_old_state "${2:-8fa66ff}"
+  CHAOS_LONG=1 LAG_BASELINE=$OLD_PROGRAM run_specs Predastore.Cluster.Tests ReplicationSpeedSpecs.Lag_
   exit
 fi
 if [[ $1 == rewind ]]; then

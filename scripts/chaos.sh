@@ -23,7 +23,7 @@
 #   scripts/chaos.sh growth                  wipe each pair of four disks of one machine, and grow from one disk to five hosts
 #   scripts/chaos.sh move [VERSIONS KILLS]   move in from MinIO through kills (default 100000 20), under load, with troubles, and from Garage
 #   scripts/chaos.sh sites [TEST]            replicate between two clusters of three nodes in network namespaces; needs root. TEST is one of:
-#     lag, away (SITES_SECONDS=45)   overwrites (SITES_WRITES=1000000 SITES_KEYS=1000)   kills (SITES_KILLS=200)
+#     load, away (SITES_SECONDS=45)   overwrites (SITES_WRITES=1000000 SITES_KEYS=1000)   kills (SITES_KILLS=200)
 #     verify (SITES_VERSIONS=20000 SITES_PLANTED=100)   revoked (SITES_BACKLOG=1000000)   switches (SITES_SWITCHES=20)
 #     promotion, rejoin (SITES_CHANGES=5000). SITES_DELAY_MS=50 is the time in each direction.
 #   scripts/chaos.sh foreign [KILLS]         replicate to MinIO and Garage, and kill the leader meanwhile (default 50 times); needs root
@@ -101,7 +101,8 @@ case $what in
     case ${2:-} in
       '') filter='Tests.Sites.|FullyQualifiedName~Tests.Replication.Replication' ;;
       away) filter='ReplicationSpeedSpecs.Puts_' ;;
-      lag | overwrites | kills | verify) filter="Tests.Replication.Replication&FullyQualifiedName~.${2^}_" ;;
+      load | lag) filter='ReplicationSpeedSpecs.Load_' ;;
+      overwrites | kills | verify) filter="Tests.Replication.Replication&FullyQualifiedName~.${2^}_" ;;
       revoked | switches | promotion | rejoin) filter="Tests.Sites.&FullyQualifiedName~.${2^}_" ;;
       *) usage ;;
     esac
