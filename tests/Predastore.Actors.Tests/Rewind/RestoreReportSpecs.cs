@@ -28,6 +28,7 @@ public sealed class RestoreReportSpecs : HistoryBench
     }
 
     [Fact]
+    [Trait("Tier", "CI")]
     public void All_left_out_keys_should_be_listed_in_pages_until_their_restore_is_forgotten()
     {
         BucketRow bucket = Bench.Bucket();

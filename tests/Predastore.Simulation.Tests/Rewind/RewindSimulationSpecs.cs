@@ -14,13 +14,13 @@ public sealed class RewindSimulationSpecs(ITestOutputHelper output)
     [
         "read of history", "read of a deleted bucket", "copy from history", "history expired", "history freed on request",
         "restore KeepNew", "restore Exact", "restore Undelete", "restore undone", "bucket undeleted", "incident undone",
-        "recreated key named", "data evicted", "row evicted", "evicted key named",
+        "recreated key named", "data evicted", "row evicted",
     ];
 
     private static readonly string[] RareEvents =
     [
         "clone KeepNew", "clone Exact", "clone Undelete", "restore of many keys", "restore of a long history",
-        "restore skips a key", "delayed unlock", "future marks deleted", "delete marker removed",
+        "restore skips a key", "delayed unlock", "future marks deleted", "delete marker removed", "evicted key named",
     ];
 
     [Fact]
