@@ -70,6 +70,18 @@ public sealed class ConsoleQuestionSpecs(IamDoor door) : IClassFixture<IamDoor>
         Assert.Equal((2, false), ((int)problem["line"]!, (bool)problem["isError"]!));
     }
 
+    [Theory]
+    [InlineData("rewind:Read", "shelf", "shelf-20270131t120000z-s3alias")]
+    [InlineData("rewind:Read", "shelf/ann/*", "shelf-20270131t120000z-s3alias")]
+    [InlineData("rewind:Read", "other/*", null)]
+    [InlineData("s3:*", "*", null)]
+    public async Task Alias_should_be_named_only_to_a_reader_of_the_history(string action, string resource, string? alias)
+    {
+        AccessKey key = await UserAsync($$"""{"Effect": "Allow", "Action": "{{action}}", "Resource": "{{Arn}}{{resource}}"}""");
+        JsonNode answer = await AskAsync(key, "alias", new { bucket = "shelf", at = "2027-01-31T12:00:00Z" });
+        Assert.Equal(alias, (string?)answer["alias"]);
+    }
+
     [Fact]
     public async Task Bad_question_and_bad_key_should_be_refused()
     {
