@@ -31,11 +31,13 @@ internal sealed class RewindOperator(ReplicationWorld world, SimCluster cluster)
             action(world.Random.Pick(buckets).Row);
     });
 
-    private CommandResult Apply(ChangeRewind change) => cluster.Apply(new Command { ChangeRewind = change });
-
     private void Evict(RewindRow state)
-        => Apply(
-            new() { Expire = new() { BucketId = state.BucketId, EvictBytes = state.Weight / 2, IfHorizon = state.Horizon } });
+    {
+        var find = new FindEvictable { BucketId = state.BucketId, Until = ulong.MaxValue, Bytes = state.Weight / 2 };
+        (find.Pass, find.NowMs) = (world.Random.Pick(Enum.GetValues<EvictionPass>()), cluster.Nodes[0].NowMs);
+        EvictRewind found = cluster.Answer(new Query { Rewind = new() { Evictable = find } }).Rewind.Evictable;
+        cluster.Apply(new Command { ChangeRewind = new() { Evict = found } });
+    }
 
     // Often to a moment ago, so that the deletions which it takes back are still on their way.
     private void Restore(RewindRow state)

@@ -87,13 +87,16 @@ public sealed class ScenarioSpecs
         {
             MakeSiteBucket(pair, Versioning.Suspended);
             VersionRow row = PutAndReplicate(pair);
-            int known = west.Ledger.Ever.Count;
+            (int known, long deletedMs) = (west.Ledger.Ever.Count, pair.World.NowMs);
             DeleteAndPutBack(east, row, Cause.Client);
+            pair.World.Leap(1_000);
             pair.World.Await("the restored object arrives", () => west.Ledger.Ever.Count > known);
             Assert.Equal(1, east.Rows.SiteProgress().Backlog);
 
+            pair.World.Leap(1_000);
             VersionRow large = Put(east, ReplicationLimits.SmallBytesMax + 1);
             pair.World.Await("the tombstone arrives before the data", () => !Has(west, row) && !Has(west, large));
+            Assert.InRange(east.Rows.SiteProgress().OldestMs, 1, deletedMs);
         });
 
     private static void Play(bool sites, Action<TwoClusters, SimCluster, SimCluster> script)
