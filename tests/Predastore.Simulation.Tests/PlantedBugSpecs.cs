@@ -47,14 +47,14 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     private static readonly Dictionary<string, ulong> LinkHints = new()
     {
         [nameof(PlantedBug.NewTargetNotWalked)] = 6,
-        [nameof(PlantedBug.LostWriteNotCopied)] = 5,
-        [nameof(PlantedBug.ReplacedNullForgotten)] = 14,
+        [nameof(PlantedBug.LostWriteNotCopied)] = 6,
+        [nameof(PlantedBug.ReplacedNullForgotten)] = 24,
         [nameof(PlantedBug.ClockNotRaised)] = 8,
-        [nameof(PlantedBug.SettingsNotAwaited)] = 305,
+        [nameof(PlantedBug.SettingsNotAwaited)] = 345,
         [nameof(PlantedBug.RollbackNotDetected)] = 7,
-        [nameof(PlantedBug.LinkIgnoresLock)] = 6,
-        [nameof(PlantedBug.OwnProtectionForgotten)] = 11,
-        [nameof(PlantedBug.LinkedMarkerExpiredEarly)] = 40,
+        [nameof(PlantedBug.LinkIgnoresLock)] = 10,
+        [nameof(PlantedBug.OwnProtectionForgotten)] = 13,
+        [nameof(PlantedBug.LinkedMarkerExpiredEarly)] = 62,
         [nameof(PlantedBug.PendingVersionExpired)] = 3,
     };
 

@@ -1,0 +1,43 @@
+using Amazon.S3;
+using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Migration;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Sites;
+
+/// <summary>The copies that a former primary keeps in a rejoin, with real shards and keys.</summary>
+[Trait("Tier", "CI")]
+public sealed class RejoinedWriteSpecs(ITestOutputHelper output)
+{
+    private const string Plain = "plain", Unsent = "unsent";
+
+    [Fact]
+    public Task Former_primary_should_decrypt_its_copies() => TwoSites.RunAsync(new ClusterShape(1, 1, 0), output, async sites =>
+    {
+        (Site old, Site now) = (sites.Here, sites.There);
+        string large = new('x', 300_000);
+        await sites.JoinAsync();
+        await old.BucketAsync(Plain, versioned: false);
+        await old.S3.WriteAsync(Plain, "creates the KMS key", "", WithKms);
+        await TwoSites.CaughtUpAsync(now);
+        await now.KillAsync();
+        await old.BucketAsync(Unsent);
+        await old.S3.WriteAsync(Unsent, "inline", "small");
+        await old.S3.WriteAsync(Unsent, "shards", large, WithKms);
+        await old.S3.WriteAsync(Plain, "merged", large, WithKms);
+        await old.KillAsync();
+        await now.StartAsync();
+        await now.AdminAsync("site promote --yes");
+
+        await old.StartAsync();
+        await now.AdminAsync("site rejoin");
+        await TwoSites.CaughtUpAsync(old);
+        string found = Assert.Single((await old.S3.ListBucketsAsync()).Buckets, one => one.BucketName != Plain).BucketName;
+        Assert.Equal("small", await old.S3.TextAsync(found, "inline"));
+        Assert.Equal(large, await old.S3.TextAsync(found, "shards"));
+        Assert.Equal(large, await old.S3.TextAsync(Plain, "merged"));
+
+        static void WithKms(PutObjectRequest put) => put.ServerSideEncryptionMethod = ServerSideEncryptionMethod.AWSKMS;
+    });
+}
