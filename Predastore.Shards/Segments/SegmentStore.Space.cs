@@ -84,6 +84,7 @@ public sealed partial class SegmentStore
     private StoreFullException Refusal(in ExtentRequest request)
     {
         _refused.Refuse(ShardsHere(request) * request.SizeHint);
-        return new StoreFullException($"disk {_options.StorageId} {Budget.Explain(SpaceUse.Shards)}");
+        string size = _space == SpaceState.Full ? "" : $"lacks room for a shard of {request.SizeHint} bytes; it ";
+        return new StoreFullException($"disk {_options.StorageId} {size}{Budget.Explain(SpaceUse.Shards)}");
     }
 }

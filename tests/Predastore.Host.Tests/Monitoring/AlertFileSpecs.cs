@@ -44,7 +44,7 @@ public sealed partial class AlertFileSpecs
 
         string[] alerts = [.. Alert().Matches(File.ReadAllText(Path.Combine(Folder, "alerts.yml"))).Select(match => match.Groups[1].Value)];
 
-        Assert.Equal(25, alerts.Length);
+        Assert.Equal(26, alerts.Length);
         Assert.Equal(alerts.Order(), Row().Matches(manual).Select(match => match.Groups[1].Value).Order());
     }
 

@@ -149,6 +149,22 @@ public sealed class SegmentFaultSpecs : ModelledStore
     }
 
     [Fact]
+    public async Task Shard_that_will_not_fit_beside_another_should_be_refused_at_its_start_and_reported()
+    {
+        (Disk.CapacityBytes, Disk.ReserveBytes) = (1 << 20, 850_000);
+        var content = Content(1, 120_000);
+        Store.RefreshSpace();
+        var first = Store.Reserve(Request(Key(1), content.Length));
+        var refusal = Assert.Throws<StoreFullException>(() => Store.Reserve(Request(Key(2), content.Length)));
+        Assert.Contains("a shard of 120000 bytes", refusal.Message);
+        Assert.InRange(Store.Stats().RefusedBytes.Smallest, 230_000, 240_000);
+
+        first.Abort();
+        Assert.Equal(CommitOutcome.Committed, (await Store.PutAsync(Key(2), content)).Outcome);
+        Assert.Equal((0, 0), Store.Stats().RefusedBytes);
+    }
+
+    [Fact]
     public async Task Space_limits_should_say_low_and_then_refuse_shards_but_not_deletes()
     {
         (Disk.CapacityBytes, Disk.ReserveBytes) = (1 << 20, 850_000);
@@ -281,7 +297,7 @@ public sealed class SegmentFaultSpecs : ModelledStore
     {
         Store.Dispose();
         Store = Open(o => o with { PreallocateBytes = 0, SegmentBytesMax = 1L << 40, ExtentBytesMax = 1L << 38 });
-        var writer = Store.Reserve(Request(Key(1), hint: 1L << 40));
+        var writer = Store.Reserve(Request(Key(1), hint: 1L << 39));
         await writer.WriteAsync(new byte[10]);
         Assert.True(Store.Stats().DeadBytes <= 2048);
     }

@@ -91,6 +91,11 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
 
     private static bool IsLostAndFound(Slot slot) => slot.Bucket.StartsWith("lost-found-", StringComparison.Ordinal);
 
+    // As in any bucket, a later null version replaces an earlier one.
+    private static bool HasInLostAndFound(SimCluster site, Slot slot, SlotState version) => site.Ledger.Slots.Keys.Any(
+        place => IsLostAndFound(place) && (place.Key, place.Id) == (slot.Key, slot.Id)
+            && Held(site, place) is { } copy && !Stamp.IsBelow(copy.Row.Position, version.Row.Position));
+
     // Two sites can write the same version only with rewind. Each restore is a write of its own.
     private static bool HasPutBack(SimCluster site, SlotChange change) => site.Ledger.Ever.Exists(
         one => one is { Before.IsLive: false, After.Cause: Cause.Client } && one.After.Core == change.After.Core);
@@ -114,7 +119,13 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
     {
         (SimCluster site, (Slot slot, SlotState? before, SlotState after)) = (applied.Cluster, change);
         if (applied.Cause == Cause.Link && before is { IsLive: true, Row.DeleteMarker: false } && !after.IsLive)
+        {
             CheckNotLastCopy(site, slot, before);
+            Check(
+                applied.Command.ChangeSite?.Settle is null || HasInLostAndFound(site, slot, before),
+                $"{site.Name} has given up {slot} in a rejoin, so a restore of the primary would lose it");
+        }
+
         Check(applied.Cause == Cause.Link || row.TakesWrites, $"{site.Name} is {row.Role}, and a client has changed {slot}");
         if (applied.Cause != Cause.Link || (before is not null && before.Row.BucketId != after.Row.BucketId))
             return;
