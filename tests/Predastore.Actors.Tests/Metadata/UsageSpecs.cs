@@ -61,7 +61,10 @@ public sealed class UsageSpecs
             Assert.Equal(ResultCode.ResultOk, Execute(store, Step(5)).Code);
         BucketRow[] buckets = [.. store.Answer(new Query { ListBuckets = new ListBuckets { Limit = 1000 } }).Buckets];
         Assert.Equal(buckets.Select(bucket => bucket.Name), page.Buckets.Select(row => row.Bucket));
-        Assert.Empty(buckets.Select(bucket => bucket.Owner).Except(page.Accounts.Select(row => row.Account)));
+
+        // An account gets its row with the first thing that it stores.
+        IEnumerable<BucketRow> used = buckets.Where((_, at) => !page.Buckets[at].Used.Equals(new Usage()));
+        Assert.Empty(used.Select(bucket => bucket.Owner).Except(page.Accounts.Select(row => row.Account)));
         Assert.All(page.Buckets, row => Assert.Equal(Listed(store, [row]), row.Used));
         Assert.All(page.Accounts, row => Assert.Equal(Listed(store, [.. page.Buckets.Where(bucket => bucket.Account == row.Account)]), row.Used));
     }
