@@ -180,9 +180,8 @@ if [[ $1 == goals ]]; then
   exit
 fi
 if [[ $1 == lag ]]; then
-  # Both programs are built in the same way, or the ratio would compare two compilers.
-  [[ -n ${S3D_PROGRAM:-} ]] || use_old_state HEAD
-  export S3D_PROGRAM=${S3D_PROGRAM:-$OLD_PROGRAM}
+  # Each version is compiled as its packages are.
+  precompile_s3d
   use_old_state "${2:-8fa66ff}"
   CHAOS_LONG=1 LAG_BASELINE=$OLD_PROGRAM run_specs Predastore.Cluster.Tests ReplicationSpeedSpecs.Lag_
   exit

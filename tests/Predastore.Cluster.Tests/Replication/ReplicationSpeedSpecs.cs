@@ -34,7 +34,9 @@ public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
         {
             (LagMeter baseline, LagMeter current) = (new(old), new(sites));
             await current.WarmUpAsync(Time / 2);
-            await baseline.WarmUpAsync(Time / 2);
+
+            // Until the runtime has optimized the six nodes of the baseline, its compilers take the cores.
+            await baseline.WarmUpAsync(Time * 3);
             (double ownTop, double top) = (await current.TopRateAsync(Time / 3), await baseline.TopRateAsync(Time / 3));
             double wanted = TestVariables.Number("SITES_RATE", (int)(top / 2));
             for (int round = 0; round < Rounds; round++)
