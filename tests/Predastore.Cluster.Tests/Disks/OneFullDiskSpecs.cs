@@ -48,6 +48,9 @@ public sealed class OneFullDiskSpecs(ITestOutputHelper output)
             Directory.Move(other, other + ".away");
             await cluster.WaitForStateAsync(1, "fenced");
             await objects.ReadAllAsync([s3]);
+
+            // No write needs the room, so the rewind history would keep the shards.
+            await cluster.SetRewindAsync(keepSeconds: 0);
             for (int number = 0; number < objects.Count; number++)
                 await s3.DeleteObjectAsync(ObjectSet.Bucket, ObjectSet.Key(number));
             await S3Cluster.WaitUntilAsync(
