@@ -27,6 +27,7 @@ public sealed class RewindLockSpecs(ITestOutputHelper output)
         """;
 
     private const string Harmless = """
+        rewind/limit {"bytes": 1}
         rewind/set {"default": true, "keepSeconds": 0, "locked": false}
         rewind/set {"bucket": "photos", "keepSeconds": 1, "locked": false}
         rewind/restore {"bucket": "photos", "deleted": true, "keys": ["dir0/0"]}
@@ -82,6 +83,7 @@ public sealed class RewindLockSpecs(ITestOutputHelper output)
             await TypeAsync("rewind restore --bucket photos --deleted --yes");
             await bucket.VerifyAsync(cluster.Client());
 
+            await TypeAsync("rewind limit --off");
             await cluster.KillAsync(1);
             cluster.StartNode(1, RewindLockGuard.Flag);
             await cluster.WaitReadyAsync();
