@@ -193,6 +193,18 @@ public sealed class RestoreReportSpecs : HistoryBench
     }
 
     [Fact]
+    public void Incident_should_not_revive_the_target_of_a_rename_that_was_deleted_afterwards()
+    {
+        BucketRow bucket = Bench.Bucket();
+        Put(bucket, "from=1 to=2");
+        StartRestore undo = Incident(bucket, Delete("to"), Rename("from", "to"));
+        Bench.Delete("b", "to");
+
+        Assert.Equal(["to Changed"], LeftOut(Restore(undo)));
+        Assert.Equal("from=1", Objects());
+    }
+
+    [Fact]
     public void Incident_should_name_versions_that_stay_public_or_unlocked()
     {
         BucketRow bucket = Bench.Bucket(objectLock: true);

@@ -74,7 +74,7 @@ internal sealed class IncidentKeys(MetadataReader rows, RestorePlan plan, Restor
     private bool EndsNewObject(PastRow row, ulong lastChange)
         => row.Cause != PastCause.NewVersion && row.Version.Since > lastChange
             && _history.ObjectAt(row.Version.Key, row.Until - 1)?.Version is { } ended && ended.Since > lastChange
-            && RenamedFrom(ended) is null;
+            && (row.Until > _scope.LastChange || row.Principal != _scope.Principal || RenamedFrom(ended) is null);
 
     // A restore writes a new version, so the old one can still be read or deleted by its id.
     private bool StaysUnprotected(VersionRow old)
