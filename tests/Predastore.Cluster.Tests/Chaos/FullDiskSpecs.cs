@@ -95,11 +95,15 @@ public sealed class FullDiskSpecs(ITestOutputHelper output)
         TimeSpan resumed = Stopwatch.GetElapsedTime(filled);
         await Task.Delay(FullTime);
         long during = chaos.Workload.Acked - before;
-        foreach (int node in cluster.Nodes)
-            cluster.Files.Disk(node).FillUp();
-        // What was allocated ahead takes some writes more.
+        // What was allocated ahead takes some writes more, and so would the room that eviction makes.
         await S3Cluster.WaitUntilAsync(
-            async () => !(await Task.WhenAll(chaos.Clients.Select(ChaosCluster.TakesWriteAsync))).Any(took => took), ResumeLimit, "refusals of every gate");
+            async () =>
+            {
+                foreach (int node in cluster.Nodes)
+                    cluster.Files.Disk(node).FillUp();
+                return !(await Task.WhenAll(chaos.Clients.Select(ChaosCluster.TakesWriteAsync))).Any(took => took);
+            },
+            ResumeLimit, "refusals of every gate");
         await Task.Delay(FullTime);
         await stop.CancelAsync();
         await load;
