@@ -18,7 +18,7 @@ public sealed class HistoryCheckedTarget(
 
     public async Task<PeerMark?> HeartbeatAsync(ReplicationView view, CancellationToken cancel)
     {
-        await _history.BeforeSendingAsync(view.Head, cancel).ConfigureAwait(false);
+        await _history.BeforeHeartbeatAsync(view, cancel).ConfigureAwait(false);
         return await _target.HeartbeatAsync(view, cancel).ConfigureAwait(false);
     }
 

@@ -47,18 +47,21 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
     public Task BeforeSendingAsync(ReplicationHeader read, CancellationToken cancel)
         => AwaitTokenAfterAsync(read.ReadIndex, read, cancel);
 
+    /// <summary>Like <see cref="BeforeSendingAsync"/>, but a busy stream leaves the token to its next batch.</summary>
+    public Task BeforeHeartbeatAsync(ReplicationView view, CancellationToken cancel) => WillCarryToken(view.Stream)
+        ? AwaitCarriedTokenAsync(view.Head.ReadIndex, view.Head, CarriedWaitMax, cancel)
+        : BeforeSendingAsync(view.Head, cancel);
+
     /// <summary>Returns once it would be detected if the target lost anything that it has acknowledged so far.</summary>
-    public async Task AfterDeliveryAsync(ReplicationHeader read, CancellationToken cancel)
+    public async Task AfterDeliveryAsync(ReplicationView view, CancellationToken cancel)
     {
         if (_confirmed is null || IsUnsupported)
             return;
 
-        ulong now = (await ReadAsync().WaitAsync(cancel).ConfigureAwait(false)).Page.ReadIndex;
-        long since = time.GetTimestamp();
-        while (_confirmed.Index <= now
-            && time.GetElapsedTime(since) < (Volatile.Read(ref _carriedInFlight) > 0 ? CarriedWaitMax : NextTokenWait))
-            await time.PauseAsync(ConfirmationPoll, cancel).ConfigureAwait(false);
-        await AwaitTokenAfterAsync(now, read, cancel).ConfigureAwait(false);
+        var query = new Query { ListBacklog = new ListBacklog { Link = view.Stream.Id, Limit = 1 } };
+        QueryResult now = await store.QueryAsync(query, cancel).ConfigureAwait(false);
+        TimeSpan wait = now.Links?.Links is [var stream] && WillCarryToken(stream) ? CarriedWaitMax : NextTokenWait;
+        await AwaitCarriedTokenAsync(now.ReadIndex, view.Head, wait, cancel).ConfigureAwait(false);
     }
 
     /// <summary>The token that the offer of a read should carry; null if it needs <see cref="BeforeSendingAsync"/>.</summary>
@@ -106,6 +109,20 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
     /// <summary>Compares the tokens of both ends. It writes nothing if they agree.</summary>
     public Task VerifyAsync(uint origin, CancellationToken cancel)
         => IsUnsupported ? Task.CompletedTask : ExchangeAsync(origin, needsNewToken: false).WaitAsync(cancel);
+
+    // The next pass of the worker takes the new changes, and creates a token for them.
+    private bool WillCarryToken(ReplicationStreamRow stream) => _confirmed is { Token.Window: not null } && !IsUnsupported
+        && stream is { HasWaiting: true, Paused: false, Error: null, Peer: not null } && stream.Changes > stream.Taken;
+
+    // Falls back to an exchange if no offer brings the token in time.
+    private async Task AwaitCarriedTokenAsync(ulong index, ReplicationHeader read, TimeSpan wait, CancellationToken cancel)
+    {
+        long since = time.GetTimestamp();
+        while (_confirmed?.Index <= index
+            && time.GetElapsedTime(since) < (Volatile.Read(ref _carriedInFlight) > 0 ? CarriedWaitMax : wait))
+            await time.PauseAsync(ConfirmationPoll, cancel).ConfigureAwait(false);
+        await AwaitTokenAfterAsync(index, read, cancel).ConfigureAwait(false);
+    }
 
     private async Task AwaitTokenAfterAsync(ulong index, ReplicationHeader read, CancellationToken cancel)
     {

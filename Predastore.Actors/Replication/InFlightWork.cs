@@ -27,13 +27,12 @@ internal sealed class InFlightWork(
 
     private IEnumerable<Operation> Running => _operations.Where(operation => !operation.Task.IsCompleted);
 
-    /// <summary>Matches the entries that are in flight at this moment, and all others of the keys that are being sent.</summary>
-    public Predicate<BacklogEntry> Entries()
+    /// <summary>The last changes of the entries that are in flight at this moment, and the keys that are being sent.</summary>
+    public (HashSet<ulong> Changes, HashSet<string> Keys) Entries()
     {
         List<Operation> running = [.. Running];
-        HashSet<ulong> changes = [.. running.SelectMany(one => one.Entries).Select(entry => entry.Last)];
-        HashSet<string> keys = [.. running.Where(one => one.HoldsKeys).SelectMany(one => one.Entries).Select(entry => entry.Key)];
-        return entry => changes.Contains(entry.Last) || keys.Contains(entry.Key);
+        return ([.. running.SelectMany(one => one.Entries).Select(entry => entry.Last)],
+            [.. running.Where(one => one.HoldsKeys).SelectMany(one => one.Entries).Select(entry => entry.Key)]);
     }
 
     /// <summary>True if large versions were skipped for lack of permits since the last call.</summary>

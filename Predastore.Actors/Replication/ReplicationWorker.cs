@@ -19,7 +19,7 @@ namespace Predastore.Actors.Replication;
 internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, ReplicationSchedule schedule)
 {
     private const uint ScanRows = 500, SweepRows = 1000;
-    private const int ScanStepsMax = 4, FailingPagesMax = 4;
+    private const int ScanStepsMax = 4, FailingPagesMax = 4, SkippedEntriesMax = 4096;
     private const long RetryDelayMaxMs = 10 * 60_000;
 
     // Lets writes accumulate, so that a busy bucket needs few Raft commands.
@@ -149,7 +149,7 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
         return PassResult.Busy(inFlight.ResetSkippedLarge() ? PassInterval + (DelayPerPage * pages) : PassInterval);
     }
 
-    // A heartbeat to a Predastore waits for up to two token exchanges of the rollback check, and a busy stream sends one each
+    // A heartbeat to a Predastore waits until a token of the rollback check is confirmed, and a busy stream sends one each
     // second. So it runs beside the deliveries, or it would stall them most of the time. The pass waits for it only if the
     // target is unidentified, has failed or has nothing to receive: then the heartbeat tests the target before any data is read.
     private async Task HeartbeatAsync(ReplicationRead read, InFlightWork inFlight, CancellationToken cancel)
@@ -234,14 +234,19 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
         for (int pages = 1; ; pages++)
         {
             // Taken before the read: an entry that is acknowledged during the read would otherwise be sent twice.
-            Predicate<BacklogEntry> isInFlight = inFlight.Entries();
+            (HashSet<ulong> changes, HashSet<string> keys) = inFlight.Entries();
             var list = new ListBacklog { Link = id, Failing = isFailing, After = cursor, Limit = ReplicationLimits.ItemsMax };
+
+            // Entries stay at the head of the queue until a further token is confirmed. If every pass had to read their
+            // versions again before it reached the new ones, a long lag would prolong itself.
+            if (cursor.IsEmpty)
+                list.InFlight.AddRange(changes.Take(SkippedEntriesMax));
             if (await _metadata.ReadAsync(new Query { ListBacklog = list }, cancel).ConfigureAwait(false) is not { } read)
                 return pages;
 
             List<BacklogVersion> taken = [.. read.Page.Links.Versions.Where(row => row.Backlog.First <= read.View.Stream.Taken)];
-            List<BacklogVersion> ready = taken.FindAll(
-                row => !isInFlight(row.Backlog) && HasBackoffExpired(row.Backlog, read.View.ReadMs));
+            List<BacklogVersion> ready = taken.FindAll(row => !changes.Contains(row.Backlog.Last)
+                && !keys.Contains(row.Backlog.Key) && HasBackoffExpired(row.Backlog, read.View.ReadMs));
             await StartDeliveriesAsync(read, ready, take, inFlight).ConfigureAwait(false);
 
             cursor = read.Page.NextCursor;

@@ -38,6 +38,6 @@ internal sealed class TokenCarrier(HistorySource history, IReplicationPeer peer,
         // While the token is unconfirmed, a target that has lost it with the batch would accept the further one.
         if (!await _confirmation.ConfigureAwait(false))
             throw new StoreException(StoreFailure.Unavailable, "the confirmation of a history token was not recorded");
-        await history.AfterDeliveryAsync(view.Head, cancel).ConfigureAwait(false);
+        await history.AfterDeliveryAsync(view, cancel).ConfigureAwait(false);
     }
 }

@@ -48,7 +48,7 @@ public sealed partial class MetadataQueries
     {
         if (ResultWithStream(query.Link) is not { Links.Links: [var stream] } result)
             return Refuse(ResultCode.ResultNotFound);
-        foreach (BacklogEntry entry in BacklogPage(result, stream, query).Select(row => BacklogEntry.Parser.ParseFrom(row)))
+        foreach (BacklogEntry entry in BacklogPage(result, stream, query))
         {
             bool hasVersion = result.Bucket is not null && (entry.Live || query.Degraded);
             VersionRow? row = hasVersion ? _rows.InSlot(stream.BucketId, entry.Key, entry.Slot) : null;
@@ -58,12 +58,13 @@ public sealed partial class MetadataQueries
         return result;
     }
 
-    private IEnumerable<byte[]> BacklogPage(QueryResult result, ReplicationStreamRow stream, ListBacklog query)
+    private IEnumerable<BacklogEntry> BacklogPage(QueryResult result, ReplicationStreamRow stream, ListBacklog query)
     {
+        int limit = Limit(query.Limit, RowsMax);
         if (query.Degraded)
-            return Values(KeySchema.OfStream(KeySchema.DegradedTable, stream.Id), query.After);
+            return Entries(KeySchema.OfStream(KeySchema.DegradedTable, stream.Id));
         if (query.Key.Length > 0)
-            return Values(KeySchema.Slots(KeySchema.BacklogTable, stream.Id, query.Key), query.After);
+            return Entries(KeySchema.Slots(KeySchema.BacklogTable, stream.Id, query.Key));
         (byte index, long sinceMs, long count) = query.Failing
             ? (KeySchema.FailingTable, stream.FailingSinceMs, stream.Failing)
             : (KeySchema.WaitingTable, stream.WaitingSinceMs, stream.Backlog - stream.Failing);
@@ -73,10 +74,16 @@ public sealed partial class MetadataQueries
             return [];
         byte[] first = KeySchema.Numbered(index, stream.Id, (ulong)sinceMs);
         ByteString start = query.After.Span.SequenceCompareTo(first) > 0 ? query.After : ByteString.CopyFrom(first);
-        return Values(KeySchema.OfStream(index, stream.Id), start).Select(entryKey => _view.Get(entryKey)!);
+        HashSet<ulong> inFlight = [.. query.InFlight];
+        var rows = PageOf(result, KeySchema.OfStream(index, stream.Id), start, limit + inFlight.Count)
+            .Select(row => (row.Key, Entry: BacklogEntry.Parser.ParseFrom(_view.Get(row.Value))))
+            .Where(row => !inFlight.Contains(row.Entry.Last)).Take(limit + 1).ToList();
+        if (rows.Count > limit)
+            (result.Truncated, result.NextCursor) = (true, ByteString.CopyFrom(rows[limit - 1].Key));
+        return rows.Take(limit).Select(row => row.Entry);
 
-        IEnumerable<byte[]> Values(byte[] prefix, ByteString after)
-            => PageOf(result, prefix, after, Limit(query.Limit, RowsMax)).Select(row => row.Value);
+        IEnumerable<BacklogEntry> Entries(byte[] prefix)
+            => PageOf(result, prefix, query.After, limit).Select(row => BacklogEntry.Parser.ParseFrom(row.Value));
     }
 
     private QueryResult Answer(ListLinked query) => query.Head is null ? ListSourceVersions(query) : ListReplicas(query);

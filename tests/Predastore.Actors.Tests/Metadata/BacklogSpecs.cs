@@ -6,6 +6,34 @@ namespace Predastore.Actors.Tests.Metadata;
 /// <summary>The backlog of a stream.</summary>
 public sealed class BacklogSpecs
 {
+    [Theory]
+    [InlineData("", "ab cd ef")]
+    [InlineData("abc", "de f")]
+    [InlineData("be", "ac df")]
+    [InlineData("ef", "ab cd")]
+    [InlineData("abcdef", "")]
+    public void Entries_in_flight_should_be_left_out_and_not_count_for_the_page(string inFlight, string expectedPages)
+    {
+        using var links = new StreamBench();
+        foreach (char key in "abcdef")
+            Put(links.Source, $"{key}");
+        var list = new ListBacklog { Link = links.Link.Id, Limit = 2 };
+        list.InFlight.AddRange(
+            from row in links.Take().Rows
+            where inFlight.Contains(row.Backlog.Key, StringComparison.Ordinal)
+            select row.Backlog.Last);
+
+        List<string> pages = [];
+        for (bool hasMore = true; hasMore;)
+        {
+            QueryResult page = links.Source.Ask(new Query { ListBacklog = list });
+            pages.Add(string.Concat(page.Links.Versions.Select(row => row.Backlog.Key)));
+            (hasMore, list.After) = (page.Truncated, page.NextCursor);
+        }
+
+        Assert.Equal(expectedPages, string.Join(' ', pages));
+    }
+
     [Fact]
     public void Overwrites_should_be_one_row_that_keeps_the_time_of_the_first()
     {

@@ -13,6 +13,8 @@ internal sealed class MemoryReplicationStore(ReplicationWorld world, SimNode nod
 {
     public uint FeatureLevel => FeatureLevels.Max;
 
+    public int BacklogRowsRead { get; private set; }
+
     private SimCluster Cluster => node.Cluster;
 
     public async Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
@@ -21,6 +23,7 @@ internal sealed class MemoryReplicationStore(ReplicationWorld world, SimNode nod
         query.ListBacklog?.Limit = Math.Min(query.ListBacklog.Limit, world.Settings.PageRows);
         query.ListLinked?.Limit = Math.Min(query.ListLinked.Limit, world.Settings.PageRows);
         QueryResult response = Cluster.Answer(query);
+        BacklogRowsRead += query.ListBacklog is null ? 0 : response.Links?.Versions.Count ?? 0;
         await StepAsync(StoreFailure.Unavailable, cancel);
         return response;
     }
@@ -101,7 +104,8 @@ internal sealed class MemoryReplicationStore(ReplicationWorld world, SimNode nod
 
     public InlineData? TrySeal(BucketRow bucket, ReadOnlySpan<byte> body) => Cluster.Bytes.TrySeal(bucket, body);
 
-    private int Delay() => world.Strikes(ReplicationTrouble.Store, 20) ? world.Random.Next(3_000) : 1 + world.Random.Next(20);
+    private int Delay()
+        => world.Strikes(ReplicationTrouble.Store, 20) ? world.Random.Next(3_000) : 1 + world.Random.Next(world.Settings.StoreStepMs);
 
     private async Task StepAsync(StoreFailure failure, CancellationToken cancel)
     {

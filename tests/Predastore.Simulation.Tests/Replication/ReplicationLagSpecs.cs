@@ -26,16 +26,28 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
         // Each read, commit and round trip takes virtual time. So an offer that leaves at once has waited for none.
         Assert.InRange(with.Batches, 70, 140);
         Assert.Equal((with.Batches, with.Batches, with.Batches), (with.OffersAtOnce, with.Offers, with.TargetCommits));
-        Assert.InRange(with.Exchanges, 0, 2 * with.Heartbeats);
+        Assert.InRange(with.Exchanges, 0, with.Heartbeats / 2);
         Assert.All((int[])[50, 99], percent => Assert.InRange(with.LagMs(percent), 1, without.LagMs(percent) * 1.2));
     }
 
-    private Measured Run(int heartbeatDelayMs = 0, bool checksRollback = true)
+    [Fact]
+    [Trait("Tier", "CI")]
+    public void Overloaded_source_should_read_each_version_once_and_exchange_no_tokens()
+    {
+        Measured slow = Run(storeStepMs: 120);
+
+        // A pass also sees the writes since its take.
+        Assert.Multiple(
+            () => Assert.InRange(slow.RowsRead, SteadyWrites.Writes, SteadyWrites.Writes * 1.6),
+            () => Assert.Equal(0, slow.Exchanges));
+    }
+
+    private Measured Run(int heartbeatDelayMs = 0, bool checksRollback = true, int storeStepMs = 20)
     {
         var measured = new Measured();
         SeedRunner.Run(() =>
         {
-            using var clusters = new SteadyWrites(heartbeatDelayMs, checksRollback);
+            using var clusters = new SteadyWrites(heartbeatDelayMs, checksRollback, storeStepMs);
             measured = clusters.Measure();
         });
         output.WriteLine($"check {checksRollback}: median {measured.LagMs(50)} ms, p99 {measured.LagMs(99)} ms, {measured}");
@@ -59,17 +71,23 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
 
         public int Exchanges { get; set; }
 
+        /// <summary>Of the backlog, with the warm-up.</summary>
+        public int RowsRead { get; set; }
+
         public long LagMs(int percent) => LagsMs[LagsMs.Length * percent / 100];
     }
 
-    private sealed class SteadyWrites(int heartbeatDelayMs, bool checksRollback) : TwoClusters(
-        new ReplicationSettings(1, Sites: false, [], 0, 0, 0))
+    private sealed class SteadyWrites(int heartbeatDelayMs, bool checksRollback, int storeStepMs) : TwoClusters(
+        new ReplicationSettings(1, Sites: false, [], 0, 0, 0) { StoreStepMs = storeStepMs })
     {
+        public const int Writes = 1_000;
+
         private const string Bucket = "data", KeyId = ReplicationKeyRow.IdPrefix + "00000000000000000001";
-        private const int WriteIntervalMs = 20, WarmUpWrites = 300, Writes = 1_000;
+        private const int WriteIntervalMs = 20, WarmUpWrites = 300;
 
         private readonly Dictionary<string, long> _writtenAt = [], _arrivedAt = [], _batchBegunAt = [];
         private readonly Measured _measured = new();
+        private SimNode? _leader;
 
         public Measured Measure()
         {
@@ -91,6 +109,7 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
             Finish();
             _measured.LagsMs = [.. _writtenAt.Select(write => _arrivedAt[write.Key] - write.Value).Order()];
             _measured.Batches = _batchBegunAt.Keys.Count(_writtenAt.ContainsKey);
+            _measured.RowsRead = _leader!.Store.BacklogRowsRead;
             return _measured;
         }
 
@@ -119,6 +138,7 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
 
         private WatchedTarget TargetOf(SimNode node, RemoteRow remote)
         {
+            _leader = node;
             var peer = new WatchedPeer(new SimPeer(this, node, KeyId), Count);
             IReplicationTarget target = checksRollback
                 ? new HistoryCheckedTarget(node.Store, remote, peer, node.Cluster.Bytes, node)

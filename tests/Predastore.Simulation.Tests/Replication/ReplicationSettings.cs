@@ -72,6 +72,9 @@ internal sealed record ReplicationSettings(
     /// </summary>
     public uint PageRows => Seed % 3 == 0 ? 3 : uint.MaxValue;
 
+    /// <summary>A read or a commit takes two steps of at most this time.</summary>
+    public int StoreStepMs { get; init; } = 20;
+
     /// <summary>Both clusters have rewind on. The seeds that search for a planted bug do not.</summary>
     public bool HasRewind => Lean == PlantedBug.None && (Seed % 16 is 2 or 3 || SeedRunner.Number("PREDA_REWIND") == 1);
 
