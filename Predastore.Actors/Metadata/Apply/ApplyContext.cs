@@ -41,7 +41,7 @@ internal sealed class ApplyContext(MetadataWriter rows, Command command, ulong i
     public bool HasStamps => rows.Counters().Origin != 0;
 
     /// <param name="level">A constant of <see cref="Feature"/>.</param>
-    public bool HasFeature(uint level) => rows.Cluster()!.FeatureLevel >= level;
+    public bool HasFeature(uint level) => rows.FeatureLevel >= level;
 
     /// <summary>Advances the stored clock, so the number and the order of calls are part of the replicated state.</summary>
     public Position? NextStamp() => StampClock.Next(rows.Counters(), TimeMs);

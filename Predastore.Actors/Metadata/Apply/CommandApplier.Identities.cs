@@ -61,7 +61,7 @@ internal sealed partial class CommandApplier
         if (audit is null)
             return written;
         (audit.Number, audit.TimeMs) = (written + 1, TimeMs);
-        _rows.Put(_rows.Cluster()!.FeatureLevel < Feature.AuditKinds ? KeySchema.Audit(audit.Number) : NextPlaceOf(audit), audit);
+        _rows.Put(_rows.FeatureLevel < Feature.AuditKinds ? KeySchema.Audit(audit.Number) : NextPlaceOf(audit), audit);
         return audit.Number;
     }
 

@@ -49,7 +49,7 @@ internal sealed partial class CommandApplier
         if (row.FormerUuids.Contains(register.DiskUuid))
         {
             // After a restore the row waits for its restored disk. A former one must not take that place.
-            if (_rows.Cluster()!.FeatureLevel >= Feature.DiskReturns && register.Node == row.Node && !row.DiskUuid.IsEmpty)
+            if (_rows.FeatureLevel >= Feature.DiskReturns && register.Node == row.Node && !row.DiskUuid.IsEmpty)
                 return TakeBack(row, register);
             return Refuse(ResultCode.ResultRefused,
                 $"disk {uuid} was replaced as storage id {register.Id}: the node started with an empty disk in its place, which has its shards by "

@@ -147,11 +147,12 @@ internal sealed partial class CommandApplier
         _context.Intake.Admit(bucket, row);
 
         // The null version is read only if it can lie behind a newer one.
-        InsertVersion(bucket, row, !row.IsNull ? null : newest is { IsNull: false } ? _rows.NullVersion(bucket.Id, row.Key) : newest);
+        VersionRow? replaced = !row.IsNull ? null : newest is { IsNull: false } ? _rows.NullVersion(bucket.Id, row.Key) : newest;
+        InsertVersion(bucket, row, replaced, isNewKey: newest is null);
     }
 
     // For links, a null version that takes the place of another is one change, and no deletion.
-    private void InsertVersion(BucketRow bucket, VersionRow row, VersionRow? replaced = null)
+    private void InsertVersion(BucketRow bucket, VersionRow row, VersionRow? replaced = null, bool isNewKey = false)
     {
         if (replaced is not null)
         {
@@ -159,7 +160,7 @@ internal sealed partial class CommandApplier
             EraseVersion(bucket, replaced, overwrittenBy: row.DeleteMarker ? null : row);
         }
 
-        _context.Rewind.OnVersionInserting(bucket, row, replaced);
+        _context.Rewind.OnVersionInserting(bucket, row, replaced, isNewKey);
         _rows.PutVersion(row);
         _rows.Counters().Versions++;
         CountVersion(bucket, row, 1);

@@ -12,7 +12,7 @@ namespace Predastore.Actors.Metadata.Apply;
 /// <param name="expiryMs">The time at which retentions are judged.</param>
 internal sealed class VersionIntake(MetadataWriter rows, Command command, long creationMs, long expiryMs)
 {
-    private readonly uint _level = rows.Cluster()!.FeatureLevel;
+    private readonly uint _level = rows.FeatureLevel;
     private readonly ReplicationHeader? _header = command.IncomingLink;
     private Position? _refusedAclStamp;
 

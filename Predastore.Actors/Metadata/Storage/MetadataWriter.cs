@@ -12,6 +12,7 @@ internal sealed partial class MetadataWriter : MetadataReader
 {
     private readonly KvOverlay _overlay;
     private readonly Counters _counters;
+    private uint? _featureLevel;
 
     public MetadataWriter(IKvView below)
         : this(new KvOverlay(below))
@@ -46,6 +47,9 @@ internal sealed partial class MetadataWriter : MetadataReader
     /// <summary>Commands so far that count as <see cref="MetadataNews.BootCounts"/>.</summary>
     public ulong BootCounts { get; set; }
 
+    /// <summary>That of the cluster, which must exist. Many rules ask for it, so it is read once.</summary>
+    public uint FeatureLevel => _featureLevel ??= Cluster()!.FeatureLevel;
+
     /// <summary>The counters as they stand; changed in place.</summary>
     public override Counters Counters() => _counters;
 
@@ -69,7 +73,11 @@ internal sealed partial class MetadataWriter : MetadataReader
 
     public void PutSchemaVersion(uint version) => PutRaw(KeySchema.SchemaVersion, SchemaVersions.ToBytes(version));
 
-    public void PutCluster(ClusterRow row) => Put(KeySchema.Cluster, row);
+    public void PutCluster(ClusterRow row)
+    {
+        Put(KeySchema.Cluster, row);
+        _featureLevel = row.FeatureLevel;
+    }
 
     public void PutBucket(BucketRow row)
     {

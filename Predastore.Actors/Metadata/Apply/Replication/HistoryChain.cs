@@ -142,7 +142,7 @@ internal sealed class HistoryChain(MetadataWriter rows, ulong index, long nowMs)
 
     // An older node passes on a window that it cannot read, in a command of a lower level.
     private bool HasWindow(HistoryToken token)
-        => token.Window is not null && rows.Cluster()!.FeatureLevel >= Feature.CarriedTokens;
+        => token.Window is not null && rows.FeatureLevel >= Feature.CarriedTokens;
 
     // A window opens only once the source has confirmed an exchange, and so has checked the response.
     private bool AllowsWindow(HistoryRow inbound, HistoryToken token) => HasWindow(token) && !HasOtherSiteChainMoved(inbound)

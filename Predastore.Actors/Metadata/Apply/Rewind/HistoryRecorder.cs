@@ -71,10 +71,10 @@ internal sealed class HistoryRecorder(ApplyContext context)
             References.OnChanged(contentId);
     }
 
-    /// <summary>Call it before a new version is stored.</summary>
-    public void OnVersionInserting(BucketRow bucket, VersionRow row, VersionRow? replaced)
+    /// <summary>Call it before a new version is stored. A caller that knows the key to be new saves a seek.</summary>
+    public void OnVersionInserting(BucketRow bucket, VersionRow row, VersionRow? replaced, bool isNewKey)
     {
-        if (BeginState(bucket, row) is not { IsRecording: true } state)
+        if (BeginState(bucket, row) is not { IsRecording: true } state || isNewKey)
             return;
         if (!row.DeleteMarker && (bucket.Versioning == Versioning.Off || !context.HasFeature(Feature.RewindIncidents)))
             return;
