@@ -79,7 +79,7 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
     })
     {
         // The replica opens its state anew.
-        Tolerates = error => error is InvalidOperationException,
+        Tolerates = error => error is StateClosedException or ObjectDisposedException,
     };
 
     public void Dispose() => mirror.Dispose();

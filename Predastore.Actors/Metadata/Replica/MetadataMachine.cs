@@ -16,11 +16,9 @@ public sealed class MetadataMachine : IStateMachine
     private readonly string _root;
     private readonly IDisk _disk;
     private readonly IOrderedKvFactory _databases;
-    private readonly Lock _lock = new();
     private readonly Quarantine _quarantine;
     private readonly StateDirectories _states;
-    private StateLease? _current;
-    private volatile PinnedState? _pinned;
+    private readonly CurrentState _current = new();
 
     // The state that was in use before the last Open. Queries and snapshots may still hold it.
     private StateLease? _previous;
@@ -55,16 +53,16 @@ public sealed class MetadataMachine : IStateMachine
     public LogPosition Applied { get; private set; }
 
     /// <inheritdoc/>
-    public bool IsStalled => Current().Store.IsStalled;
+    public bool IsStalled => _current.Lease.Store.IsStalled;
 
     /// <inheritdoc/>
-    public int Scale => Current().Store.Scale;
+    public int Scale => _current.Lease.Store.Scale;
 
     /// <inheritdoc cref="MetadataStore.Listeners"/>
     public BucketListeners? Listeners { get; init; }
 
     /// <summary>What was applied, in brief; null while the machine is closed.</summary>
-    public MetadataNews? News => Volatile.Read(ref _current)?.Store.News;
+    public MetadataNews? News => _current.News;
 
     /// <summary>True if the last open found a damaged database and began an empty one.</summary>
     public bool WasDamaged => Damage is not null;
@@ -76,10 +74,10 @@ public sealed class MetadataMachine : IStateMachine
     internal Action<Action>? Guard { get; init; }
 
     /// <summary>The directory name of the open state.</summary>
-    internal string Name => Current().Name;
+    internal string Name => _current.Lease.Name;
 
     /// <summary>The state of the last comparison that this machine has applied; null if there was none.</summary>
-    internal PinnedState? Pinned => _pinned;
+    internal PinnedState? Pinned => _current.Pinned;
 
     /// <summary>True after a restore or a rollback, until the administrator has accepted what it lost.</summary>
     internal bool MayBeOutdated => Answer(new Query { GetCluster = new GetCluster() }).Holds is { KeepsUnknownShards: true };
@@ -145,7 +143,7 @@ public sealed class MetadataMachine : IStateMachine
                 throw new UnknownCommandException($"log entry {entry.Position.Index} is an empty command");
         }
 
-        StateLease lease = Current();
+        StateLease lease = _current.Lease;
         CommandResult[] results = [];
         void Run() => results = Watch(lease, () => lease.Store.Apply(batch));
         if (Guard is null) Run();
@@ -165,7 +163,7 @@ public sealed class MetadataMachine : IStateMachine
     /// <inheritdoc/>
     public ReplicaStart StartOf(ReplicaId replica)
     {
-        StateLease lease = Current();
+        StateLease lease = _current.Lease;
         ReplicaRow? row = Watch(lease, () =>
         {
             using IKvView view = lease.Store.View();
@@ -178,7 +176,7 @@ public sealed class MetadataMachine : IStateMachine
     public void Flush()
     {
         // A snapshot may replace the state meanwhile.
-        StateLease lease = Rent();
+        StateLease lease = _current.Rent();
         try
         {
             Watch(lease, () =>
@@ -200,7 +198,7 @@ public sealed class MetadataMachine : IStateMachine
     /// <exception cref="InvalidOperationException">The machine is not open.</exception>
     public QueryResult Answer(Query query, ulong readIndex = 0)
     {
-        StateLease lease = Rent();
+        StateLease lease = _current.Rent();
         try
         {
             if (lease.Store.AppliedIndex < readIndex)
@@ -216,7 +214,7 @@ public sealed class MetadataMachine : IStateMachine
     /// <inheritdoc/>
     public ISnapshotSource TakeSnapshot()
     {
-        StateLease lease = Rent();
+        StateLease lease = _current.Rent();
         IKvView? view = null;
         try
         {
@@ -258,11 +256,7 @@ public sealed class MetadataMachine : IStateMachine
         // Do not open a missing folder. RocksDB would create an empty database, as if everything had been deleted.
         if (!_disk.Exists(PathOf(folder)))
             throw new IOException($"the received state {folder} is gone from {_root}");
-        StateLease next = Start(folder);
-        StateLease? old;
-        lock (_lock) old = _current;
-        Use(next);
-        _pinned?.Dispose();
+        StateLease? old = Use(Start(folder));
         Listeners?.Skip();
         old?.Retire(() => Delete(old.Name));
 
@@ -279,7 +273,7 @@ public sealed class MetadataMachine : IStateMachine
     /// <summary>Reports damage that was found in the files of a state, if that state is still in use.</summary>
     internal void ReportDamage(string name, string damage)
     {
-        if (Current() is var lease && lease.Name == name) Report(lease, new KvException(KvFailure.Damaged, damage));
+        if (_current.Lease is var lease && lease.Name == name) Report(lease, new KvException(KvFailure.Damaged, damage));
     }
 
     private string SetAside(string name, string why, bool wasInUse)
@@ -311,33 +305,17 @@ public sealed class MetadataMachine : IStateMachine
 
     private void Report(StateLease lease, KvException error)
     {
-        lock (_lock)
-        {
-            if (_current != lease || lease.Damage is not null) return;
-            lease.Damage = error.Message;
-        }
-
-        Damaged?.Invoke($"the metadata database {PathOf(lease.Name)} is damaged: {error.Message}");
+        if (_current.TryMarkDamaged(lease, error.Message))
+            Damaged?.Invoke($"the metadata database {PathOf(lease.Name)} is damaged: {error.Message}");
     }
 
     private StateLease Start(string name, Action<string, IKvView?>? precheck = null) => new(name,
         new MetadataStore(OpenDatabase(name, precheck))
         {
             OutboxChanged = () => OutboxChanged?.Invoke(),
-            ComparisonBegan = Pin,
+            ComparisonBegan = _current.Pin,
             Listeners = Listeners,
         });
-
-    private void Pin(MetadataStore store)
-    {
-        lock (_lock)
-        {
-            // A batch that hung with its disk may end after the state was closed.
-            if (_current?.Store != store) return;
-            _pinned?.Dispose();
-            _pinned = new PinnedState(_current);
-        }
-    }
 
     private IOrderedKv OpenDatabase(string name, Action<string, IKvView?>? precheck = null)
     {
@@ -359,7 +337,8 @@ public sealed class MetadataMachine : IStateMachine
         }
     }
 
-    private void Use(StateLease lease)
+    // Returns the state that was in use.
+    private StateLease? Use(StateLease lease)
     {
         try
         {
@@ -373,36 +352,15 @@ public sealed class MetadataMachine : IStateMachine
         }
 
         Applied = new LogPosition(lease.Store.AppliedIndex, lease.Store.AppliedTerm);
-        lock (_lock) _current = lease;
+        return _current.Replace(lease);
     }
 
     /// <inheritdoc/>
     public void Close()
     {
-        StateLease? old;
-        lock (_lock)
-        {
-            old = _current;
-            (_previous, _current) = (old ?? _previous, null);
-        }
-
-        _pinned?.Dispose();
+        StateLease? old = _current.Replace(null);
+        _previous = old ?? _previous;
         old?.Retire(static () => { });
-    }
-
-    private StateLease Current()
-    {
-        lock (_lock) return _current ?? throw new InvalidOperationException("the metadata machine is not open");
-    }
-
-    private StateLease Rent()
-    {
-        lock (_lock)
-        {
-            StateLease lease = _current ?? throw new InvalidOperationException("the metadata machine is not open");
-            lease.Rent();
-            return lease;
-        }
     }
 
     private void Delete(string name) => _states.Delete(name);
