@@ -82,10 +82,13 @@ internal sealed class Evictor(ExpiryParts parts)
         RewindCounters total = cluster.Counters.Rewind ?? new();
 
         // Without the garbage and the locks a need can only be too high, so most checks measure neither.
-        Volume[] volumes = await MeasureAsync(cluster, new GarbageSize(), request, cancel).ConfigureAwait(false);
+        bool hasGarbage = cluster.Counters.GarbageRows > 0;
+        Volume[] volumes = request is not null && hasGarbage
+            ? []
+            : await MeasureAsync(cluster, new GarbageSize(), request, cancel).ConfigureAwait(false);
         if (request is null && Needs(new RewindRow { Rows = total.Rows, Bytes = total.Bytes }).Length == 0)
             return default;
-        if (cluster.Counters.GarbageRows > 0)
+        if (hasGarbage)
         {
             if (parts.Rows.Ask(new Query { MeasureGarbage = new() })?.GarbageSize is not { } garbage)
                 return default;

@@ -22,7 +22,7 @@ internal sealed record IncidentCursor(ulong BucketId, byte[] After, IReadOnlyLis
         }
         catch (Exception error) when (error is FormatException or JsonException)
         {
-            throw RewindInput.Invalid("The cursor is not valid. Send the value of 'next' from the previous response.");
+            throw RewindInput.Invalid(RewindInput.BadCursor);
         }
     }
 

@@ -12,7 +12,7 @@ namespace Predastore.Http.Admin.Rewind;
 public static class RewindInput
 {
     private const int KeysMax = 100, PrincipalCharsMax = 2048;
-    private const string BadCursor = "The cursor is not valid. Send the value of 'next' from the previous response.";
+    internal const string BadCursor = "The cursor is not valid. Send the value of 'next' from the previous response.";
 
     /// <summary>The kinds of incidents.</summary>
     internal static readonly Dictionary<string, PastCause[]> Kinds = new()
