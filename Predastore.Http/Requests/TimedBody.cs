@@ -39,7 +39,8 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
     {
         if (http.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false })
             return null;
-        var body = new TimedBody(http.Request.BodyReader, limit, HttpProtocol.IsHttp11(http.Request.Protocol));
+        bool isChunked = HttpProtocol.IsHttp11(http.Request.Protocol) && http.Request.ContentLength is null;
+        var body = new TimedBody(http.Request.BodyReader, limit, isChunked);
         http.Request.Body = body.AsStream(leaveOpen: true);
         http.Features.Set<IRequestBodyPipeFeature>(body);
         return body;
@@ -116,7 +117,8 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
         _read = default;
     }
 
-    // The web server says of a broken chunk of HTTP/1.1 what it also says of a broken line. HTTP/2 has no chunks: there the client is gone.
+    // Kestrel reports a malformed chunk like a broken connection. Without chunks it is the connection, and that must be aborted,
+    // or Kestrel tries to read the rest of the body and logs an error.
     private Exception Ended(IOException error)
         => chunks ? new S3Exception(S3Error.IncompleteBody) : new ConnectionResetException(error.Message, error);
 

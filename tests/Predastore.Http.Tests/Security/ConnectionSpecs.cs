@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using Predastore.Http.Requests;
@@ -233,6 +234,27 @@ public sealed class ConnectionSpecs : IAsyncLifetime
         // Strangers fill no log.
         Assert.InRange(await EndAsync(client), TimeSpan.Zero, Patience);
         Assert.Empty(Door.Complaints);
+    }
+
+    [Fact]
+    public async Task Tls_failure_in_a_body_should_end_the_connection_and_log_no_error()
+    {
+        await using WireDoor patient = await WireDoor.StartAsync(beside: Door);
+        using var client = new TcpClient();
+        await client.ConnectAsync(patient.Https.Host, patient.Https.Port);
+        await using var tls = new SslStream(client.GetStream());
+        await tls.AuthenticateAsClientAsync(
+            new SslClientAuthenticationOptions { TargetHost = "127.0.0.1", CertificateChainPolicy = patient.Trust });
+        int before = Door.Store.Bodies;
+        await tls.WriteAsync(Encoding.Latin1.GetBytes((Put with { Length = 2 << 20 }).Head));
+        await Waiting.UntilAsync(() => Door.Store.Bodies > before, "the upload has begun");
+
+        // A record of 32 bytes of application data that cannot be decrypted.
+        await client.GetStream().WriteAsync((byte[])[23, 3, 3, 0, 32, .. new byte[32]]);
+        await EndAsync(client);
+
+        await KeptAsync();
+        Assert.Empty(patient.Complaints);
     }
 
     [Fact]
