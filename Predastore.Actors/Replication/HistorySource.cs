@@ -49,7 +49,7 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
 
     /// <summary>Like <see cref="BeforeSendingAsync"/>, but a busy stream leaves the token to its next batch.</summary>
     public Task BeforeHeartbeatAsync(ReplicationView view, CancellationToken cancel) => WillCarryToken(view.Stream)
-        ? AwaitCarriedTokenAsync(view.Head.ReadIndex, view.Head, CarriedWaitMax, cancel)
+        ? AwaitCarriedTokenAsync(view.Head.ReadIndex, view, isExpected: true, cancel)
         : BeforeSendingAsync(view.Head, cancel);
 
     /// <summary>Returns once it would be detected if the target lost anything that it has acknowledged so far.</summary>
@@ -60,8 +60,8 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
 
         var query = new Query { ListBacklog = new ListBacklog { Link = view.Stream.Id, Limit = 1 } };
         QueryResult now = await store.QueryAsync(query, cancel).ConfigureAwait(false);
-        TimeSpan wait = now.Links?.Links is [var stream] && WillCarryToken(stream) ? CarriedWaitMax : NextTokenWait;
-        await AwaitCarriedTokenAsync(now.ReadIndex, view.Head, wait, cancel).ConfigureAwait(false);
+        bool isExpected = now.Links?.Links is [var stream] && WillCarryToken(stream);
+        await AwaitCarriedTokenAsync(now.ReadIndex, view, isExpected, cancel).ConfigureAwait(false);
     }
 
     /// <summary>The token that the offer of a read should carry; null if it needs <see cref="BeforeSendingAsync"/>.</summary>
@@ -115,13 +115,14 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
         && stream is { HasWaiting: true, Paused: false, Error: null, Peer: not null } && stream.Changes > stream.Taken;
 
     // Falls back to an exchange if no offer brings the token in time.
-    private async Task AwaitCarriedTokenAsync(ulong index, ReplicationHeader read, TimeSpan wait, CancellationToken cancel)
+    private async Task AwaitCarriedTokenAsync(ulong index, ReplicationView view, bool isExpected, CancellationToken cancel)
     {
         long since = time.GetTimestamp();
-        while (_confirmed?.Index <= index
-            && time.GetElapsedTime(since) < (Volatile.Read(ref _carriedInFlight) > 0 ? CarriedWaitMax : wait))
+        while (_confirmed?.Index <= index && time.GetElapsedTime(since) < (IsComing() ? CarriedWaitMax : NextTokenWait))
             await time.PauseAsync(ConfirmationPoll, cancel).ConfigureAwait(false);
-        await AwaitTokenAfterAsync(index, read, cancel).ConfigureAwait(false);
+        await AwaitTokenAfterAsync(index, view.Head, cancel).ConfigureAwait(false);
+
+        bool IsComing() => Volatile.Read(ref _carriedInFlight) > 0 || (isExpected && !view.IsYielding());
     }
 
     private async Task AwaitTokenAfterAsync(ulong index, ReplicationHeader read, CancellationToken cancel)

@@ -150,8 +150,9 @@ internal sealed class InFlightWork(
 
     private async Task<DeliveryResult> SendAsync(ReplicationRead read, List<BacklogVersion> rows, IDisposable permit)
     {
+        ReplicationView view = read.View with { IsYielding = () => schedule.MustYield };
         using (permit)
-            return await read.Remote.Target.DeliverAsync(read.View, rows, _stopping.Token).ConfigureAwait(false);
+            return await read.Remote.Target.DeliverAsync(view, rows, _stopping.Token).ConfigureAwait(false);
     }
 
     private async Task AcknowledgeAsync(Task<DeliveryResult> sending)

@@ -14,6 +14,9 @@ public sealed record ReplicationView(
     /// <summary>Waits until the bandwidth limit of the remote allows that many bytes to be sent.</summary>
     public Func<long, CancellationToken, Task> ThrottleAsync { get; init; } = static (_, _) => Task.CompletedTask;
 
+    /// <summary>True once the worker starts no more batches, because another stream is waiting.</summary>
+    public Func<bool> IsYielding { get; init; } = static () => false;
+
     /// <summary>The history token that was created at the log index of the header; null if none was.</summary>
     public HistoryRow? History { get; init; }
 
