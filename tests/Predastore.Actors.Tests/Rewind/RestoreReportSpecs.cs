@@ -204,6 +204,62 @@ public sealed class RestoreReportSpecs : HistoryBench
         Assert.Equal("from=1", Objects());
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(150)]
+    public void Renamed_object_should_keep_its_only_key_after_updates(int updates)
+    {
+        BucketRow bucket = Bench.Bucket();
+        Put(bucket, "t1=1 t2=2 x=3");
+        ulong first = Rename("t1", "f");
+        Rename("t2", "f");
+        for (int update = 0; update < updates; update++)
+            SetAcl("f", update % 2 == 0 ? "public-read" : "private");
+        StartRestore undo = Incident(bucket, first, Rename("x", "y"));
+        undo.Incident.Causes.Add(PastCause.Renamed);
+        Put(bucket, "t2=4");
+
+        Assert.Equal(["f Renamed", "t2 Changed"], LeftOut(Restore(undo)));
+        Assert.Equal("f=2 t1=1 t2=4 x=3", Objects());
+    }
+
+    [Fact]
+    public void Overwrite_by_a_rename_should_be_undone_only_with_that_rename()
+    {
+        BucketRow bucket = Bench.Bucket();
+        Put(bucket, "from=1 to=2");
+        ulong change = Rename("from", "to");
+        StartRestore undo = Incident(bucket, change, change);
+        undo.Incident.Causes.Add(PastCause.Overwritten);
+
+        Assert.Equal(["to Renamed"], LeftOut(Restore(undo)));
+        Assert.Equal("to=1", Objects());
+        undo.Incident.Causes[0] = PastCause.Renamed;
+        Assert.Empty(LeftOut(Restore(undo)));
+        Assert.Equal("from=1 to=2", Objects());
+    }
+
+    [Fact]
+    public void Incident_should_not_revert_a_later_restriction_of_the_hidden_version()
+    {
+        BucketRow bucket = Bench.Bucket(objectLock: true);
+        Put(bucket, "closed=1 held=1 tagged=1");
+        SetAcl("closed", "public-read");
+        Dictionary<string, string> ids = VersionIds().ToDictionary();
+        ulong change = Delete("closed", "held", "tagged");
+        UpdateVersion[] updates =
+        [
+            new() { Key = "closed", Acl = "private" },
+            new() { Key = "held", LegalHold = true },
+            new() { Key = "tagged", SetTags = true, Tags = { new Pair { Value = "secret" } } },
+        ];
+        foreach (UpdateVersion update in updates)
+            Run(new() { UpdateVersion = new(update) { Bucket = "b", VersionId = ids[update.Key] } });
+
+        Assert.Equal(["closed Changed", "tagged Changed"], LeftOut(Restore(Incident(bucket, change, change))));
+        Assert.Equal("held=1", Objects());
+    }
+
     [Fact]
     public void Incident_should_name_versions_that_stay_public_or_unlocked()
     {
@@ -212,7 +268,7 @@ public sealed class RestoreReportSpecs : HistoryBench
         var hold = new UpdateVersion { Bucket = "b", Key = "held", LegalHold = true, Origin = Script };
         Run(new() { UpdateVersion = hold });
         ulong first = Run(new() { UpdateVersion = new(hold) { LegalHold = false } }).Index;
-        Run(new() { UpdateVersion = new() { Bucket = "b", Key = "private", Acl = "public-read", Origin = Script } });
+        SetAcl("private", "public-read");
 
         Assert.Equal(["held Unprotected", "private Unprotected"], LeftOut(Restore(Incident(bucket, first, Bench.Index))));
     }
@@ -231,6 +287,9 @@ public sealed class RestoreReportSpecs : HistoryBench
 
     private ulong Rename(string from, string to)
         => Run(new() { RenameKey = new() { Bucket = "b", Source = from, Destination = to, Origin = Script } }).Index;
+
+    private void SetAcl(string key, string acl)
+        => Run(new() { UpdateVersion = new() { Bucket = "b", Key = key, Acl = acl, Origin = Script } });
 
     private void Overwrite(BucketRow bucket, string key)
     {

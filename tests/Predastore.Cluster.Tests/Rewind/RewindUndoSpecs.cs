@@ -27,5 +27,17 @@ public sealed class RewindUndoSpecs
 
         await bucket.DeleteAsync(s3);
         Assert.Contains("select an incident", await server.TypeAsync("admin rewind undo --bucket photos --yes", exit: 6));
+
+        await s3.PutBucketAsync("docs");
+        foreach (string key in (string[])["a/tmp/one", "a/tmp/two"])
+        {
+            await s3.PutObjectAsync(new() { BucketName = "docs", Key = key, ContentBody = key });
+            await s3.DeleteObjectAsync("docs", key);
+        }
+
+        const string Undo = "admin rewind undo --bucket docs --dry-run --prefix";
+        Assert.Contains("1 object to restore", await server.TypeAsync($"{Undo} a/tmp/o"));
+        Assert.Contains("\"a/tmp/\"", await server.TypeAsync($"{Undo} a/ --json"));
+        Assert.Contains("matches no key of the incident", await server.TypeAsync($"{Undo} b/", exit: 6));
     }
 }

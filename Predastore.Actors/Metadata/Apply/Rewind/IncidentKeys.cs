@@ -10,7 +10,7 @@ namespace Predastore.Actors.Metadata.Apply.Rewind;
 /// </summary>
 internal sealed class IncidentKeys(MetadataReader rows, RestorePlan plan, RestoreAdmission admission)
 {
-    private const int RowsOfRenameMax = 3, RenamesInChainMax = 16, SourceRowsMax = 100;
+    private const int RowsOfRenameMax = 3, RenamesInChainMax = 16, SourceRowsMax = 100, UpdatesMax = 100;
 
     private readonly IncidentScope _scope = plan.Job.Request.Incident;
     private readonly KeyHistory _history = new(rows, plan.Source);
@@ -86,15 +86,46 @@ internal sealed class IncidentKeys(MetadataReader rows, RestorePlan plan, Restor
     private bool IsChanged(string key, IncidentProgress found)
     {
         VersionRow? left = _history.ObjectAt(key, found.LastChange)?.Version;
-        return found.IsMixed || !IsSame(Current(key), left)
+        return found.IsMixed || !IsSame(Current(key), left) || HasNewerAccessRules(key, found)
             || (left?.Since > found.FirstChange && RowsOf(left.Since).FirstOrDefault()?.Principal != _scope.Principal);
     }
 
+    // The version that the incident has hidden can still be updated by its id. A copy of its old state would revert that.
+    private bool HasNewerAccessRules(string key, IncidentProgress found)
+        => _history.ObjectAt(key, found.FirstChange - 1)?.Version is { } old
+            && rows.Version(_bucketId, key, old.Position) is { } now && now.Since > found.LastChange
+            && !now.Position.Equals(Current(key)?.Position)
+            && !(now.Tags.Equals(old.Tags) && (now.Attributes?.Acl ?? "") == (old.Attributes?.Acl ?? "")
+                && Equals(now.Attributes?.Grants, old.Attributes?.Grants));
+
     // True if a rename has brought the object, and its old key does not get it back. Renames can form a cycle.
     private bool IsLastKeyOfObject(string key, IncidentProgress found, HashSet<string> visited)
-        => (RenamedFrom(_history.ObjectAt(key, found.LastChange)?.Version)
-            ?? RenamedFrom(_history.ObjectAt(key, found.FirstChange)?.Version)) is { } source
-            && (visited.Count > RenamesInChainMax || !ComesBack(source, RenamesInChainMax, visited));
+    {
+        VersionRow? left = _history.ObjectAt(key, found.LastChange)?.Version;
+        if (left is not null && StateBefore(left, found.FirstChange) is not null)
+            return false;
+
+        // Only the first state of a version shows how it came. If that is too far back, the object stays.
+        for (int updates = 0; left is not null && StateBefore(left, left.Since) is { } earlier; updates++, left = earlier)
+        {
+            if (updates == UpdatesMax)
+                return true;
+        }
+
+        return IsRenamedByOtherIncident(left)
+            || ((RenamedFrom(left) ?? RenamedFrom(_history.ObjectAt(key, found.FirstChange)?.Version)) is { } source
+                && (visited.Count > RenamesInChainMax || !ComesBack(source, RenamesInChainMax, visited)));
+    }
+
+    // Null if the version was not current before that change.
+    private VersionRow? StateBefore(VersionRow version, ulong change) => change >= _scope.FirstChange
+        && _history.ObjectAt(version.Key, change - 1)?.Version is { } before && before.Position.Equals(version.Position)
+            ? before
+            : null;
+
+    // A rename onto an object is also logged as an overwrite, whose undo does not write the old key.
+    private bool IsRenamedByOtherIncident(VersionRow? version) => version is not null && RowsOf(version.Since)
+        .Any(row => row.Cause == PastCause.Renamed && !Matches(row) && Current(row.Version.Key)?.Etag != version.Etag);
 
     private bool ComesBack(PastRow source, int renamesLeft, HashSet<string> visited)
     {

@@ -27,7 +27,7 @@ internal static class RewindUndoCommand
                 run, new IncidentsRequest(flags.GetValue(bucket), flags.GetValue(id), Id: flags.GetValue(incident)));
             RewindRestoreRequest request = whole with
             {
-                Prefix = flags.GetValue(prefix) ?? whole.Prefix,
+                Prefix = Narrow(whole.Prefix, flags.GetValue(prefix)),
                 To = flags.GetValue(to),
                 KeepSettings = flags.GetValue(settings),
                 AllowUnverified = flags.GetValue(unverified),
@@ -37,6 +37,16 @@ internal static class RewindUndoCommand
         });
         undo.Description = "Undo an incident, such as a bulk deletion. The changes of other users stay.";
         return undo;
+    }
+
+    // After an eviction, the prefix of the incident is the only bound of its undo. So the flag must not widen it.
+    private static string? Narrow(string? ofIncident, string? wanted)
+    {
+        if (wanted is null || ofIncident?.StartsWith(wanted, StringComparison.Ordinal) == true)
+            return ofIncident;
+        return wanted.StartsWith(ofIncident ?? "", StringComparison.Ordinal) ? wanted : throw new StartupException(
+            "--prefix matches no key of the incident; leave it out, or list the keys with --dry-run --list-keys",
+            ExitCode.Refused);
     }
 
     private static async Task<RewindRestoreRequest> FindAsync(RewindRun run, IncidentsRequest request)
