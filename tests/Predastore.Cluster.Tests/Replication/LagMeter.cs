@@ -4,16 +4,16 @@ using Predastore.Cluster.Tests.Sites;
 
 namespace Predastore.Cluster.Tests.Replication;
 
-/// <summary>Writes objects of 4 KiB to one site, and times a sample of them until the other site serves them.</summary>
+/// <summary>Writes objects of 4 KiB to one site, and times a sample of them until the other site lists them.</summary>
 internal sealed class LagMeter(TwoSites sites)
 {
     public const string Linked = "linked", Plain = "plain";
     public const int AtOnce = 16;
 
-    private const int ProbesPerSecond = 20;
+    private const int SamplesPerSecond = 20, ListingPauseMs = 25;
 
     private readonly List<double> _lags = [], _rates = [];
-    private long _written;
+    private long _written, _sampled;
 
     /// <summary>The mean PUTs per second of all rounds.</summary>
     public double Rate => _rates.Average();
@@ -26,9 +26,7 @@ internal sealed class LagMeter(TwoSites sites)
     {
         await sites.LinkAsync(Linked);
         await sites.Here.BucketAsync(Plain);
-        await Writers.RateAsync(time, AtOnce, _ => PutAsync(Linked));
-        await sites.Here.DrainAsync();
-        await Task.WhenAll(Enumerable.Range(1, AtOnce).Select(number => LagAsync($"k{number}")));
+        await MeasureAsync(time, AtOnce, double.PositiveInfinity, sampleEvery: 20);
     }
 
     /// <summary>The PUTs per second of a bucket that does not replicate.</summary>
@@ -36,41 +34,55 @@ internal sealed class LagMeter(TwoSites sites)
 
     public async Task RoundAsync(TimeSpan time, double perSecond)
     {
-        ConcurrentQueue<Task<double>> probes = [];
-        long every = Math.Max(1, (long)(perSecond / ProbesPerSecond));
-        _rates.Add(await Writers.RateAsync(time, AtOnce * 4, async number =>
-        {
-            string key = await PutAsync(Linked);
-            if (number % every == 0)
-                probes.Enqueue(LagAsync(key));
-        }, perSecond));
-        _lags.AddRange(await Task.WhenAll(probes));
-        await sites.Here.DrainAsync();
+        (double rate, double[] lags) =
+            await MeasureAsync(time, AtOnce * 4, perSecond, Math.Max(1, (long)(perSecond / SamplesPerSecond)));
+        _rates.Add(rate);
+        _lags.AddRange(lags);
     }
 
-    public async Task<string> PutAsync(string bucket)
-    {
-        string key = $"k{Interlocked.Increment(ref _written)}";
-        Reply reply = await sites.Here.Lean.PutAsync(bucket, key, key);
-        Assert.True(reply.IsOk, $"{key}: {reply}");
-        return key;
-    }
+    public Task PutAsync(string bucket) => PutAsync(bucket, $"k{Interlocked.Increment(ref _written)}");
 
     public override string ToString()
         => $"{Rate:0} PUTs a second, median {Lag(50):0.000} s, p99 {Lag(99):0.000} s of {_lags.Count} samples";
 
-    // The pauses grow, so that a long lag does not become a load of its own. They add at most a tenth or 50 ms to the figure.
-    // The first is random, or a percentile could only move in steps of 50 ms.
-    private async Task<double> LagAsync(string key)
+    // Samples sort by their number, and after all other keys.
+    private static string SampleKey(long number) => $"sample{number:D9}";
+
+    private async Task PutAsync(string bucket, string key)
     {
-        var since = Stopwatch.StartNew();
-        await Task.Delay(50 + Random.Shared.Next(50));
-        while (!(await sites.There.Lean.SendAsync(HttpMethod.Head, Linked, key)).IsOk)
+        Reply reply = await sites.Here.Lean.PutAsync(bucket, key, key);
+        Assert.True(reply.IsOk, $"{key}: {reply}");
+    }
+
+    private async Task<(double Rate, double[] Lags)> MeasureAsync(TimeSpan time, int clients, double perSecond, long sampleEvery)
+    {
+        var clock = Stopwatch.StartNew();
+        ConcurrentDictionary<string, TimeSpan> writtenAt = [];
+        Dictionary<string, TimeSpan> listedAt = [];
+        long arrived = _sampled;
+        Task<double> writing = Writers.RateAsync(
+            time, clients, number => number % sampleEvery == 0 ? PutSampleAsync() : PutAsync(Linked), perSecond);
+
+        // One listing finds all samples. Polling each of them would turn a long lag into more requests than the writes are.
+        while (!writing.IsCompleted || (writing.IsCompletedSuccessfully && arrived < _sampled))
         {
-            Assert.True(since.Elapsed < Site.Limit, $"{key} has not arrived");
-            await Task.Delay((int)Math.Max(50, since.ElapsedMilliseconds / 10));
+            Assert.True(clock.Elapsed < time + Site.Limit, $"{SampleKey(arrived + 1)} has not arrived");
+            await Task.Delay(ListingPauseMs);
+            foreach (string key in await sites.There.Lean.KeysAfterAsync(Linked, SampleKey(arrived)))
+                listedAt.TryAdd(key, clock.Elapsed);
+            while (listedAt.ContainsKey(SampleKey(arrived + 1)))
+                arrived++;
         }
 
-        return since.Elapsed.TotalSeconds;
+        double rate = await writing;
+        await sites.Here.DrainAsync();
+        return (rate, [.. writtenAt.Select(sample => (listedAt[sample.Key] - sample.Value).TotalSeconds)]);
+
+        async Task PutSampleAsync()
+        {
+            string key = SampleKey(Interlocked.Increment(ref _sampled));
+            await PutAsync(Linked, key);
+            writtenAt[key] = clock.Elapsed;
+        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using System.Xml.Linq;
 using Predastore.Actors.Metadata;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Remotes;
@@ -42,8 +43,7 @@ internal sealed class LeanClient(
     /// <param name="body">The body.</param>
     public async Task<Reply> SendAsync(HttpMethod method, string bucket, string key, string query = "", byte[]? body = null)
     {
-        using HttpRequestMessage request = _nodes[Interlocked.Increment(ref _turn) % _nodes.Length].Sign(
-            method, $"/{bucket}/{key}", query, [], "UNSIGNED-PAYLOAD", body is null ? null : new ByteArrayContent(body));
+        using HttpRequestMessage request = Sign(method, $"/{bucket}/{key}", query, body);
         try
         {
             using HttpResponseMessage answer = await _http.SendAsync(request);
@@ -56,7 +56,20 @@ internal sealed class LeanClient(
         }
     }
 
+    /// <summary>The first page of the keys after one that needs no encoding.</summary>
+    public async Task<string[]> KeysAfterAsync(string bucket, string key)
+    {
+        using HttpRequestMessage request = Sign(HttpMethod.Get, $"/{bucket}", $"list-type=2&start-after={key}", body: null);
+        using HttpResponseMessage response = await _http.SendAsync(request);
+        var page = XElement.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync());
+        return [.. page.Descendants(page.Name.Namespace + "Key").Select(element => element.Value)];
+    }
+
     public void Dispose() => _http.Dispose();
+
+    private HttpRequestMessage Sign(HttpMethod method, string path, string query, byte[]? body)
+        => _nodes[Interlocked.Increment(ref _turn) % _nodes.Length].Sign(
+            method, path, query, [], "UNSIGNED-PAYLOAD", body is null ? null : new ByteArrayContent(body));
 }
 
 /// <param name="Status">0 if there was no response.</param>
