@@ -38,10 +38,7 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
         S3Cluster cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
-            int first = (int)((await cluster.StatusAsync()).Raft.Leader ?? 1);
-            int victim = leader ? first : (first % 3) + 1;
-            int[] others = [.. cluster.Nodes.Where(node => node != victim)];
-            AmazonS3Client[] gates = [.. others.Select(node => cluster.Client(node))];
+            (int victim, int[] others, AmazonS3Client[] gates) = await ChooseAsync();
             var objects = new ObjectSet(Objects, MeanBytes);
             await gates[0].PutBucketAsync(ObjectSet.Bucket);
             await objects.PutAllAsync(gates);
@@ -56,6 +53,8 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
                 Assert.Empty(quiet.Failures);
             }
 
+            // The load may have moved the leadership.
+            (victim, others, gates) = await ChooseAsync();
             ulong led = ReplicaLogs.LedTerm(cluster.Files, cluster.Nodes);
             cluster.Process(victim).Freeze();
             long frozen = Stopwatch.GetTimestamp();
@@ -103,6 +102,13 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
                 meanwhile <= SlowerMax * undisturbed,
                 $"p99 was {undisturbed:0} ms, and {meanwhile:0} ms with node {victim} frozen");
         });
+
+        async Task<(int Victim, int[] Others, AmazonS3Client[] Gates)> ChooseAsync()
+        {
+            int current = await cluster.LeaderAsync(), victim = leader ? current : (current % 3) + 1;
+            int[] others = [.. cluster.Nodes.Where(node => node != victim)];
+            return (victim, others, [.. others.Select(node => cluster.Client(node))]);
+        }
     }
 
     // Seen by itself it is up, as all others are, and has applied what was committed before it woke.

@@ -86,7 +86,7 @@ public sealed class FullDiskSpecs(ITestOutputHelper output)
         Task load = chaos.Workload.RunAsync(stop.Token);
         await S3Cluster.WaitUntilAsync(() => Task.FromResult(chaos.Workload.Acked > 20), ResumeLimit, "a load that runs");
 
-        int victim = (int)((await cluster.StatusAsync()).Raft.Leader ?? 1);
+        int victim = await cluster.LeaderAsync();
         cluster.Files.Disk(victim).FillUp();
         long filled = Stopwatch.GetTimestamp();
         long before = chaos.Workload.Acked;

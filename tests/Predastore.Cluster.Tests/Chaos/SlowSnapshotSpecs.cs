@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Links;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Chaos;
@@ -17,31 +17,29 @@ public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
     private const int Batches = 50, KeysEach = 1_000, KeyChars = 1_000;
 
     private static readonly TimeSpan Transfer = TimeSpan.FromSeconds(10), Limit = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan Frozen = TimeSpan.FromMilliseconds(990), Thawed = TimeSpan.FromMilliseconds(10);
+
+    // The relay delays each 32 KiB of a TCP stream by this time. Heartbeats have a connection of their own.
+    private static readonly Link Slow = new(DelayMs: 100);
 
     [SkippableFact]
     public async Task Snapshot_that_takes_ten_seconds_should_be_installed_at_the_first_try()
     {
         ChaosOptions.RequireLong();
-        await using S3Cluster cluster = await S3Cluster.StartAsync(
-            ClusterShape.Three with { Hocon = "predastore.count-interval = 300ms, predastore.raft-history.bytes-max = 0" }, output);
+        const string Hocon = "predastore.count-interval = 300ms, predastore.raft-history.bytes-max = 0";
+        await using S3Cluster cluster =
+            await S3Cluster.StartAsync(ClusterShape.Three with { Hocon = Hocon, Relayed = true, Transport = "tls" }, output);
         await cluster.RunAsync(async () =>
         {
             string state = Path.Combine(cluster.Files.DbFolder(Away), "state");
             await cluster.KillAsync(Away);
             await FillAsync(cluster.Client());
+            cluster.Links!.SetAll(Away, outgoing: default, incoming: Slow);
             cluster.StartNode(Away);
             await S3Cluster.WaitUntilAsync(() => Task.FromResult(Folders().Length > 1), Limit, "the beginning of the transfer");
 
-            for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Transfer;)
-            {
-                cluster.Process(Away).Freeze();
-                await Task.Delay(Frozen);
-                cluster.Process(Away).Thaw();
-                await Task.Delay(Thawed);
-            }
-
+            await Task.Delay(Transfer);
             Assert.False(cluster.Files.HasLogged(Away, "by a received snapshot"), "the transfer was not slow");
+            cluster.Links.Heal();
             await S3Cluster.WaitUntilAsync(
                 () => Task.FromResult(Folders() is not ["state-0" or "state-0.deleting", "state-1"]),
                 Limit, "the end of the transfer");

@@ -57,7 +57,7 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
 
             // Some machines forbid Python to keep bytecode, and each call of a client would compile it again.
             ["PYTHONDONTWRITEBYTECODE"] = "",
-            ["PYTHONPYCACHEPREFIX"] = Path.Combine(folder, "bytecode"),
+            ["PYTHONPYCACHEPREFIX"] = Path.Combine(fetched, "bytecode"),
             ["AWS_CONFIG_FILE"] = Path.Combine(folder, "config"),
             ["AWS_SHARED_CREDENTIALS_FILE"] = Path.Combine(folder, "credentials"),
             ["JS_PACKAGES"] = Path.Combine(fetched, "js"),

@@ -255,7 +255,15 @@ public sealed class S3Cluster : IAsyncDisposable
         return await new StatusClient(TimeProvider.System).GetAsync(target, CancellationToken.None);
     }
 
-    /// <summary>The same; null while the node does not answer, as in trouble or on a machine that does much else.</summary>
+    /// <summary>Waits for a leader. Ask just before a fault, because load can move the leadership.</summary>
+    public async Task<int> LeaderAsync()
+    {
+        uint? leader = null;
+        await WaitUntilAsync(async () => (leader = (await TryStatusAsync())?.Raft.Leader) > 0, ReadyTimeout, "a leader");
+        return (int)leader!;
+    }
+
+    /// <summary>The status; null while the node does not answer, as in trouble or on a machine that does much else.</summary>
     public async Task<ClusterStatus?> TryStatusAsync(int node = 1)
     {
         try

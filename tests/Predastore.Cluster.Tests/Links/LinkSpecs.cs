@@ -176,12 +176,10 @@ public sealed class LinkSpecs(ITestOutputHelper output)
             await ChaosCluster.StartCollectingAsync(shape with { Relayed = true }, _options, output);
         await chaos.Nodes.RunAsync(async () =>
         {
-            int first = 0;
-            await S3Cluster.WaitUntilAsync(
-                async () => (first = (int)((await chaos.Nodes.TryStatusAsync())?.Raft.Leader ?? 0)) > 0, HealLimit, "a leader");
             using var stop = new CancellationTokenSource();
             Task load = chaos.Workload.RunAsync(stop.Token);
             await S3Cluster.WaitUntilAsync(() => Task.FromResult(chaos.Workload.Acked > 20), HealLimit, "a load that runs");
+            int first = await chaos.Nodes.LeaderAsync();
             ulong term = ReplicaLogs.Term(chaos.Nodes.Files, chaos.Nodes.Nodes);
             chaos.Nodes.AllowRetries();
             string figures = await body(chaos, chaos.Nodes.Links!, leader ? first : (first % shape.Nodes) + 1);

@@ -18,9 +18,7 @@ public sealed class PartitionSpecs(ITestOutputHelper output) : ClusterSpecs(outp
     public Task Leader_that_is_cut_off_should_serve_nothing_while_the_others_go_on() => Cluster.RunAsync(async () =>
     {
         await Cluster.Client(1).PutBucketAsync(Bucket);
-        int leader = 0;
-        await S3Cluster.WaitUntilAsync(
-            async () => (leader = (int)((await Cluster.TryStatusAsync())?.Raft.Leader ?? 0)) > 0, Patience, "a leader");
+        int leader = await Cluster.LeaderAsync();
         AmazonS3Client alone = Client(leader), second = Client((leader % 3) + 1), third = Client(((leader + 1) % 3) + 1);
         await UntilAnsweredAsync(() => PutAsync(alone, Key, "before"), "the leader's gate takes a write");
         Assert.Equal("before", await UntilAnsweredAsync(() => GetAsync(alone), "the leader's gate reads"));

@@ -47,7 +47,7 @@ internal sealed class PageShell : IDisposable
         start.Environment["PYTHONPATH"] = Path.Combine(clients, "python");
         // Without cached bytecode, each call of the AWS CLI compiles it again.
         start.Environment["PYTHONDONTWRITEBYTECODE"] = "";
-        start.Environment["PYTHONPYCACHEPREFIX"] = Path.Combine(_root.Path, "bytecode");
+        start.Environment["PYTHONPYCACHEPREFIX"] = Path.Combine(clients, "bytecode");
         start.Environment["AWS_CONFIG_FILE"] = Path.Combine(_root.Path, "aws-config");
         start.Environment["AWS_SHARED_CREDENTIALS_FILE"] = Path.Combine(_root.Path, "aws-credentials");
         start.Environment["AWS_EC2_METADATA_DISABLED"] = "true";

@@ -61,7 +61,7 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
                 double share = (double)kill / Kills;
                 await move.WaitAsync(
                     $"kill {kill}", all => all.Sum(one => one.Versions - one.VersionsLeft) >= share * listed.Versions);
-                int victim = kill % 4 == 3 ? 1 + (kill % 3) : await LeaderAsync(cluster);
+                int victim = kill % 4 == 3 ? 1 + (kill % 3) : await cluster.LeaderAsync();
                 await cluster.RestartAsync(victim);
                 await cluster.WaitReadyAsync();
             }
@@ -226,7 +226,7 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
             await move.RunAsync("cut");
             Assert.Equal("7", await cluster.Client(3).TextAsync("plain", "many/7"));
             Assert.Null(await cluster.Client(3).TextAsync("plain", "many/7/below"));
-            await cluster.RestartAsync(await LeaderAsync(cluster));
+            await cluster.RestartAsync(await cluster.LeaderAsync());
             await cluster.WaitReadyAsync();
             MigrationReport report = await move.FinishAsync();
             Assert.Equal(["users of old"], report.Lines.Select(line => line.Name ?? line.Text));
@@ -260,14 +260,6 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
             Assert.Equal(
                 "red", (await cluster.Client().GetBucketTaggingAsync(new() { BucketName = "plain" })).TagSet.Single().Value);
         });
-    }
-
-    private static async Task<int> LeaderAsync(S3Cluster cluster)
-    {
-        uint? leader = null;
-        await S3Cluster.WaitUntilAsync(
-            async () => (leader = (await cluster.TryStatusAsync())?.Raft.Leader) > 0, OneServer.Limit, "a leader");
-        return (int)leader!;
     }
 
     private async Task InClusterAsync(Func<S3Cluster, MigrationAdministrator, Task> test)

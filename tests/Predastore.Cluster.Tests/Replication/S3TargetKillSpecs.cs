@@ -133,10 +133,8 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
     // The leader dies as soon as it has sent something of the new writes.
     private static async Task KillAsync(S3Cluster cluster, Administrator admin, int round)
     {
-        uint? leader = null;
-        await S3Cluster.WaitUntilAsync(
-            async () => (leader = (await cluster.TryStatusAsync())?.Raft.Leader) > 0, Limit, "a leader");
-        AmazonS3Client s3 = cluster.Client(((int)leader! % 3) + 1);
+        int leader = await cluster.LeaderAsync();
+        AmazonS3Client s3 = cluster.Client((leader % 3) + 1);
         long sent = (await WaitAsync(admin, _ => true)).Sum(one => one.Sent);
         await admin.AdminAsync("replication", "pause", "--remote", "minio");
         await admin.AdminAsync("replication", "pause", "--remote", "garage");
@@ -158,7 +156,7 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
         await admin.AdminAsync("replication", "resume", "--remote", "minio");
         await admin.AdminAsync("replication", "resume", "--remote", "garage");
         await WaitAsync(admin, all => all.Sum(one => one.Sent) > sent);
-        await cluster.RestartAsync((int)leader);
+        await cluster.RestartAsync(leader);
         await cluster.WaitReadyAsync();
     }
 

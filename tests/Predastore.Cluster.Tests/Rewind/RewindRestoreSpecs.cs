@@ -54,10 +54,7 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
             await TimeAsync("--at 0s --to clone");
 
             await bucket.DeleteAsync(cluster.KeepAliveClient());
-            int leader = 0;
-            await S3Cluster.WaitUntilAsync(
-                async () => (leader = (int)((await cluster.TryStatusAsync())?.Raft.Leader ?? 0)) > 0,
-                Administrator.Limit, "a leader");
+            int leader = await cluster.LeaderAsync();
             using var said = new StartWatcher(() => cluster.KillAsync(leader));
             var context = new CommandContext { Out = said, Error = said, Environment = _ => null, Launcher = null! };
             int exit = await CommandLine.RunAsync(["admin", .. Restore.Split(' '), "--deleted", .. admin.Target], context);
