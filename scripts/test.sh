@@ -48,10 +48,10 @@ RESULTS=$ROOT/artifacts/test-results/$(date +%Y%m%d-%H%M%S)-$$
 # Rows of .ci/skips.txt: all of them, or with --long the chosen ones.
 LISTED=$RESULTS/listed
 
-# Gives way from here on: tests of another run may be waiting for real clocks.
+# Gives way from here on: tests of another run may be waiting for real clocks. $1 is the nice value (default 19).
 yield_cores() {
   # The bash of macOS does not know its subshells' ids.
-  [[ -z ${BASHPID:-} ]] || renice -n 19 -p "$BASHPID" > /dev/null 2>&1 || true
+  [[ -z ${BASHPID:-} ]] || renice -n "${1:-19}" -p "$BASHPID" > /dev/null 2>&1 || true
 }
 
 # One build of the named test projects, and of what they use.
@@ -186,7 +186,7 @@ build_programs() {
       name_old_state "$LAST_RELEASE" "$how"
       export UPGRADE_FROM=$OLD_PROGRAM
       # If it fails, so do the tests that need it.
-      use_old_state "$LAST_RELEASE" "$how" &
+      (yield_cores && use_old_state "$LAST_RELEASE" "$how") &
     else
       echo "This clone lacks the last release, so no upgrade is tested. To get it, run: git fetch --unshallow"
     fi
@@ -282,7 +282,8 @@ run_all() {
   for project in ${beside[@]+"${beside[@]}"}; do
     run_project "$project" &
   done
-  ((${#alone[@]} == 0)) || (yield_cores && build_programs) > "$RESULTS/programs.log" 2>&1 &
+  # The native compiler takes longest, and often uses only one core. So it goes before the simulation and the old release.
+  ((${#alone[@]} == 0)) || (yield_cores 5 && build_programs) > "$RESULTS/programs.log" 2>&1 &
   (run_together)
   wait
   ((${#alone[@]} == 0)) || build_programs
