@@ -33,10 +33,11 @@ public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
             string state = Path.Combine(cluster.Files.DbFolder(Away), "state");
             await cluster.KillAsync(Away);
             await FillAsync(cluster.Client());
-            cluster.Links!.SetAll(Away, outgoing: default, incoming: Slow);
             cluster.StartNode(Away);
             await S3Cluster.WaitUntilAsync(() => Task.FromResult(Folders().Length > 1), Limit, "the beginning of the transfer");
 
+            // Not sooner: at this count interval, the boot count of a delayed offer would be out of date.
+            cluster.Links!.SetAll(Away, outgoing: default, incoming: Slow);
             await Task.Delay(Transfer);
             Assert.False(cluster.Files.HasLogged(Away, "by a received snapshot"), "the transfer was not slow");
             cluster.Links.Heal();

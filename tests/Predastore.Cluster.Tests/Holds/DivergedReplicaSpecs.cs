@@ -90,6 +90,9 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
     {
         string state = Assert.Single(Directory.GetDirectories(ReplicaFolder.StateOf(replica)));
         using IOrderedKv database = new RocksKvFactory().Open(state, new OrderedKvOptions(WriteAheadLog: false));
+
+        // A node may stop before its first flush. Its state is then empty, and needs the schema version that a store writes.
+        using var store = new MetadataStore(database);
         var row = new VersionRow { BucketId = 99, Key = "stray", Position = new Position { Index = 1 } };
         database.Write(new KvBatch().Put(KeySchema.VersionAt(99, row.Key, row.Position), row.ToByteArray()), sync: false);
         database.Flush();
