@@ -1,7 +1,7 @@
 namespace Predastore.Actors.Metadata.Replica;
 
 /// <summary>Holds the state that a <see cref="MetadataMachine"/> has open, and lends it to readers. Thread-safe.</summary>
-internal sealed class CurrentState
+internal sealed class CurrentState : IDisposable
 {
     private readonly Lock _lock = new();
     private volatile StateLease? _lease;
@@ -61,5 +61,12 @@ internal sealed class CurrentState
             lease.Damage = damage;
             return true;
         }
+    }
+
+    /// <summary>The state closes once its last reader has returned it.</summary>
+    public void Dispose()
+    {
+        _pinned?.Dispose();
+        Replace(null)?.Retire(static () => { });
     }
 }

@@ -268,7 +268,7 @@ public sealed class MetadataMachine : IStateMachine
     public void Discard(string folder) => Delete(folder);
 
     /// <inheritdoc/>
-    public void Dispose() => Close();
+    public void Dispose() => _current.Dispose();
 
     /// <summary>Reports damage that was found in the files of a state, if that state is still in use.</summary>
     internal void ReportDamage(string name, string damage)
