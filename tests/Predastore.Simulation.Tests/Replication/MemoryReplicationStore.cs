@@ -104,8 +104,9 @@ internal sealed class MemoryReplicationStore(ReplicationWorld world, SimNode nod
 
     public InlineData? TrySeal(BucketRow bucket, ReadOnlySpan<byte> body) => Cluster.Bytes.TrySeal(bucket, body);
 
-    private int Delay()
-        => world.Strikes(ReplicationTrouble.Store, 20) ? world.Random.Next(3_000) : 1 + world.Random.Next(world.Settings.StoreStepMs);
+    private int Delay() => world.Strikes(ReplicationTrouble.Store, 20)
+        ? world.Random.Next(3_000)
+        : 1 + world.Random.Next(world.Settings.StoreStepMs);
 
     private async Task StepAsync(StoreFailure failure, CancellationToken cancel)
     {
