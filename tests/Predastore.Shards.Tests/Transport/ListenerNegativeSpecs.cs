@@ -71,7 +71,9 @@ public sealed class ListenerNegativeSpecs
         SslClientAuthenticationOptions options = harness.ClientTrust.ClientOptions(1);
         options.ClientCertificateContext = null;
         await RefusedRawAsync(harness, kind, options);
-        Assert.NotEmpty(_refused);
+
+        // Over QUIC, the client can learn of the refusal before the listener does.
+        await Poll.UntilAsync(() => !_refused.IsEmpty, Patience, "the listener reports the refusal");
         await StillServesAsync(harness);
     }
 
