@@ -259,4 +259,16 @@ public static class Feature
 
     /// <summary>Replication offers carry the tokens of the rollback check, and several tokens may be unconfirmed.</summary>
     public const uint CarriedTokens = 5;
+
+    /// <summary>Single servers and cluster files have a definition too. It has zones, weights, ports and witnesses.</summary>
+    public const uint OneDefinition = 5;
+
+    /// <summary>The leader adds, replaces and removes replicas and disks until the cluster matches its definition.</summary>
+    public const uint Reconciler = 5;
+
+    /// <summary>The replicas of a cluster with several hosts are mirrored, if the parity requires it.</summary>
+    public const uint MirroredVoters = 5;
+
+    /// <summary>Nodes pass a new master key to each other.</summary>
+    public const uint KeyDistribution = 5;
 }

@@ -22,6 +22,9 @@ public interface IMembership
     /// <summary>Called once, before the node accepts requests. It returns the jobs that the node must run.</summary>
     IReadOnlyList<Job> Attach(MemberNode node);
 
+    /// <summary>Stops the node gracefully, plans its start again, and starts it in the same process.</summary>
+    Task RestartAsync(string reason);
+
     /// <summary>Removes a node that the cluster no longer needs.</summary>
     Task ForgetAsync(uint node, CancellationToken cancel);
 

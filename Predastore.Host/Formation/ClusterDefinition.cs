@@ -1,23 +1,8 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Predastore.Host.Config;
 
 namespace Predastore.Host.Formation;
-
-/// <summary>Where a member runs. Only that member changes it, so a new address spreads without a quorum.</summary>
-/// <param name="Host">The name or address that the other hosts connect to.</param>
-/// <param name="Directories">The data directory of each disk ID.</param>
-/// <param name="Home">The data directory that also holds the node directory.</param>
-/// <param name="Revision">The higher one is newer.</param>
-internal sealed record MemberLocation(string Host, IReadOnlyDictionary<uint, string> Directories, string Home, long Revision);
-
-/// <summary>A host of the cluster.</summary>
-/// <param name="Node">Its node number.</param>
-/// <param name="Disks">Its disk IDs.</param>
-/// <param name="Enrollment">The hash of the enrollment ID with which it was last admitted.</param>
-/// <param name="Location">Where it runs.</param>
-/// <param name="HasReplica">True if it keeps a metadata replica.</param>
-internal sealed record ClusterMember(
-    uint Node, IReadOnlyList<uint> Disks, string Enrollment, MemberLocation Location, bool HasReplica = false);
 
 /// <summary>A join token that was spent, and the enrollment that may repeat its request.</summary>
 internal sealed record SpentToken(string Id, string Enrollment);
@@ -50,6 +35,14 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
 
     /// <summary>The IDs of the master keys that the operator has saved elsewhere.</summary>
     public IReadOnlyList<string> SavedKeys { get; init; } = [];
+
+    /// <summary>True for a single server: its peer ports are closed, and it has no certificate.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAlone { get; init; }
+
+    /// <summary>The CA of an imported cluster file, as PEM; null if the cluster never had such a file.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? ImportedCa { get; init; }
 
     public static ClusterDefinition Decode(ReadOnlySpan<byte> json)
         => JsonSerializer.Deserialize(json, FormationJson.Default.ClusterDefinition)!;

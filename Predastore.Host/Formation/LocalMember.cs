@@ -16,6 +16,11 @@ internal sealed class LocalMember(
     /// <summary>Raised under a lock, so that handlers see the definitions in order.</summary>
     public event Action<ClusterDefinition>? Changed;
 
+    /// <summary>
+    /// True while the definition is only derived from a store or a cluster file. Nothing is saved until it is imported.
+    /// </summary>
+    public bool IsProvisional { get; set; }
+
     public MemberState State => _state;
 
     public ClusterSecrets Secrets => _secrets;
@@ -65,7 +70,7 @@ internal sealed class LocalMember(
     public void Save()
     {
         // A disk that hangs must not collect threads. The next round of the job saves what is skipped here.
-        if (!_saving.TryEnter(TimeSpan.FromSeconds(1)))
+        if (IsProvisional || !_saving.TryEnter(TimeSpan.FromSeconds(1)))
             return;
         try
         {

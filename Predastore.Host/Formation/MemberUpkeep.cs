@@ -72,7 +72,7 @@ internal sealed partial class MemberUpkeep(
         .Aggregate(definition with { Data = cluster.Geometry.K, Parity = cluster.Geometry.M }, (all, one) => all.With(one));
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "This node restarts to apply {Reason}")]
-    private static partial void LogRestart(ILogger log, string reason);
+    public static partial void LogRestart(ILogger log, string reason);
 
     private async Task SyncAsync(JobRound round)
     {

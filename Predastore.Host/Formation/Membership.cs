@@ -46,6 +46,12 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
         }
     }
 
+    public Task RestartAsync(string reason)
+    {
+        MemberUpkeep.LogRestart(_node!.Log, reason);
+        return run.Restart.CancelAsync();
+    }
+
     public async Task ForgetAsync(uint node, CancellationToken cancel)
     {
         string[] removed = [.. member.Definition.Members.Where(one => one.Node == node).Select(one => one.Location.Host)];

@@ -1,0 +1,37 @@
+using System.Text.Json.Serialization;
+
+namespace Predastore.Host.Formation;
+
+/// <summary>Where a member runs. Only that member changes it, so a new address spreads without a quorum.</summary>
+/// <param name="Host">The name or address that the other hosts connect to.</param>
+/// <param name="Directories">The data directory of each disk ID.</param>
+/// <param name="Home">The data directory that also holds the node directory.</param>
+/// <param name="Revision">The higher one is newer.</param>
+internal sealed record MemberLocation(string Host, IReadOnlyDictionary<uint, string> Directories, string Home, long Revision)
+{
+    /// <summary>Null for the default ports.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public PeerPorts? Ports { get; init; }
+
+    /// <summary>The host of the data port, if a cluster file gave it another one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? DataHost { get; init; }
+
+    /// <summary>The directory of the metadata replica; null if it is in the node directory.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Db { get; init; }
+
+    /// <summary>By disk ID, for the disks that differ from the defaults.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyDictionary<uint, DiskLayout>? Layouts { get; init; }
+}
+
+/// <summary>The ports on which a member listens for the other ones.</summary>
+internal sealed record PeerPorts(int Control, int Membership, int Data);
+
+/// <summary>How a member uses a disk.</summary>
+/// <param name="Weight">Its share of the data.</param>
+/// <param name="Zone">Its failure domain above the host; empty for none.</param>
+/// <param name="IndexPath">The directory of its index; null if the disk holds it.</param>
+/// <param name="Path">The directory of its shards as a cluster file named it; null if it is in the data directory.</param>
+internal sealed record DiskLayout(int Weight = 1, string Zone = "", string? IndexPath = null, string? Path = null);
