@@ -1,5 +1,5 @@
 # Three nodes that form a cluster by themselves. They survive the loss of one node, but not that of the machine.
-# Set S3D_ROOT_PASSWORD and S3D_CLUSTER_SECRET, as docs/helm.md describes, and run one of these:
+# Set S3D_ROOT_PASSWORD and S3D_CLUSTER_SECRET, as docs/guides/containers.md describes, and run one of these:
 #   docker compose -f deploy/compose.cluster.yaml up --wait
 #   podman-compose -f deploy/compose.cluster.yaml up -d
 # S3 is on http://localhost:9000, and on 9002 and 9003 for the other nodes. The console is on http://localhost:9001.

@@ -6,7 +6,7 @@
 #   scripts/bench.sh loads [CLUSTER] [--quick] the same with warp's default mix, and with 4 KiB range reads during uploads
 #   scripts/bench.sh reads                     GETs of 8 MiB beside MinIO: healthy, with plain reads, and with a node dead
 #   scripts/bench.sh copies                    objects of 64 KiB and 1 MiB as shards and as copies
-#   scripts/bench.sh ceph [--quick]            three nodes beside the Ceph gateway that runs at CEPH_URL; docs/testing.md says what it needs
+#   scripts/bench.sh ceph [--quick]            three nodes beside the Ceph gateway that runs at CEPH_URL; docs/internals/testing.md says what it needs
 #   scripts/bench.sh other URL PID,PID...      another store on this machine beside the bare server; set its key and region in AWS_*
 #   scripts/bench.sh features                  what metrics with the access log cost, and what 10,000 users with a bucket policy cost
 #   scripts/bench.sh rewind                    what the rewind history costs; fails if a goal is missed
@@ -15,7 +15,7 @@
 #   scripts/bench.sh memory                    a node's memory under large transfers, slow readers and idle connections
 #   scripts/bench.sh disk                      raw writes with fsync
 #   scripts/bench.sh listing                   pages of buckets with 10,000 and with 1,000,000 keys; fails if the large one costs over 1.5 times as much
-#   scripts/bench.sh scale [--share P] [N...]  the limits of scale of docs/cluster-reference.md, or some of them, at a part of their size; fails if one is missed
+#   scripts/bench.sh scale [--share P] [N...]  the limits of scale of docs/reference/performance.md, or some of them, at a part of their size; fails if one is missed
 #   scripts/bench.sh real OBJECTS [TEST]       Hundred: three nodes with so many objects against a hundredth; Backup: restore one; Sixteen: 16 nodes
 #   scripts/bench.sh policies                  decisions of the policy engine; fails if one costs over 10 us
 # BENCH_DIR (default $PREDA_DIR/bench) is a folder on the disk to measure. BENCH_CELLS is a regular expression that chooses cells.
@@ -264,7 +264,7 @@ case $1 in
     EDIT='/^\[s3\]/a copies_up_to_kib = 1024' start_cluster copies 3node
     ;;
   ceph)
-    daemons=$(pgrep -d, -x 'radosgw|ceph-(osd|mon|mgr)') || die "no Ceph daemon runs on this machine; docs/testing.md says what this comparison needs"
+    daemons=$(pgrep -d, -x 'radosgw|ceph-(osd|mon|mgr)') || die "no Ceph daemon runs on this machine; docs/internals/testing.md says what this comparison needs"
     start_bare
     start_cluster predastore 3node
     [[ -z ${AWS_CA_BUNDLE:-} ]] || cat "$AWS_CA_BUNDLE" >> "$WORK/ca.pem"

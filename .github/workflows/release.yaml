@@ -106,4 +106,4 @@ jobs:
         run: |
           cd out
           sha256sum -- * > ../SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" --verify-tag --notes 'See docs/release-notes.md and docs/upgrading.md.' ./* ../SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --verify-tag --notes 'See docs/release-notes.md and docs/guides/upgrading.md.' ./* ../SHA256SUMS

@@ -6,7 +6,7 @@ namespace Predastore.Http.Admin;
 
 /// <summary>
 /// One thing that an administrator can ask of a cluster. Each is a static field of the class <c>*Actions</c> of its area, and the
-/// server, the command line and docs/admin-api.md take all that they know of it from there.
+/// server, the command line and docs/reference/admin-api.md take all that they know of it from there.
 /// </summary>
 /// <param name="Name">Area and verb, like <c>replica/list</c>: lower-case letters and hyphens.</param>
 /// <param name="Effect">Whether it changes something.</param>

@@ -11,5 +11,5 @@ internal static class StorageClasses
 
     /// <summary>For whoever asks to move data to another store.</summary>
     public const string NoTiering =
-        "Predastore has no tiering: all data stays on its disks. To keep a copy in another store, see docs/replication.md.";
+        "Predastore has no tiering: all data stays on its disks. To keep a copy elsewhere, see docs/guides/replication.md.";
 }

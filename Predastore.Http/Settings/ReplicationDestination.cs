@@ -42,7 +42,7 @@ internal sealed record ReplicationDestination(string Remote, string Bucket)
             ? new ReplicationDestination(remote, bucket)
             : throw S3Error.InvalidArgument.Because(
                 $"Write the Bucket of its Destination as {ArnPrefix}REMOTE/BUCKET. REMOTE is the name that an administrator "
-                + "gave the other store with 's3d admin remote set'. See docs/replication.md.");
+                + "gave the other store with 's3d admin remote set'. See docs/guides/replication.md.");
 
     // Copies always belong to the owner of the destination, and there are always metrics. So those two wishes hold.
     private static void RefuseOthers(XmlNode node)

@@ -16,7 +16,7 @@ internal sealed record ReplicationDocument(string? Role, IReadOnlyList<Replicati
     /// <summary>What to do about the rules of another store.</summary>
     public const string StaysBehind = "The replication configuration refers to servers and keys of the source, "
         + "so it does not carry over. Register the target with 's3d admin remote set', and set the rules of the bucket again. "
-        + "See docs/replication.md.";
+        + "See docs/guides/replication.md.";
 
     private const int RulesMax = 1000;
     private const int DestinationsMax = 28;

@@ -212,5 +212,6 @@ public static class IdentityFile
     private static string Describe(IdentityKind kind) => kind == IdentityKind.Replica ? "metadata replica" : "data disk";
 
     private static IdentityException Damaged(string path, string why) => new(IdentityFault.Damaged,
-        $"{path} is damaged ({why}): keep the directory, which may hold the only copy of its data, and see docs/recovery.md");
+        $"{path} is damaged ({why}): keep the directory, which may hold the only copy of its data, "
+        + "and see docs/guides/recovery.md");
 }

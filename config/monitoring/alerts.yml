@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/metrics.md describes each alert and what to do about it.
+# Alert rules for Prometheus. docs/reference/metrics.md describes each alert and what to do about it.
 groups:
   - name: predastore
     rules:

@@ -22,7 +22,7 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
         Assert.Equal(3, pages.Length);
         await UseAsync();
 
-        string[] monitoring = ["config/monitoring/alerts.yml", "config/monitoring/alerts_test.yml", "config/monitoring/grafana.json", "docs/metrics.md"];
+        string[] monitoring = ["config/monitoring/alerts.yml", "config/monitoring/alerts_test.yml", "config/monitoring/grafana.json", "docs/reference/metrics.md"];
         Dictionary<string, string[]> named = monitoring.ToDictionary(file => file, file => Names(File.ReadAllText(Path.Combine(Root(), file))));
         Assert.All(named.Values, names => Assert.True(names.Length > 10));
 
@@ -47,7 +47,7 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
         }
 
         Assert.Matches(@"\npredastore_cluster_objects\{.*\} 1\b", string.Concat(texts));
-        Assert.Empty(texts.SelectMany(Families).Where(name => name.StartsWith("predastore_", StringComparison.Ordinal)).Except(named["docs/metrics.md"]).Order());
+        Assert.Empty(texts.SelectMany(Families).Where(name => name.StartsWith("predastore_", StringComparison.Ordinal)).Except(named["docs/reference/metrics.md"]).Order());
         await CheckRedundancyAsync(http, pages);
     });
 

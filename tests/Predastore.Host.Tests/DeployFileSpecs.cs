@@ -18,13 +18,12 @@ public sealed partial class DeployFileSpecs
     [InlineData("deploy/compose.yaml", 7)]
     [InlineData("deploy/compose.cluster.yaml", 1)]
     [InlineData("deploy/kubernetes.yaml", 1)]
-    [InlineData("docs/installing.md", 4)]
-    [InlineData("docs/server.md", 4)]
-    [InlineData("docs/disks.md", 6)]
-    [InlineData("docs/growing.md", 7)]
-    [InlineData("docs/monitoring.md", 4)]
-    [InlineData("docs/operations.md", 9)]
-    [InlineData("docs/users.md", 20)]
+    [InlineData("docs/guides/deploy.md", 4)]
+    [InlineData("docs/guides/disks.md", 6)]
+    [InlineData("docs/guides/hosts.md", 7)]
+    [InlineData("docs/guides/monitoring.md", 4)]
+    [InlineData("docs/guides/tls.md", 9)]
+    [InlineData("docs/guides/users.md", 20)]
     public void Command_lines_should_have_flags_that_exist(string file, int atLeast)
     {
         using var runner = new CommandRunner();

@@ -120,7 +120,7 @@ public sealed partial class DocumentLinkSpecs
     [GeneratedRegex(@"[^\w -]")]
     private static partial Regex Punctuation();
 
-    [GeneratedRegex(@"(?:\bdocs|/usr/share/doc/predastore)/([\w-]+\.md(?:#[\w-]+)?)")]
+    [GeneratedRegex(@"\bdocs/([\w/-]+\.md(?:#[\w-]+)?)")]
     private static partial Regex PagePath();
 
     [GeneratedRegex("^long: .*\n((?: .*\n)+)", RegexOptions.Multiline)]

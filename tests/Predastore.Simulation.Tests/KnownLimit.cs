@@ -2,7 +2,7 @@ namespace Predastore.Simulation.Tests;
 
 /// <summary>
 /// An outcome that a checker allows although it breaks the checker's rule. Declare each one in a static field, and state it in
-/// docs/limitations.md under its name. <see cref="KnownLimitSpecs"/> compares the two lists.
+/// docs/reference/limitations.md under its name. <see cref="KnownLimitSpecs"/> compares the two lists.
 /// </summary>
 internal sealed record KnownLimit(string Name)
 {

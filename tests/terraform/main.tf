@@ -1,4 +1,4 @@
-# Every resource that docs/s3.md lists under "Terraform resources".
+# Every resource that docs/reference/s3.md lists under "Terraform resources".
 # scripts/terraform.sh applies round 1, then round 2, and expects an empty plan after each.
 terraform {
   required_providers {

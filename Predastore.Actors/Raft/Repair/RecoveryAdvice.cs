@@ -7,7 +7,7 @@ namespace Predastore.Actors.Raft.Repair;
 public sealed record RecoveryAdvice(uint Node)
 {
     /// <summary>Every node of a cluster may give the same advice, and two restored nodes would form two clusters.</summary>
-    internal const string OneNodeOnly = "Restore the metadata on one node only, as docs/recovery.md describes";
+    internal const string OneNodeOnly = "Restore the metadata on one node only, as docs/guides/recovery.md describes";
 
     /// <summary>The options of <c>s3d restore</c> that name this node's directories and keys; null if unknown.</summary>
     public string? Target { get; init; }

@@ -7,7 +7,7 @@ namespace Predastore.Host.Commands.Help;
 /// <summary>One option, argument or subcommand: how it is written, and what it means.</summary>
 internal sealed record HelpRow(string Syntax, string Description);
 
-/// <summary>The content of <c>--help</c> and of <c>docs/commands.md</c>. Standard names come before their aliases.</summary>
+/// <summary>The content of <c>--help</c> and of the CLI reference. Standard names come before their aliases.</summary>
 internal static class HelpText
 {
     private const int UnsortedCommandsMax = 12;

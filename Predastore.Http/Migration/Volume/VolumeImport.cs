@@ -28,7 +28,7 @@ namespace Predastore.Http.Migration.Volume;
 /// <param name="log">Gets the progress as warnings, because <c>s3d server</c> shows nothing less severe by default.</param>
 public sealed partial class VolumeImport(VolumeImportOptions? options, ILogger log)
 {
-    private const string Report = "'s3d admin migrate report'", Guide = "docs/importing-a-minio-volume.md";
+    private const string Report = "'s3d admin migrate report'", Guide = "docs/guides/minio-volume.md";
 
     private static readonly TimeSpan ReadyPoll = TimeSpan.FromMilliseconds(50), Pause = TimeSpan.FromSeconds(1);
 

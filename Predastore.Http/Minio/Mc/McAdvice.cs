@@ -8,7 +8,7 @@ internal static class McAdvice
     // The first row counts whose words the name of the call has one of.
     private static readonly (string[] Words, string Advice)[] Rows =
     [
-        (["prometheus"], "Metrics have other names and their own port. See docs/metrics.md."),
+        (["prometheus"], "Metrics have other names and their own port. See docs/reference/metrics.md."),
         (["ldap"], "Predastore does not support LDAP. Add users with 's3d admin user add'."),
         (["idp"], "Use 's3d admin provider'."),
         (["service-account", "access-key"], "Use 's3d admin key'."),
@@ -21,9 +21,9 @@ internal static class McAdvice
         (["import-"], "Use 's3d admin import minio'."),
         (["export-"], "Use 's3d admin backup'."),
         (["tier"], StorageClasses.NoTiering),
-        (["site-replication"], "Use 's3d admin site'. It keeps one site as a read-only standby. See docs/failover.md."),
+        (["site-replication"], "Use 's3d admin site'. It keeps one site as a read-only standby. See docs/guides/failover.md."),
         (["replication", "remote-target"], "Use 's3d admin remote set' and 's3d admin replication'. Set the rules of a bucket "
-            + "with PutBucketReplication. See docs/replication.md."),
+            + "with PutBucketReplication. See docs/guides/replication.md."),
         (["service", "update"], "Restart or upgrade the process itself. 's3d admin upgrade status' shows the versions."),
         (["info", "metrics"], "Use 's3d status' and 's3d admin usage'."),
         (["log"], "A node logs to its standard output, and 's3d admin audit' shows changes."),

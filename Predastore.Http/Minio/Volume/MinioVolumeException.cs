@@ -7,7 +7,7 @@ public sealed class MinioVolumeException(string message, Exception? inner = null
 {
     /// <summary>The advice for everything that only MinIO itself can read.</summary>
     public const string MigrateOnline = "start s3d on an empty directory, and migrate from the running MinIO with "
-        + "'s3d admin migrate' (docs/moving-from-minio.md)";
+        + "'s3d admin migrate' (docs/guides/migration.md)";
 
     /// <summary>Runs a read of a file or directory, and adds the path to its errors.</summary>
     internal static T Guard<T>(string path, Func<T> read)

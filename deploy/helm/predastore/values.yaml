@@ -15,7 +15,7 @@ disks: 1
 shards: ""
 region: us-east-1
 
-# To change a size later, follow "Expand the volumes" in docs/helm.md.
+# To change a size later, follow "Expand the volumes" in docs/guides/containers.md.
 storage:
   size: 100Gi
   className: ""

@@ -51,7 +51,7 @@ says '1 drive online' mc admin info root
 refuses 's3d admin trace' mc admin trace root
 refuses 's3d admin replication status' mc replicate status root/one
 refuses 's3d admin encryption-key' mc admin kms key list root
-refuses 'docs/metrics.md' mc admin prometheus metrics root
+refuses 'docs/reference/metrics.md' mc admin prometheus metrics root
 refuses 's3d admin backup' mc --json admin cluster iam export root
 refuses "no tiering" mc ilm tier ls root
 refuses "s3d admin site" mc admin replicate info root

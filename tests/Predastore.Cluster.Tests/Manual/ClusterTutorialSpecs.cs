@@ -3,14 +3,14 @@ using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Manual;
 
-/// <summary>docs/cluster-tutorial.md, as its reader types it.</summary>
+/// <summary>docs/tutorials/three-nodes.md, as its reader types it.</summary>
 public sealed class ClusterTutorialSpecs(ITestOutputHelper output)
 {
     [SkippableFact]
     public async Task Commands_should_print_what_the_page_shows()
     {
         using var network = LoopbackNetwork.Claim();
-        using var page = new PageRunner("cluster-tutorial.md", output);
+        using var page = new PageRunner("tutorials/three-nodes.md", output);
         await page.RequireAwsCliAsync();
         page.Replacements["127.0.0.1"] = network.Host(1);
         page.Varying.Add(@"leader is node \d");

@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Manual;
 
-/// <summary>Runs every command of docs/failover.md against two real stores, and checks the output that the page shows.</summary>
+/// <summary>Runs every command of docs/guides/failover.md against two real stores, and checks the output shown.</summary>
 public sealed partial class FailoverGuideSpecs(ITestOutputHelper output)
 {
     private const string Bucket = "photos";
@@ -17,7 +17,7 @@ public sealed partial class FailoverGuideSpecs(ITestOutputHelper output)
         => TwoSites.RunAsync(new ClusterShape(1, 1, 0), output, async sites =>
         {
             (Site main, Site dr) = (sites.Here, sites.There);
-            using var page = new PageRunner("failover.md", output);
+            using var page = new PageRunner("guides/failover.md", output);
             await main.BucketAsync(Bucket);
             await main.S3.WriteAsync(Bucket, "replicated", "first");
             await SetUpAsync(page, main, dr);

@@ -4,10 +4,10 @@ using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Manual;
 
-/// <summary>docs/quick-start.md, as its reader types it.</summary>
+/// <summary>docs/tutorials/quick-start.md, as its reader types it.</summary>
 public sealed partial class QuickStartSpecs(ITestOutputHelper output)
 {
-    private const string Page = "quick-start.md";
+    private const string Page = "tutorials/quick-start.md";
 
     [SkippableFact]
     public async Task Commands_should_print_what_the_page_shows()

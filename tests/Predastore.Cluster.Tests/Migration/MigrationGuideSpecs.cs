@@ -13,11 +13,11 @@ using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Migration;
 
-/// <summary>docs/moving-from-minio.md, as its reader types it, between a real MinIO and a real <c>s3d server</c>.</summary>
+/// <summary>docs/guides/migration.md, as its reader types it, between a real MinIO and a real <c>s3d server</c>.</summary>
 public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
 {
     private const string AnnSecret = "the-secret-of-ann";
-    private static readonly string Page = PageRunner.Read("moving-from-minio.md");
+    private static readonly string Page = PageRunner.Read("guides/migration.md");
 
     [SkippableFact]
     public async Task Every_command_of_the_guide_should_work()
@@ -104,7 +104,7 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
         using var launcher = new NodeLauncher();
         RootCommand root = CommandLine.Create(
             new CommandContext { Out = TextWriter.Null, Error = TextWriter.Null, Environment = _ => null, Launcher = launcher });
-        string pages = Page + PageRunner.Read("migration-reference.md");
+        string pages = Page + PageRunner.Read("reference/minio.md");
         string[] named = [.. Mention().Matches(pages).Select(match => match.Groups[1].Value)];
         Assert.NotEmpty(named);
         Assert.All(named, words => Assert.Empty(root.Parse(words).UnmatchedTokens));

@@ -40,7 +40,7 @@ internal static class StricterCases
     /// <summary>The list in the manual has these cases and no others.</summary>
     public static void RequireInManual()
     {
-        IEnumerable<string> listed = PageRunner.Read("migration-reference.md")
+        IEnumerable<string> listed = PageRunner.Read("reference/minio.md")
             .Split("### Where Predastore is stricter")[1].Split("\n#")[0].Split('\n')
             .Where(line => line.StartsWith("- ", StringComparison.Ordinal)).Select(line => $"**{line.Split("**")[1]}**");
         Assert.Equal(OfUsers.Select(rule => rule.Text).Append(AnonymousVersions), listed);

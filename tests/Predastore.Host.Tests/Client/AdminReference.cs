@@ -6,7 +6,7 @@ using Predastore.Http.Admin;
 
 namespace Predastore.Host.Tests.Client;
 
-/// <summary>Writes docs/admin-api.md from the contracts, their JSON forms, and the comments of their records.</summary>
+/// <summary>Writes docs/reference/admin-api.md from the contracts, their JSON forms, and the comments of their records.</summary>
 internal sealed class AdminReference
 {
     private const string Head = """

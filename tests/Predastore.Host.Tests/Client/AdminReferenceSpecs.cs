@@ -9,12 +9,12 @@ public sealed partial class AdminReferenceSpecs
     [Fact]
     public void Reference_page_should_say_what_the_contracts_say()
     {
-        string path = Path.Combine(Repository.Root, "docs", "admin-api.md"), page = new AdminReference().Write();
+        string path = Path.Combine(Repository.Root, "docs", "reference", "admin-api.md"), page = new AdminReference().Write();
         if (Environment.GetEnvironmentVariable("WRITE_ADMIN_API") == "1")
             File.WriteAllText(path, page);
         Assert.True(
             File.ReadAllText(path) == page,
-            "docs/admin-api.md is outdated. Regenerate it:\n"
+            "docs/reference/admin-api.md is outdated. Regenerate it:\n"
             + "WRITE_ADMIN_API=1 dotnet test -c Release tests/Predastore.Host.Tests --filter AdminReferenceSpecs");
     }
 

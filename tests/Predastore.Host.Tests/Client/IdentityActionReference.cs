@@ -1,6 +1,6 @@
 namespace Predastore.Host.Tests.Client;
 
-/// <summary>The section of docs/admin-api.md on the admin-only identity actions, which have no typed contracts.</summary>
+/// <summary>The section of the admin API reference on the admin-only identity actions, which have no typed contracts.</summary>
 internal static class IdentityActionReference
 {
     public const string Text = """

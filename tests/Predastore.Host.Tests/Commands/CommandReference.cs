@@ -6,7 +6,7 @@ using Predastore.Host.Commands.Help;
 
 namespace Predastore.Host.Tests.Commands;
 
-/// <summary>Writes the generated part of <c>docs/commands.md</c> from the command tree.</summary>
+/// <summary>Writes the generated part of <c>docs/reference/commands.md</c> from the command tree.</summary>
 internal sealed partial class CommandReference(RootCommand root)
 {
     /// <summary>The text above this line is written by hand.</summary>

@@ -40,7 +40,7 @@ public sealed partial class AlertFileSpecs
     [Fact]
     public void Manual_should_say_what_to_do_for_every_alert_and_no_other()
     {
-        string manual = File.ReadAllText(Path.Combine(Repository.Root, "docs", "metrics.md"));
+        string manual = File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "metrics.md"));
 
         string[] alerts = [.. Alert().Matches(File.ReadAllText(Path.Combine(Folder, "alerts.yml"))).Select(match => match.Groups[1].Value)];
 

@@ -1,6 +1,6 @@
 namespace Predastore.Simulation.Tests.Replication;
 
-/// <summary>The exceptions that the checkers of two clusters allow. docs/limitations.md describes each.</summary>
+/// <summary>The exceptions that the checkers of two clusters allow. docs/reference/limitations.md describes each.</summary>
 internal static class AllowedOutcomes
 {
     public static readonly KnownLimit UnnoticedRollback = new("unnoticed-rollback");

@@ -1,4 +1,4 @@
-// The rewind actions of the admin API. docs/admin-api.md describes their fields.
+// The rewind actions of the admin API. docs/reference/admin-api.md describes their fields.
 import { admin, consoleAsk } from './client.js';
 
 /** @typedef {{ keepSeconds: number, locked: boolean }} RewindWindow */

@@ -64,5 +64,5 @@
 {{- end }}
 {{- $sizes := dig "metadata" "annotations" "predastore/volume-sizes" "" $installed }}
 {{- if and $sizes (ne $sizes (include "predastore.volumeSizes" .)) }}
-{{- fail (printf "storage: the StatefulSet has %s, and cannot be changed; follow 'Expand the volumes' in docs/helm.md" $sizes) }}
+{{- fail (printf "storage: the StatefulSet has %s, and cannot be changed; follow 'Expand the volumes' in docs/guides/containers.md" $sizes) }}
 {{- end }}
