@@ -2,7 +2,6 @@ using Predastore.Actors.Backups;
 using Predastore.Actors.Metadata;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
-using Predastore.Host.Formation;
 using Predastore.Host.Standalone;
 using Predastore.Host.Terminal;
 using Predastore.Shards.Crypto;
@@ -66,7 +65,7 @@ internal sealed class RestoreTarget : IDisposable
     {
         if (!file.Nodes.Contains(node))
             throw Usage($"{file.Source} does not have node {node}; --node must be one of {string.Join(", ", file.Nodes)}");
-        Action? membership = GeneratedClusterFile.PrepareRestore(file, node);
+        Action? membership = RestoredMember.PrepareRestore(file, node);
         return new RestoreTarget(node) { _replaces = replace, _restoreMembership = membership }.Load(file, flags, environment);
     }
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Predastore.Host.Config;
 using Predastore.Host.Formation;
+using Predastore.Host.Restores;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Host.Tests.Formation;
@@ -46,10 +47,10 @@ public sealed class MemberDirectorySpecs : IDisposable
     [InlineData("old-", false)]
     public void Restore_should_start_a_separate_cluster_only_if_all_hosts_are_new(string edited, bool isSame)
     {
-        GeneratedClusterFile.PrepareRestore(FileWith(edited), 3)!();
+        RestoredMember.PrepareRestore(FileWith(edited), 3)!();
 
         Assert.Equal(isSame, _directories.Read()!.Definition.Id == _state.Definition.Id);
-        Assert.Null(GeneratedClusterFile.PrepareRestore(FileWith(edited), 3));
+        Assert.Null(RestoredMember.PrepareRestore(FileWith(edited), 3));
     }
 
     [Fact]
@@ -58,7 +59,7 @@ public sealed class MemberDirectorySpecs : IDisposable
         _directories.Create(_state with { Definition = _state.Definition.Remove(1) });
 
         Assert.Contains(
-            "aside", Assert.Throws<StartupException>(() => GeneratedClusterFile.PrepareRestore(FileWith("-"), 3)).Message);
+            "aside", Assert.Throws<StartupException>(() => RestoredMember.PrepareRestore(FileWith("-"), 3)).Message);
     }
 
     public void Dispose() => _folder.Dispose();
