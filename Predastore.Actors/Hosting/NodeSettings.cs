@@ -23,8 +23,11 @@ public enum TimingProfile
 /// <summary>Where a node's control plane listens: host as peers dial it, and TCP port.</summary>
 public sealed record ControlAddress(string Host, int Port)
 {
+    /// <summary>The host as a URI has it. Akka cannot parse an IPv6 address without brackets.</summary>
+    public string UriHost => Host.Contains(':') ? $"[{Host}]" : Host;
+
     /// <inheritdoc/>
-    public override string ToString() => $"{Host}:{Port}";
+    public override string ToString() => $"{UriHost}:{Port}";
 }
 
 /// <summary>All that the actor system of one node needs to know; the same tables on every node.</summary>
@@ -66,11 +69,11 @@ public sealed record NodeSettings
     /// <summary>Laid over the files in <c>hocon/</c>, for tests.</summary>
     public Config? Overrides { get; init; }
 
-    /// <summary>The node that has a control address; null for any other address.</summary>
+    /// <summary>The node at the host and port of an Akka address; null for any other address.</summary>
     public uint? NodeAt(string? host, int? port)
     {
         foreach ((uint node, ControlAddress address) in Nodes)
-            if (address.Host == host && address.Port == port) return node;
+            if (address.Port == port && address.UriHost == host) return node;
         return null;
     }
 
@@ -111,5 +114,5 @@ public sealed record NodeSettings
 
     /// <summary>Address of a node's actor system.</summary>
     public Address AkkaAddress(uint node)
-        => new($"akka.{NodeConfiguration.Scheme}", NodeConfiguration.SystemName, Nodes[node].Host, Nodes[node].Port);
+        => new($"akka.{NodeConfiguration.Scheme}", NodeConfiguration.SystemName, Nodes[node].UriHost, Nodes[node].Port);
 }

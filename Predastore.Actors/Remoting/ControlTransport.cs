@@ -56,7 +56,7 @@ internal sealed class ControlTransport : Transport
             ?? throw new ConfigurationException("akka.remote.control.maximum-frame-size is missing");
         _setup = system.Settings.Setup.Get<ControlTransportSetup>().Value;
         _log = Logging.GetLogger(system, typeof(ControlTransport));
-        Own = new Address(NodeConfiguration.Scheme, system.Name, _setup.Node.Address.Host, _setup.Node.Address.Port);
+        Own = new Address(NodeConfiguration.Scheme, system.Name, _setup.Node.Address.UriHost, _setup.Node.Address.Port);
     }
 
     private Address Own { get; }
@@ -162,7 +162,9 @@ internal sealed class ControlTransport : Transport
             AssociationTurns.Turn? turn = await _turns.AcceptAsync(connection.Node, system, _stopping.Token);
             // This is the address that the connection comes from. The peer sends its own address later, in Akka.Remote's handshake.
             var from = (IPEndPoint)connection.Remote!;
-            ControlAssociation association = Keep(connection, new Address(NodeConfiguration.Scheme, System.Name, from.Address.ToString(), from.Port), turn);
+            string host = new ControlAddress(from.Address.ToString(), from.Port).UriHost;
+            var remote = new Address(NodeConfiguration.Scheme, System.Name, host, from.Port);
+            ControlAssociation association = Keep(connection, remote, turn);
             listener.Notify(new InboundAssociation(association));
             await association.Ended;
         }

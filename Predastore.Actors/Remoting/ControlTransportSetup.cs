@@ -14,5 +14,6 @@ internal sealed class ControlTransportSetup(NodeSettings settings) : Setup
     public StraightLine Line { get; } = new();
 
     /// <summary>The node that an address of the cluster file belongs to; null for any other address.</summary>
-    public Peer? PeerAt(string host, int port) => settings.NodeAt(host, port) is { } node ? new Peer(node, host, port) : null;
+    public Peer? PeerAt(string host, int port)
+        => settings.NodeAt(host, port) is { } node ? new Peer(node, host.Trim('[', ']'), port) : null;
 }

@@ -210,7 +210,8 @@ public sealed partial class ActorSystemKeeper
         }
         catch (SocketException e)
         {
-            throw new IOException($"cannot listen on {_settings.BindHost ?? _settings.Address.Host}:{_settings.Address.Port} (cluster control port): {e.Message}", e);
+            ControlAddress bind = _settings.Address with { Host = _settings.BindHost ?? _settings.Address.Host };
+            throw new IOException($"cannot listen on {bind} (cluster control port): {e.Message}", e);
         }
     }
 

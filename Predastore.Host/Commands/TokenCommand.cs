@@ -34,8 +34,8 @@ internal static class TokenCommand
                 authority, state.Definition.Id, context.Time.GetUtcNow() + (result.GetValue(lifetime) ?? DefaultLifetime));
             context.Out.WriteLine(token.Text);
             context.Error.WriteLine($"The token gives access to all data. Use it before {TimeText.FormatMinute(token.Expires)}:");
-            context.Error.WriteLine(
-                $"  s3d server DIR... --join {state.Definition.Find(state.Node)!.Location.Host} --token TOKEN");
+            string member = JoinAddress.Format(state.Definition.Find(state.Node)!.Location.Contact);
+            context.Error.WriteLine($"  s3d server DIR... --join {ShellText.Word(member)} --token TOKEN");
             return Task.FromResult(ExitCode.Ok);
         }));
         return command;

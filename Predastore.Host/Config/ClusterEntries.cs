@@ -34,6 +34,9 @@ public sealed record StorageEntry(uint Id, uint Node, HostPort Address, string P
 {
     /// <summary>A folder for the disk's index, absolute or relative to the node's folder; null if the disk holds it.</summary>
     public string? IndexPath { get; init; }
+
+    /// <summary>The control port of a node without a <c>[[db]]</c> entry; null for <c>[cluster] port</c>.</summary>
+    public int? ControlPort { get; init; }
 }
 
 /// <summary><c>[[auth]]</c>: one access key of one account.</summary>

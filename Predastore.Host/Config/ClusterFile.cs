@@ -69,7 +69,8 @@ public sealed record ClusterFile
     /// <exception cref="ArgumentOutOfRangeException">The file names no such node.</exception>
     public HostPort ControlOf(uint node) =>
         DbOf(node) is { } db ? db.Address
-        : StoragesOf(node) is [var first, ..] && Cluster.Port is int port ? new HostPort(first.Address.Host, port)
+        : StoragesOf(node) is [var first, ..] && (first.ControlPort ?? Cluster.Port) is int port
+            ? new HostPort(first.Address.Host, port)
         : throw new ArgumentOutOfRangeException(nameof(node), node, "the cluster file does not list this node");
 
     /// <summary>Where the data plane of a node is dialled: the address of its disks, else the <c>data_port</c> of its <c>[[db]]</c> entry.</summary>

@@ -36,6 +36,8 @@ internal static class ClusterFileKeys
             keys[FileKeys.OfStorage(storage.Id, "host")] = file.HostOf(storage.Node);
             keys[FileKeys.OfStorage(storage.Id, "zone")] = storage.Zone;
             keys[FileKeys.OfStorage(storage.Id, "weight")] = Text(storage.Weight);
+            if (storage.ControlPort is int control)
+                keys[FileKeys.OfStorage(storage.Id, "control_port")] = Text(control);
         }
 
         return keys;
@@ -47,7 +49,8 @@ internal static class ClusterFileKeys
         if (keys.TryGetValue($"{AddressOf}[[db]] id {node}", out string? address))
             return address;
         string? storage = keys.FirstOrDefault(key => key.Key.StartsWith("node of ", StringComparison.Ordinal) && key.Value == Text(node)).Key;
-        return storage is not null && keys.TryGetValue("[cluster] port", out string? port)
+        return storage is not null && (keys.TryGetValue("control_port" + storage["node".Length..], out string? port)
+            || keys.TryGetValue("[cluster] port", out port))
             ? new HostPort(keys["host" + storage["node".Length..]], int.Parse(port, CultureInfo.InvariantCulture)).ToString()
             : null;
     }

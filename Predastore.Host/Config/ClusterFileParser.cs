@@ -128,8 +128,9 @@ internal static class ClusterFileParser
         int weight = storage.OptionalInt("weight", 1, 1000) ?? 1;
         string zone = storage.OptionalName("zone") ?? "";
         string? index = storage.Has("index_path") ? ReadPath(storage, "index_path") : null;
+        int? control = storage.OptionalInt("control_port", 1, PortMax);
         storage.Done();
-        return new StorageEntry(id, node, address, path, weight, zone, storage.Line) { IndexPath = index };
+        return new StorageEntry(id, node, address, path, weight, zone, storage.Line) { IndexPath = index, ControlPort = control };
     }
 
     private static AuthEntry ReadAuth(TomlSection auth, bool allAreAdmins)
@@ -306,13 +307,15 @@ internal static class ClusterFileParser
 
     private static HostPort ReadAddress(TomlSection section)
     {
-        string host = section.RequiredString("host", "add the address where other nodes reach it");
+        string host = HostAddress.Canonical(section.RequiredString("host", "add the address where other nodes reach it"));
+        if (HostAddress.IsLinkLocal(host))
+            throw section.Error("host", $"host \"{host}\" is a link-local address; use a global or unique local address");
         if (HostAddress.IsWildcard(host))
             throw section.Error("host", $"host \"{host}\" is a wildcard, and other nodes cannot connect to it; "
                 + "set host to the node's own address, and put the wildcard in [cluster] bind");
         if (!HostAddress.IsValid(host))
             throw section.Error("host", $"host \"{host}\" is neither an IP address nor a DNS name; leave out scheme and port");
-        return new HostPort(host.ToLowerInvariant(), section.RequiredInt("port", 1, PortMax, "add port = ..."));
+        return new HostPort(host, section.RequiredInt("port", 1, PortMax, "add port = ..."));
     }
 
     private static string ReadPath(TomlSection section, string key = "path")

@@ -94,9 +94,13 @@ internal static class ClusterFileRules
                         $"disks {first.Id} and {other.Id} of node {node.Key} have different addresses, "
                             + $"but one listener serves all disks of a node; give both {first.Address}");
             Claim(file, owners, first.Address, $"[[storage]] id {first.Id}", first.Line);
+            if (node.Any(disk => disk.ControlPort != (file.DbOf(node.Key) is null ? first.ControlPort : null)))
+                throw new ClusterFileException(
+                    file.Source, first.Line,
+                    $"give all disks of node {node.Key} the same control_port, or none if the node has a [[db]] entry");
             if (file.DbOf(node.Key) is not null)
                 continue;
-            if (file.Cluster.Port is not int port)
+            if ((first.ControlPort ?? file.Cluster.Port) is not int port)
                 throw new ClusterFileException(
                     file.Source, first.Line,
                     $"node {node.Key} has no [[db]] entry, so it needs [cluster] port; add port = 6660 to [cluster]");

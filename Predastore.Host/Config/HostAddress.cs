@@ -16,6 +16,24 @@ public static class HostAddress
         host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
         || (IPAddress.TryParse(host, out IPAddress? address) && IPAddress.IsLoopback(address));
 
+    /// <summary>
+    /// The one spelling of a host, so that hosts can be compared as text: lower case, and an IPv6 address in its shortest form,
+    /// without brackets.
+    /// </summary>
+    public static string Canonical(string host)
+    {
+        string bare = host is ['[', .. var inner, ']'] ? inner : host;
+        if (bare.Contains('%'))
+            return bare;
+        return bare.Contains(':') && !bare.Contains('[') && IPAddress.TryParse(bare, out IPAddress? address)
+            ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString()
+            : host.ToLowerInvariant();
+    }
+
+    /// <summary>True for an IPv6 address that needs an interface name, which differs from host to host.</summary>
+    public static bool IsLinkLocal(string host)
+        => IPAddress.TryParse(host, out IPAddress? address) && (address.IsIPv6LinkLocal || host.Contains('%'));
+
     /// <summary>True for an IP address, false for a name.</summary>
     public static bool IsAddress(string host) => IPAddress.TryParse(host, out _);
 
@@ -25,6 +43,10 @@ public static class HostAddress
         || (IPAddress.TryParse(host, out IPAddress? address)
             && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)
                 || (address.IsIPv4MappedToIPv6 && address.MapToIPv4().Equals(IPAddress.Any))));
+
+    /// <summary>Where a node listens for its peers. A wildcard includes IPv6 if the peers dial an IPv6 address.</summary>
+    public static string BindFor(string host, string? bind)
+        => bind is not null && IsWildcard(bind) && host.Contains(':') ? "::" : bind ?? host;
 
     /// <summary>True for a name that buckets can stand below.</summary>
     public static bool IsDomain(string name) => IsValid(name) && !name.Contains(':') && !IsWildcard(name);

@@ -14,7 +14,7 @@ internal static class ListenText
         string host = colon <= 0 ? defaultHost : text[..colon].Trim('[', ']');
         return int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int port)
             && port is > 0 and <= ushort.MaxValue && (HostAddress.IsWildcard(host) || HostAddress.IsValid(host))
-            ? new HostPort(host, port)
+            ? new HostPort(HostAddress.Canonical(host), port)
             : null;
     }
 }

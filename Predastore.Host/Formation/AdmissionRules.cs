@@ -24,7 +24,7 @@ internal static class AdmissionRules
     {
         ClusterDefinition definition = applicants.Aggregate(
             new ClusterDefinition(id, region, 1, 0, settings),
-            (all, one) => all.Add(one.Host, one.Directories, one.EnrollmentHash()));
+            (all, one) => all.Add(one.Host, one.Directories, one.EnrollmentHash(), one.Ports));
         return definition with { Data = definition.Recommended().Data, Parity = definition.Recommended().Parity };
     }
 
@@ -60,7 +60,7 @@ internal static class AdmissionRules
         if (applicant.Directories.Count is 0 or > ServerWords.FoldersMax
             || definition.Members.Sum(one => one.Disks.Count) + applicant.Directories.Count > HostList.DisksMax)
             throw new StartupException($"a cluster has at most {HostList.DisksMax} disks; specify fewer directories");
-        return definition.Add(applicant.Host, applicant.Directories, enrollment);
+        return definition.Add(applicant.Host, applicant.Directories, enrollment, applicant.Ports);
     }
 
     private static ClusterDefinition Spend(ClusterDefinition definition, JoinToken token, string enrollment, DateTimeOffset now)

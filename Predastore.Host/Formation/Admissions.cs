@@ -50,7 +50,8 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
     {
         if (user is not (Scram.SecretUser or Scram.RootUser) || applicant.DataOf is not null
             || AdmissionRules.MemberOf(member.Definition, applicant) is not { } founder)
-            return new PeerResponse($"it is still forming a cluster with {string.Join(' ', member.Peers)}");
+            return new PeerResponse(
+                $"it is still forming a cluster with {string.Join(' ', member.Peers.Select(peer => peer.Host))}");
         bool isKnown = founder.Enrollment == applicant.EnrollmentHash();
         if (user == Scram.RootUser && !isKnown && member.Directories.DataOf is not null)
             throw new StartupException(
@@ -66,6 +67,9 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
         if (await VolumeImport.IsUnfinishedAsync(node.Store, cancel))
             throw new StartupException(
                 "it is still importing a MinIO volume; join once 's3d admin migrate status' shows the end");
+        if (applicant.Ports is not null && node.Store.FeatureLevel < Feature.OneDefinition)
+            throw new StartupException(
+                $"other peer ports need feature level {Feature.OneDefinition}; run 's3d admin upgrade finish' first");
         QueryResult rows = await node.Reports.ClusterRowsAsync(cancel);
         if (applicant.DataOf is { } other && other != node.Reports.LastSeen?.ClusterId)
             throw new StartupException("the directories hold another store, which was not touched; specify empty directories");

@@ -59,7 +59,8 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
 
     /// <summary>The host of a member, or a name that never resolves if another member has taken its address.</summary>
     public string HostOf(ClusterMember member)
-        => At(member.Location.Host)!.Node == member.Node ? member.Location.Host : $"node-{member.Node}.invalid";
+        => Members.Where(one => one.Location.Contact == member.Location.Contact).MaxBy(one => one.Location.Revision)!.Node
+            == member.Node ? member.Location.Host : $"node-{member.Node}.invalid";
 
     public ClusterLayout Recommended() => ClusterLayout.For(Members.Count, Math.Max(1, Members.Min(one => one.Disks.Count)));
 
@@ -86,17 +87,17 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     public ClusterDefinition Relocate(uint node, MemberLocation now)
     {
         if (Find(node) is not { } member || (HostOf(member) == now.Host && member.Location.Home == now.Home
-            && !now.Directories.Except(member.Location.Directories).Any()))
+            && member.Location.Ports == now.Ports && !now.Directories.Except(member.Location.Directories).Any()))
             return this;
         long revision = Math.Max(now.Revision, Members.Max(other => other.Location.Revision) + 1);
         return With(member with { Location = now with { Revision = revision } });
     }
 
-    public ClusterDefinition Add(string host, IReadOnlyList<string> directories, string enrollment)
+    public ClusterDefinition Add(string host, IReadOnlyList<string> directories, string enrollment, PeerPorts? ports = null)
     {
         Dictionary<uint, string> disks = directories.Index().ToDictionary(
             disk => HighestDisk + 1 + (uint)disk.Index, disk => disk.Item);
-        var location = new MemberLocation(host, disks, directories[0], 0);
+        var location = new MemberLocation(host, disks, directories[0], 0) { Ports = ports };
         return (this with
         {
             Members = [.. Members, new ClusterMember(HighestNode + 1, [.. disks.Keys], enrollment, location)],

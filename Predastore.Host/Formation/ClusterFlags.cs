@@ -1,44 +1,54 @@
 using Predastore.Host.Config;
 using Predastore.Host.Setup;
 using Predastore.Host.Standalone;
-using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Formation;
 
 /// <summary>What the command line and the environment of <c>s3d server</c> say about a cluster.</summary>
 /// <param name="List">The hosts of the command line.</param>
-/// <param name="Join">A member to contact.</param>
+/// <param name="Join">The membership port of a member to contact.</param>
 /// <param name="Token">What admits this host.</param>
 /// <param name="Advertise">Where other hosts reach this one.</param>
 /// <param name="Secret">The credential of the cluster secret.</param>
 /// <param name="RootPassword">The credential of the root password, if there is no cluster secret.</param>
 internal sealed record ClusterFlags(
-    HostList? List, string? Join, JoinToken? Token, string? Advertise, Scram? Secret, Scram? RootPassword)
+    HostList? List, HostPort? Join, JoinToken? Token, string? Advertise, Scram? Secret, Scram? RootPassword)
 {
     public const string SecretVariable = "S3D_CLUSTER_SECRET", TokenVariable = "S3D_JOIN_TOKEN";
 
     private const int SecretCharsMin = 16;
 
-    /// <summary>The hosts that the command line names.</summary>
-    public IReadOnlyList<string> Contacts => List?.Hosts ?? (Join is null ? [] : [Join]);
+    public PortFlags Ports { get; init; } = PortFlags.None;
+
+    /// <summary>The membership ports that the command line names. The hosts of a list have the same peer port.</summary>
+    public IReadOnlyList<HostPort> Contacts => Join is null
+        ? [.. (List?.Hosts ?? []).Select(host => new HostPort(host, Ports.Peer + 1 ?? PeerPorts.Default.Membership))]
+        : [Join];
 
     /// <returns>Null for a single server.</returns>
     /// <exception cref="StartupException">The options contradict each other.</exception>
     public static ClusterFlags? Read(
-        ServerSettings settings, string? join, string? token, string? advertise, Func<string, string?> environment)
+        ServerSettings settings, string? join, string? token, string? advertise, PortFlags ports,
+        Func<string, string?> environment)
     {
         token ??= RootKey.Read(TokenVariable, environment);
         if (settings.Urls.Count == 0 && (join ?? token ?? advertise) is null
             && !new MemberDirectories(settings.Folders).HasMemberFile)
-            return null;
+        {
+            return ports == PortFlags.None
+                ? null
+                : throw Wrong("a single server opens no ports for other hosts; add --advertise HOST, or remove the peer ports");
+        }
+
         Scram? secret = SecretOf(RootKey.Read(SecretVariable, environment)?.Trim(), settings.Root);
         var flags = new ClusterFlags(
             settings.Urls.Count > 0 ? HostList.Parse(settings.Urls) : null,
-            ClusterPlan.ReadHost(HostOfUrl(join), "--join"),
+            join is null ? null : JoinAddress.Parse(join, settings.Address.Port),
             token is null ? null : JoinToken.TryParse(token) ?? throw Wrong("the join token is incomplete; copy all of it"),
             ClusterPlan.ReadHost(advertise, "--advertise"),
             secret,
-            secret is null && settings.Root is { } root ? Scram.OfChosen(Scram.RootUser, root.Secret) : null);
+            secret is null && settings.Root is { } root ? Scram.OfChosen(Scram.RootUser, root.Secret) : null)
+        { Ports = ports };
         return flags switch
         {
             { List: not null, Join: not null }
@@ -66,10 +76,6 @@ internal sealed record ClusterFlags(
         if (List is { IsHttps: true } && node.Certificate is null)
             throw Wrong("the URLs begin with https, but S3 has no certificate; add --certs-dir DIR, or write http");
     }
-
-    // People paste the S3 endpoint of the member.
-    private static string? HostOfUrl(string? given)
-        => given is not null && Urls.TryParse(given, out Uri? url) && url.Scheme is "http" or "https" ? url.IdnHost : given;
 
     private static Scram? SecretOf(string? secret, RootKey? root) => secret switch
     {

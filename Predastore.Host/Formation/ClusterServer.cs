@@ -76,9 +76,10 @@ internal sealed class ClusterServer(ClusterFlags flags, CommandContext context, 
         if (flags.Contacts is [] && directories.HasMemberFile)
             throw Wrong($"the file member in {MemberDirectories.OwnOf(settings.Folders[0])} is damaged; rejoin with --join HOST");
         SharedSettings shared = await CheckAsync(settings, cancel);
+        PeerPorts? ports = flags.Ports.Apply(null, settings);
         if (flags.Contacts is [])
         {
-            Enrollment.Convert(settings, shared, flags.Advertise!);
+            Enrollment.Convert(settings, shared, flags.Advertise!, ports);
             return;
         }
 
@@ -91,11 +92,12 @@ internal sealed class ClusterServer(ClusterFlags flags, CommandContext context, 
         if (flags is { List: not null, Token: null } && settings.Root is null)
             throw Wrong($"a cluster needs the same root credentials on all hosts; set {RootKey.User} and {RootKey.Password}");
         string host = await address.FindNamedAsync(cancel) ?? await address.FindTowardsAsync(flags.Contacts, cancel)
-            ?? throw Wrong($"{flags.Contacts[0]} does not resolve, or there is no route to it; correct --join");
-        if (host == flags.Join)
+            ?? throw Wrong($"{flags.Contacts[0].Host} does not resolve, or there is no route to it; correct --join");
+        if (host == flags.Join?.Host)
             throw Wrong($"--join {host} is this host; name a member, or give this host its own --advertise");
         var self = new Applicant(
-            host, settings.Folders, directories.Enroll(), flags.List?.Hosts ?? [], settings.Root, directories.DataOf);
+            host, settings.Folders, directories.Enroll(), flags.List?.Hosts ?? [], settings.Root, directories.DataOf)
+        { Ports = ports };
         await new Enrollment(settings, shared, flags, self, context).RunAsync(address.BindFor(host), cancel);
     }
 
@@ -149,7 +151,8 @@ internal sealed class ClusterServer(ClusterFlags flags, CommandContext context, 
         CancellationToken stop = run.Restart.Token;
         var membership = new Membership(start.Member, run, flags, context.Time);
         await Preflight.CheckDoorsAsync(run.Options, ofServer: true, stop);
-        await using PeerListener listener = await PeerListener.StartAsync(run.Options.ControlBind, membership, stop);
+        HostPort bind = run.Location.Contact with { Host = run.Options.ControlBind };
+        await using PeerListener listener = await PeerListener.StartAsync(bind, membership, stop);
         using ITimer? keys = start.Keys.Watch(context.Time);
         var node = new ServerStart([run.Options with { Membership = membership }], run.Root, IsRootGiven: true, settings.Folders);
 

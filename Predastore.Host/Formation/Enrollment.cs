@@ -18,7 +18,7 @@ internal sealed class Enrollment(
     public ClusterAuthority? Authority => null;
 
     /// <summary>Turns a single server into a cluster of one host.</summary>
-    public static void Convert(ServerSettings settings, SharedSettings shared, string host)
+    public static void Convert(ServerSettings settings, SharedSettings shared, string host, PeerPorts? ports)
     {
         StoreFolders found = StoreFolders.Look(settings.Folders);
         if (found is not { Note: { } note, LacksMetadata: false } || !found.All.Any(StoreFolders.HasDisk))
@@ -31,7 +31,8 @@ internal sealed class Enrollment(
         _ = new StoreSpares(found, note, settings.MasterKeyFiles).RepairKeys();
         new KeySpread(found, settings.MasterKeyFiles).Gather();
         var only = new Applicant(
-            host, [.. found.Disks.Select(MemberDirectories.DirectoryOfDisk)], Guid.NewGuid().ToByteArray(), [], null, null);
+            host, [.. found.Disks.Select(MemberDirectories.DirectoryOfDisk)], Guid.NewGuid().ToByteArray(), [], null, null)
+        { Ports = ports };
         ClusterDefinition definition = AdmissionRules.Found(NewId(), [only], note.Region, shared);
         Store(
             [.. found.All.Where(StoreFolders.HasDisk).Select(own => Path.GetDirectoryName(own)!)],
@@ -43,8 +44,9 @@ internal sealed class Enrollment(
     public async Task RunAsync(string bind, CancellationToken cancel)
     {
         var client = new PeerClient(flags.Token?.Credential() ?? flags.Secret ?? flags.RootPassword!, flags.Token?.Pin);
-        string[] others = [.. flags.Contacts.Where(host => host != self.Host)];
-        await using PeerListener listener = await PeerListener.StartAsync(bind, this, cancel);
+        HostPort[] others = [.. flags.Contacts.Where(peer => peer.Host != self.Host)];
+        var own = new HostPort(bind, (self.Ports ?? PeerPorts.Default).Membership);
+        await using PeerListener listener = await PeerListener.StartAsync(own, this, cancel);
         for (long started = context.Time.GetTimestamp(); ; await Task.Delay(Pause, context.Time, cancel))
         {
             PeerResponse[] responses = await Task.WhenAll(
@@ -52,12 +54,12 @@ internal sealed class Enrollment(
             if (TryFinish(responses))
                 return;
             (string Host, PeerResponse Response)[] problems =
-                [.. others.Zip(responses).Where(one => one.Second.Problem is not null)];
+                [.. others.Select(peer => peer.Host).Zip(responses).Where(one => one.Second.Problem is not null)];
             if (Array.Find(problems, one => one.Response.IsFinal) is ({ } member, var refusal))
                 throw new StartupException($"cannot join the cluster at {member}: {refusal.Problem}", ExitCode.Refused);
             string[] lines = [.. problems.Select(one => $"waiting for {one.Host}: {one.Response.Problem}")];
             if (context.Time.GetElapsedTime(started) > Patience)
-                throw new StartupException($"gave up after an hour of {lines.FirstOrDefault($"waiting for {others[0]}")}");
+                throw new StartupException($"gave up after an hour of {lines.FirstOrDefault($"waiting for {others[0].Host}")}");
             foreach (string line in lines.Where(_printed.Add))
                 await context.Error.WriteLineAsync($"s3d: {line}");
             _printed.IntersectWith(lines);

@@ -29,7 +29,8 @@ internal static class GeneratedClusterFile
             Storages =
             [
                 .. hosts.SelectMany(host => host.Disks.Select(disk => new StorageEntry(
-                    disk.Id, host.Node, new HostPort(host.Host, host.DataPort), disk.Path, disk.Weight, "", 1))),
+                    disk.Id, host.Node, new HostPort(host.Host, host.DataPort), disk.Path, disk.Weight, "", 1)
+                { ControlPort = host.StorageControlPort })),
             ],
         };
     }
@@ -61,8 +62,12 @@ internal static class GeneratedClusterFile
     private static string DbOf(string home, uint node) => Path.Combine(MemberDirectories.NodeOf(home, node), ClusterText.DbPath);
 
     private static IEnumerable<NewHost> HostsOf(ClusterDefinition definition) => definition.Members.Select(
-        member => new NewHost(member.Node, definition.HostOf(member), ClusterText.ControlPort, ClusterText.DataPort)
+        member => new NewHost(
+            member.Node, definition.HostOf(member), member.Location.PortsInUse.Control, member.Location.PortsInUse.Data)
         {
+            StorageControlPort = member is { HasReplica: false, Location.Ports.Control: not ClusterText.ControlPort and var port }
+                ? port
+                : null,
             Db = member.HasReplica ? DbOf(member.Location.Home, member.Node) : null,
             Disks =
             [

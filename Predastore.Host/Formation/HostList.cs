@@ -25,7 +25,8 @@ internal sealed partial record HostList(ILookup<string, string> Directories, boo
         [
             .. words.SelectMany(ServerWords.Expand).Take(DisksMax + 1).Select(word => Url().Match(word) is { Success: true } url
                 ? url.Groups
-                : throw Wrong($"{word} is not a URL like http://host1/data; write all directories of a cluster that way")),
+                : throw Wrong($"{word} is not a URL like http://host1/data or http://[fd00::1]/data; "
+                    + "write all directories of a cluster that way")),
         ];
         if (urls.Length > DisksMax)
             throw Wrong($"specify at most {DisksMax} directories");
@@ -36,7 +37,7 @@ internal sealed partial record HostList(ILookup<string, string> Directories, boo
         }
 
         var list = new HostList(
-            urls.ToLookup(url => url["host"].Value.ToLowerInvariant(), url => url["path"].Value),
+            urls.ToLookup(url => HostAddress.Canonical(url["host"].Value), url => url["path"].Value),
             urls[0]["scheme"].Value == "https",
             urls[0]["port"].Success ? int.Parse(urls[0]["port"].Value, CultureInfo.InvariantCulture) : null);
         if (ClusterPlan.ReadHosts(list.Hosts) is [var only])

@@ -42,8 +42,8 @@ internal sealed class LocalMember(
     /// <summary>During a rotation, nodes trust the CAs of all their master keys.</summary>
     public IReadOnlyList<ClusterAuthority> Authorities => _authorities;
 
-    public IEnumerable<string> Peers
-        => Definition.Members.Where(member => member.Node != Node).Select(member => member.Location.Host);
+    public IEnumerable<HostPort> Peers
+        => Definition.Members.Where(member => member.Node != Node).Select(member => member.Location.Contact);
 
     /// <exception cref="StartupException">The cluster has removed this node.</exception>
     public ClusterMember Self => Definition.Find(Node) ?? throw new StartupException(
@@ -106,7 +106,7 @@ internal sealed class LocalMember(
     }
 
     /// <summary>Sends the definition to the members and to more hosts, and merges theirs. This needs no quorum.</summary>
-    public async Task<MemberReport[]> GossipAsync(IEnumerable<string> more, CancellationToken cancel)
+    public async Task<MemberReport[]> GossipAsync(IEnumerable<HostPort> more, CancellationToken cancel)
     {
         var client = new PeerClient(Credential);
         PeerResponse[] responses = await Task.WhenAll(

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Predastore.Host.Config;
 
 namespace Predastore.Host.Formation;
 
@@ -13,6 +14,13 @@ internal sealed record MemberLocation(string Host, IReadOnlyDictionary<uint, str
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public PeerPorts? Ports { get; init; }
 
+    [JsonIgnore]
+    public PeerPorts PortsInUse => Ports ?? PeerPorts.Default;
+
+    /// <summary>Its membership port.</summary>
+    [JsonIgnore]
+    public HostPort Contact => new(Host, PortsInUse.Membership);
+
     /// <summary>The host of the data port, if a cluster file gave it another one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? DataHost { get; init; }
@@ -25,9 +33,6 @@ internal sealed record MemberLocation(string Host, IReadOnlyDictionary<uint, str
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyDictionary<uint, DiskLayout>? Layouts { get; init; }
 }
-
-/// <summary>The ports on which a member listens for the other ones.</summary>
-internal sealed record PeerPorts(int Control, int Membership, int Data);
 
 /// <summary>How a member uses a disk.</summary>
 /// <param name="Weight">Its share of the data.</param>

@@ -56,29 +56,32 @@ internal sealed class MemberStart
     /// <exception cref="StartupException">This node was removed, or already runs elsewhere.</exception>
     public async Task<MemberLocation> AnnounceAsync(CancellationToken cancel)
     {
-        string before = Member.Self.Location.Host;
+        HostPort before = Member.Self.Location.Contact;
         MemberReport[] reports = await Member.GossipAsync([before, .. _flags.Contacts], cancel);
-        if (Member.Self.Location.Host != before)
-            reports = await Member.GossipAsync([before = Member.Self.Location.Host], cancel);
+        if (Member.Self.Location.Contact != before)
+            reports = await Member.GossipAsync([before = Member.Self.Location.Contact], cancel);
         if (reports.Any(report => report.Node == Member.Node))
-            throw new StartupException($"node {Member.Node} is already running at {before}; a new host needs empty directories");
+            throw new StartupException(
+                $"node {Member.Node} is already running at {before.Host}; a new host needs empty directories");
         if (_ownRoot is null && MemberReport.CommonRoot(reports) is { } root)
             Member.Reencrypt(root, MemberKeys.Read(Member.KeyFiles));
 
-        string host = await _address.FindNamedAsync(cancel) ?? await _address.FollowAsync(before, Member.Peers, cancel);
+        string host = await _address.FindNamedAsync(cancel) ?? await _address.FollowAsync(before.Host, Member.Peers, cancel);
         if (Member.Definition.At(host) is { } other && reports.Any(report => report.Node == other.Node))
             throw new StartupException($"{host} is the address of node {other.Node}; give this host its own --advertise");
         var location = new MemberLocation(
-            host, Member.Directories.Assign(Member.Self), _home, _context.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            host, Member.Directories.Assign(Member.Self), _home, _context.Time.GetUtcNow().ToUnixTimeMilliseconds())
+        { Ports = _flags.Ports.Apply(Member.Self.Location.Ports, _settings) };
+        bool hasMoved = host != before.Host || location.Ports != Member.Self.Location.Ports;
         Warnings.AddRange(_settings.Folders.Except([.. location.Directories.Values, _home])
             .Select(unused => $"{unused} is not a disk of this node, and is not used; remove it from the command line"));
         Member.Change(state => state with
         {
             Definition = state.Definition.Relocate(state.Node, location),
-            IsJoining = state.IsJoining || host != before || NeedsNewReplica,
+            IsJoining = state.IsJoining || host != before.Host || NeedsNewReplica,
         });
         Member.Save();
-        if (host != before)
+        if (hasMoved)
             await Member.GossipAsync(_flags.Contacts, cancel);
         return location;
     }

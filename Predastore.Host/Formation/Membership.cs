@@ -54,7 +54,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
 
     public async Task ForgetAsync(uint node, CancellationToken cancel)
     {
-        string[] removed = [.. member.Definition.Members.Where(one => one.Node == node).Select(one => one.Location.Host)];
+        HostPort[] removed = [.. member.Definition.Members.Where(one => one.Node == node).Select(one => one.Location.Contact)];
         await Store.ChangeAsync(known => known.Remove(node), cancel);
         await member.GossipAsync(removed, cancel);
     }

@@ -31,15 +31,18 @@ internal sealed class OwnAddress(ClusterFlags flags, string s3Host)
     }
 
     /// <summary>The address from which this machine reaches one of some hosts; null if it has no route.</summary>
-    public async Task<string?> FindTowardsAsync(IEnumerable<string> hosts, CancellationToken cancel)
+    public async Task<string?> FindTowardsAsync(IEnumerable<HostPort> peers, CancellationToken cancel)
     {
-        foreach (string host in hosts)
+        foreach ((string host, int port) in peers)
         {
             if (!HostAddress.IsWildcard(s3Host) && HostAddress.IsLoopback(s3Host) == HostAddress.IsLoopback(host))
                 return s3Host;
+
+            // IPv4 comes first, because the source address of IPv6 is often a temporary one, which changes daily.
             IEnumerable<IPAddress?> sources = (await ResolveAsync(host, cancel))
-                .Select(peer => Probe(peer, socket => socket.Connect(peer, PeerFrames.Port)));
-            if (sources.FirstOrDefault(source => source is not null) is { } found)
+                .OrderBy(peer => peer.AddressFamily == AddressFamily.InterNetworkV6)
+                .Select(peer => Probe(peer, socket => socket.Connect(peer, port)));
+            if (sources.FirstOrDefault(source => source is { IsIPv6LinkLocal: false }) is { } found)
                 return found.ToString();
         }
 
@@ -47,7 +50,7 @@ internal sealed class OwnAddress(ClusterFlags flags, string s3Host)
     }
 
     /// <summary>Returns the new address if this machine has lost the IP address that it is known by, and else that one.</summary>
-    public async Task<string> FollowAsync(string known, IEnumerable<string> peers, CancellationToken cancel)
+    public async Task<string> FollowAsync(string known, IEnumerable<HostPort> peers, CancellationToken cancel)
         => flags.Advertise is null && IPAddress.TryParse(known, out IPAddress? address) && !IsLocal(address)
             ? await FindTowardsAsync(peers, cancel) ?? known
             : known;

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Predastore.Host.Config;
 
 namespace Predastore.Host.Formation;
 
@@ -14,14 +15,14 @@ internal sealed class PeerClient(Scram credential, string? pin = null)
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(4);
 
     /// <summary>A host that cannot be reached gives a response with a problem.</summary>
-    public async Task<PeerResponse> AskAsync(string host, PeerRequest request, CancellationToken cancel)
+    public async Task<PeerResponse> AskAsync(HostPort peer, PeerRequest request, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(ConnectTimeout);
         try
         {
             using var tcp = new TcpClient { NoDelay = true };
-            await tcp.ConnectAsync(host, PeerFrames.Port, limit.Token);
+            await tcp.ConnectAsync(peer.Host, peer.Port, limit.Token);
             await using var tls = new SslStream(tcp.GetStream());
             await tls.AuthenticateAsClientAsync(Options(), limit.Token);
             limit.CancelAfter(PeerFrames.Timeout);
@@ -35,7 +36,7 @@ internal sealed class PeerClient(Scram credential, string? pin = null)
             cancel.ThrowIfCancellationRequested();
             return new PeerResponse(error is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain }
                 ? "its name does not resolve; check DNS or /etc/hosts"
-                : $"it does not respond on port {PeerFrames.Port}; start s3d on it, and check the firewall");
+                : $"it does not respond on port {peer.Port}; start s3d on it, and check the firewall and its --peer-port");
         }
     }
 

@@ -14,8 +14,6 @@ namespace Predastore.Host.Formation;
 /// </summary>
 internal static class PeerFrames
 {
-    public const int Port = 6661;
-
     /// <summary>For a whole exchange.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 

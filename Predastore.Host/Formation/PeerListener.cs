@@ -44,18 +44,18 @@ internal sealed class PeerListener : IAsyncDisposable
     /// <param name="service">Responds to requests.</param>
     /// <param name="cancel">Ends the name lookup.</param>
     /// <exception cref="StartupException">The port cannot be bound.</exception>
-    public static async Task<PeerListener> StartAsync(string bind, IPeerService service, CancellationToken cancel)
+    public static async Task<PeerListener> StartAsync(HostPort bind, IPeerService service, CancellationToken cancel)
     {
         try
         {
-            var endpoint = new IPEndPoint(await ListenAddress.ResolveAsync(bind, cancel), PeerFrames.Port);
+            var endpoint = new IPEndPoint(await ListenAddress.ResolveAsync(bind.Host, cancel), bind.Port);
             return new PeerListener(TcpPorts.Listen(endpoint), service);
         }
         catch (SocketException error)
         {
             throw new StartupException(
-                $"cannot listen for other hosts on {new HostPort(bind, PeerFrames.Port)}: {error.Message}; "
-                + "each node needs an IP address of its own");
+                $"cannot listen for other hosts on {bind}: {error.Message}; "
+                + "each node needs an IP address of its own, and a free port after its peer port");
         }
     }
 

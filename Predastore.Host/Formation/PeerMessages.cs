@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text.Json.Serialization;
 using Predastore.Host.Config;
 
 namespace Predastore.Host.Formation;
@@ -19,6 +20,10 @@ internal sealed record Handshake(string Scram = "", string? Authority = null, st
 internal sealed record Applicant(
     string Host, IReadOnlyList<string> Directories, byte[] Enrollment, IReadOnlyList<string> Hosts, RootKey? Root, Guid? DataOf)
 {
+    /// <inheritdoc cref="MemberLocation.Ports"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public PeerPorts? Ports { get; init; }
+
     public string EnrollmentHash() => Convert.ToHexStringLower(SHA256.HashData(Enrollment), 0, 16);
 }
 

@@ -41,7 +41,7 @@ internal sealed record ClusterPlan
     /// <exception cref="StartupException">They cannot form a cluster.</exception>
     public static IReadOnlyList<string> ReadHosts(IEnumerable<string> given)
     {
-        string[] hosts = [.. RangeText.ExpandAll(Words(given, ' ', ',')).Select(host => host.ToLowerInvariant())];
+        string[] hosts = [.. RangeText.ExpandAll(Words(given, ' ', ',')).Select(HostAddress.Canonical)];
         if (hosts.Length == 0)
             throw Wrong("no host is given; specify each host with --host");
         foreach (string host in hosts)
@@ -50,7 +50,9 @@ internal sealed record ClusterPlan
                 throw Wrong($"host {host} is a wildcard address, and other hosts cannot connect to it; "
                     + "specify the host's own name or address");
             if (!HostAddress.IsValid(host))
-                throw Wrong($"host {host} is neither a host name nor an IP address; leave out scheme, port and brackets");
+                throw Wrong($"host {host} is neither a host name nor an IP address; leave out scheme and port");
+            if (HostAddress.IsLinkLocal(host))
+                throw Wrong($"host {host} is a link-local address; use a global or unique local address");
         }
 
         if (hosts.GroupBy(host => host).FirstOrDefault(group => group.Count() > 1) is { Key: var twice })

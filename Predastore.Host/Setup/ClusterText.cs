@@ -69,6 +69,8 @@ internal static class ClusterText
             if (host.Disks.Count > 1 || id != host.Node)
                 Line(text, $"node = {Number(host.Node)}");
             Line(text, $"host = {Quote(host.Host)}\nport = {Number(host.DataPort)}\npath = {Quote(path)}");
+            if (host.StorageControlPort is int control)
+                Line(text, $"control_port = {Number(control)}");
             if (weight != 1)
                 Line(text, $"weight = {Number(weight)}");
         }

@@ -22,7 +22,7 @@ public enum TransportKind
 public sealed record Peer(uint Node, string Host, int Port)
 {
     /// <summary><c>node N (host:port)</c>, for logs and errors.</summary>
-    public override string ToString() => $"node {Node} ({Host}:{Port})";
+    public override string ToString() => Host.Contains(':') ? $"node {Node} ([{Host}]:{Port})" : $"node {Node} ({Host}:{Port})";
 }
 
 /// <summary>Who is at the other end of an accepted stream, as its certificate proves.</summary>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using Predastore.Host.Config;
 using Predastore.Host.Formation;
 using Predastore.Shards.Transport;
 
@@ -19,7 +20,7 @@ public sealed class PeerChannelSpecs : IPeerService
     [Fact]
     public async Task Token_should_work_only_with_its_own_expiry_secret_and_ca()
     {
-        await using PeerListener listener = await PeerListener.StartAsync(_prefix + 1, this, default);
+        await using PeerListener listener = await PeerListener.StartAsync(At(1), this, default);
 
         Assert.Contains("did not issue", await AskAsync(_token with { Id = _token.Id.Replace("s3d1-", "s3d1-1") }));
         Assert.Contains("another cluster", await AskAsync(_token with { Pin = ClusterAuthority.CreateRandom().Pin() }));
@@ -27,22 +28,22 @@ public sealed class PeerChannelSpecs : IPeerService
         Assert.Equal("served", await AskAsync(_token));
 
         async Task<string?> AskAsync(JoinToken token)
-            => (await new PeerClient(token.Credential(), token.Pin).AskAsync(_prefix + 1, new(), default)).Problem;
+            => (await new PeerClient(token.Credential(), token.Pin).AskAsync(At(1), new(), default)).Problem;
     }
 
     [Fact]
     public async Task Proxy_that_terminates_tls_should_get_no_request_through()
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        await using PeerListener listener = await PeerListener.StartAsync(_prefix + 1, this, limit.Token);
-        using Socket proxy = TcpPorts.Listen(new IPEndPoint(IPAddress.Parse(_prefix + 2), PeerFrames.Port));
+        await using PeerListener listener = await PeerListener.StartAsync(At(1), this, limit.Token);
+        using Socket proxy = TcpPorts.Listen(new IPEndPoint(IPAddress.Parse(_prefix + 2), PeerPorts.Default.Membership));
         using ClusterTrust other = ClusterAuthority.CreateRandom().Listener.Trust;
-        Task<PeerResponse> asked = new PeerClient(_token.Credential()).AskAsync(_prefix + 2, new(), limit.Token);
+        Task<PeerResponse> asked = new PeerClient(_token.Credential()).AskAsync(At(2), new(), limit.Token);
 
         await using var front = new SslStream(new NetworkStream(await proxy.AcceptAsync(limit.Token), ownsSocket: true));
         await front.AuthenticateAsServerAsync(
             new SslServerAuthenticationOptions { ServerCertificate = other.Certificate }, limit.Token);
-        using var tcp = new TcpClient(_prefix + 1, PeerFrames.Port);
+        using var tcp = new TcpClient(_prefix + 1, PeerPorts.Default.Membership);
         await using var back = new SslStream(tcp.GetStream(), false, (_, certificate, _, _) => certificate is not null);
         await back.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = "any" }, limit.Token);
         _ = Task.WhenAll(front.CopyToAsync(back, limit.Token), back.CopyToAsync(front, limit.Token));
@@ -61,4 +62,6 @@ public sealed class PeerChannelSpecs : IPeerService
         _requests++;
         return Task.FromResult(new PeerResponse("served"));
     }
+
+    private HostPort At(int host) => new(_prefix + host, PeerPorts.Default.Membership);
 }
