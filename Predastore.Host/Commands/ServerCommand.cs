@@ -74,7 +74,6 @@ internal static class ServerCommand
             if (cluster.Read(result, read, context) is { } member)
                 return await new ClusterServer(member, context, RunAsync).RunAsync(read, cancel);
             ServerStart start = await ServerStart.PrepareAsync(read, context, cancel);
-            using ITimer? keys = start.Keys?.Watch(context.Time);
             return await RunAsync(context, start, cancel);
 
             Task<ExitCode> RunAsync(CommandContext world, ServerStart server, CancellationToken stop)

@@ -153,7 +153,6 @@ internal sealed class ClusterServer(ClusterFlags flags, CommandContext context, 
         await Preflight.CheckDoorsAsync(run.Options, ofServer: true, stop);
         HostPort bind = run.Location.Contact with { Host = run.Options.ControlBind };
         await using PeerListener listener = await PeerListener.StartAsync(bind, membership, stop);
-        using ITimer? keys = start.Keys.Watch(context.Time);
         var node = new ServerStart([run.Options with { Membership = membership }], run.Root, IsRootGiven: true, settings.Folders);
 
         // systemd would kill a service that says it is stopping, and then restarts its node instead.

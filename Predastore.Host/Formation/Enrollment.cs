@@ -28,8 +28,7 @@ internal sealed class Enrollment(
                 + "To create a single server, start once without --advertise", ExitCode.Usage);
         }
 
-        _ = new StoreSpares(found, note, settings.MasterKeyFiles).RepairKeys();
-        new KeySpread(found, settings.MasterKeyFiles).Gather();
+        new RedundantKeys(found.All, settings.MasterKeyFiles).Repair();
         var only = new Applicant(
             host, [.. found.Disks.Select(MemberDirectories.DirectoryOfDisk)], Guid.NewGuid().ToByteArray(), [], null, null)
         { Ports = ports };

@@ -16,7 +16,7 @@ internal sealed class MemberStart
     private readonly ClusterFlags _flags;
     private readonly CommandContext _context;
     private readonly OwnAddress _address;
-    private readonly StoreSpares _spares;
+    private readonly RedundantKeys _keys;
     private readonly RootKey? _ownRoot;
     private readonly string _home;
 
@@ -28,14 +28,10 @@ internal sealed class MemberStart
         MemberState state = directories.Read()
             ?? throw new StartupException("the member files have disappeared; mount the disks");
         _home = directories.HomeOf(state);
-        var store = new StoreFolders(
-            MemberDirectories.OwnOf(_home), [.. settings.Folders.Select(MemberDirectories.DiskOf)], null);
-        (_spares, Keys) = (new StoreSpares(store, null, settings.MasterKeyFiles), new KeySpread(store, settings.MasterKeyFiles));
-        PrivateFile.CreateFolder(store.Home);
-        Warnings.AddRange(_spares.RepairKeys());
-        Keys.Gather();
-        var keys = new StoreKeys(store.Home);
-        string[] files = keys.Masters(settings.MasterKeyFiles, isNew: false);
+        _keys = new RedundantKeys(
+            [.. settings.Folders.Prepend(_home).Distinct().Select(MemberDirectories.OwnOf)], settings.MasterKeyFiles);
+        (string[] files, _ownRoot, IReadOnlyList<string> warnings) = _keys.Prepare(isNew: false, settings.Root);
+        Warnings.AddRange(warnings);
         NodeFiles.CheckMasterKeys(files);
 
         // A single server that was converted with a wrong key file has not used its secrets yet.
@@ -43,12 +39,9 @@ internal sealed class MemberStart
             ?? (state.Definition is { Version: 0, Members.Count: 1 } ? ClusterSecrets.Create() : null)
             ?? throw new StartupException($"{files[0]} is not the master key of this cluster; copy the key file of another host");
         Member = new LocalMember(directories, state, secrets, files);
-        _ownRoot = settings.Root ?? (keys.HasRoot ? keys.Root() : null);
     }
 
     public LocalMember Member { get; }
-
-    public KeySpread Keys { get; }
 
     public List<string> Warnings { get; } = [];
 
@@ -115,7 +108,7 @@ internal sealed class MemberStart
         {
             Cluster = file with { Auths = [StoreNote.AuthOf(root)], Source = MemberDirectories.ClusterFileOf(_home) },
             StopGrace = resolved.StopGrace,
-            StoreJob = _spares.JobOf,
+            StoreJob = _keys.JobOf,
             MinioImport = ImportOf(definition, restart.Token),
         };
         _flags.RequireScheme(options);

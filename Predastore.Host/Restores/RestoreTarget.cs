@@ -74,7 +74,7 @@ internal sealed class RestoreTarget : IDisposable
         StoreFolders found = StoreFolders.Look(ServerWords.Folders(words));
         StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, null);
         if (!NamesKey(flags, environment))
-            _ = new StoreSpares(found, note, []).RepairKeys();
+            new RedundantKeys(found.All, []).Repair();
         string line = string.Join(' ', words.Concat(flags.EncryptionKeyFiles.Select(file => $"--encryption-key-file {file}")));
         RestoreTarget target = new RestoreTarget(1) { _replaces = replace, _server = (found, note), ServerLine = line }
             .Load(note.ToCluster(found.NoteFile, found.Disks), flags with { BasePath = found.Home }, environment);

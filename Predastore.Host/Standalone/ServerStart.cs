@@ -14,9 +14,6 @@ namespace Predastore.Host.Standalone;
 internal sealed record ServerStart(
     IReadOnlyList<NodeOptions> Nodes, RootKey Root, bool IsRootGiven, IReadOnlyList<string> Folders)
 {
-    /// <summary>Null for the built-in cluster.</summary>
-    public KeySpread? Keys { get; private init; }
-
     /// <summary>Makes what the folders lack.</summary>
     /// <exception cref="StartupException">The store cannot start; one line.</exception>
     public static async Task<ServerStart> PrepareAsync(ServerSettings settings, CommandContext context, CancellationToken cancel)
@@ -75,30 +72,20 @@ internal sealed record ServerStart(
 
         try
         {
-            PrivateFile.CreateFolder(found.Home);
-            var spread = new KeySpread(found, settings.MasterKeyFiles);
-            var spares = new StoreSpares(found, note, settings.MasterKeyFiles);
-            warnings.AddRange(spares.RepairKeys());
-            spread.Gather();
-            string[] masters = keys.Masters(settings.MasterKeyFiles, isNew: found.Note is null);
-            warnings.AddRange(spread.Leftovers.Select(file =>
-                $"{file} lets anyone who steals that disk decrypt the data; delete it"));
-            if (settings.Root is null && found.Note is not null && !keys.HasRoot)
-                warnings.Add($"{RootKey.User} is no longer set, so a new root key replaces the old one");
-            RootKey root = settings.Root ?? keys.Root();
-            if (!File.Exists(found.NoteFile))
-                note.Write(found.NoteFile);
-            spread.Spread(isNew: found.Note is null);
+            var copies = new RedundantKeys(found.All, settings.MasterKeyFiles, note);
+            PreparedKeys prepared = copies.Prepare(isNew: found.Note is null, settings.Root);
+            warnings.AddRange(prepared.Warnings);
+            RootKey root = prepared.Root!;
             lastStart.Write(tables, node, flags, variables);
             node = node with
             {
-                MasterKeyFiles = masters,
-                StoreJob = spares.JobOf,
+                MasterKeyFiles = prepared.MasterFiles,
+                StoreJob = copies.JobOf,
                 Cluster = file with { Auths = [StoreNote.AuthOf(root)] },
                 FindBuckets = () => settings.Folders.SelectMany(StoreFolders.BucketsIn)
                     .Select(name => new BucketEntry(name, note.Region, StoreNote.Account, Public: false, 1)),
             };
-            return new ServerStart([node], root, settings.Root is not null, settings.Folders) { Keys = spread };
+            return new ServerStart([node], root, settings.Root is not null, settings.Folders);
         }
         catch (UnauthorizedAccessException)
         {

@@ -7,7 +7,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Host.Tests.Standalone;
 
 /// <summary>Damage to the note or a key is repaired, and what the operator does to the keys is not undone.</summary>
-public sealed class StoreSparesSpecs : IDisposable
+public sealed class RedundantKeysSpecs : IDisposable
 {
     private readonly TempFolder _temp = new();
     private readonly Guid _cluster = Guid.NewGuid();
@@ -114,16 +114,105 @@ public sealed class StoreSparesSpecs : IDisposable
         Assert.Contains(Contents(), file => file.Contains(Convert.ToHexString(truncated)));
     }
 
+    [Fact]
+    public void Home_should_get_every_master_key_while_none_is_confirmed()
+    {
+        Create(4, hasSpares: false);
+        byte[] second = NewKey(), third = NewKey();
+        Edit("d2/_predastore/master.key", [.. second, .. _key], minutes: -9);
+        Edit("d3/_predastore/master.key", third, minutes: -9);
+        Edit("d4/_predastore/master.key", NewKey()[1..], minutes: 1);
+
+        Run(null);
+
+        Assert.Equal([.. _key, .. second, .. third], File.ReadAllBytes(Master));
+    }
+
+    [Fact]
+    public void Key_should_spread_from_any_disk_and_not_return_once_it_is_removed()
+    {
+        Create(3, hasSpares: true);
+        byte[] next = NewKey();
+        Edit("d2/_predastore/master.key", [.. _key, .. next], minutes: 1);
+        Maintain(_key);
+        Assert.Equal([.. _key, .. next], File.ReadAllBytes(Master));
+
+        Maintain(next);
+        Edit("d1/_predastore/master.key", next, minutes: 2);
+        Run(next);
+        Assert.Equal(next, File.ReadAllBytes(Master));
+        Assert.Equal([.. _key, .. next], File.ReadAllBytes(_temp["d3/_predastore/master.key"]));
+    }
+
+    [Fact]
+    public void Key_that_is_kept_elsewhere_should_not_come_back_to_the_home()
+    {
+        Create(2, hasSpares: true);
+        File.Move(Master, _temp["safe.key"]);
+        Maintain(_key);
+
+        PreparedKeys keys = Keys(_temp["safe.key"]).Prepare(isNew: false, null);
+
+        Assert.Equal([_temp["safe.key"]], keys.MasterFiles);
+        Assert.StartsWith(_temp["d2/_predastore/master.key"], Assert.Single(keys.Warnings));
+    }
+
+    [Theory]
+    [InlineData(9, true)]
+    [InlineData(-9, false)]
+    public void Newer_root_key_should_win(int minutes, bool wins)
+    {
+        Create(2, hasSpares: true);
+        Edit("d2/_predastore/root.key", "S3D_ROOT_USER=second\nS3D_ROOT_PASSWORD=long-enough\n"u8.ToArray(), minutes);
+
+        Assert.Equal(wins, Keys().Prepare(isNew: false, null).Root!.Id == "second");
+    }
+
+    [Theory]
+    [InlineData(1u)]
+    [InlineData(2u)]
+    public void Replaced_disk_should_get_its_keys_once_the_node_has_accepted_it(uint disk)
+    {
+        Create(2, hasSpares: true);
+        string own = _temp[$"d{disk}/_predastore"];
+        Directory.Delete(own, recursive: true);
+        Directory.CreateDirectory(own);
+        Maintain(_key);
+        Assert.Empty(Directory.GetFiles(own));
+
+        Format(disk, _cluster);
+        Maintain(_key);
+        Assert.Equal(_key, File.ReadAllBytes(Path.Combine(own, "master.key")));
+        Assert.Equal(6, Directory.GetFiles(own).Length);
+    }
+
+    [Fact]
+    public void Dead_and_foreign_disks_should_neither_give_nor_get_keys()
+    {
+        Create(4, hasSpares: true);
+        Directory.Delete(_temp["d2"], recursive: true);
+        _temp.Write("d2", "not a directory");
+        Directory.Delete(_temp["d3"], recursive: true);
+        Format(3, Guid.NewGuid());
+        Edit("d3/_predastore/master.key", NewKey(), minutes: 1);
+        StoreFiles.WriteSpare(_temp["d3/_predastore/master.key"], NewKey());
+        string[] before = Contents();
+        File.Delete(Master);
+        File.Delete(Master + ".spare");
+
+        Keys().Prepare(isNew: false, null);
+        Maintain(_key);
+
+        Assert.Equal(before, Contents());
+    }
+
     public void Dispose() => _temp.Dispose();
 
     private void Create(int disks, bool hasSpares)
     {
         _directories = [.. Enumerable.Range(1, disks).Select(disk => _temp[$"d{disk}"])];
         for (uint id = 1; id <= disks; id++)
-        {
-            var identity = new DiskIdentity(_cluster, IdentityKind.Storage, id, Guid.NewGuid(), 0, 1);
-            IdentityFile.Write(new FileDisk(), _temp[$"d{id}/_predastore/disk"], identity);
-        }
+            Format(id, _cluster);
 
         StoreNote.For(disks, null).Write(_temp["d1/_predastore/store"]);
         File.WriteAllBytes(Master, _key);
@@ -134,15 +223,27 @@ public sealed class StoreSparesSpecs : IDisposable
     private void Run(byte[]? needed, params string[] named)
     {
         StoreFolders found = StoreFolders.Look(_directories);
-        var spares = new StoreSpares(found, found.Note!, named);
-        var spread = new KeySpread(found, named);
-        _ = spares.RepairKeys();
-        spread.Gather();
-        new StoreKeys(found.Home).Root();
-        spread.Spread(isNew: false);
-        using MasterKey? key = needed is null ? null : new MasterKey(needed);
-        spares.Confirm(_cluster, "us-east-1", key is null ? null : new HashSet<ulong> { key.Id });
+        var keys = new RedundantKeys(found.All, named, found.Note);
+        keys.Prepare(isNew: false, null);
+        keys.Maintain(_cluster, "us-east-1", new HashSet<ulong> { KeyCopyRules.IdOf(needed ?? _key) }, needed is not null);
     }
+
+    private void Maintain(byte[] needed)
+        => Keys().Maintain(_cluster, "us-east-1", new HashSet<ulong> { KeyCopyRules.IdOf(needed) }, writesSpares: true);
+
+    private RedundantKeys Keys(params string[] named) => new(
+        [.. _directories.Select(one => Path.Combine(one, "_predastore"))], named, StoreNote.For(_directories.Length, null));
+
+    private void Format(uint id, Guid cluster) => IdentityFile.Write(
+        new FileDisk(), _temp[$"d{id}/_predastore/disk"], new(cluster, IdentityKind.Storage, id, Guid.NewGuid(), 0, 1));
+
+    private void Edit(string file, byte[] content, int minutes)
+    {
+        File.WriteAllBytes(_temp[file], content);
+        File.SetLastWriteTimeUtc(_temp[file], DateTime.UtcNow.AddMinutes(minutes));
+    }
+
+    private static byte[] NewKey() => RandomNumberGenerator.GetBytes(MasterKey.SizeBytes);
 
     private string[] Contents() => [.. Directory.GetFiles(_temp.Path, "*", SearchOption.AllDirectories).Order()
         .Select(file => $"{Path.GetRelativePath(_temp.Path, file)} {Convert.ToHexString(File.ReadAllBytes(file))}")];
