@@ -42,6 +42,9 @@ public sealed record NodeSettings
     /// <summary>Nodes that hold a metadata replica. The seed nodes of the Akka cluster are among them.</summary>
     public required IReadOnlyCollection<uint> DbNodes { get; init; }
 
+    /// <summary>True if its replica began the Raft group alone, as after a recovery. It may be a quorum by itself.</summary>
+    public bool BeganAlone { get; init; }
+
     /// <summary>Storage id to node number, as the cluster file has it at start.</summary>
     public required IReadOnlyDictionary<uint, uint> StorageNodes { get; init; }
 

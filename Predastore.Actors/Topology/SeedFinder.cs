@@ -18,7 +18,8 @@ internal sealed class SeedFinder(NodeSettings settings, TimeProvider time)
 
     /// <summary>
     /// If a cluster is running, returns its members without this node. Else, if the metadata nodes that answer are a majority together with this one,
-    /// returns those: the lowest of them creates the cluster. Else returns all metadata nodes, ascending.
+    /// returns those: the lowest of them creates the cluster. Else returns all metadata nodes, ascending,
+    /// but with this one first if it may be the only voter.
     /// </summary>
     public async Task<IReadOnlyList<uint>> FindAsync(CancellationToken cancel)
     {
@@ -38,7 +39,10 @@ internal sealed class SeedFinder(NodeSettings settings, TimeProvider time)
             }
 
             uint[] alive = [.. all.Where(node => node == settings.Node || answers.Any(probe => probe?.Sender.Node == node))];
-            return alive.Length > all.Length / 2 ? alive : all;
+            if (alive.Length > all.Length / 2) return alive;
+
+            // After a recovery, the hosts that replace lost ones start only once this node has admitted them.
+            return settings.BeganAlone ? [settings.Node, .. others] : all;
         }
     }
 

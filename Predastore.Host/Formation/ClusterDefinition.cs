@@ -44,6 +44,10 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? ImportedCa { get; init; }
 
+    /// <summary>The last recovery of the metadata; null if there was none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public RecoveryMark? Recovery { get; init; }
+
     public static ClusterDefinition Decode(ReadOnlySpan<byte> json)
         => JsonSerializer.Deserialize(json, FormationJson.Default.ClusterDefinition)!;
 
@@ -70,6 +74,7 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
         if (other.Id != Id)
             return this;
         (ClusterDefinition newer, ClusterDefinition older) = other.Version > Version ? (other, this) : (this, other);
+        newer = older.Recovery?.AddTo(newer) ?? newer;
         return newer with
         {
             Members =

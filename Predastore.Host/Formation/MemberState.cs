@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Formation;
@@ -31,6 +32,18 @@ internal sealed record MemberState(uint Node, ClusterDefinition Definition)
 
     /// <summary>The settings with which the node last became ready.</summary>
     public SharedSettings? WorkingSettings { get; init; }
+
+    /// <summary>The last recovery for which this host has set its replica aside, or had none to set aside.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public RecoveryMark? FollowedRecovery { get; init; }
+
+    /// <summary>True from a recovery until the node has begun to compare its disks with the recovered metadata.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsScrub { get; init; }
+
+    /// <summary>True if this host may have a replica of a Raft group that a recovery has replaced.</summary>
+    [JsonIgnore]
+    public bool PredatesRecovery => Definition.Recovery is { } last && last != FollowedRecovery;
 
     /// <summary>Null if the bytes are damaged.</summary>
     public static MemberState? TryDecode(byte[] file)

@@ -3,10 +3,12 @@ using Akka.Configuration;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Http.Settings;
 using Predastore.Shards;
+using Predastore.Shards.Disk;
 using Predastore.Shards.Metrics;
 using Predastore.Shards.Placement;
 using Predastore.Shards.Transport;
@@ -71,6 +73,9 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
         }
     }
 
+    private static bool BeganAlone(string replica)
+        => DiskThread.AnswerOr(false, () => ReplicaFolder.InitialOf(new FileDisk(), new RocksKvFactory(), replica).Voters is [_]);
+
     private static StartupException NotHocon(string file, Exception e) =>
         new($"{file}, named by {NodeOptionsResolver.HoconVariable}, cannot be used: {e.Message}");
 
@@ -86,6 +91,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
                 Node = options.Node,
                 Nodes = all.Nodes,
                 DbNodes = all.DbNodes,
+                BeganAlone = all.DbNodes.Count > 1 && options.Db is { } db && BeganAlone(db.Folder),
                 StorageNodes = file.Storages.ToDictionary(storage => storage.Id, storage => storage.Node),
                 Trust = trust,
                 BindHost = options.ControlBind == options.Control.Host ? null : options.ControlBind,
