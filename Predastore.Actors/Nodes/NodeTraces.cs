@@ -10,11 +10,10 @@ public sealed class NodeTraces
     private const int QuestionBytesMax = 16 << 10;
 
     private readonly NodePeers _peers;
-    private readonly Func<uint, bool> _isLocal;
 
-    internal NodeTraces(NodePeers peers, Func<uint, bool> isLocal)
+    internal NodeTraces(NodePeers peers)
     {
-        (_peers, _isLocal) = (peers, isLocal);
+        _peers = peers;
         Tracer = new Tracer(peers.Self, AskDiskAsync, TimeProvider.System);
         peers.Serve(QuestionKinds.Watch, WatchQuestion.Parser, QuestionBytesMax, (_, question) => ForPeer(Watch(question)));
         peers.Serve(QuestionKinds.DiskTrace, DiskQuestion.Parser, QuestionBytesMax, Tracer.Disks.Answer);
@@ -62,9 +61,9 @@ public sealed class NodeTraces
 
     private async Task<DiskAnswer?> AskDiskAsync(uint storageId, DiskQuestion question)
     {
-        if (_isLocal(storageId))
+        if (!_peers.Topology.TryNodeOf(storageId, out uint node) || node == _peers.Self)
             return Tracer.Disks.Answer(_peers.Self, question);
-        return _peers.FeatureLevel() >= Feature.Traces && _peers.Topology.TryNodeOf(storageId, out uint node)
+        return _peers.FeatureLevel() >= Feature.Traces
             ? await _peers.AskAsync(node, QuestionKinds.DiskTrace, question.ToByteArray(), DiskAnswer.Parser, CancellationToken.None).ConfigureAwait(false)
             : null;
     }

@@ -14,6 +14,8 @@ namespace Predastore.Actors.Nodes;
 internal sealed record ObjectLayerBase(
     uint Node, IMetadata Metadata, IShardAccess Shards, ITopology Topology, MasterKeys Masters, MaintenanceSettings Maintenance, TimeProvider Time)
 {
+    public ClusterViewHolder Cluster { get; init; } = new();
+
     /// <summary>Runs the graphs of large uploads.</summary>
     public required Func<IMaterializer> Streams { get; init; }
 
@@ -77,7 +79,7 @@ internal sealed class ObjectLayer : IDisposable
 
     public SessionHolder MaintenanceSessions { get; } = new();
 
-    public ClusterViewHolder Cluster { get; } = new();
+    public ClusterViewHolder Cluster => _below.Cluster;
 
     public IMetadata Metadata => _below.Metadata;
 

@@ -1,0 +1,75 @@
+using Predastore.Actors.DiskCopies;
+using Predastore.Actors.Health;
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Maintenance;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+using Predastore.Shards.Metrics;
+
+namespace Predastore.Actors.Nodes;
+
+/// <summary>
+/// The fifth phase of a node's start: its data disks, their health, and the metadata copies on them. The disks are opened only
+/// after the node has joined, because the cluster must accept each one.
+/// </summary>
+internal sealed class DiskPhase : IDisposable
+{
+    private readonly DiskMetrics _metrics;
+
+    public DiskPhase(LocalPhase local, NetworkPhase network, MetadataPhase metadata, ObjectPhase objects)
+    {
+        (NodePeers peers, NodeReplica? replica, ObjectLayer layer) = (network.Peers, metadata.Replica, objects.Layer);
+        _metrics = new DiskMetrics(local.Settings.Meters);
+        Scrubs = new NodeScrubs(local.Disk, layer.Maintenance, peers, local.Logger) { Replica = replica?.Scrub };
+        var opener = new DiskOpener(
+            local.Disk, local.Monitored, local.Databases, _metrics, Scrubs.IndexRebuilt, local.Logger, local.Settings)
+        {
+            MayReplayTail = local.Allows(Feature.ReplayedRows),
+            MayReplayLargeShards = local.Allows(Feature.ReplayedLargeShards),
+            MayStoreTotals = local.Allows(Feature.SegmentTotals),
+            MayRecordSequence = local.Allows(Feature.RollbackDetection),
+        };
+        All = new NodeDisks(
+            opener, network.Service, Scrubs, objects.Jobs, () => network.Keeper.Current, local.Logger, local.Stopping);
+
+        var source = new NodeCopySource(replica, peers, local.Addresses, network.Client, network.Service);
+        var parts = new CopyServices(local.Disk, source, metadata.Access, local.Masters, TimeProvider.System, local.Logger)
+        {
+            Replica = source.Incarnation,
+            Ledger = local.Disk.Ledger,
+        };
+        Copies = new(parts, source, peers, local.Addresses, All, Scrubs, local.Cluster, local.Databases, local.Stopping);
+        replica?.DiskCopies = Copies;
+
+        var health = new DiskHealthCheck(All, Scrubs, peers, layer.Maintenance, local.Monitored, local.Logger);
+        layer.Maintenance.Corrupted = health.ReportAsync;
+        Reporter = new HealReporter(layer.Proposer, local.Logger, objects.Jobs) { Corrupted = health.ReportAsync };
+        objects.ShardFaulted += OnFault;
+        Job latency = new NodeLatency(peers, All, local.Monitored)
+            .Connect(SlowSettings.From(local.Hocon), layer.Sessions, network.Service, replica, local.Logger);
+        HealthJobs = [health.Job, latency];
+    }
+
+    public NodeDisks All { get; }
+
+    public NodeScrubs Scrubs { get; }
+
+    public NodeDiskCopies Copies { get; }
+
+    public HealReporter Reporter { get; }
+
+    public IReadOnlyList<Job> HealthJobs { get; }
+
+    public void Dispose()
+    {
+        Copies.Dispose();
+        _metrics.Dispose();
+    }
+
+    private void OnFault(ShardFault fault)
+    {
+        if (fault.Damaged)
+            _metrics.For(fault.StorageId).FoundDamage();
+        Reporter.Report(fault);
+    }
+}

@@ -1,0 +1,36 @@
+using Predastore.Actors.Client;
+using Predastore.Actors.Raft.History;
+
+namespace Predastore.Actors.Nodes;
+
+/// <summary>The third phase of a node's start: its metadata replica, if it has one, and access to those of other nodes.</summary>
+internal sealed class MetadataPhase
+{
+    public MetadataPhase(LocalPhase local, NetworkPhase network)
+    {
+        Others = new RemoteMetadata(network.Topology, network.Peers.SendAsync);
+        Listeners = new NodeListeners(network.Peers, local.Addresses.DbNodes);
+        if (local.Settings.ReplicaFolder is { } folder)
+        {
+            Replica = new NodeReplica(
+                local.Settings, folder, local.Disk, local.Databases, network.Client, network.Service, Listeners.Local,
+                HistoryLimits.From(local.Hocon));
+            Replica.Machine.Quarantined += why => Log.Quarantined(local.Logger, why);
+            local.Machine = Replica.Machine;
+        }
+
+        Access = new NodeMetadata(Replica?.Local, () => Replica is { Answers: true }, Others, TimeProvider.System)
+        {
+            HasFailed = () => Replica is { StopsRequests: true },
+        };
+    }
+
+    public RemoteMetadata Others { get; }
+
+    public NodeListeners Listeners { get; }
+
+    public NodeReplica? Replica { get; }
+
+    /// <summary>Uses the local replica while it responds, and else the others.</summary>
+    public NodeMetadata Access { get; }
+}
