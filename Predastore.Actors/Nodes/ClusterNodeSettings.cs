@@ -83,6 +83,9 @@ public sealed record ClusterNodeSettings
     /// <summary>Storage ids whose disks are known to be lost: an empty one takes the place of each, however many are new already.</summary>
     public IReadOnlyCollection<uint> NewDisks { get; init; } = [];
 
+    /// <summary>Disks that stay out of service until the next start, with the reason. Their directories do not exist.</summary>
+    public IReadOnlyDictionary<uint, string> FencedDisks { get; init; } = new Dictionary<uint, string>();
+
     /// <summary>Region, written into the cluster's row when it is made.</summary>
     public required string Region { get; init; }
 

@@ -35,6 +35,8 @@ internal sealed class DiskOpener(
     /// <summary>True if the node was started with <c>--new-disk</c> for a storage id.</summary>
     public bool IsNew(uint storageId) => settings.NewDisks.Contains(storageId);
 
+    public string? WhyFenced(uint storageId) => settings.FencedDisks.GetValueOrDefault(storageId);
+
     /// <summary>Why a path must not be opened, because it may be a bare mount point; null if it may be.</summary>
     /// <param name="tries">The storage id that wants it.</param>
     /// <param name="path">The path.</param>

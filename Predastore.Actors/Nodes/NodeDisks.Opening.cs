@@ -152,6 +152,8 @@ internal sealed partial class NodeDisks
 
     private async Task<OpenDisk> JoinAsync(DiskTries tries, bool renews, string? vanished)
     {
+        if (opener.WhyFenced(tries.StorageId) is { } fence)
+            throw new DiskAbsentException(fence);
         (DiskFinder finder, Guid clusterId, Registrar registrar) = _cluster!.Value;
         finder.Release(tries.StorageId);
         DiskPath path = await finder.ClaimAsync(tries.StorageId, stopping).ConfigureAwait(false);

@@ -99,6 +99,9 @@ public sealed record NodeOptions
     /// <summary>Storage ids whose disks were lost and have empty ones in their place.</summary>
     public IReadOnlyCollection<uint> NewDisks { get; init; } = [];
 
+    /// <inheritdoc cref="ClusterNodeSettings.FencedDisks"/>
+    public IReadOnlyDictionary<uint, string> FencedDisks { get; init; } = new Dictionary<uint, string>();
+
     /// <summary>
     /// How long a node that stops goes on as before while <c>/_/health/ready</c> answers 503, so that load balancers send no more requests.
     /// Where nobody asks for that there is nothing to wait for.

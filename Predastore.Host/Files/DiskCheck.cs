@@ -30,6 +30,8 @@ internal static class DiskCheck
 
     private static string? WhyNot(NodeOptions options, StorageOptions storage, Action<string> checkRoom)
     {
+        if (options.FencedDisks.TryGetValue(storage.Entry.Id, out string? fence))
+            return fence;
         var disk = new FileDisk();
         try
         {

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Formation;
 
@@ -14,4 +15,8 @@ internal sealed record ClusterMember(
     /// <summary>True once the operator has asked for its removal.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsLeaving { get; init; }
+
+    /// <summary>Its directories that have had a file system of their own. Null until it has run at feature level 5.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyDictionary<string, FolderPlace>? Mounts { get; init; }
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json.Serialization;
 using Predastore.Host.Config;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Formation;
 
@@ -23,6 +24,18 @@ internal sealed record Applicant(
     /// <inheritdoc cref="MemberLocation.Ports"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public PeerPorts? Ports { get; init; }
+
+    /// <summary>Null if a data directory holds its metadata.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? MetadataDirectory { get; init; }
+
+    /// <summary>One for each data directory; null for the defaults.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<DiskLayout>? Layouts { get; init; }
+
+    /// <summary>Where its empty directories are mounted, unless the operator vouches for them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyDictionary<string, FolderPlace>? Places { get; init; }
 
     public string EnrollmentHash() => Convert.ToHexStringLower(SHA256.HashData(Enrollment), 0, 16);
 }

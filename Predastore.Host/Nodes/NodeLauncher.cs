@@ -120,6 +120,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
             NewReplica = options.NewReplica,
             AcceptsOlderMetadata = options.AcceptsOlderMetadata,
             NewDisks = options.NewDisks,
+            FencedDisks = options.FencedDisks,
             NodeFolder = options.NodeFolder,
             StorageFolders = options.Storages.ToDictionary(storage => storage.Entry.Id, storage => storage.Folder),
             IndexFolders = CurrentFile.DisksOf(file, options).Where(disk => disk.IndexFolder is not null)

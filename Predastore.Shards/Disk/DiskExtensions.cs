@@ -80,6 +80,17 @@ public static class DiskExtensions
         return disk.Exists(path) ? true : throw new IOException($"{path} exists, but cannot be accessed");
     }
 
+    /// <summary>Copies a file to a new one, and syncs that. The caller syncs its directory.</summary>
+    public static void CopyFile(this IDisk disk, string from, string to)
+    {
+        using IDiskFile source = disk.Open(from, DiskOpenMode.ReadOnly), target = disk.Open(to, DiskOpenMode.CreateNew);
+        byte[] buffer = new byte[Math.Clamp(source.Length, 1, 1 << 20)];
+        long at = 0;
+        for (int read; (read = source.Read(at, buffer)) > 0; at += read)
+            target.Write(at, buffer.AsSpan(0, read));
+        target.Sync();
+    }
+
     /// <summary>Reads a whole small file.</summary>
     /// <exception cref="InvalidDataException">It is longer than <paramref name="bytesMax"/>.</exception>
     public static byte[] ReadFile(this IDisk disk, string path, int bytesMax)

@@ -14,7 +14,7 @@ public static class IndexPlace
     public const string NoteName = "index.place";
 
     private const string Prefix = "index-";
-    private const int NoteBytesMax = 16 << 10, CopyBufferBytes = 1 << 20;
+    private const int NoteBytesMax = 16 << 10;
 
     /// <summary>Returns the folder of the index. If the index was lost, that folder does not exist.</summary>
     /// <param name="disk">The files.</param>
@@ -26,7 +26,7 @@ public static class IndexPlace
     {
         string inner = Path.Combine(folder, SegmentStore.IndexFolder), note = Path.Combine(folder, NoteName);
         string? noted = Read(disk, note);
-        string? now = IsIndex(inner) ? inner : noted is not null && IsIndex(noted) ? noted : null;
+        string? now = IsIndex(inner) ? inner : noted is not null && IsIndex(noted) && !IsAbandoned(noted) ? noted : null;
 
         // Do not create this folder. Its file system may not be mounted, and a rebuild of the index takes hours.
         if (wanted is not null && !disk.Exists(wanted))
@@ -52,6 +52,11 @@ public static class IndexPlace
         return target;
 
         bool IsIndex(string path) => disk.Exists(RocksKvFactory.MarkOf(path));
+
+        // An index that has to leave a dead drive is rebuilt instead of copied.
+        bool IsAbandoned(string path)
+            => (wanted is null || Path.GetDirectoryName(path) != Path.TrimEndingDirectorySeparator(wanted))
+            && !Opens(disk, RocksKvFactory.MarkOf(path));
     }
 
     // A damaged note counts as none, and must never name a folder to delete.
@@ -68,6 +73,19 @@ public static class IndexPlace
         catch (InvalidDataException)
         {
             return null;
+        }
+    }
+
+    private static bool Opens(IDisk disk, string file)
+    {
+        try
+        {
+            disk.Open(file, DiskOpenMode.ReadOnly).Dispose();
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
         }
     }
 
@@ -91,7 +109,7 @@ public static class IndexPlace
         try
         {
             foreach (string name in disk.List(from).Where(name => !Directory.Exists(Path.Combine(from, name))))
-                CopyFile(disk, Path.Combine(from, name), Path.Combine(partial, name));
+                disk.CopyFile(Path.Combine(from, name), Path.Combine(partial, name));
             disk.SyncDirectory(partial);
         }
         catch (IOException)
@@ -104,15 +122,5 @@ public static class IndexPlace
         disk.DeleteDirectory(to);
         disk.Rename(partial, to);
         disk.SyncDirectory(Path.GetDirectoryName(to)!);
-    }
-
-    private static void CopyFile(IDisk disk, string from, string to)
-    {
-        using IDiskFile source = disk.Open(from, DiskOpenMode.ReadOnly), target = disk.Open(to, DiskOpenMode.CreateNew);
-        byte[] buffer = new byte[CopyBufferBytes];
-        long at = 0;
-        for (int read; (read = source.Read(at, buffer)) > 0; at += read)
-            target.Write(at, buffer.AsSpan(0, read));
-        target.Sync();
     }
 }
