@@ -27,6 +27,9 @@ public sealed class BackupRows(SnapshotFile snapshot)
     /// <summary>True if the rewind history has any version.</summary>
     public bool HasHistory() => snapshot.Values(KeySchema.Counters, Counters.Parser).FirstOrDefault()?.Rewind is { Rows: > 0 };
 
+    /// <summary>The feature level that was in force.</summary>
+    public uint FeatureLevel() => Cluster().FeatureLevel;
+
     /// <summary>The region of the cluster.</summary>
     public string Region() => Cluster().Region;
 

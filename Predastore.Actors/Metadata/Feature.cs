@@ -269,6 +269,9 @@ public static class Feature
     /// <summary>The replicas of a cluster with several hosts are mirrored, if the parity requires it.</summary>
     public const uint MirroredVoters = 5;
 
+    /// <summary>Hosts follow a recovery by themselves, and a disk that was replaced after it may return.</summary>
+    public const uint Recoveries = 5;
+
     /// <summary>Nodes pass a new master key to each other.</summary>
     public const uint KeyDistribution = 5;
 }

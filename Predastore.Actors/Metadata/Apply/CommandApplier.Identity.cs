@@ -58,6 +58,10 @@ internal sealed partial class CommandApplier
 
         if (!register.Empty)
         {
+            // A restore forgets the disks, and takes an empty one for each. The real one must still be able to return.
+            if (_rows.FeatureLevel >= Feature.Recoveries && register.Node == row.Node
+                && HoldRows.Read(_rows).Shards == HoldRows.Restored)
+                return TakeBack(row, register);
             return Refuse(ResultCode.ResultRefused,
                 $"disk {uuid} is not the disk of storage id {register.Id} and is not empty: "
                 + "mount the right disk, or move these files aside and keep them until all objects are healed");

@@ -38,6 +38,7 @@ public sealed class ReplicaRemains : IDisposable
             Replay(journal);
             using IKvView view = _store.View();
             ClusterId = new Guid(RequireCluster(view).ClusterId.Span, bigEndian: true);
+            NewestMs = RequireCluster(view).RestoredUntilMs;
         }
         catch
         {
@@ -45,7 +46,7 @@ public sealed class ReplicaRemains : IDisposable
             throw;
         }
 
-        NewestMs = journals.Max(one => one.TimeMsAt(Last.Index));
+        NewestMs = Math.Max(NewestMs, journals.Max(one => one.TimeMsAt(Last.Index)));
         if (journals.Select(one => one.Last).MaxBy(Order) is var known && Order(known).CompareTo(Order(Last)) > 0)
             _losses.Add($"The changes after entry {Last.Index} are lost; the journal continued to entry {known.Index}.");
     }
@@ -111,7 +112,7 @@ public sealed class ReplicaRemains : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _store.Dispose();
 
-    private static (ulong Term, ulong Index) Order(LogPosition position) => (position.Term, position.Index);
+    private static (ulong, ulong, ulong) Order(LogPosition position) => ReplicaSeed.Order(position);
 
     // The pair that reaches furthest, and of those the least damaged. A journal that was never cut needs no state.
     private static (StateRemains? State, JournalRemains Journal) Choose(StateRemains[] states, JournalRemains[] journals) => (
@@ -127,7 +128,7 @@ public sealed class ReplicaRemains : IDisposable
         => new MetadataReader(view) is var rows && rows.Cluster() is { } cluster && rows.Ring(cluster.Epoch) is not null
             ? cluster
             : throw new InvalidDataException("the records of the cluster itself cannot be read. "
-                + "Specify the directories of other replicas too, or use --from-disks or a backup");
+                + "Give 's3d recover' the directories of other replicas or a backup with --from");
 
     private void Salvage(
         IOrderedKvFactory databases, string scratch, StateRemains state, StateRemains[] others, JournalRemains journal)

@@ -27,6 +27,13 @@ public static class ReplicaSeed
     /// </summary>
     private const ulong IndexLeap = 1UL << 40;
 
+    /// <summary>How many restores lie before a log index.</summary>
+    public static ulong RestoresBefore(ulong index) => index / IndexLeap;
+
+    /// <summary>Raft's order of log positions. A group that a restore has replaced may have reached higher terms.</summary>
+    public static (ulong Restores, ulong Term, ulong Index) Order(LogPosition position)
+        => (RestoresBefore(position.Index), position.Term, position.Index);
+
     /// <summary>Makes the folder.</summary>
     /// <param name="disk">Its files.</param>
     /// <param name="databases">Its databases.</param>

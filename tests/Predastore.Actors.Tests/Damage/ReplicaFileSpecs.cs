@@ -67,7 +67,7 @@ public sealed class ReplicaFileSpecs(ITestOutputHelper output)
             }
             catch (InvalidDataException error) when (losesRows)
             {
-                Assert.Contains("--from-disks or a backup", error.Message, StringComparison.Ordinal);
+                Assert.Contains("or a backup with --from", error.Message, StringComparison.Ordinal);
             }
         }
 

@@ -1,0 +1,40 @@
+using Google.Protobuf;
+using Predastore.Actors.Client;
+using Predastore.Shards.Protocol;
+using Predastore.Shards.Transport;
+
+namespace Predastore.Actors.Nodes;
+
+/// <summary>Lets a command ask running nodes in the name of a stopped one. This needs neither a quorum nor an S3 key.</summary>
+public static class OfflineReports
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The reports of the peers that respond.</summary>
+    public static async Task<NodeReport[]> AskAsync(ClusterTrust trust, IEnumerable<Peer> peers, CancellationToken cancel)
+    {
+        var transport = new ClusterTransport(trust, TransportPreference.Auto);
+        await using (transport.ConfigureAwait(false))
+        {
+            var client = new ShardClient(transport);
+            NodeReport?[] all = await Task.WhenAll(peers.Select(peer => AskAsync(client, peer, cancel))).ConfigureAwait(false);
+            return [.. all.OfType<NodeReport>()];
+        }
+    }
+
+    private static async Task<NodeReport?> AskAsync(ShardClient client, Peer peer, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(Timeout);
+        try
+        {
+            return NodeReport.Parser.ParseFrom(
+                (await client.SendMessageAsync(peer, QuestionKinds.Report, default, limit.Token).ConfigureAwait(false)).Span);
+        }
+        catch (Exception error) when (error is IOException or ShardException or InvalidProtocolBufferException
+            || (error is OperationCanceledException && !cancel.IsCancellationRequested))
+        {
+            return null;
+        }
+    }
+}
