@@ -14,7 +14,35 @@ public sealed class SameLineSpecs(ITestOutputHelper output) : IDisposable
     private readonly string _bridge = $"predabr{Environment.ProcessId}", _prefix = $"198.18.{Environment.ProcessId % 256}.";
 
     [SkippableFact]
-    public async Task Hosts_should_form_grow_rejoin_and_move_without_losing_a_write()
+    public Task Hosts_should_form_grow_rejoin_and_move_without_losing_a_write() => OnBridgeAsync(RunAsync);
+
+    [SkippableFact]
+    public Task Leader_that_is_cut_off_should_acknowledge_nothing_and_return() => OnBridgeAsync(async () =>
+    {
+        foreach (int host in (int[])[1, 2, 3])
+            await StartAsync(host, [$"http://{_prefix}{{1...3}}{_hosts.PathOf("mnt/data")}"]);
+        await _hosts.ReadyAsync(1, 2, 3);
+        int leader = (int)(await _hosts.SettledAsync(1, nodes: 3)).Raft.Leader!;
+        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+        load.Use(_hosts.Client(1), _hosts.Client(2), _hosts.Client(3));
+
+        await load.DuringAsync(
+            () => Links.PartitionSpecs.CutOffAsync(leader, _hosts.Client, isCut => SetCutAsync(leader, isCut)));
+
+        await _hosts.SettledAsync(leader, nodes: 3);
+        await load.CheckAsync("after the partition");
+    });
+
+    // Packets for a wrong hardware address vanish without an error, and clients still reach every host.
+    private Task SetCutAsync(int host, bool isCut) => Task.WhenAll(
+        from one in _spaces
+        from other in _spaces.Keys
+        where (one.Key == host) != (other == host)
+        select NetworkNamespace.RunAsync(one.Value.Enter, isCut
+            ? $"ip neighbour replace {_hosts.Address(other)} lladdr 02:00:00:00:00:01 dev tests nud permanent"
+            : $"ip neighbour delete {_hosts.Address(other)} dev tests"));
+
+    private async Task OnBridgeAsync(Func<Task> test)
     {
         Skip.IfNot(
             await S3dProcess.CanRunAsync(["unshare", "--net", "ip", "link", "add", "probe", "type", "bridge"]),
@@ -23,7 +51,7 @@ public sealed class SameLineSpecs(ITestOutputHelper output) : IDisposable
             [], $"ip link add {_bridge} up type bridge; ip address add {_prefix}254/24 dev {_bridge}");
         try
         {
-            await RunAsync();
+            await test();
         }
         finally
         {

@@ -61,10 +61,37 @@ internal sealed class ServerHosts : IDisposable
     public void Start(
         int host, string[] words, Dictionary<string, string>? variables = null, IReadOnlyList<string>? prefix = null)
     {
-        _processes.GetValueOrDefault(host)?.Dispose();
         string[] address = prefix is null ? ["--address", $"{Address(host)}:9000"] : [];
-        _processes[host] = S3dProcess.Start(
-            Logs, ["server", .. words, .. address], PathOf($"{host}.log"), variables ?? Variables, null, prefix);
+        StartLine(host, ["server", .. words, .. address], null, prefix, variables);
+    }
+
+    /// <summary>Starts a host with any command line, and optionally with another program.</summary>
+    public void StartLine(
+        int host, string[] line, string? program, IReadOnlyList<string>? prefix, Dictionary<string, string>? variables = null)
+    {
+        _processes.GetValueOrDefault(host)?.Dispose();
+        _processes[host] = S3dProcess.Start(Logs, line, PathOf($"{host}.log"), variables ?? Variables, program, prefix);
+    }
+
+    /// <summary>Waits until a host passes its readiness check.</summary>
+    public async Task ServesAsync(int host)
+    {
+        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
+        await Poll.UntilAsync(IsReadyAsync, Limit, () => $"the readiness of host {host}{Tails}", TimeSpan.FromMilliseconds(200));
+
+        async Task<bool> IsReadyAsync()
+        {
+            Assert.False(this[host].HasExited, $"host {host} has exited{Tails}");
+            try
+            {
+                using HttpResponseMessage response = await http.GetAsync(new Uri($"{Url(host)}/_/health/ready"));
+                return response.IsSuccessStatusCode;
+            }
+            catch (Exception error) when (NoAnswer.IsBroken(error))
+            {
+                return false;
+            }
+        }
     }
 
     public async Task WipeAsync(int host)
@@ -138,7 +165,9 @@ internal sealed class ServerHosts : IDisposable
                 }
             },
             Limit,
-            () => $"another status than {status?.Health} {string.Join('\n', status?.Warnings ?? [])}{Tails}",
+            () => $"another status than {status?.Health} {status?.Raft} {string.Join(' ', status?.Maintenance.Work ?? [])} "
+                + $"{string.Join(' ', status?.Storages.Select(disk => $"{disk.Id}:{disk.State}") ?? [])}\n"
+                + string.Join('\n', status?.Warnings ?? []) + Tails,
             TimeSpan.FromMilliseconds(300));
         return status!;
     }

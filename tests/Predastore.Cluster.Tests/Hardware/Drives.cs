@@ -25,7 +25,8 @@ internal sealed class Drives : IDisposable
         _holder = Start(["unshare", "--mount", "--propagation", "private", .. _script, "hold", $"{count}"]);
     }
 
-    private string[] Enter => ["nsenter", "--target", $"{_holder.Id}", "--mount"];
+    /// <summary>Runs the program that follows in the namespace of the drives.</summary>
+    public string[] Enter => ["nsenter", "--target", $"{_holder.Id}", "--mount"];
 
     public static Task<bool> CompileAsync(string library)
         => S3dProcess.CanRunAsync(["cc", "-O2", "-shared", "-fPIC", "-o", library, Path.Combine(Sources, "baddrive.c"), "-ldl"]);
@@ -43,6 +44,10 @@ internal sealed class Drives : IDisposable
 
     public bool HasDirectory(int drive, string name)
         => Directory.Exists($"/proc/{_holder.Id}/root{PathOf(drive)}/_predastore/{name}");
+
+    /// <summary>True if a drive holds a metadata replica or one of its mirrors.</summary>
+    public bool HasJournal(int drive) => Directory.EnumerateDirectories(
+        $"/proc/{_holder.Id}/root{PathOf(drive)}", "journal", SearchOption.AllDirectories).Any();
 
     public Task BeginAsync(int drive, DriveFault fault) => RunAsync("begin", $"{drive}", $"{fault}");
 

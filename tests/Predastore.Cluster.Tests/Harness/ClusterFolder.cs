@@ -88,6 +88,14 @@ public sealed class ClusterFolder : IDisposable
         "--encryption-key-file", KeyFile, "--log-level", shape.LogLevel,
     ];
 
+    /// <summary>The command line of a host of a cluster that <c>s3d server</c> forms.</summary>
+    public IReadOnlyList<string> ServerArgs(int node, ClusterShape shape, Func<int, string> hostOf) =>
+    [
+        "server", .. Enumerable.Range(1, shape.Nodes).Select(one => $"https://{hostOf(one)}{NodeFolder(one)}/d{{1...2}}"),
+        "--address", $"{hostOf(node)}:{S3Port}", "--log-level", shape.LogLevel,
+        "--tls-cert", this[$"certs/node-{node}.pem"], "--tls-key", this[$"certs/node-{node}-key.pem"],
+    ];
+
     /// <summary>A cluster file that only this node reads, from its next start on, if it exists.</summary>
     public string OwnConfigFile(int node) => this[$"cluster-{node}.toml"];
 

@@ -36,6 +36,9 @@ public sealed record ClusterShape(int Nodes, int Data, int Parity)
     /// <summary>Environment variables of the processes, such as a limit on the heap.</summary>
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
 
+    /// <summary><c>s3d server</c> forms the cluster, and chooses its scheme. Only clients read the cluster file.</summary>
+    public bool Formed { get; init; }
+
     /// <summary>Nodes reach each other over relays, which a test can cut and slow down: <see cref="S3Cluster.Links"/>.</summary>
     public bool Relayed { get; init; }
 

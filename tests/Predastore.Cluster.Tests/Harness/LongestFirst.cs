@@ -12,8 +12,8 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =
     [
-        SharedCluster.Name, ".GoldenClusterSpecs", ".ServerSpecs", ".LastReleaseSpecs", ".SameLineSpecs", ".StatusSpecs",
-        ".ShortTourSpecs",
+        ".LifecycleSpecs", SharedCluster.Name, ".GoldenClusterSpecs", ".ServerSpecs", ".LastReleaseSpecs", ".SameLineSpecs",
+        ".StatusSpecs", ".ShortTourSpecs",
     ];
 
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) => testCollections

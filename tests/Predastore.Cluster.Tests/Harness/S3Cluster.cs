@@ -157,7 +157,8 @@ public sealed class S3Cluster : IAsyncDisposable
             AllowRetries();
         _processes[node]?.Dispose();
         _processes[node] = S3dProcess.Start(
-            Logs, [.. Files.NodeArgs(node, Shape), .. moreArgs], Files.LogFile(node), EnvironmentOf(node), _programs[node],
+            Logs, [.. Shape.Formed ? Files.ServerArgs(node, Shape, Host) : Files.NodeArgs(node, Shape), .. moreArgs],
+            Files.LogFile(node), EnvironmentOf(node), _programs[node],
             [.. Namespace?.Enter ?? [], .. Shape.Prefix]);
     }
 
@@ -360,6 +361,12 @@ public sealed class S3Cluster : IAsyncDisposable
     private IReadOnlyDictionary<string, string> EnvironmentOf(int node)
     {
         var all = new Dictionary<string, string>(Shape.Environment);
+        if (Shape.Formed)
+        {
+            (all["S3D_ROOT_USER"], all["S3D_ROOT_PASSWORD"]) = (ClusterFolder.AccessKeyId, ClusterFolder.SecretAccessKey);
+            all["S3D_REGION"] = ClusterFolder.Region;
+        }
+
         if (Shape.Hocon.Length > 0)
             all["S3D_HOCON"] = Files.HoconFile;
         if (Shape.NodeEnvironment is { } own)

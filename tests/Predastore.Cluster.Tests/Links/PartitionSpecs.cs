@@ -17,13 +17,23 @@ public sealed class PartitionSpecs(ITestOutputHelper output) : ClusterSpecs(outp
     [Fact]
     public Task Leader_that_is_cut_off_should_serve_nothing_while_the_others_go_on() => Cluster.RunAsync(async () =>
     {
-        await Cluster.Client(1).PutBucketAsync(Bucket);
         int leader = await Cluster.LeaderAsync();
-        AmazonS3Client alone = Client(leader), second = Client((leader % 3) + 1), third = Client(((leader + 1) % 3) + 1);
+        await CutOffAsync(leader, Client, isCut =>
+        {
+            Cluster.Links!.SetAll(leader, new Link(isCut), new Link(isCut));
+            return Task.CompletedTask;
+        });
+    });
+
+    /// <summary>The scenario, for any cluster of three nodes.</summary>
+    internal static async Task CutOffAsync(int leader, Func<int, AmazonS3Client> client, Func<bool, Task> setCut)
+    {
+        using AmazonS3Client alone = client(leader), second = client((leader % 3) + 1), third = client(((leader + 1) % 3) + 1);
+        await alone.PutBucketAsync(Bucket);
         await UntilAnsweredAsync(() => PutAsync(alone, Key, "before"), "the leader's gate takes a write");
         Assert.Equal("before", await UntilAnsweredAsync(() => GetAsync(alone), "the leader's gate reads"));
 
-        Cluster.Links!.SetAll(leader, Link.Dead, Link.Dead);
+        await setCut(true);
         await UntilAnsweredAsync(() => PutAsync(second, Key, "during"), "the majority takes a write");
         Assert.Equal("during", await UntilAnsweredAsync(() => GetAsync(third), "the majority reads"));
         using var refusal = new CancellationTokenSource(RefusalTime);
@@ -31,10 +41,10 @@ public sealed class PartitionSpecs(ITestOutputHelper output) : ClusterSpecs(outp
             TryAsync(() => GetAsync(alone, refusal.Token)), TryAsync(() => PutAsync(alone, "other", "alone", refusal.Token)));
         Assert.All(answers, Assert.Null);
 
-        Cluster.Links.Heal();
+        await setCut(false);
         Assert.Equal("during", await UntilAnsweredAsync(() => GetAsync(alone), "the old leader's gate reads again"));
         await UntilAnsweredAsync(() => PutAsync(alone, "other", "after"), "the old leader's gate takes a write again");
-    });
+    }
 
     private AmazonS3Client Client(int node) => Cluster.Client(node, config => config.MaxErrorRetry = 0);
 

@@ -27,12 +27,15 @@ public sealed class PowerLossSpecs(ITestOutputHelper output)
     private int Rounds => !ChaosOptions.IsLong ? BuildRounds
         : Environment.GetEnvironmentVariable("CHAOS_ROUNDS") is null ? LongRounds : _options.Rounds;
 
-    [SkippableFact]
-    public async Task Acknowledged_writes_should_survive_power_cuts()
+    [SkippableTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Acknowledged_writes_should_survive_power_cuts(bool isFormed)
     {
         using PowerTools? tools = PowerTools.TryCreate(out string why);
         Skip.If(tools is null, $"the library that stands for a disk without power needs a C compiler: {why}");
-        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ShapeOf(tools), _options, output);
+        ClusterShape shape = ShapeOf(tools) with { Formed = isFormed };
+        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(shape, _options, output);
         await chaos.Nodes.RunAsync(async () =>
         {
             PowerCut all = default;
