@@ -14,13 +14,13 @@ public sealed partial class Divergence
         if (!Outvoted)
         {
             return $"The metadata replicas of nodes {nodes} differ, and no majority agrees {paused} Start any offline replica. "
-                + "If that decides nothing, find the right replica, and run 's3d restore metadata' with it.";
+                + "If that decides nothing, find the right replica, and run 's3d recover' on its host.";
         }
 
-        (string found, string stop, string node) = Nodes.Count == 1
-            ? ($"replica of node {nodes} differs from the majority", $"Stop node {nodes}", nodes)
-            : ($"replicas of nodes {nodes} differ from the rest", "One at a time, stop each node", "N");
-        return $"The metadata {found} {paused} {stop}, move its metadata directory aside, and start it again. With a cluster "
-            + $"file, start it with --new-replica and run 's3d admin replica replace --node {node}'.";
+        string found = Nodes.Count == 1
+            ? $"replica of node {nodes} differs from the majority"
+            : $"replicas of nodes {nodes} differ from the rest";
+        return $"The metadata {found} {paused} Each such node replaces its replica while the other replicas have a quorum. "
+            + "If too few of them are left, run 's3d recover' on a host with a sound replica.";
     }
 }

@@ -63,6 +63,12 @@ public sealed record ClusterNodeSettings
     /// <summary>True if the metadata replica that was in the folder is known to be lost: <see cref="Raft.RaftReplicaSettings.AcceptLoss"/>.</summary>
     public bool NewReplica { get; init; }
 
+    /// <summary>Null if the node cannot restart itself. A replica that cannot be opened then ends it.</summary>
+    public ReplicaRepairSettings? Repair { get; init; }
+
+    /// <summary>True if the node goes on without a faulty replica, and replaces it.</summary>
+    internal bool RepairsReplica => Repair is not null && System.DbNodes.Count > 1;
+
     /// <summary>True to start although the metadata is older than the disks. It then counts as restored.</summary>
     public bool AcceptsOlderMetadata { get; init; }
 

@@ -86,7 +86,7 @@ internal static partial class Log
     public static partial void FoundElsewhere(ILogger log, uint storageId, string folder, string named);
 
     [LoggerMessage(200, LogLevel.Warning,
-        "The identity file of disk {StorageId} in {Folder} is damaged or missing, and is rewritten from other files")]
+        "The identity file of disk {StorageId} in {Folder} is damaged, missing or outdated, and is rewritten")]
     public static partial void IdentityRepaired(ILogger log, uint storageId, string folder);
 
     [LoggerMessage(201, LogLevel.Information, "Disk {StorageId} has recovered {Shards} complete shards that its index lacked")]

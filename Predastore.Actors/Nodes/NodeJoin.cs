@@ -15,13 +15,19 @@ internal sealed class NodeJoin(ClusterNodeSettings settings, Registrar registrar
     /// <exception cref="NodeRefusedException">It does not accept them.</exception>
     public async Task<Guid> RunAsync(RaftReplica? replica, CancellationToken cancel)
     {
-        if (replica is null)
+        if (replica is not null)
+            await Task.WhenAny(replica.Identified).WaitAsync(cancel).ConfigureAwait(false);
+        if (replica is null || (settings.RepairsReplica && replica is { Refused.IsCompleted: true, Group.Fault: not null }))
             return await LearnClusterAsync(cancel).ConfigureAwait(false);
         ReplicaIdentity identity = await replica.Identified.WaitAsync(cancel).ConfigureAwait(false);
         await InitClusterAsync(identity.ClusterId, cancel).ConfigureAwait(false);
         try
         {
             await registrar.RegisterAsync(replica, identity, cancel).ConfigureAwait(false);
+        }
+        catch (NodeRefusedException older) when (settings.RepairsReplica)
+        {
+            replica.Refuse(older.Message, ReplicaFaultKind.RolledBack);
         }
         catch (NodeRefusedException older)
         {

@@ -41,8 +41,10 @@ internal sealed class NodeReadiness(
                 + "synchronize the clock";
         if (local is { StopsRequests: true })
             return $"its metadata replica is out of service: {local.Reason}";
-        if (Replica is { Phase: not RaftPhase.Running, Reason.Length: > 0 } stopped)
-            return stopped.Reason;
+        if (Replica is { Phase: not RaftPhase.Running, Reason.Length: > 0 })
+            return local!.Reason;
+        if (local is { IsHeld: true })
+            return "it is the only voter, and waits a moment for hosts that it may have forgotten in a rollback";
         if (Replica is { Phase: RaftPhase.Bootstrapping })
             return $"a new cluster is created once all nodes with a [[db]] entry are running{Unseen(settings.DbNodes)}";
         if (Replica is { Phase: RaftPhase.Recovering })
@@ -74,7 +76,7 @@ internal sealed class NodeReadiness(
     // A starting replica will answer soon, so wait for it. If it cannot run, ask the replicas of other nodes.
     private bool HasMetadata() => Replica is not { } replica || replica.Phase switch
     {
-        RaftPhase.Running or RaftPhase.Recovering when local!.IsOutOfService => !local.StopsRequests,
+        RaftPhase.Running or RaftPhase.Recovering or RaftPhase.Refused when local!.IsOutOfService => !local.StopsRequests,
         RaftPhase.Running => replica.Leader is not null || replica.Outside,
         _ => false,
     };

@@ -42,9 +42,13 @@ internal sealed class NodeReplica : IDisposable
     {
         _raftMetrics = new RaftMetrics(settings.Meters);
         _sharedDisk = settings.DiskOfReplica;
-        _copies = ReplicaCopies.Open(settings, folder, disk, databases);
-        if (_copies is null)
-            JournalRewrite.Resume(disk, ReplicaFolder.JournalOf(folder));
+        Drive = new ReplicaDrive(
+            disk, folder, settings.StorageFolders.Values.Prepend(settings.NodeFolder).OfType<string>(), MountTable.Read);
+        Replacement = new ReplicaReplacement(disk, folder, settings.StorageFolders.Values);
+        ReplicaFault? fault = settings is { RepairsReplica: true, NewReplica: false } && Drive.WhyUnmounted() is { } unmounted
+            ? new(ReplicaFaultKind.Unavailable, unmounted)
+            : null;
+        _copies = OpenOrNote(settings, ref fault, () => OpenCopies(settings, folder, disk, databases));
         (IDisk plainDisk, IOrderedKvFactory plainDatabases) = (disk, databases);
         RecoveryAdvice advice = AdviceOf(settings, folder);
         (disk, databases) = (_copies?.Mirror.Disk ?? disk, _copies?.Mirror.Databases ?? databases);
@@ -72,7 +76,7 @@ internal sealed class NodeReplica : IDisposable
             Disk = disk,
             Databases = _watch,
             // Only an empty replica asks, so that a disk that hangs does not hold up every start.
-            UsedDisk = disk.Exists(Path.Combine(folder, IdentityFile.Name))
+            UsedDisk = fault is null && disk.Exists(Path.Combine(folder, IdentityFile.Name))
                 ? null
                 : UsedDisk.Among(disk, settings.StorageFolders.Values),
             AcceptLoss = settings.NewReplica,
@@ -88,11 +92,16 @@ internal sealed class NodeReplica : IDisposable
             },
         };
         // A node that never has a peer need not wait for one, and sends no heartbeats.
-        Raft = Open(advice, settings.System.Timing != Hosting.TimingProfile.Alone ? raft : raft with
+        raft = settings.System.Timing != Hosting.TimingProfile.Alone ? raft : raft with
         {
             BootstrapInterval = TimeSpan.FromMilliseconds(50),
             Shell = shell => raft.Shell(shell) with { TickInterval = TimeSpan.FromMilliseconds(400), Core = new() { ElectionTicks = 1 } },
-        });
+        };
+        Raft = OpenOrNote(settings, ref fault, () => settings.RepairsReplica ? RaftReplica.Open(raft) : Open(advice, raft))
+            ?? RaftReplica.Unusable(raft, fault!);
+        Raft.Admission = settings.Repair is null ? EmptyAdmission.Manual : EmptyAdmission.Pending;
+        AwaitsPeers = Raft.Identity is { Boots: > 1 }
+            && (settings.RepairsReplica || settings.Repair is { MayHaveUnknownPeers: true });
         Scrub = new ReplicaScrub(Raft, Machine, _copies?.Mirror, plainDisk, plainDatabases, TimeProvider.System)
         {
             DiskCopies = () => DiskCopies,
@@ -103,7 +112,8 @@ internal sealed class NodeReplica : IDisposable
         Machine.DiskFailed += _ => Scrub.BeginNow();
         Machine.Quarantined += _ => Scrub.BeginNow();
         _copies?.SourceDamaged += Scrub.BeginNow;
-        _copies?.Begin(Raft);
+        if (fault is null)
+            _copies?.Begin(Raft);
         _copies?.Mirror.Moved += Raft.Group.Fail;
         _watch.Start(Raft, TimeProvider.System);
         Local = new MetadataReplica(Raft.Group, Machine, _space);
@@ -128,6 +138,24 @@ internal sealed class NodeReplica : IDisposable
 
     public ReplicaScrub Scrub { get; }
 
+    public ReplicaDrive Drive { get; }
+
+    public ReplicaReplacement Replacement { get; }
+
+    /// <summary>True if it is an older copy, or has replaced one at this start.</summary>
+    public bool WasRolledBack { get => field || Raft.Group.Fault?.Kind == ReplicaFaultKind.RolledBack; private set; }
+
+    /// <summary>True until the <see cref="SoleVoterCheck"/> has passed.</summary>
+    public bool AwaitsPeers { get; set; }
+
+    /// <summary>True while it would acknowledge writes alone, and must not.</summary>
+    public bool IsHeld => AwaitsPeers && Status is { IsSoleVoter: true, Phase: RaftPhase.Running };
+
+    public bool IsHung => _health.IsHung;
+
+    /// <summary>What the node does about its fault, or what the operator must do; else empty.</summary>
+    public string Outlook { get; set; } = "";
+
     /// <summary>The mirror on this node's disks; null if it has none.</summary>
     public ReplicaCopies? Copies => _copies;
 
@@ -139,21 +167,22 @@ internal sealed class NodeReplica : IDisposable
     /// <inheritdoc cref="MetadataSpace.Measure"/>
     public DiskSpace Space => _space.Measure();
 
-    public bool Answers => Status is { Phase: RaftPhase.Running, Readable: true, Leader: not null } && !IsOutOfService;
+    public bool Answers => Status is { Phase: RaftPhase.Running, Readable: true, Leader: not null }
+        && !IsOutOfService && !IsHeld;
 
     public bool Leads => Status is { Phase: RaftPhase.Running, Role: RaftRole.Leader } && !_health.IsHung;
 
     /// <summary>True if its disk or its files keep it from working. A leader serves what it can until it is replaced.</summary>
-    public bool IsOutOfService => Status is { Phase: RaftPhase.Recovering, Reason.Length: > 0 }
+    public bool IsOutOfService => Status is { Phase: RaftPhase.Recovering or RaftPhase.Refused, Reason.Length: > 0 }
         || (_health.Fault is not null && !Leads);
 
     /// <summary>True if it is out of service, and no other node has a replica.</summary>
-    public bool StopsRequests => IsOutOfService && (Status.Members.Voters.Length == 1 || Raft.Settings.DbNodes.Count == 1);
+    public bool StopsRequests => IsOutOfService && ((Status.IsSoleVoter && !WasRolledBack) || Raft.Settings.DbNodes.Count == 1);
 
     /// <summary>What is wrong with it; empty if nothing is.</summary>
     public string Reason => _health.Fault is { } fault && Status.Phase is RaftPhase.Running or RaftPhase.Recovering
         ? $"its disk is failing ({fault}). Check the disk; the replica resumes by itself when the disk works again."
-        : Status.Reason;
+        : WithOutlook(Raft.Group.Fault?.Reason ?? Status.Reason);
 
     /// <summary>True if this replica helped to make the cluster in this run of the program.</summary>
     public bool MadeClusterNow => Raft.Identity is { Boots: 1 } identity && identity.Initial.IsVoter(identity.Id);
@@ -239,9 +268,39 @@ internal sealed class NodeReplica : IDisposable
     {
         if (IsOutOfService)
             return $"the metadata replica of node {Raft.Self.Node} is out of service: {Reason}";
-        return Status is { Phase: RaftPhase.Running, Readable: false, Outside: false, Leader: not null }
+        return IsHeld || Status is { Phase: RaftPhase.Running, Readable: false, Outside: false, Leader: not null }
             ? RequestBook.CatchingUp
             : null;
+    }
+
+    private string WithOutlook(string reason)
+        => reason.Length == 0 || Outlook is "" ? reason : $"{reason.TrimEnd('.')}. {Outlook}.";
+
+    private ReplicaCopies? OpenCopies(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases)
+    {
+        WasRolledBack = Replacement.Finish();
+        var copies = ReplicaCopies.Open(settings, folder, disk, databases);
+        if (copies is null)
+            JournalRewrite.Resume(disk, ReplicaFolder.JournalOf(folder));
+        return copies;
+    }
+
+    // The replica of another node or of a newer version is a mistake of the operator, and still ends the node.
+    private T? OpenOrNote<T>(ClusterNodeSettings settings, ref ReplicaFault? fault, Func<T?> open)
+        where T : class
+    {
+        try
+        {
+            return fault is null ? open() : null;
+        }
+        catch (Exception error) when (settings.RepairsReplica
+            && error is not IdentityException { Fault: not IdentityFault.Damaged }
+            && (DiskHealth.IsDriveFault(error) || error is InvalidDataException or KvException { Failure: KvFailure.Damaged }))
+        {
+            ReplicaFaultKind kind = error is ReplicaRolledBackException ? ReplicaFaultKind.RolledBack : ReplicaFaultKind.Damaged;
+            fault = new ReplicaFault(Drive.Probe() is null ? kind : ReplicaFaultKind.Unavailable, error.Message);
+            return null;
+        }
     }
 
     private static RaftReplica Open(RecoveryAdvice advice, RaftReplicaSettings settings)

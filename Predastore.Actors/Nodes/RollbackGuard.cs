@@ -17,7 +17,7 @@ namespace Predastore.Actors.Nodes;
 /// <param name="settings">Of the node.</param>
 /// <param name="disk">Its files.</param>
 /// <param name="cluster">Its view of the cluster.</param>
-/// <param name="hasStarted">True once the node serves.</param>
+/// <param name="hasStarted">True once the node serves, or if its disks may have served a rolled-back replica.</param>
 /// <param name="log">Hears of a rollback.</param>
 internal sealed partial class RollbackGuard(
     ClusterNodeSettings settings, IDisk disk, ClusterViewHolder cluster, Func<bool> hasStarted, ILogger log)

@@ -119,11 +119,10 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
         _failure = error is Akka.Pattern.OpenCircuitException ? _group.Status.Reason : error.GetBaseException().Message;
         if (error.GetBaseException() is not ((JournalDamagedException or StateLostException) and var damage))
             return false;
-        _failure = _settings.Advice.For(damage.Message, isSoleVoter);
         if (isSoleVoter)
-            _settings.GiveUp(_failure);
+            _settings.GiveUp(_failure = _settings.Advice.For(damage.Message, isSoleVoter));
         else
-            Log.Error("{0}", _failure);
+            _group.Report(new ReplicaFault(ReplicaFaultKind.Damaged, _failure));
         return isSoleVoter;
     }
 
@@ -141,6 +140,7 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
             return;
         }
 
+        _group.Report(null);
         _turns.Serve(_loop.Receive);
 
         // A single server elects itself at its first tick, and its start waits for that.

@@ -34,6 +34,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <summary>True once the cluster has the feature level for <see cref="DiskCondition"/>.</summary>
     internal Func<bool> SharesDiskCondition { get; set; } = static () => true;
 
+    /// <summary>What the replica has found wrong with itself, if a new replica would repair it.</summary>
+    internal ReplicaFault? Fault { get; private set; }
+
     /// <summary>Reads that wait for the next round.</summary>
     internal GatheredReads Reads { get; } = new();
 
@@ -80,10 +83,26 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     }
 
     /// <summary>Says for good that the replica may not take part.</summary>
-    public void Refuse(string reason)
+    internal void Refuse(string reason, ReplicaFaultKind? kind)
     {
         lock (_lock)
-            _status = _status with { Phase = RaftPhase.Refused, Reason = reason, Readable = false };
+        {
+            Fault = kind is { } repairable ? new ReplicaFault(repairable, reason) : null;
+            _status = _status with
+            {
+                Phase = RaftPhase.Refused, Reason = reason, Readable = false, Role = RaftRole.Follower, IsCaughtUpLeader = false,
+            };
+        }
+    }
+
+    /// <summary>Sets or clears <see cref="Fault"/>. A rollback is never cleared.</summary>
+    internal void Report(ReplicaFault? fault)
+    {
+        lock (_lock)
+        {
+            if (_status.Phase != RaftPhase.Refused && Fault?.Kind != ReplicaFaultKind.RolledBack)
+                Fault = fault;
+        }
     }
 
     /// <summary>Hands a message of a peer to the replica.</summary>

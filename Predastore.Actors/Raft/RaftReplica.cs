@@ -71,6 +71,9 @@ public sealed class RaftReplica : IAsyncDisposable
     /// <summary>Names this start of the program, 16 B: two starts with one boot count are two copies of a folder.</summary>
     public byte[] Nonce { get; } = RandomNumberGenerator.GetBytes(16);
 
+    /// <summary>What the node has learned about the way in which an empty replica joins.</summary>
+    internal EmptyAdmission Admission { get; set; }
+
     internal RaftBulk Bulk { get; }
 
     internal ReplicaFolder Folder => _folder;
@@ -109,7 +112,7 @@ public sealed class RaftReplica : IAsyncDisposable
             _actor = ActorRefs.Nobody;
         }
 
-        if (!_refused.Task.IsCompleted)
+        if (Group.Status.Phase != RaftPhase.Refused)
             system.ActorOf(BootstrapActor.Props(this), BootstrapActor.Name);
     }
 
@@ -122,6 +125,15 @@ public sealed class RaftReplica : IAsyncDisposable
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => Bulk.DisposeAsync();
+
+    /// <summary>Stands in for a replica that cannot be opened. It touches no file, and refuses every request.</summary>
+    internal static RaftReplica Unusable(RaftReplicaSettings settings, ReplicaFault fault)
+    {
+        var unopened = new ReplicaFolder(settings.Disk, settings.Databases, settings.DataPath, settings.Node);
+        var replica = new RaftReplica(settings, unopened);
+        replica.Refuse(fault.Reason, fault.Kind);
+        return replica;
+    }
 
     internal void Join(Guid clusterId, Membership initial)
     {
@@ -138,11 +150,24 @@ public sealed class RaftReplica : IAsyncDisposable
         Group.RewriteJournal();
     }
 
-    internal void Refuse(string reason)
+    /// <summary>Stops a rolled-back replica, and keeps every later start from opening it.</summary>
+    internal void RefuseForGood(string reason)
     {
+        Refuse(reason, ReplicaFaultKind.RolledBack);
+        _folder.MarkRolledBack();
+    }
+
+    /// <summary>Stops the replica. Without a kind of fault, no repair is possible and the node ends.</summary>
+    internal void Refuse(string reason, ReplicaFaultKind? kind = null)
+    {
+        Group.Refuse(reason, kind);
         lock (_lock)
-            _system?.Stop(_actor);
-        Group.Refuse(reason);
+        {
+            if (!_actor.IsNobody())
+                _system?.Stop(_actor);
+            _system = null;
+        }
+
         _refused.TrySetResult(reason);
 
         // Observe the exception here, because a caller may only watch Refused, and the finalizer would report an unobserved exception.
@@ -171,7 +196,7 @@ public sealed class RaftReplica : IAsyncDisposable
             {
                 Nodes = Settings.DbNodes,
                 HasRoom = Settings.HasRoom,
-                GiveUp = Refuse,
+                GiveUp = reason => Refuse(reason),
             });
 
             // The supervisor keeps the path and forwards to its child, which is another one after each failure.

@@ -11,7 +11,7 @@ public enum RaftPhase
     /// <summary>Empty; asks the other configured replicas whether there is a cluster.</summary>
     Bootstrapping,
 
-    /// <summary>Empty, and the cluster exists without it: waits to be added. <see cref="RaftStatus.Reason"/> says what to do.</summary>
+    /// <summary>Takes no part until the node restarts; <see cref="RaftStatus.Reason"/> says why.</summary>
     Refused,
 
     /// <summary>Part of the group.</summary>
@@ -77,6 +77,9 @@ public sealed record RaftStatus
 
     /// <summary>Voters and learners.</summary>
     public Membership Members { get; init; } = Membership.Empty;
+
+    /// <summary>True if it needs no other replica for a quorum.</summary>
+    public bool IsSoleVoter => Members.Voters is [var only] && only == Id;
 
     /// <summary>Match index by replica, on the leader; else empty.</summary>
     public IReadOnlyDictionary<ReplicaId, ulong> Matches { get; init; } = new Dictionary<ReplicaId, ulong>();

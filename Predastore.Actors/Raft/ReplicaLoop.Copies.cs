@@ -16,9 +16,33 @@ internal sealed partial class ReplicaLoop
 
     private void OnMessage(RaftMessage message)
     {
-        if (!IsOfAnotherCopy(message))
-            _node.Step(message);
+        if (IsOfAnotherCopy(message))
+            return;
+
+        // A heartbeat commits only what its receiver has acknowledged. This covers the time between two boot counts.
+        if (message.Type == MessageType.MessageHeartbeat && message.Commit > _node.Log.LastIndex && IsFromLeader(message))
+            ReportRollback($"its log ends at entry {_node.Log.LastIndex}, but it has acknowledged entry {message.Commit}");
+        else if (_node.Role == RaftRole.Leader && _node.Log.Membership.Voters.Length == 1 && IsFromLeader(message)
+            && _node.Log.MembershipIndex <= _node.Commit)
+            ReportRollback($"it is the only voter that it knows, but node {message.From.Node} leads the cluster");
+        _node.Step(message);
     }
+
+    private bool IsFromLeader(RaftMessage message) => message.Type is MessageType.MessageHeartbeat or MessageType.MessageAppend
+        && message.Term >= _node.Term && ReplicaId.From(message.To) == _settings.Self
+        && message.ClusterId == _settings.ClusterId;
+
+    // Without a quorum nobody refuses a start, and enough restarts would raise the count of a copy above the recorded one.
+    private void CompareOwnStart(GroupReply reply)
+    {
+        ReplicaStart own = _settings.Start();
+        if (ReplicaId.From(reply.To) == _settings.Self
+            && (reply.Boots > own.Boots || (reply.Boots == own.Boots && reply.Process != 0 && reply.Process != own.Process)))
+            ReportRollback($"it has boot count {own.Boots}, and node {reply.From.Node} has seen {reply.Boots}");
+    }
+
+    private void ReportRollback(string evidence)
+        => _group.Report(new ReplicaFault(ReplicaFaultKind.RolledBack, $"it is an older copy: {evidence}"));
 
     // The term in the request of a copy proves nothing, because the folder that was copied may have voted since.
     private void OnReadRequest(ReadRequest request)

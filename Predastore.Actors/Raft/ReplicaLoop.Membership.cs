@@ -50,19 +50,23 @@ internal sealed partial class ReplicaLoop
     {
         if (request.ClusterId != _settings.ClusterId || request.From is null)
             return;
-        _settings.Peers.Send(request.From.Node, new GroupReply
+        var reply = new GroupReply
         {
             From = _settings.Self.ToWire(),
             Term = _node.Term,
             HasLeader = _node.Leader != ReplicaId.None,
             Commit = _node.Commit,
             Configuration = _node.Log.MembershipAt(_node.Commit).ToWire(),
-        });
+        };
+        if (_group.SharesDiskCondition() && _node.Log.Membership.Contains(ReplicaId.From(request.From)))
+            (reply.To, (reply.Boots, reply.Process)) = (request.From, NewestStartOf(ReplicaId.From(request.From)));
+        _settings.Peers.Send(request.From.Node, reply);
     }
 
     // This is only advice. The replica still votes and follows if it is asked to.
     private void OnGroupReply(GroupReply reply)
     {
+        CompareOwnStart(reply);
         var members = Membership.From(reply.Configuration);
         if (_node.Leader != ReplicaId.None || !reply.HasLeader || reply.Commit < _node.Commit || !members.Contains(ReplicaId.From(reply.From)))
             return;

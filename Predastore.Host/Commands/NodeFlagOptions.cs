@@ -57,7 +57,8 @@ internal sealed class NodeFlagOptions
 
     private readonly Option<bool> _newReplica = new("--new-replica")
     {
-        Description = "Start with an empty metadata directory, because the node's replica was lost. The new replica joins after 's3d admin replica replace'.",
+        Description = "Create a metadata replica in an empty directory even if its drive seems to be unmounted. "
+            + "Below feature level 5, a lost replica always needs this flag, and then 's3d admin replica replace'.",
     };
 
     private readonly Option<uint[]> _newDisks = new("--new-disk")

@@ -42,6 +42,9 @@ public sealed class ClusterTrust : IDisposable
     /// </summary>
     public IReadOnlySet<uint>? Members { get; set; }
 
+    /// <summary>True once a node has shown a valid certificate with a higher number than all <see cref="Members"/>.</summary>
+    public bool HasMetUnknownNode { get; private set; }
+
     /// <summary>
     /// Takes PEM texts: one or more CA certificates, this node's certificate (leaf first, intermediates after it) and its key.
     /// </summary>
@@ -133,11 +136,6 @@ public sealed class ClusterTrust : IDisposable
             reason = $"the certificate belongs to node {bound}, not to node {expected}";
             return false;
         }
-        if (Members?.Contains(bound) == false)
-        {
-            reason = $"node {bound} is not in the cluster file";
-            return false;
-        }
         if (!MayActAsNode(cert))
         {
             reason = "the certificate may not act as client and server";
@@ -150,6 +148,12 @@ public sealed class ClusterTrust : IDisposable
             + $"{CertificateFault.Explain(cert, chain, _time.GetUtcNow())}";
         foreach (X509ChainElement element in chain.ChainElements) element.Certificate.Dispose();
         if (!built) return false;
+        if (Members is { } members && !members.Contains(bound))
+        {
+            HasMetUnknownNode |= members.All(member => member < bound);
+            reason = $"node {bound} is not in the cluster file";
+            return false;
+        }
         node = bound;
         return true;
     }

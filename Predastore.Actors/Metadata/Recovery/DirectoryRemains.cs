@@ -19,7 +19,7 @@ internal sealed class DirectoryRemains : IDisposable
         Membership? initial = Try(() => ReplicaFolder.InitialOf(disk, databases, path));
         JournalRemains own = AddJournal(path, initial);
         StateRemains? state = AddState(ReplicaFolder.StateOf(path), own);
-        CanStart = Identity is not null && initial is not null && own.Damage is null
+        CanStart = Identity is { Boots: > 0 } && initial is not null && own.Damage is null
             && (own.Base.Index == 0 || (state is { IsSound: true, Position: { } at } && at.Index >= own.Base.Index))
             && !(state?.Position?.Index > own.Last.Index);
         foreach (string entry in new Quarantine(disk, path).Entries.Reverse())

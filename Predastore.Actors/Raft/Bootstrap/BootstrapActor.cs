@@ -89,7 +89,9 @@ public sealed class BootstrapActor : ReceiveActor, IWithTimers
     {
         if (_refused)
             return;
-        BootstrapDecision decision = _replica.Identity is { } identity ? _state.DecideMember(identity.ClusterId) : _state.DecideEmpty();
+        BootstrapDecision decision = _replica.Identity is { } identity
+            ? _state.DecideMember(identity.ClusterId)
+            : _state.DecideEmpty(_replica.Admission);
         switch (decision)
         {
             case BootstrapDecision.Create create:
@@ -129,13 +131,13 @@ public sealed class BootstrapActor : ReceiveActor, IWithTimers
             _refused = true;
             Timers.CancelAll();
             _log.Error(error, "Could not write the identity of the metadata replica");
-            _replica.Refuse($"cannot write to the directory of the metadata replica: {error.Message}");
+            _replica.Refuse($"cannot write to the directory of the metadata replica: {error.Message}",
+                initial.Voters.IsEmpty ? ReplicaFaultKind.Unavailable : null);
             return;
         }
 
         if (initial.Voters.IsEmpty)
-            _log.Warning("Replica {0} is not yet part of cluster {1}; with a cluster file, run 's3d admin replica add' or 'replace'",
-                _replica.Self, clusterId);
+            _log.Info("Replica {0} is not yet part of cluster {1}, and waits to be added", _replica.Self, clusterId);
         else
             _log.Info("Replica {0} is part of cluster {1}: {2}", _replica.Self, clusterId, initial);
         _replica.Start(Context.System);

@@ -2,6 +2,19 @@ using Predastore.Actors.Raft.Core;
 
 namespace Predastore.Actors.Raft.Bootstrap;
 
+/// <summary>Who decides that an empty replica may take the place of a lost one.</summary>
+internal enum EmptyAdmission
+{
+    /// <summary>The operator, with a flag.</summary>
+    Manual,
+
+    /// <summary>The node is still asking for a leader and its feature level.</summary>
+    Pending,
+
+    /// <summary>A leader has a quorum, and adds new replicas by itself.</summary>
+    Confirmed,
+}
+
 /// <summary>What a replica does about what its peers have answered.</summary>
 internal abstract record BootstrapDecision
 {
@@ -67,7 +80,7 @@ internal sealed class BootstrapState(
     private int OthersMajority => ((_configured.Count - 1) / 2) + 1;
 
     /// <summary>What an empty replica does.</summary>
-    public BootstrapDecision DecideEmpty()
+    public BootstrapDecision DecideEmpty(EmptyAdmission admission = EmptyAdmission.Manual)
     {
         Heard[] members = [.. _heard.Values.Where(heard => heard.Cluster is not null)];
         if (members.FirstOrDefault(heard => heard.Initial.IsVoter(self)) is { } naming)
@@ -82,6 +95,9 @@ internal sealed class BootstrapState(
         if (members.Length > 0)
         {
             IGrouping<Guid, Heard> cluster = members.GroupBy(heard => heard.Cluster!.Value).MaxBy(group => group.Count())!;
+            if (admission == EmptyAdmission.Confirmed && cluster.Key == usedDisk?.ClusterId)
+                return new BootstrapDecision.Adopt(cluster.Key, Membership.Empty);
+            bool accepts = acceptLoss || admission == EmptyAdmission.Confirmed, isManual = admission == EmptyAdmission.Manual;
 
             // After a recovery one replica begins the group anew, and whoever starts this node says that it joins it.
             bool isAnew = cluster.Any(heard => heard.Initial.Voters is [var only] && only == heard.From);
@@ -90,16 +106,18 @@ internal sealed class BootstrapState(
             bool grows = usedDisk is null && cluster.Any(heard => !heard.Initial.Voters.IsEmpty
                 && heard.Initial.Voters.All(founder => cluster.Any(other => other.From == founder)));
             int newcomers = grows ? _heard.Values.Count(heard => heard is { Cluster: null, From.Incarnation: not 0 }) : 0;
-            if (cluster.Count() + newcomers < OthersMajority && !(isAnew && acceptLoss))
+            if (cluster.Count() + newcomers < OthersMajority && !(isAnew && accepts))
             {
                 return new BootstrapDecision.Wait(
                     $"the metadata replica of node {self.Node} is empty ({folder}), and nodes {string.Join(' ', members.Select(heard => heard.From.Node))} "
                     + $"belong to cluster {cluster.Key}: it joins them as a new replica once {OthersMajority} other nodes confirm this cluster"
-                    + (isAnew ? ". Start the other new nodes, or start this one with --new-replica" : ""));
+                    + (isAnew && isManual ? ". Start the other new nodes, or start this one with --new-replica" : ""));
             }
 
             bool lost = cluster.Any(heard => heard.Initial.Voters.Any(voter => voter.Node == self.Node));
-            return !lost || acceptLoss
+            if (lost && !accepts && !isManual)
+                return new BootstrapDecision.Wait($"the metadata replica of node {self.Node} is empty ({folder})");
+            return !lost || accepts
                 ? new BootstrapDecision.Adopt(cluster.Key, Membership.Empty)
                 : new BootstrapDecision.Refuse(
                     $"the metadata replica of node {self.Node} is empty ({folder}), but the node had a replica when cluster "

@@ -100,10 +100,10 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
 
     private string? Look(string path)
     {
+        if (_replica is { Refused.IsCompleted: true } refused)
+            return refused.Group.Status.Reason;
         if (_replica is not { Identity: { } identity } replica)
             return null;
-        if (replica.Refused.IsCompleted)
-            return replica.Group.Status.Reason;
         string? gone = WhyGone(path, identity);
         if (gone is not null && _hasFailed)
         {
@@ -119,7 +119,7 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
                 ? "this store is part of a cluster now: start it with 's3d --config' and the files that 's3d grow' generated"
                 : null;
         if (why is not null)
-            replica.Refuse(why);
+            replica.Refuse(why, gone is null ? null : ReplicaFaultKind.Unavailable);
         return why;
     }
 

@@ -10,7 +10,7 @@ namespace Predastore.Actors.Raft.Bootstrap;
 /// <summary>
 /// The data path of a metadata replica.
 /// <code>
-/// identity   who it is (IdentityFile); there once it belongs to a cluster, written last
+/// identity   who it is (IdentityFile); there once it belongs to a cluster, written last. Boot count 0: refused as an older copy
 /// cluster    the cluster id and its first configuration
 /// bootstrap  the incarnation it has told its peers, while it belongs to no cluster
 /// journal/   the Raft journal, made and marked before identity: an identity without a marked journal has lost its votes
@@ -39,12 +39,14 @@ public sealed class ReplicaFolder
     private readonly Lock _writing = new();
     private DiskIdentity? _written;
 
-    private ReplicaFolder(IDisk disk, IOrderedKvFactory databases, string path, uint node)
+    /// <summary>A data path that is not opened.</summary>
+    internal ReplicaFolder(IDisk disk, IOrderedKvFactory databases, string path, uint node)
     {
         _disk = disk;
         _databases = databases;
         _path = path;
         Node = node;
+        Self = new ReplicaId(node, 0);
     }
 
     private static ReadOnlySpan<byte> Magic => "PREDABOO"u8;
@@ -60,6 +62,9 @@ public sealed class ReplicaFolder
 
     /// <summary>Folder of the journal's database.</summary>
     public string JournalPath => JournalOf(_path);
+
+    /// <summary>False if the path is empty by now, or holds another replica. An unreadable identity counts as its own.</summary>
+    internal bool IsInPlace => IdentityFile.WhyGone(_disk, _path, found => found.Incarnation == Self.Incarnation) is null;
 
     /// <summary>The path, for messages.</summary>
     public override string ToString() => _path;
@@ -118,8 +123,21 @@ public sealed class ReplicaFolder
         {
             ReplicaIdentity identity = Identity ?? throw new InvalidOperationException($"{_path} belongs to no cluster yet.");
             RequireOwn(identity);
-            _written = IdentityFile.CountBoot(_disk, _path, _written!);
+            _written = CountBoot(_written!);
             return Identity = identity with { Boots = _written.Boots };
+        }
+    }
+
+    /// <summary>Ends the counting, or enough restarts would raise an older copy above the recorded count. Thread-safe.</summary>
+    internal void MarkRolledBack()
+    {
+        lock (_writing)
+        {
+            if (_written is not { Boots: > 0 } || !IsInPlace)
+                return;
+            DiskIdentity marked = _written with { Boots = 0 };
+            IdentityFile.Write(_disk, _path, marked);
+            _written = marked;
         }
     }
 
@@ -182,6 +200,10 @@ public sealed class ReplicaFolder
         throw Lost($"{_path} lacks this replica's file '{IdentityFile.Name}': mount its disk, or put the file back");
     }
 
+    private DiskIdentity CountBoot(DiskIdentity identity) => identity.Boots > 0
+        ? IdentityFile.CountBoot(_disk, _path, identity)
+        : throw new ReplicaRolledBackException($"{_path} is an older copy, which the cluster has refused");
+
     private void WriteCluster(Guid clusterId, Membership initial) => Write(ClusterName, new BootstrapAnswer
     {
         From = Self.ToWire(),
@@ -200,7 +222,7 @@ public sealed class ReplicaFolder
         }
 
         BootstrapAnswer cluster = Read(ClusterName) ?? throw Lost($"{_path} lacks the file '{ClusterName}'");
-        DiskIdentity counted = _written = IdentityFile.CountBoot(_disk, _path, found);
+        DiskIdentity counted = _written = CountBoot(found);
         _disk.DeleteFile(Path.Combine(_path, BootstrapName));
         Self = new ReplicaId(Node, found.Incarnation);
         Identity = new ReplicaIdentity(found.ClusterId, Self, Membership.From(cluster.Configuration), counted.Boots);

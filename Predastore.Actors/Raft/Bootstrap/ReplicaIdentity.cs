@@ -13,3 +13,6 @@ public sealed record ReplicaIdentity(Guid ClusterId, ReplicaId Id, Membership In
 
 /// <summary>This replica may not take part. The message is one line that says why and what to do; the program ends with it.</summary>
 public sealed class ReplicaRefusedException(string message) : Exception(message);
+
+/// <summary>The directory of a replica is marked as an older copy.</summary>
+public sealed class ReplicaRolledBackException(string message) : IOException(message);

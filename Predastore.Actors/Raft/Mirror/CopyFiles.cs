@@ -52,7 +52,10 @@ internal static class CopyFiles
     }
 
     /// <summary>The files and folders that make up the copy.</summary>
-    public static IEnumerable<string> Entries(IDisk disk, MirrorPlace place) => disk.List(place.Folder)
+    public static IEnumerable<string> Entries(IDisk disk, MirrorPlace place) => Entries(disk, place.Folder);
+
+    /// <inheritdoc cref="Entries(IDisk, MirrorPlace)"/>
+    public static IEnumerable<string> Entries(IDisk disk, string folder) => disk.List(folder)
         .Where(name => name is not (LockName or Quarantine.DirectoryName or MountPointEntry)
             && !name.StartsWith(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)
             && !name.StartsWith(CopyStamp.FileName, StringComparison.Ordinal));

@@ -4,7 +4,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Raft.Repair;
 
 /// <summary>
-/// Keeps damaged and unexplained parts of a replica in <c>quarantine/NUMBER/</c>, where <c>s3d restore</c> can still read them.
+/// Keeps damaged and unexplained parts of a replica in <c>quarantine/NUMBER/</c>, where <c>s3d recover</c> can still read them.
 /// </summary>
 /// <param name="disk">Has the directory.</param>
 /// <param name="parent">The directory of the replica.</param>
@@ -17,6 +17,8 @@ internal sealed class Quarantine(IDisk disk, string parent)
 
     /// <summary>The directories of the entries, the oldest first.</summary>
     public IEnumerable<string> Entries => Numbers().Select(PathOf);
+
+    public int NextNumber => Numbers().LastOrDefault() + 1;
 
     /// <summary>Moves files and directories into a directory, durably.</summary>
     public static void Move(IDisk disk, IEnumerable<string> paths, string target)
@@ -33,7 +35,7 @@ internal sealed class Quarantine(IDisk disk, string parent)
     /// <summary>Moves files and directories into a new entry, and returns its directory. It deletes nothing.</summary>
     public string Add(string[] paths, string subdirectory = "")
     {
-        string entry = Path.Combine(PathOf(Numbers().LastOrDefault() + 1), subdirectory);
+        string entry = Path.Combine(PathOf(NextNumber), subdirectory);
         Move(disk, paths, entry);
         return entry;
     }
@@ -55,5 +57,5 @@ internal sealed class Quarantine(IDisk disk, string parent)
         .Select(name => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0)
         .Where(number => number > 0).Order();
 
-    private string PathOf(int number) => Path.Combine(_root, number.ToString(CultureInfo.InvariantCulture));
+    public string PathOf(int number) => Path.Combine(_root, number.ToString(CultureInfo.InvariantCulture));
 }

@@ -35,7 +35,11 @@ public sealed record RecoveryAdvice(uint Node)
     /// <summary>The damage, and what to do about it.</summary>
     public string For(string damage, bool isSoleVoter) => $"{damage.TrimEnd('.')}. " + (isSoleVoter
         ? $"No other node has the metadata, and nothing was deleted. Keep all files, and {Restore}"
-        : "If the other replicas have a leader, move this node's metadata directory aside, start the node with --new-replica, "
+        : ByHand);
+
+    /// <summary>How the operator replaces a replica below feature level 5.</summary>
+    internal string ByHand
+        => "If the other replicas have a leader, move this node's metadata directory aside, start the node with --new-replica, "
             + $"and run 's3d admin replica replace --node {Node}'. If most of them are damaged, stop all nodes and {Restore}. "
-            + OneNodeOnly);
+            + OneNodeOnly;
 }

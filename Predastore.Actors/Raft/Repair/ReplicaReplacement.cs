@@ -1,0 +1,93 @@
+using System.Buffers.Binary;
+using Predastore.Actors.Raft.Mirror;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Raft.Repair;
+
+/// <summary>
+/// Moves a whole replica and its mirrors into their quarantines. The running node only writes the file <c>quarantine/replace</c>.
+/// The next start moves the files before it opens any, and deletes that file last, so half a replica is never opened.
+/// <code>
+/// offset size  field
+///      0    4  number of the quarantine entry, big-endian
+///      4    1  1 if the host was rolled back
+///      5    4  CRC32C
+/// </code>
+/// </summary>
+/// <param name="disk">The disk itself, not a mirror.</param>
+/// <param name="folder">The directory of the replica.</param>
+/// <param name="dataDisks">The directories of the node's disks.</param>
+internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<string> dataDisks)
+{
+    private string RequestPath => Path.Combine(folder, Quarantine.DirectoryName, "replace");
+
+    // A data disk that fails or hangs is left out. If it returns, its mirror belongs to a replica that the group has dropped.
+    private IEnumerable<string> Mirrors
+        => dataDisks.Select(MirrorSettings.CopyOn).Where(mirror => DiskThread.AnswerOr(false, () => disk.Exists(mirror)));
+
+    /// <summary>Makes the next start begin with an empty replica. Returns the directory that will keep the old one.</summary>
+    public string Request(bool isRolledBack)
+    {
+        var own = new Quarantine(disk, folder);
+        int number = Mirrors.Select(mirror => DiskThread.AnswerOr(0, () => new Quarantine(disk, mirror).NextNumber))
+            .Append(own.NextNumber).Max();
+        byte[] request = [0, 0, 0, 0, isRolledBack ? (byte)1 : (byte)0];
+        BinaryPrimitives.WriteInt32BigEndian(request, number);
+        disk.CreateDurableDirectory(own.PathOf(number));
+        disk.ReplaceFile(RequestPath, ChecksummedFile.Encode(request));
+        return own.PathOf(number);
+    }
+
+    /// <summary>Carries out a request, if there is one. Returns true if it was for a rolled-back host.</summary>
+    public bool Finish()
+    {
+        if (ChecksummedFile.TryRead(disk, RequestPath) is not [_, _, _, _, var rolledBack] request)
+            return false;
+        int number = BinaryPrimitives.ReadInt32BigEndian(request);
+        foreach (string directory in rolledBack == 1 ? dataDisks : [])
+            DiskThread.AnswerOr(false, () => MarkOlder(directory));
+        foreach (string mirror in Mirrors)
+            IgnoreDriveFault(() => Move(mirror, number));
+        Move(folder, number);
+        disk.DeleteFile(RequestPath);
+        disk.SyncDirectory(Path.GetDirectoryName(RequestPath)!);
+        return rolledBack == 1;
+    }
+
+    /// <inheritdoc cref="Quarantine.Trim"/>
+    public void Trim()
+    {
+        foreach (string directory in Mirrors.Append(folder))
+            IgnoreDriveFault(new Quarantine(disk, directory).Trim);
+    }
+
+    private static void IgnoreDriveFault(Action change)
+    {
+        try
+        {
+            change();
+        }
+        catch (IOException error) when (DiskHealth.IsDriveFault(error))
+        {
+            // The node reports the disk when it uses it.
+        }
+    }
+
+    private void Move(string directory, int number)
+    {
+        // The stamp goes last: without it, the rest of a mirror would count as a complete replica.
+        string[] paths = [.. CopyFiles.Entries(disk, directory).Append(CopyStamp.FileName)
+            .Select(name => Path.Combine(directory, name)).Where(disk.Exists)];
+        if (paths.Length > 0)
+            Quarantine.Move(disk, paths, new Quarantine(disk, directory).PathOf(number));
+    }
+
+    // A disk went back with its host, even if its own boot count does not show it. The cluster heals a disk with a low count.
+    private bool MarkOlder(string directory)
+    {
+        if (IdentityFile.TryRead(disk, directory) is not { } identity)
+            return false;
+        IdentityFile.Write(disk, directory, identity with { Boots = 0 });
+        return true;
+    }
+}
