@@ -41,6 +41,14 @@ internal sealed class NodePeers(uint self, IReadOnlyDictionary<uint, Peer> peers
             await output.WriteAsync(answer(peer.Node, parser.ParseFrom(body.Span)).ToByteArray(), cancel).ConfigureAwait(false);
         });
 
+    /// <summary>Answers a kind of question whose bytes a higher layer reads.</summary>
+    public void Serve(uint kind, int bytesMax, Func<uint, ReadOnlyMemory<byte>, CancellationToken, Task<byte[]>> answer)
+        => service.Handle(kind, async (input, output, peer, cancel) =>
+        {
+            ReadOnlyMemory<byte> body = await MessageBody.ReadAsync(input, bytesMax, "question", cancel).ConfigureAwait(false);
+            await output.WriteAsync(await answer(peer.Node, body, cancel).ConfigureAwait(false), cancel).ConfigureAwait(false);
+        });
+
     /// <summary>What another node says of itself; null if it does not answer.</summary>
     public Task<NodeReport?> ReportOfAsync(uint node, CancellationToken cancel) => AskAsync(node, QuestionKinds.Report, [], NodeReport.Parser, cancel);
 

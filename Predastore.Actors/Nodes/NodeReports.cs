@@ -3,12 +3,15 @@ using Google.Protobuf;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
+using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Nodes;
 
 /// <summary>How the cluster looks from here: what its rows and its nodes say. Thread-safe.</summary>
 public sealed class NodeReports
 {
+    private const int MemberBytesMax = 1 << 20;
+
     private readonly NodePeers _peers;
     private readonly ObjectLayer _objects;
     private readonly NodeAddresses _addresses;
@@ -35,6 +38,26 @@ public sealed class NodeReports
         NodeReport report = _own();
         report.Warnings.AddRange(_warnings.SelectMany(source => source()));
         return report;
+    }
+
+    /// <summary>Answers <see cref="AskMemberAsync"/>. The handler learns which node asks.</summary>
+    public void ServeMembers(Func<uint, ReadOnlyMemory<byte>, CancellationToken, Task<byte[]>> answer)
+        => _peers.Serve(QuestionKinds.Member, MemberBytesMax, answer);
+
+    /// <summary>Sends a request about the cluster definition, even to a node that counts as dead; null for no response.</summary>
+    public async Task<byte[]?> AskMemberAsync(uint node, byte[] request, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(NodePeers.Timeout);
+        try
+        {
+            return await _peers.SendAsync(node, QuestionKinds.Member, request, limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is IOException or ShardException or OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return null;
+        }
     }
 
     /// <summary>Lets a part of this node put sentences into the status of the cluster.</summary>

@@ -20,4 +20,5 @@ internal static class QuestionKinds
     public const uint CopyTail = 60;
     public const uint CopySnapshot = 61;
     public const uint CopyCount = 62;
+    public const uint Member = 80;
 }

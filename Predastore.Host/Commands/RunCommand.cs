@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Host.Formation;
 using Predastore.Host.Nodes;
 using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
@@ -36,14 +37,17 @@ internal static class RunCommand
             flags = local.With(flags) with { LogLevel = flags.LogLevel ?? LogLevel.Warning };
         }
 
-        IReadOnlyList<NodeOptions> nodes = NodeOptionsResolver.Resolve(ClusterFile.Load(config), flags, context.Environment);
-        return await RunAsync(context, nodes, PrintGuide, cancellation);
+        return await MemberLoop.RunAsync(context, attempt => Task.FromResult(Plan(attempt)), cancellation);
 
-        void PrintGuide(TextWriter output, string rewind)
+        StartPlan Plan(StartAttempt attempt)
         {
-            if (rewind.Length > 0)
-                output.WriteLine($"rewind: {rewind}");
-            local?.PrintGuide(output, nodes);
+            Membership[] nodes = FileStart.Plan(ClusterFile.Load(config), flags, attempt, context);
+            return new StartPlan(nodes, (output, rewind) =>
+            {
+                if (rewind.Length > 0)
+                    output.WriteLine($"rewind: {rewind}");
+                local?.PrintGuide(output, [.. nodes.Select(node => node.Options)]);
+            });
         }
     }
 
@@ -71,6 +75,6 @@ internal static class RunCommand
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, context.Stop);
         using var signals = new StopSignals(
             stop, reload: () => context.Out.WriteLine("SIGHUP is ignored, because a node reloads its files automatically"));
-        return await NodeGroup.RunAsync(context, nodes, rewind => guide(context.Out, rewind), stop.Token);
+        return await NodeGroup.RunAsync(context, nodes, rewind => guide(context.Out, rewind), () => false, stop.Token);
     }
 }

@@ -7,17 +7,20 @@ using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Config;
 
-/// <summary>Takes the place of the cluster file and the certificate files, in a cluster that <c>s3d server</c> formed.</summary>
+/// <summary>Connects a node with the definition of its cluster, whichever command has started it.</summary>
 public interface IMembership
 {
     /// <summary>False until all hosts of a new cluster have arrived.</summary>
     bool IsFormed { get; }
 
-    /// <summary>The cluster file that a backup stores, and a restore needs.</summary>
+    /// <summary>False until the feature level lets the metadata hold the definition.</summary>
+    bool HasDefinition { get; }
+
+    /// <summary>The cluster file that a backup stores; empty for a single server, and while every host has its own.</summary>
     byte[] ExportClusterFile();
 
-    /// <summary>Issues a node certificate.</summary>
-    ClusterTrust IssueCertificate();
+    /// <summary>Issues a node certificate; null for a single server.</summary>
+    ClusterTrust? IssueCertificate();
 
     /// <summary>Called once, before the node accepts requests. It returns the jobs that the node must run.</summary>
     IReadOnlyList<Job> Attach(MemberNode node);
@@ -37,10 +40,10 @@ public interface IMembership
 
 /// <summary>A running node, as its <see cref="IMembership"/> uses it.</summary>
 /// <param name="Node">The node.</param>
-/// <param name="Trust">Its certificates.</param>
+/// <param name="Trust">Its certificates; null for a single server.</param>
 /// <param name="Apply">Gives it a new list of hosts.</param>
 /// <param name="AddSelfAsync">Takes the next step of adding its replica and its disks to the cluster.</param>
 /// <param name="Log">Its log.</param>
 public sealed record MemberNode(
-    ClusterNode Node, ClusterTrust Trust, Action<ClusterFile> Apply, Func<CancellationToken, Task<NodeChange>> AddSelfAsync,
+    ClusterNode Node, ClusterTrust? Trust, Action<ClusterFile> Apply, Func<CancellationToken, Task<NodeChange>> AddSelfAsync,
     ILogger Log);

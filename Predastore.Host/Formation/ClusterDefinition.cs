@@ -44,6 +44,14 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? ImportedCa { get; init; }
 
+    /// <summary>Null if the cluster never had a cluster file.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public FileImport? Import { get; init; }
+
+    /// <summary>False for a single server, and for a cluster with cluster files until the operator asks for joins.</summary>
+    [JsonIgnore]
+    public bool HasMembershipPorts => !IsAlone && Import is not { Joins: null };
+
     /// <summary>The last recovery of the metadata; null if there was none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public RecoveryMark? Recovery { get; init; }
@@ -63,8 +71,14 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
 
     /// <summary>The host of a member, or a name that never resolves if another member has taken its address.</summary>
     public string HostOf(ClusterMember member)
-        => Members.Where(one => one.Location.Contact == member.Location.Contact).MaxBy(one => one.Location.Revision)!.Node
-            == member.Node ? member.Location.Host : $"node-{member.Node}.invalid";
+    {
+        // A cluster file may have several nodes on one host.
+        MemberLocation own = member.Location;
+        ClusterMember last = Members.Where(one => one.Location.Host == own.Host
+            && (one.Location.Control == own.Control || !(own.IsFromFile || one.Location.IsFromFile)))
+            .MaxBy(one => one.Location.Revision)!;
+        return last.Node == member.Node ? own.Host : $"node-{member.Node}.invalid";
+    }
 
     public ClusterLayout Recommended() => ClusterLayout.For(Members.Count, Math.Max(1, Members.Min(one => one.Disks.Count)));
 
@@ -91,8 +105,7 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     /// <summary>Records where a member runs, unless the definition already says so.</summary>
     public ClusterDefinition Relocate(uint node, MemberLocation now)
     {
-        if (Find(node) is not { } member || (HostOf(member) == now.Host && member.Location.Home == now.Home
-            && member.Location.Ports == now.Ports && !now.Directories.Except(member.Location.Directories).Any()))
+        if (Find(node) is not { } member || (HostOf(member) == now.Host && member.Location.IsSameAs(now)))
             return this;
         long revision = Math.Max(now.Revision, Members.Max(other => other.Location.Revision) + 1);
         return With(member with { Location = now with { Revision = revision } });
@@ -112,7 +125,11 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     }
 
     public ClusterDefinition Remove(uint node)
-        => (this with { Members = [.. Members.Where(member => member.Node != node)] }).WithReplicas();
+        => (this with
+        {
+            Members = [.. Members.Where(member => member.Node != node)],
+            Import = Find(node) is { } removed ? Import?.Without(removed) : Import,
+        }).WithReplicas();
 
     // The newest host is preferred, because a running one needs a restart to get a replica.
     private ClusterDefinition WithReplicas() => Members.Where(member => !member.HasReplica).Reverse()

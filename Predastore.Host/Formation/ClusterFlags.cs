@@ -18,6 +18,8 @@ internal sealed record ClusterFlags(
 
     private const int SecretCharsMin = 16;
 
+    public static readonly ClusterFlags None = new(null, null, null, null, null, null);
+
     public PortFlags Ports { get; init; } = PortFlags.None;
 
     /// <summary>The membership ports that the command line names. The hosts of a list have the same peer port.</summary>

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Predastore.Host.Config;
 using Predastore.Shards.Crypto;
@@ -15,6 +16,10 @@ internal sealed record ClusterSecrets(byte[] Seed, RootKey? Root)
     private const int SeedBytes = 32, NonceBytes = 12, TagBytes = 16;
 
     public static ClusterSecrets Create() => new(RandomNumberGenerator.GetBytes(SeedBytes), null);
+
+    /// <summary>Nodes with a cluster file never enroll, so each derives the seed from the definition's random ID.</summary>
+    public static ClusterSecrets Of(ClusterDefinition imported)
+        => new(SHA256.HashData(Encoding.UTF8.GetBytes(imported.Id)), null);
 
     /// <summary>Null if no master key decrypts a copy.</summary>
     public static ClusterSecrets? Decrypt(IEnumerable<byte[]> copies, byte[] masterKeys)

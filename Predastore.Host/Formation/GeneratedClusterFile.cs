@@ -14,24 +14,27 @@ internal static class GeneratedClusterFile
     /// <summary>Lays the members over a file that has the settings.</summary>
     public static ClusterFile WithMembers(ClusterFile file, ClusterDefinition definition)
     {
-        NewHost[] hosts = [.. HostsOf(definition)];
+        // Nodes compare these values, so they are those of a cluster file only while every node has one.
+        if (definition.Import is not { Joins: null })
+        {
+            file = file with
+            {
+                Rs = new RsTable(definition.Data, definition.Parity, 1),
+                Cluster = file.Cluster with
+                {
+                    Name = definition.Import?.Joins?.Name ?? file.Cluster.Name,
+                    Port = definition.IsAlone ? null : ClusterText.ControlPort,
+                },
+            };
+        }
+
         return file with
         {
-            IsAlone = false,
-            IsGenerated = true,
-            Rs = new RsTable(definition.Data, definition.Parity, 1),
-            Cluster = file.Cluster with { Port = ClusterText.ControlPort },
-            Dbs =
-            [
-                .. hosts.Where(host => host.Db is not null).Select(host => new DbEntry(
-                    host.Node, new HostPort(host.Host, host.ControlPort), host.Db!, null, 1)),
-            ],
-            Storages =
-            [
-                .. hosts.SelectMany(host => host.Disks.Select(disk => new StorageEntry(
-                    disk.Id, host.Node, new HostPort(host.Host, host.DataPort), disk.Path, disk.Weight, "", 1)
-                { ControlPort = host.StorageControlPort })),
-            ],
+            IsAlone = definition.IsAlone,
+            // The settings of 's3d server' are parsed as those of a single server.
+            IsGenerated = !definition.IsAlone && (file.IsAlone || file.IsGenerated),
+            Dbs = [.. DbsOf(definition).Select(db => db with { CopiesOnDisks = file.DbOf(db.Node)?.CopiesOnDisks ?? true })],
+            Storages = [.. StoragesOf(definition, file.Cluster.Port)],
         };
     }
 
@@ -56,23 +59,30 @@ internal static class GeneratedClusterFile
         access_key_id = "unused"
         secret_access_key = "{authority.Derive("unused access key")}"
         account_id = "{StoreNote.Account}"
-        {string.Concat(HostsOf(state.Definition).Select(ClusterText.Entries))}
+        {string.Concat(DbsOf(state.Definition).Select(ClusterText.Entry))}
+        {string.Concat(StoragesOf(state.Definition, ClusterText.ControlPort).Select(disk => ClusterText.Entry(disk)))}
         """);
 
-    private static string DbOf(string home, uint node) => Path.Combine(MemberDirectories.NodeOf(home, node), ClusterText.DbPath);
+    private static IEnumerable<DbEntry> DbsOf(ClusterDefinition definition) =>
+        from member in definition.Members
+        where member.HasReplica
+        let at = member.Location
+        select new DbEntry(
+            member.Node, at.Control with { Host = definition.HostOf(member) },
+            at.Db ?? Path.Combine(at.IsFromFile ? "" : MemberDirectories.NodeOf(at.Home, member.Node), ClusterText.DbPath),
+            member.Disks.Any(at.Directories.ContainsKey) ? null : at.PortsInUse.Data, 1);
 
-    private static IEnumerable<NewHost> HostsOf(ClusterDefinition definition) => definition.Members.Select(
-        member => new NewHost(
-            member.Node, definition.HostOf(member), member.Location.PortsInUse.Control, member.Location.PortsInUse.Data)
+    private static IEnumerable<StorageEntry> StoragesOf(ClusterDefinition definition, int? clusterPort) =>
+        from member in definition.Members
+        let at = member.Location
+        let address = new HostPort(at.DataHost ?? definition.HostOf(member), at.PortsInUse.Data)
+        from id in member.Disks.Where(at.Directories.ContainsKey)
+        let layout = at.Layouts?.GetValueOrDefault(id) ?? new DiskLayout()
+        orderby id
+        select new StorageEntry(
+            id, member.Node, address, layout.Path ?? MemberDirectories.DiskOf(at.Directories[id]), layout.Weight, layout.Zone, 1)
         {
-            StorageControlPort = member is { HasReplica: false, Location.Ports.Control: not ClusterText.ControlPort and var port }
-                ? port
-                : null,
-            Db = member.HasReplica ? DbOf(member.Location.Home, member.Node) : null,
-            Disks =
-            [
-                .. member.Location.Directories.IntersectBy(member.Disks, disk => disk.Key)
-                    .Select(disk => (disk.Key, MemberDirectories.DiskOf(disk.Value), 1)),
-            ],
-        });
+            IndexPath = layout.IndexPath,
+            ControlPort = member.HasReplica || at.Control.Port == clusterPort ? null : at.Control.Port,
+        };
 }

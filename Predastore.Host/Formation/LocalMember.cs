@@ -1,4 +1,5 @@
 using Predastore.Host.Config;
+using Predastore.Host.Standalone;
 
 namespace Predastore.Host.Formation;
 
@@ -11,7 +12,7 @@ internal sealed class LocalMember(
     private readonly Lock _lock = new(), _saving = new();
     private volatile MemberState _state = state;
     private volatile ClusterSecrets _secrets = secrets;
-    private volatile ClusterAuthority[] _authorities = ClusterAuthority.AllOf(state, secrets, MemberKeys.Read(keyFiles));
+    private volatile ClusterAuthority[]? _authorities;
 
     /// <summary>Raised under a lock, so that handlers see the definitions in order.</summary>
     public event Action<ClusterDefinition>? Changed;
@@ -20,6 +21,15 @@ internal sealed class LocalMember(
     /// True while the definition is only derived from a store or a cluster file. Nothing is saved until it is imported.
     /// </summary>
     public bool IsProvisional { get; set; }
+
+    /// <summary>Null unless the node runs from a cluster file.</summary>
+    public FileInput? File { get; init; }
+
+    /// <summary>The definition, with what this host's cluster file adds to it.</summary>
+    public ClusterDefinition View => File?.View(Definition) ?? Definition;
+
+    /// <summary>True if the cluster has removed this node, or has given its number to another host.</summary>
+    public bool IsRemoved => View.Find(Node) is not { } own || (File is not null && !own.Location.IsFromFile);
 
     public MemberState State => _state;
 
@@ -37,10 +47,11 @@ internal sealed class LocalMember(
     public Scram Credential => Scram.OfRandom(Scram.MemberUser, Authority.Derive($"member {Definition.Id}"));
 
     /// <summary>That of the current master key.</summary>
-    public ClusterAuthority Authority => _authorities[0];
+    public ClusterAuthority Authority => Authorities[0];
 
     /// <summary>During a rotation, nodes trust the CAs of all their master keys.</summary>
-    public IReadOnlyList<ClusterAuthority> Authorities => _authorities;
+    public IReadOnlyList<ClusterAuthority> Authorities
+        => _authorities ??= ClusterAuthority.AllOf(_state, _secrets, MemberKeys.Read(keyFiles));
 
     public IEnumerable<HostPort> Peers
         => Definition.Members.Where(member => member.Node != Node).Select(member => member.Location.Contact);
@@ -54,7 +65,7 @@ internal sealed class LocalMember(
         lock (_lock)
         {
             MemberState next = change(_state);
-            if (next.Encode().AsSpan().SequenceEqual(_state.Encode()))
+            if (next == _state || next.Encode().AsSpan().SequenceEqual(_state.Encode()))
                 return;
             _state = next with { Serial = next.Serial + 1 };
             Changed?.Invoke(next.Definition);
@@ -66,6 +77,51 @@ internal sealed class LocalMember(
     public void Redefine(Func<ClusterDefinition, ClusterDefinition> change)
         => Change(known => known with { Definition = change(known.Definition) });
 
+    /// <summary>Tells the node that its cluster file has changed.</summary>
+    public void Publish()
+    {
+        lock (_lock)
+            Changed?.Invoke(Definition);
+    }
+
+    /// <summary>Lays the members over a file that has the settings.</summary>
+    public ClusterFile WithMembers(ClusterFile settings)
+        => File is not null && IsProvisional ? settings : GeneratedClusterFile.WithMembers(settings, View);
+
+    /// <summary>Takes the cluster's definition in the place of a provisional one.</summary>
+    public void Adopt(ClusterDefinition stored) => Change(known =>
+    {
+        if (!IsProvisional && known.Definition.Id == stored.Id)
+            return known;
+        if (File is not null)
+            (_secrets, _authorities) = (ClusterSecrets.Of(stored), null);
+        IsProvisional = false;
+        return known with
+        {
+            Definition = File?.Proposal.Announce(stored) ?? stored,
+            Secrets = _secrets.Encrypt(MemberKeys.Read(keyFiles)),
+            FollowedRecovery = stored.Recovery,
+        };
+    });
+
+    /// <summary>Merges the definition of another member.</summary>
+    public void Learn(ClusterDefinition theirs)
+    {
+        if (IsProvisional && File is { } file && theirs.Version > 0 && DefinitionImport.Describes(theirs, file.Proposal.Listed))
+            Adopt(theirs);
+        Redefine(known => File?.Proposal.Announce(known.Merge(theirs)) ?? known.Merge(theirs));
+    }
+
+    /// <summary>Merges the definitions of the members that have responded, and returns their reports.</summary>
+    public MemberReport[] Learn(IEnumerable<PeerResponse> responses)
+    {
+        MemberReport[] reports =
+            [.. responses.Select(response => response.Report).OfType<MemberReport>().DistinctBy(one => one.Node)];
+        foreach (MemberReport report in reports)
+            Learn(report.Definition);
+        return reports;
+    }
+
     /// <summary>Also repairs damaged copies, and fills a replaced disk.</summary>
     public void Save()
     {
@@ -75,7 +131,10 @@ internal sealed class LocalMember(
         try
         {
             MemberState now = _state;
-            directories.Update(now, GeneratedClusterFile.TextOf(now, Authority));
+            if (File is { } file)
+                StoreFiles.Try(() => FileMemberState.Write(file.Written.NodeFolder, now));
+            else
+                directories.Update(now, GeneratedClusterFile.TextOf(now, Authority));
         }
         finally
         {
@@ -88,7 +147,7 @@ internal sealed class LocalMember(
     {
         ClusterAuthority[] found = ClusterAuthority.AllOf(_state, _secrets, MemberKeys.Read(keyFiles));
         if (found is not [var current, ..] || current.KeyId != _state.MasterKey
-            || found.Select(one => one.KeyId).SequenceEqual(_authorities.Select(one => one.KeyId)))
+            || found.Select(one => one.KeyId).SequenceEqual(Authorities.Select(one => one.KeyId)))
             return false;
         _authorities = found;
         return true;
@@ -105,15 +164,19 @@ internal sealed class LocalMember(
         Change(known => known with { Secrets = _secrets.Encrypt(masterKeys) });
     }
 
+    /// <summary>A key file that is being rewritten, or is damaged, must not become the only key to the secrets.</summary>
+    public void ReencryptIfIntact(RootKey? root, ulong currentKey)
+    {
+        byte[] keys = MemberKeys.Read(keyFiles);
+        if (MemberKeys.IdsIn(keys).Contains(currentKey))
+            Reencrypt(root, keys);
+    }
+
     /// <summary>Sends the definition to the members and to more hosts, and merges theirs. This needs no quorum.</summary>
     public async Task<MemberReport[]> GossipAsync(IEnumerable<HostPort> more, CancellationToken cancel)
     {
         var client = new PeerClient(Credential);
-        PeerResponse[] responses = await Task.WhenAll(
-            Peers.Union(more).Select(host => client.AskAsync(host, new PeerRequest(Definition: Definition), cancel)));
-        MemberReport[] reports =
-            [.. responses.Select(response => response.Report).OfType<MemberReport>().DistinctBy(one => one.Node)];
-        Redefine(known => reports.Aggregate(known, (all, report) => all.Merge(report.Definition)));
-        return reports;
+        return Learn(await Task.WhenAll(
+            Peers.Union(more).Select(host => client.AskAsync(host, new PeerRequest(Definition: Definition), cancel))));
     }
 }

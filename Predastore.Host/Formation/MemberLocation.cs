@@ -21,6 +21,13 @@ internal sealed record MemberLocation(string Host, IReadOnlyDictionary<uint, str
     [JsonIgnore]
     public HostPort Contact => new(Host, PortsInUse.Membership);
 
+    [JsonIgnore]
+    public HostPort Control => new(Host, PortsInUse.Control);
+
+    /// <summary>True if it runs from a cluster file. Then it has no home, and its paths may be relative.</summary>
+    [JsonIgnore]
+    public bool IsFromFile => Home.Length == 0;
+
     /// <summary>The host of the data port, if a cluster file gave it another one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? DataHost { get; init; }
@@ -32,6 +39,12 @@ internal sealed record MemberLocation(string Host, IReadOnlyDictionary<uint, str
     /// <summary>By disk ID, for the disks that differ from the defaults.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyDictionary<uint, DiskLayout>? Layouts { get; init; }
+
+    /// <summary>True if only the revisions may differ.</summary>
+    public bool IsSameAs(MemberLocation other)
+        => this == other with { Directories = Directories, Layouts = Layouts, Revision = Revision }
+            && Directories.ToHashSet().SetEquals(other.Directories)
+            && (Layouts?.ToHashSet() ?? []).SetEquals(other.Layouts?.AsEnumerable() ?? []);
 }
 
 /// <summary>How a member uses a disk.</summary>

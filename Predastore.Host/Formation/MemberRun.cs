@@ -14,11 +14,14 @@ internal sealed record MemberRun(
     NodeOptions Options, MemberLocation Location, RootKey Root, bool OwnsRoot, SharedSettings Settings,
     RejectedSettings? Rejected, CancellationTokenSource Restart)
 {
+    /// <summary>Between two rounds of the member's jobs.</summary>
+    public TimeSpan Pause => TimeSpan.FromSeconds(Options.IsDevelopment ? 1 : 3);
+
     /// <summary>What a restart would apply; null for nothing.</summary>
     public string? RestartReason(LocalMember member) => member.Definition switch
     {
         { Settings.Revision: var newest } when newest != Settings.Revision && newest != Rejected?.Revision => "the new settings",
-        var definition when Options.Db is null && definition.Find(member.Node) is { HasReplica: true }
+        _ when Options.Db is null && member.View.Find(member.Node) is { HasReplica: true }
             => "its new metadata replica",
         _ when !OwnsRoot && !AdmissionRules.AreSame(Root, member.Secrets.Root) => "the new root credentials",
         _ => null,

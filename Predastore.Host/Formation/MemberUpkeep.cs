@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft.Core;
@@ -9,33 +8,26 @@ using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Formation;
 
-/// <summary>The jobs that keep a member's definition, certificate and settings current.</summary>
+/// <summary>The jobs that keep a member in touch with the others, and restart it when that is needed.</summary>
 internal sealed partial class MemberUpkeep(
-    LocalMember member, MemberRun run, MemberNode node, ClusterFlags flags, TimeProvider time)
+    LocalMember member, MemberRun run, MemberNode node, MemberGossip gossip, ClusterFlags flags, TimeProvider time)
 {
-    private static readonly TimeSpan StartPause = TimeSpan.FromMilliseconds(200), RootPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RootPause = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RenewAfter = TimeSpan.FromDays(30);
 
-    private readonly TimeSpan _pause = TimeSpan.FromSeconds(run.Options.IsDevelopment ? 1 : 3);
-    private readonly DefinitionStore _store = new(node.Node.Store, member);
     private readonly OwnAddress _address = new(flags, run.Options.Door.Address.Host);
     private long _gossiped = time.GetTimestamp();
+    private ulong _gossipedVersion;
 
-    public IEnumerable<Job> Jobs =>
-    [
-        new("sync of the cluster definition", JobEffects.None, _pause, SyncAsync)
-        {
-            FirstPause = StartPause,
-            Tolerates = error => error is StoreException,
-        },
-        new("watch of the other hosts", JobEffects.None, _pause, WatchAsync),
-        new("renewal of the node certificate", JobEffects.None, _pause, _ =>
-        {
-            if (member.ReloadAuthorities() || IsDue(node.Trust, time))
-                node.Trust.Renew(ClusterAuthority.Issue(member.Node, member.Authorities, time));
-            return Task.CompletedTask;
-        }),
-    ];
+    public IEnumerable<Job> Jobs()
+    {
+        yield return new(member.Definition.IsAlone ? "watch of the settings" : "watch of the other hosts", JobEffects.None,
+            run.Pause, WatchAsync);
+        if (member.File is { } file)
+            yield return new FileReload(member, file, node.Log).Job;
+        else if (node.Trust is { } trust)
+            yield return new("renewal of the node certificate", JobEffects.None, run.Pause, _ => Renew(trust));
+    }
 
     private bool Leads => node.Node.Replica?.Role == RaftRole.Leader;
 
@@ -52,7 +44,10 @@ internal sealed partial class MemberUpkeep(
 
     public IEnumerable<string> Warnings()
     {
-        if (Leads && !member.Definition.SavedKeys.Contains(MasterKey.NameOf(node.Node.Masters.Keys.Current.Id)))
+        foreach (string warning in member is { IsProvisional: false, File: { } file } ? file.Proposal.Warnings(member.View) : [])
+            yield return warning;
+        if (Leads && member.Definition is { IsAlone: false, Import: null }
+            && !member.Definition.SavedKeys.Contains(MasterKey.NameOf(node.Node.Masters.Keys.Current.Id)))
             yield return SaveKeyAdvice(member.KeyFiles);
         if (run.RestartReason(member) is { } reason)
             yield return $"it restarts to apply {reason} once all hosts are ready and no disk is healing; or restart it yourself";
@@ -62,69 +57,44 @@ internal sealed partial class MemberUpkeep(
             yield return "it is still joining the cluster, which needs no command; 's3d status --verbose' shows the job";
     }
 
-    // The scheme and the disks are changed by commands of their own, and the definition follows them.
-    private static ClusterDefinition Follow(ClusterDefinition definition, ClusterView cluster) => definition.Members
-        .Select(one => one with
-        {
-            Disks = [.. one.Disks.Where(id => cluster.Storages.GetValueOrDefault(id)?.State != StorageState.StorageRemoved)],
-        })
-        .Where(one => one.Disks.Count > 0)
-        .Aggregate(definition with { Data = cluster.Geometry.K, Parity = cluster.Geometry.M }, (all, one) => all.With(one));
-
     [LoggerMessage(Level = LogLevel.Warning, Message = "This node restarts to apply {Reason}")]
     public static partial void LogRestart(ILogger log, string reason);
 
-    private async Task SyncAsync(JobRound round)
+    private Task Renew(ClusterTrust trust)
     {
-        round.Pause = member.Definition is { Version: 0, Members.Count: > 1 } ? StartPause : null;
-        if (!node.Node.IsReady || node.Node.Reports.LastSeen is not { } cluster)
-            return;
-        member.Change(state => state with
-        {
-            MasterKey = MasterKey.NameOf(node.Node.Masters.Keys.Current.Id),
-            WorkingSettings = run.Settings,
-            ConfirmedHome = state.IsJoining ? state.ConfirmedHome ?? run.Location.Home : run.Location.Home,
-        });
-        Reencrypt(run.OwnsRoot ? null : member.Secrets.Root);
-        member.Save();
-        if (!_store.IsAvailable)
-            return;
-        ClusterDefinition? stored = await _store.RefreshAsync(round.Cancel);
-        member.Redefine(known => known.Relocate(member.Node, run.Location));
-        if (Leads && !Follow(member.Definition, cluster).IsSameAs(stored))
-            await _store.ChangeAsync(known => Follow(known, cluster), round.Cancel);
-        else if (stored?.Id == member.Definition.Id && !member.Definition.IsSameAs(stored))
-            await _store.ChangeAsync(known => known, round.Cancel);
-    }
-
-    // A key file that is being rewritten, or is damaged, must not become the only key to the secrets.
-    private void Reencrypt(RootKey? root)
-    {
-        byte[] keys = MemberKeys.Read(member.KeyFiles);
-        if (MemberKeys.IdsIn(keys).Contains(node.Node.Masters.Keys.Current.Id))
-            member.Reencrypt(root, keys);
+        if (member.ReloadAuthorities() || IsDue(trust, time))
+            trust.Renew(ClusterAuthority.Issue(member.Node, member.Authorities, time));
+        return Task.CompletedTask;
     }
 
     private async Task WatchAsync(JobRound round)
     {
-        if (member.Definition.Find(member.Node) is null)
+        if (member.IsProvisional)
+            return;
+        if (member.IsRemoved)
             await RestartAsync("its removal from the cluster");
-        else if (await _address.FollowAsync(run.Location.Host, member.Peers, round.Cancel) is var host
-            && host != run.Location.Host)
+        else if (member is { File: null, Definition.IsAlone: false }
+            && await _address.FollowAsync(run.Location.Host, member.Peers, round.Cancel) is var host && host != run.Location.Host)
             await RestartAsync($"its new address {host}");
-        else if (!node.Node.IsReady || run.RestartReason(member) is not null || time.GetElapsedTime(_gossiped) > RootPause)
+        else if (!node.Node.IsReady || run.RestartReason(member) is not null || member.Definition.Version != _gossipedVersion
+            || time.GetElapsedTime(_gossiped) > RootPause)
             await GossipAsync(round.Cancel);
+        else
+            await gossip.ExchangeAsync(member.Definition.Members.Where(IsAbsent), [], round.Cancel);
+
+        // It may be running with an old definition, and refuse this node.
+        bool IsAbsent(ClusterMember other) => !node.Node.Topology.View.IsAlive(other.Node);
     }
 
     private async Task GossipAsync(CancellationToken cancel)
     {
         // Decided first, so that the others have heard of the same change when they respond.
         string? reason = run.RestartReason(member);
-        MemberReport[] others =
-            [.. (await member.GossipAsync(flags.Contacts, cancel)).Where(report => report.Node != member.Node)];
+        _gossipedVersion = member.Definition.Version;
+        MemberReport[] others = await gossip.ExchangeAsync(member.Definition.Members, flags.Contacts, cancel);
         _gossiped = time.GetTimestamp();
         if (!run.OwnsRoot && MemberReport.CommonRoot(others) is { } root)
-            Reencrypt(root);
+            member.ReencryptIfIntact(root, node.Node.Masters.Keys.Current.Id);
         bool isHealing = node.Node.Reports.LastSeen?.Storages.Values.Any(
             disk => disk.State == StorageState.StorageHealing) == true;
         if (reason is not null && !isHealing && MemberReport.IsTurnOf(member.Node, member.Definition, others))

@@ -13,50 +13,80 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
     : IMembership, IPeerService
 {
     private readonly Admissions _admissions = new(member, run.Root, time);
+    private readonly bool _isNewStore = member is { IsProvisional: true, Definition.IsAlone: true, Directories.DataOf: null };
     private volatile MemberNode? _node;
+    private PeerListener? _listener;
 
-    public bool IsFormed => member.Definition.Members.Count == 1 || (!_admissions.IsForming && Store.IsAvailable);
+    /// <summary>The node, with this membership.</summary>
+    public NodeOptions Options => run.Options with { Membership = this };
+
+    public bool IsFormed => member.Definition switch
+    {
+        { IsAlone: true } => !(_isNewStore && member.IsProvisional && HasDefinition),
+        { Import: not null } or { Members.Count: 1 } => true,
+        _ => !_admissions.IsForming && HasDefinition,
+    };
+
+    public bool HasDefinition => _node is not null && Store.IsAvailable;
+
+    public MemberGossip Gossip => new(member, run, () => _node?.Node);
 
     public ClusterAuthority Authority => member.Authority;
 
     private DefinitionStore Store => new(_node!.Node.Store, member);
 
-    public byte[] ExportClusterFile() => GeneratedClusterFile.TextOf(member.State, member.Authority);
+    public byte[] ExportClusterFile()
+        => member.Definition.HasMembershipPorts ? GeneratedClusterFile.TextOf(member.State, member.Authority) : [];
 
-    public ClusterTrust IssueCertificate() => ClusterAuthority.Issue(member.Node, member.Authorities, time);
+    public ClusterTrust? IssueCertificate()
+        => member.Definition.IsAlone ? null : ClusterAuthority.Issue(member.Node, member.Authorities, time);
+
+    /// <summary>Opens the membership port before the node starts, because the hosts of a new cluster need it.</summary>
+    /// <exception cref="StartupException">The port cannot be bound.</exception>
+    public async Task ListenAsync(CancellationToken cancel)
+    {
+        if (member is { File: null, Definition.IsAlone: false })
+            _listener = await PeerListener.StartAsync(run.Location.Contact with { Host = run.Options.ControlBind }, this, cancel);
+    }
+
+    public ValueTask ClosePortAsync() => _listener?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     public IReadOnlyList<Job> Attach(MemberNode node)
     {
         _node = node;
         member.Changed += Apply;
-        Apply(member.Definition);
-        var upkeep = new MemberUpkeep(member, run, node, flags, time);
+        member.Publish();
+        if (member.File is not null)
+            Gossip.ServeDataPort(this);
+        var sync = new DefinitionSync(member, run, node.Node, time) { IsAwaited = _isNewStore };
+        var upkeep = new MemberUpkeep(member, run, node, Gossip, flags, time);
         node.Node.Reports.AddWarnings(upkeep.Warnings);
 
         // The nodes that created the cluster raise its level, but all of them may have crashed before that.
-        Job[] raise = _admissions.IsForming
+        Job[] raise = !member.IsProvisional && _admissions.IsForming
             ? [node.Node.Levels.RaiseNewCluster() with { Name = "completion of the formation" }]
             : [];
-        return [.. upkeep.Jobs, new SelfAddition(member, node).Job, .. raise];
+        return [sync.Job, .. upkeep.Jobs(), new SelfAddition(member, node).Job, .. raise];
 
         void Apply(ClusterDefinition definition)
         {
-            if (definition.Find(member.Node) is not null)
-                node.Apply(GeneratedClusterFile.WithMembers(run.Options.Cluster, definition));
+            if (member.WithMembers(member.File?.File ?? run.Options.Cluster) is var now && now.Nodes.Contains(member.Node))
+                node.Apply(now);
         }
     }
 
     public Task RestartAsync(string reason)
     {
-        MemberUpkeep.LogRestart(_node!.Log, reason);
+        if (_node is { } node)
+            MemberUpkeep.LogRestart(node.Log, reason);
         return run.Restart.CancelAsync();
     }
 
     public async Task ForgetAsync(uint node, CancellationToken cancel)
     {
-        HostPort[] removed = [.. member.Definition.Members.Where(one => one.Node == node).Select(one => one.Location.Contact)];
+        ClusterMember[] members = [.. member.Definition.Members];
         await Store.ChangeAsync(known => known.Remove(node), cancel);
-        await member.GossipAsync(removed, cancel);
+        await Gossip.ExchangeAsync(members, [], cancel);
     }
 
     public async Task<SettingsDocument> ShowSettingsAsync(CancellationToken cancel)
@@ -68,7 +98,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
     public async Task<SettingsDocument> SetSettingsAsync(SettingsChange change, CancellationToken cancel)
     {
         ClusterDefinition changed = await Store.ChangeAsync(known => known with { Settings = Apply(known) }, cancel);
-        await member.GossipAsync([], cancel);
+        await Gossip.ExchangeAsync(changed.Members, [], cancel);
         return DocumentOf(changed);
 
         SharedSettings Apply(ClusterDefinition known)
@@ -105,11 +135,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
             return request.Applicant is { } applicant
                 ? await _admissions.AdmitAsync(user, applicant, _node?.Node, cancel)
                 : new PeerResponse("the request names no host");
-        if (request.Definition is { } theirs)
-            member.Redefine(known => known.Merge(theirs));
-        bool isReady = _node?.Node is { IsReady: true, IsLeaving: false } && !run.Restart.IsCancellationRequested;
-        return new PeerResponse(Report: new MemberReport(
-            member.Node, member.Definition, isReady, run.RestartReason(member) is not null, run.OwnsRoot ? run.Root : null));
+        return new PeerResponse(Report: Gossip.Respond(request.Definition));
     }
 
     private static SettingsDocument DocumentOf(ClusterDefinition definition)

@@ -17,6 +17,9 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
 {
     private const int BytesMax = 16 << 10;
 
+    /// <summary>Those of a single server or a cluster file, until the operator sets some.</summary>
+    public static readonly SharedSettings None = new("", "settings.toml", "");
+
     /// <summary>
     /// The settings of the host that founds a cluster: its file, flags and variables, apart from its addresses.
     /// </summary>

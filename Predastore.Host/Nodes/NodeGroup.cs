@@ -19,9 +19,11 @@ internal static class NodeGroup
 
     /// <summary>Runs until asked to stop or until a node ends by itself.</summary>
     /// <param name="onReady">Called once, when all nodes are ready, with the rewind setting in words.</param>
+    /// <param name="restarts">True if the nodes stop only to start again. systemd would then kill a stopping service.</param>
     /// <exception cref="StartupException">A node could not start; those started before it have been stopped.</exception>
     public static async Task<ExitCode> RunAsync(
-        CommandContext context, IReadOnlyList<NodeOptions> nodes, Action<string> onReady, CancellationToken stop)
+        CommandContext context, IReadOnlyList<NodeOptions> nodes, Action<string> onReady, Func<bool> restarts,
+        CancellationToken stop)
     {
         var running = new List<IRunningNode>();
         var notice = new ServiceNotice(context);
@@ -59,7 +61,7 @@ internal static class NodeGroup
         finally
         {
             // The cause must be the last line. But a stop may take long, so then it is also printed first.
-            Task stopping = StopAsync(context, running, notice);
+            Task stopping = StopAsync(context, running, restarts() ? null : notice);
             if (cause is not null
                 && await Task.WhenAny(stopping, Task.Delay(QuickStop, context.Time, CancellationToken.None)) != stopping)
                 context.Error.WriteLine(cause);
@@ -99,10 +101,10 @@ internal static class NodeGroup
         }
     }
 
-    private static async Task StopAsync(CommandContext context, List<IRunningNode> running, ServiceNotice notice)
+    private static async Task StopAsync(CommandContext context, List<IRunningNode> running, ServiceNotice? notice)
     {
         TimeSpan limit = StopTimeout + running.Select(node => node.Options.StopGrace).DefaultIfEmpty().Max();
-        notice.Stopping(limit);
+        notice?.Stopping(limit);
         Task all = Task.WhenAll(running.Select(node => node.DisposeAsync().AsTask()));
         try
         {

@@ -16,15 +16,12 @@ namespace Predastore.Host.Nodes;
 internal static class NodeJobs
 {
     public static IEnumerable<Job> Of(
-        NodeOptions options, ClusterNode node, CurrentFile file, ClusterTrust? trust, MigrationService mover,
+        NodeOptions options, ClusterNode node, ClusterTrust? trust, MigrationService mover,
         ReplicationService links, ILoggerFactory loggers)
     {
         ILogger log = loggers.CreateLogger<RunningNode>();
         if (options.Tls is { } tls && trust is not null)
-        {
-            yield return file.Job;
             yield return new CertificateWatch(tls, trust, log, options.IsDevelopment).Job;
-        }
 
         yield return new MasterKeyWatch(options.MasterKeyFiles, node.Masters.Keys, log, options.IsDevelopment).Job;
         if (options.StoreJob is { } storeJob)

@@ -68,11 +68,11 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         Options = options;
         (_node, _trust, _loggers) = (node, trust, loggers);
         _log = loggers.CreateLogger<RunningNode>();
-        _file = new CurrentFile(options, node, _log);
+        _file = new CurrentFile(options, node);
         _status = new NodeStatusSource(_file, node);
         _certificate = options.Certificate is { } files ? new PublicCertificate(files) : null;
         _memberJobs = options.Membership?.Attach(
-            new MemberNode(node, trust!, _file.TakeMembers, new MemberAdmin(_file, node).AddSelfAsync, _log)) ?? [];
+            new MemberNode(node, trust, _file.TakeMembers, new MemberAdmin(_file, node).AddSelfAsync, _log)) ?? [];
         _import = new VolumeImport(options.MinioImport, loggers.CreateLogger<VolumeImport>());
         Completion = Task.WhenAny(node.Completion, _import.Refusal).Unwrap();
         node.Reports.AddWarnings(() => _import.Warnings);
@@ -195,7 +195,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     private IEnumerable<Job> Jobs(S3Endpoint door)
     {
-        foreach (Job job in NodeJobs.Of(Options, _node, _file, _trust, _mover, door.Links!, _loggers).Concat(_backups?.Jobs ?? []))
+        foreach (Job job in NodeJobs.Of(Options, _node, _trust, _mover, door.Links!, _loggers).Concat(_backups?.Jobs ?? []))
             yield return job;
         yield return _buckets.Job;
         AuthEntry root = Options.Cluster.Auths[0];

@@ -60,21 +60,31 @@ internal static class ClusterText
     /// <summary>The <c>[[db]]</c> and <c>[[storage]]</c> entries of a host.</summary>
     public static string Entries(NewHost host)
     {
-        var text = new StringBuilder(host.Db is null ? "" : Db(host.Node, new HostPort(host.Host, host.ControlPort), host.Db));
-        if (host.Disks.Count == 0)
-            Line(text, $"data_port = {Number(host.DataPort)}");
-        foreach ((uint id, string path, int weight) in host.Disks)
-        {
-            Line(text, $"\n[[storage]]\nid = {Number(id)}");
-            if (host.Disks.Count > 1 || id != host.Node)
-                Line(text, $"node = {Number(host.Node)}");
-            Line(text, $"host = {Quote(host.Host)}\nport = {Number(host.DataPort)}\npath = {Quote(path)}");
-            if (host.StorageControlPort is int control)
-                Line(text, $"control_port = {Number(control)}");
-            if (weight != 1)
-                Line(text, $"weight = {Number(weight)}");
-        }
+        (HostPort control, HostPort data) = (new(host.Host, host.ControlPort), new(host.Host, host.DataPort));
+        string db = host.Db is null
+            ? ""
+            : Entry(new DbEntry(host.Node, control, host.Db, host.Disks is [] ? data.Port : null, 1));
+        return db + string.Concat(host.Disks.Select(disk => Entry(
+            new StorageEntry(disk.Id, host.Node, data, disk.Path, disk.Weight, "", 1), isOnlyDisk: host.Disks.Count == 1)));
+    }
 
+    public static string Entry(DbEntry db)
+        => Db(db.Node, db.Address, db.Path) + (db.DataPort is int port ? $"data_port = {Number(port)}\n" : "");
+
+    public static string Entry(StorageEntry disk, bool isOnlyDisk = false)
+    {
+        var text = new StringBuilder($"\n[[storage]]\nid = {Number(disk.Id)}\n");
+        if (!isOnlyDisk || disk.Id != disk.Node)
+            Line(text, $"node = {Number(disk.Node)}");
+        Line(text, $"host = {Quote(disk.Address.Host)}\nport = {Number(disk.Address.Port)}\npath = {Quote(disk.Path)}");
+        if (disk.ControlPort is int control)
+            Line(text, $"control_port = {Number(control)}");
+        if (disk.Weight != 1)
+            Line(text, $"weight = {Number(disk.Weight)}");
+        if (disk.Zone.Length > 0)
+            Line(text, $"zone = {Quote(disk.Zone)}");
+        if (disk.IndexPath is { } index)
+            Line(text, $"index_path = {Quote(index)}");
         return text.ToString();
     }
 

@@ -7,9 +7,6 @@ namespace Predastore.Host.Setup;
 /// <param name="DataPort">The port of its data plane.</param>
 internal sealed record NewHost(uint Node, string Host, int ControlPort, int DataPort)
 {
-    /// <summary>Its control port, if neither a <c>[[db]]</c> entry nor <c>[cluster] port</c> names it.</summary>
-    public int? StorageControlPort { get; init; }
-
     /// <summary>The folder of its metadata replica; null for none.</summary>
     public string? Db { get; init; }
 
