@@ -11,6 +11,9 @@ public sealed record ClusterFile
     /// <summary>Where it was read from, as the operator named it.</summary>
     public required string Source { get; init; }
 
+    /// <summary>What it was parsed from. It has secrets, so records must not print it.</summary>
+    internal string Text { get; init; } = "";
+
     /// <summary>The S3 region that requests are signed for.</summary>
     public required string Region { get; init; }
 

@@ -48,6 +48,7 @@ internal static class ClusterFileParser
         return new ClusterFile
         {
             Source = source,
+            Text = text,
             Region = region,
             Rs = ReadRs(rs),
             Dbs = [.. dbs.Select(ReadDb).OrderBy(db => db.Node)],
@@ -80,7 +81,7 @@ internal static class ClusterFileParser
         return store with
         {
             Source = source, S3 = ReadS3(s3, root.Line), Metrics = ReadMetrics(metrics), Vault = ReadVault(vault), Nats = NatsTable.Read(nats),
-            Backup = BackupTable.Read(backup, source),
+            Backup = BackupTable.Read(backup, source), Text = text,
         };
     }
 

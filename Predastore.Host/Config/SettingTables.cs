@@ -27,11 +27,16 @@ internal sealed class SettingTables
     }
 
     /// <exception cref="ClusterFileException">The text is not TOML, or has a value that no setting has.</exception>
-    public static SettingTables Parse(string text, string source)
+    public static SettingTables Parse(string text, string source, string[]? only = null)
     {
         var tables = new SettingTables();
         foreach ((string name, TomlValue table) in TomlTree.Parse(text, source).Keys)
         {
+            if (only?.Contains(name) == false)
+                continue;
+
+            // An empty [metrics] switches them on.
+            tables._tables[name] = [];
             foreach ((string key, TomlValue value) in (table as TomlTableNode ?? throw Unexpected(table)).Keys)
                 tables[name, key] = Read(value);
         }
@@ -53,11 +58,13 @@ internal sealed class SettingTables
     public static string Quote(string text) => $"\"{string.Concat(text.Select(
         one => one is '"' or '\\' ? $"\\{one}" : char.IsControl(one) ? $"\\u{(int)one:X4}" : $"{one}"))}\"";
 
-    /// <summary>Sets all keys that other tables have.</summary>
-    public void Overlay(SettingTables other)
+    /// <summary>Sets all keys that other tables have. The tables that it replaces lose their other keys.</summary>
+    public void Overlay(SettingTables other, Func<string, bool>? replaces = null)
     {
         foreach ((string table, OrderedDictionary<string, object> keys) in other._tables)
         {
+            if (replaces?.Invoke(table) == true)
+                _tables[table] = [];
             foreach ((string key, object value) in keys)
                 this[table, key] = value;
         }

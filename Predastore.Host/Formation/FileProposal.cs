@@ -62,7 +62,9 @@ internal sealed record FileProposal(IReadOnlyList<ClusterMember> Listed, Cluster
 
         ClusterMember See(ClusterMember member, ClusterMember listed)
         {
-            MemberLocation at = heard.Contains(member.Node) ? member.Location : listed.Location;
+            // A data port may be forwarded, so only another control address shows that the file is outdated.
+            bool hasMoved = heard.Contains(member.Node) && member.Location.Control != listed.Location.Control;
+            MemberLocation at = hasMoved ? member.Location : listed.Location;
             member = member with { Location = FileMembers.MoveTo(member.Location, at) with { Revision = long.MaxValue } };
 
             // Commands may name entries that are not defined. But hosts without a file must see the same cluster as this one.

@@ -29,9 +29,10 @@ internal static class FileStart
             (SharedSettings settings, RejectedSettings? rejected) = attempt.SettingsOf(member);
             AuthEntry admin = file.Auths.First(auth => auth.IsAdmin);
             return new MemberRun(
-                Resolve(member, file, flags, context), member.File!.Proposal.Own.Location,
+                Resolve(member, HostSettings.Over(settings, file), flags, context), member.File!.Proposal.Own.Location,
                 new RootKey(admin.AccessKeyId, admin.SecretAccessKey, file.Source), OwnsRoot: true, settings, rejected,
-                attempt.Restart);
+                attempt.Restart)
+            { OwnBackup = file.Backup is not null };
         })];
         IReadOnlyList<NodeOptions> nodes = [.. runs.Select(run => run.Options)];
         return [.. (adjust?.Invoke(nodes) ?? nodes).Select(

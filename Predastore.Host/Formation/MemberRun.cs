@@ -14,6 +14,9 @@ internal sealed record MemberRun(
     NodeOptions Options, MemberLocation Location, RootKey Root, bool OwnsRoot, SharedSettings Settings,
     RejectedSettings? Rejected, CancellationTokenSource Restart)
 {
+    /// <summary>True if this host's own file has a <c>[backup]</c> table, which overrides the shared one.</summary>
+    public bool OwnBackup { get; init; }
+
     /// <summary>Between two rounds of the member's jobs.</summary>
     public TimeSpan Pause => TimeSpan.FromSeconds(Options.IsDevelopment ? 1 : 3);
 

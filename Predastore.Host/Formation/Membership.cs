@@ -70,7 +70,9 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
 
         void Apply(ClusterDefinition definition)
         {
-            if (member.WithMembers(member.File?.File ?? run.Options.Cluster) is var now && now.Nodes.Contains(member.Node))
+            ClusterFile started = run.Options.Cluster;
+            ClusterFile file = member.File is { File: var read } ? read with { Backup = started.Backup } : started;
+            if (member.WithMembers(file) is var now && now.Nodes.Contains(member.Node))
                 node.Apply(now);
         }
     }
