@@ -48,7 +48,7 @@ public sealed record ClusterNodeSettings
     /// <summary>Folder of the metadata replica; null on a node without one.</summary>
     public required string? ReplicaFolder { get; init; }
 
-    /// <summary>True to keep copies of the replica on the node's disks while it is the only voter.</summary>
+    /// <summary>True to keep copies of the replica on the node's disks where the parity requires them.</summary>
     public bool CopiesReplica { get; init; }
 
     /// <summary>The one of <see cref="StorageFolders"/> that is known to share its disk with the replica; else null.</summary>

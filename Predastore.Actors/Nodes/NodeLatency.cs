@@ -26,7 +26,12 @@ internal sealed class NodeLatency(NodePeers peers, NodeDisks disks, IDisk files)
         if (replica?.Copies is { } copies)
         {
             // Inline objects touch no disk but those of the mirror.
-            replica.Raft.Group.SyncTimed = monitor.NoteSync;
+            replica.Raft.Group.SyncTimed = took =>
+            {
+                if (copies.Wanted > 1)
+                    monitor.NoteSync(took);
+            };
+            copies.ReportOf = peers.ReportOfAsync;
             copies.HasFailed = disks.HasFailed;
             copies.SlowDisks = () => [.. peers.Topology.Slow.Disks.Select(disks.FolderOf).OfType<string>()];
         }

@@ -46,6 +46,7 @@ internal sealed class NodeReplica : IDisposable
             disk, folder, settings.StorageFolders.Values.Prepend(settings.NodeFolder).OfType<string>(), MountTable.Read);
         Replacement = new ReplicaReplacement(disk, folder, settings.StorageFolders.Values);
         ReplicaFault? fault = settings is { RepairsReplica: true, NewReplica: false } && Drive.WhyUnmounted() is { } unmounted
+            && !MirrorSettings.IsOn(settings.StorageFolders.Values)
             ? new(ReplicaFaultKind.Unavailable, unmounted)
             : null;
         _copies = OpenOrNote(settings, ref fault, () => OpenCopies(settings, folder, disk, databases));
@@ -182,7 +183,8 @@ internal sealed class NodeReplica : IDisposable
     /// <summary>What is wrong with it; empty if nothing is.</summary>
     public string Reason => _health.Fault is { } fault && Status.Phase is RaftPhase.Running or RaftPhase.Recovering
         ? $"its disk is failing ({fault}). Check the disk; the replica resumes by itself when the disk works again."
-        : WithOutlook(Raft.Group.Fault?.Reason ?? Status.Reason);
+        : WithOutlook(Raft.Group.Fault?.Reason
+            ?? (Status is { Phase: RaftPhase.Running, Abstains: true } ? MirrorSurvey.Waits : Status.Reason));
 
     /// <summary>True if this replica helped to make the cluster in this run of the program.</summary>
     public bool MadeClusterNow => Raft.Identity is { Boots: 1 } identity && identity.Initial.IsVoter(identity.Id);
@@ -235,6 +237,9 @@ internal sealed class NodeReplica : IDisposable
             FileSystem = _space.FileSystem,
             Copies = (uint)(_copies?.Mirror.Copies ?? 0),
             CopiesWanted = (uint)(_copies?.Wanted ?? 0),
+            CopiesPossible = (uint)(_copies?.Possible ?? 1),
+            LastTerm = replica.LastTerm,
+            Abstains = replica is { Phase: RaftPhase.Running, Abstains: true, Outside: false } && !IsOutOfService,
         };
         if (replica.ClusterId != Guid.Empty)
             report.ClusterId = ByteString.CopyFrom(replica.ClusterId.ToByteArray(bigEndian: true));
@@ -319,6 +324,7 @@ internal sealed class NodeReplica : IDisposable
     {
         RaftPhase.Halted => ReplicaRoles.Halted,
         RaftPhase.Running when replica.Outside => replica.Members.Voters.IsEmpty ? ReplicaRoles.Waiting : ReplicaRoles.Removed,
+        RaftPhase.Running when replica.Abstains => ReplicaRoles.Recovering,
         RaftPhase.Running when replica.Members.Learners.Contains(replica.Id) => ReplicaRoles.Learner,
         RaftPhase.Running when replica.Role is RaftRole.PreCandidate or RaftRole.Candidate => ReplicaRoles.Candidate,
         RaftPhase.Running => replica.Role.ToString().ToLowerInvariant(),

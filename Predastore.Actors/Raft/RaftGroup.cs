@@ -28,6 +28,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <summary>Receives the duration of each journal write.</summary>
     internal Action<TimeSpan>? SyncTimed { get; set; }
 
+    /// <summary>While it is set, the replica starts with <see cref="RaftNode.Abstains"/>.</summary>
+    internal bool MayBeStale { get; set; }
+
     /// <summary>True while the disk of the replica returns errors or hangs. Quick.</summary>
     internal Func<bool> HasDiskFault { get; set; } = static () => false;
 
@@ -125,6 +128,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
 
     /// <summary>The state was found damaged: the replica stops and opens it anew.</summary>
     public void Fail(string reason) => _post(new RaftRequests.Fail(reason));
+
+    /// <inheritdoc cref="RaftNode.Rejoin"/>
+    internal void Rejoin(VoteFloor floor) => _post(new RaftRequests.Rejoin(floor));
 
     /// <summary>Asks the replica to write its vote and its whole log again, as one event.</summary>
     internal void RewriteJournal() => _post(new RaftRequests.Rewrite());
@@ -225,6 +231,9 @@ internal static class RaftRequests
 
     /// <summary>Ends the pause of an idle group.</summary>
     public sealed record Wake : INoSerializationVerificationNeeded;
+
+    /// <inheritdoc cref="RaftNode.Rejoin"/>
+    public sealed record Rejoin(VoteFloor Floor) : INoSerializationVerificationNeeded;
 
     /// <summary>The journal on disk is damaged.</summary>
     public sealed record Rewrite : INoSerializationVerificationNeeded;

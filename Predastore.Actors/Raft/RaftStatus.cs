@@ -63,6 +63,12 @@ public sealed record RaftStatus
     /// <summary>Last index of the log.</summary>
     public ulong LastIndex { get; init; }
 
+    /// <summary>Term of the last entry.</summary>
+    public ulong LastTerm { get; init; }
+
+    /// <inheritdoc cref="RaftNode.Abstains"/>
+    public bool Abstains { get; init; }
+
     /// <summary>True if the state machine can be read once <see cref="IRaftGroup.ReadIndex"/> has answered.</summary>
     public bool Readable { get; init; }
 

@@ -49,6 +49,8 @@ internal sealed partial class ReplicaLoop
         _cut = new CutTransfers<Outgoing>(settings.Time);
         RaftSettings core = settings.Core with { HasHistory = _history is not null, IsBulk = _state.IsBulk };
         _node = new RaftNode(settings.Self, settings.ClusterId, recovered, Applied, core, settings.Seed);
+        if (group.MayBeStale)
+            _node.Abstain();
         _book = new RequestBook(_node, settings.Self, SendOfBook, settings.PendingMax, () => Applied, AllowsGrowth);
         group.Attach(host.Offer, settings.PendingMax);
         Publish();
@@ -103,6 +105,7 @@ internal sealed partial class ReplicaLoop
             case ReachPing ping: OnPing(ping); break;
             case ReachPong pong: OnPong(pong); break;
             case RaftRequests.Wake: _node.Wake(); break;
+            case RaftRequests.Rejoin rejoin: _node.Rejoin(rejoin.Floor); break;
             case RaftRequests.Rewrite: OnRewrite(); break;
             case RaftRequests.Fail fail: throw new IOException(fail.Reason);
             default: return false;
@@ -293,6 +296,8 @@ internal sealed partial class ReplicaLoop
             Applied = Applied,
             BaseIndex = _node.Log.BaseIndex,
             LastIndex = _node.Log.LastIndex,
+            LastTerm = _node.Log.LastTerm,
+            Abstains = _node.Abstains,
             Reason = _node.AwaitsState ? _whyStateless : "",
             Readable = !IsOutside && !IsBehind && !_node.AwaitsState,
             IsCaughtUpLeader = _node.Role == RaftRole.Leader && _state.Applied.Term == _node.Term,

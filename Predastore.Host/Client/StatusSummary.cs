@@ -62,7 +62,7 @@ internal static class StatusSummary
         yield return $"metadata: {Metadata(status.Raft)}";
         yield return $"disks: {Disks(status.Storages)}";
         yield return $"erasure coding: {status.Ring.Data}+{status.Ring.Parity} (data+parity shards)";
-        foreach (string line in RedundancyLines.Tolerance(status.Redundancy))
+        foreach (string line in RedundancyLines.Tolerance(status.Redundancy).Concat(status.Redundancy?.MetadataLimits ?? []))
             yield return $"redundancy: {line}";
     }
 

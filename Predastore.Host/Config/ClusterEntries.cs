@@ -18,7 +18,7 @@ public sealed record RsTable(int Data, int Parity, int Line)
 /// <param name="Line">1-based line of the entry.</param>
 public sealed record DbEntry(uint Node, HostPort Address, string Path, int? DataPort, int Line)
 {
-    /// <summary>False to keep no copies of the only replica on the node's disks.</summary>
+    /// <summary>False to keep no copies of the replica on the node's disks.</summary>
     public bool CopiesOnDisks { get; init; } = true;
 }
 

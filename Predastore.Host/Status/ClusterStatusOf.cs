@@ -42,7 +42,7 @@ internal static class ClusterStatusOf
         Storages = [.. StorageIds(file, inputs).Select(id => Storage(file, id, inputs))],
         Transports = [.. file.Nodes.Where(number => number != inputs.Node).Select(number => Transport(number, transports))],
         Maintenance = MaintenanceStatusOf.Make(inputs.Rows, inputs.Reports) with { Work = RedundancyStatusOf.Work(inputs) },
-        Redundancy = RedundancyStatusOf.Make(inputs),
+        Redundancy = RedundancyStatusOf.Make(file, inputs),
         Replication = inputs.Replication,
         Rewind = RewindStatusOf.Make(inputs.Rewind, inputs.Space?.UsableBytes),
         Space = SpaceStatusOf.Make(inputs.Space),
@@ -63,7 +63,8 @@ internal static class ClusterStatusOf
     {
         ReplicaReport[] replicas = [.. inputs.Reports.Values.Select(report => report.Replica).OfType<ReplicaReport>()];
         var voters = inputs.Members.Voters;
-        ReplicaReport? copied = Array.Find(replicas, replica => replica.CopiesWanted > 1);
+        ReplicaReport? copied = voters.Length > 1 ? null : Array.Find(replicas, replica => replica.CopiesWanted > 1);
+        var tolerance = new MetadataTolerance(file, inputs);
         return new RaftStatus(
             inputs.Leader?.Key, replicas.Select(replica => replica.Term).DefaultIfEmpty().Max(),
             replicas.Select(replica => replica.Commit).DefaultIfEmpty().Max(),
@@ -71,6 +72,8 @@ internal static class ClusterStatusOf
         {
             Copies = (int?)copied?.Copies,
             CopiesWanted = (int?)copied?.CopiesWanted,
+            DisksSpared = tolerance.Disks,
+            HostsSpared = tolerance.Hosts,
             DivergedNodes = inputs.Rows?.Holds?.Divergence?.Nodes,
         };
     }

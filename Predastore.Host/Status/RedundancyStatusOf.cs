@@ -10,13 +10,13 @@ namespace Predastore.Host.Status;
 /// <summary>The part of the status that says what objects survive, and what is left to do for that. Pure.</summary>
 internal static class RedundancyStatusOf
 {
-    public static RedundancyStatus? Make(StatusInputs inputs)
+    public static RedundancyStatus? Make(ClusterFile file, StatusInputs inputs)
     {
         if (inputs.View is not { Shapes: not null } cluster)
             return null;
         Dictionary<uint, long> lacking = WorkLeft.Lacking(cluster, inputs.Reports.Values);
         IEnumerable<NodeReport> staying = inputs.Reports.Values.Where(report => report.Node != inputs.Node && !report.Stopping);
-        return new RedundancyStatus(
+        var objects = new RedundancyStatus(
             Redundancy.Levels(cluster, lacking, inputs.Reports.Values)!, Exact: lacking.Count == 0,
             Redundancy.Hosts(cluster.Ring),
             Redundancy.HostsSpared(cluster.Ring, cluster.Geometry), Redundancy.OfOtherCodes(cluster).Rows
@@ -25,6 +25,9 @@ internal static class RedundancyStatusOf
         {
             DisksSpared = Redundancy.DisksSpared(cluster, lacking, inputs.Reports.Values),
         };
+        IEnumerable<string> limits = new MetadataTolerance(file, inputs).Limits(
+            objects.DisksSpared ?? cluster.Geometry.M, objects.Levels is [.., var best] ? best.Hosts : objects.HostsSpared);
+        return objects with { MetadataLimits = [.. limits] };
     }
 
     public static IReadOnlyList<WorkStatus> Work(StatusInputs inputs) => inputs.View is not { } cluster ? [] :

@@ -55,15 +55,19 @@ internal static class StatusWarnings
                 + "add a witness on a small machine with 's3d grow --witness HOST'.";
         }
 
+        foreach ((uint node, NodeReport report) in inputs.Reports.OrderBy(report => report.Key))
+        {
+            if (report.Replica is { } mirrored && mirrored.Copies < mirrored.CopiesWanted)
+            {
+                yield return $"The metadata of node {node} has {mirrored.Copies} of {mirrored.CopiesWanted} copies: "
+                    + "the node creates the others as soon as it has working disks.";
+            }
+        }
+
         if (inputs.Members.Voters is not [var only] || (inputs.LastSeen?.Geometry.M ?? file.Rs.Parity) == 0)
             yield break;
         ReplicaReport replica = inputs.Reports.GetValueOrDefault(only.Node)?.Replica ?? new();
-        if (replica.Copies < replica.CopiesWanted)
-        {
-            yield return $"The metadata of node {only.Node} has {replica.Copies} of {replica.CopiesWanted} copies: "
-                + "the node creates the others as soon as it has working disks.";
-        }
-        else if (replica.Copies < 2)
+        if (replica is { Copies: < 2, CopiesWanted: < 2 })
         {
             yield return $"The metadata has a single copy, on node {only.Node}, and losing it takes the store down until it is "
                 + "restored: keep its directory on mirrored disks and run 's3d admin backup' regularly"

@@ -80,6 +80,12 @@ public sealed record RaftStatus(uint? Leader, ulong Term, ulong CommitIndex, int
     /// <summary>The target number of those copies.</summary>
     public int? CopiesWanted { get; init; }
 
+    /// <summary>Further drive failures that leave a quorum; -1 without one, and null from older versions.</summary>
+    public int? DisksSpared { get; init; }
+
+    /// <summary>The same for host failures.</summary>
+    public int? HostsSpared { get; init; }
+
     /// <summary>The nodes whose metadata replica differs from the others; null if none is known to.</summary>
     public IReadOnlyList<uint>? DivergedNodes { get; init; }
 }

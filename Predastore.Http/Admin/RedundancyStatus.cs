@@ -25,6 +25,9 @@ public sealed record RedundancyStatus(
 {
     /// <summary>Further disk failures that every object survives; null if there are no objects.</summary>
     public int? DisksSpared { get; init; }
+
+    /// <summary>Where and why the metadata tolerates fewer failures than the objects; null from older versions.</summary>
+    public IReadOnlyList<string>? MetadataLimits { get; init; }
 }
 
 /// <summary>Remaining background work.</summary>

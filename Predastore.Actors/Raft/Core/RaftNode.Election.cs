@@ -4,6 +4,39 @@ namespace Predastore.Actors.Raft.Core;
 public sealed partial class RaftNode
 {
     private readonly Dictionary<ReplicaId, bool> _votes = [];
+    private VoteFloor? _floor;
+
+    /// <summary>
+    /// True while its journal may be an older copy. It ignores all messages until <see cref="Rejoin"/>. Then, until its own log
+    /// has reached the floor, it does not campaign, and votes only for a log that has.
+    /// </summary>
+    public bool Abstains { get; private set; }
+
+    /// <summary>Call it before the first message or tick.</summary>
+    public void Abstain() => Abstains = true;
+
+    /// <summary>Takes what the other voters have reported since this replica began to abstain.</summary>
+    public void Rejoin(VoteFloor floor)
+    {
+        // The lowest floor counts, or a busy group would stay ahead for ever.
+        if (!Abstains || _floor?.IsReachedBy(floor.LogTerm, floor.LogIndex) == true)
+            return;
+        _floor = floor;
+        if (floor.Term > Term)
+            BecomeFollower(floor.Term, ReplicaId.None);
+
+        // It may already have voted in this term.
+        if (VotedFor == ReplicaId.None)
+            VotedFor = Id;
+        EndAbstentionIfDurable();
+    }
+
+    private void EndAbstentionIfDurable()
+    {
+        if (_floor is { } floor && !_readyOut && _install is null && (Term, VotedFor) == (_durableTerm, _durableVote)
+            && floor.IsReachedBy(Log.TermOf(Log.Persisted) ?? 0, Log.Persisted))
+            (Abstains, _floor) = (false, null);
+    }
 
     private void Campaign(bool preVote, bool transfer)
     {
@@ -51,7 +84,8 @@ public sealed partial class RaftNode
 
         // The candidate decides who is a voter, because this replica's configuration may be older, or newer and never committed. A learner that does
         // not know of its promotion must vote, or the group could stop although a quorum is alive. A replica without a configuration never votes.
-        bool grant = Members.Voters.Length > 0 && upToDate && free;
+        bool grant = Members.Voters.Length > 0 && upToDate && free
+            && _floor?.IsReachedBy(message.LogTerm, message.LogIndex) != false;
         if (grant && !preVote)
         {
             VotedFor = from;

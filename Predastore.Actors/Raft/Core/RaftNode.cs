@@ -111,7 +111,7 @@ public sealed partial class RaftNode
     // A configuration may remove the only voter that holds it. Until that configuration is committed, the removed voter still campaigns for the votes
     // of the others, or nobody could ever win (dissertation, section 4.2.2). After a restart the replica does not know what was committed, so it may
     // be a voter in any configuration since then.
-    private bool MayCampaign => !AwaitsState && Log.MembershipsFrom(Commit).Any(members => members.IsVoter(Id));
+    private bool MayCampaign => !AwaitsState && !Abstains && Log.MembershipsFrom(Commit).Any(members => members.IsVoter(Id));
 
     // A leader serves nothing before it has applied its backlog, so the other replicas get the first chance.
     private int BacklogTicks => HasBulkBacklog ? 2 * _settings.ElectionTicks : 0;
@@ -271,6 +271,7 @@ public sealed partial class RaftNode
     public void Persisted(Ready ready)
     {
         (_readyOut, _writeTicks) = (false, 0);
+        EndAbstentionIfDurable();
         if (ready.LastIndex == 0)
             return;
         // A new leader may have replaced entries while they were written. The entries before those are durable and are not written again.
@@ -278,6 +279,7 @@ public sealed partial class RaftNode
             Log.MarkPersisted(ready.LastIndex, ready.LastTerm);
         else if (Log.TermOf(_firstUnsaved - 1) is { } term)
             Log.MarkPersisted(_firstUnsaved - 1, term);
+        EndAbstentionIfDurable();
         if (Role == RaftRole.Leader && _progress.TryGetValue(Id, out Progress? own))
         {
             own.Acknowledge(Log.Persisted);
@@ -291,7 +293,7 @@ public sealed partial class RaftNode
             return "message of another cluster";
         if (ReplicaId.From(message.To) != Id)
             return $"message for replica {ReplicaId.From(message.To)}, this is {Id}";
-        return null;
+        return Abstains && _floor is null ? "its journal may be an older copy" : null;
     }
 
     private bool StepHigherTerm(RaftMessage message, ReplicaId from)

@@ -16,7 +16,8 @@ internal sealed class MirrorDatabases(MirrorSet set, IOrderedKvFactory databases
     /// <summary>The states that are open. There are two while one takes the place of the other.</summary>
     public MirroredState[] States => [.. _states.Where(state => state.IsOpen)];
 
-    public MirroredState Newest => _states[^1];
+    /// <summary>The last state that is open. That of a discarded snapshot is newer, but closed.</summary>
+    public MirroredState Applying => Array.FindLast(_states, static state => state.IsOpen) ?? _states[^1];
 
     /// <summary>The state of the primary; null while it changes. A dropped member that hangs may still have one.</summary>
     public MirroredState? Running => Array.FindAll(States, state => state.Place == set.Primary) is [var only] ? only : null;
@@ -55,7 +56,25 @@ internal sealed class MirrorDatabases(MirrorSet set, IOrderedKvFactory databases
         }
     }
 
-    public void Delete(string directory) => databases.Delete(set.Inside(directory) is { } name ? set.Primary[name] : directory);
+    public void Delete(string directory)
+    {
+        string? name = set.Inside(directory);
+        IReadOnlyList<MirrorPlace> members = set.Members;
+        databases.Delete(name is null ? directory : members[0][name]);
+
+        // A snapshot of the leader replaces the state on all members, and the name of a discarded one is used again.
+        foreach (MirrorPlace place in Path.GetDirectoryName(name) == CopyFiles.State ? members.Skip(1) : [])
+        {
+            Task deleting = DiskThread.Start(() =>
+            {
+                databases.Delete(place[name!]);
+                return true;
+            });
+            Task.WaitAny([deleting], patience);
+            if (place.Outcome(deleting) is { } error)
+                set.Drop(place, error.Message);
+        }
+    }
 
     private MirroredState OpenState(string name, OrderedKvOptions options)
     {

@@ -166,6 +166,10 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
                 return;
             bool isWhole = Run(place, 4 * patience, () =>
             {
+                // The journal is about to name a received state, which only the earlier members have.
+                if (state is not null && Disk.List(set.Primary[CopyFiles.State]).Count(
+                    name => Disk.Exists(RocksKvFactory.MarkOf(Path.Combine(set.Primary[CopyFiles.State], name)))) > 1)
+                    throw new IOException($"{place.Folder} waits until a snapshot is installed");
                 foreach (string name in CopyFiles.Small(Disk, set.Primary))
                     CopyFiles.Copy(Disk, name, set.Primary, place);
                 journal?.CopyTo(place);

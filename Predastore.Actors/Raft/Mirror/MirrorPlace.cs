@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Predastore.Actors.Raft.Mirror;
 
 /// <summary>
@@ -25,8 +27,8 @@ internal sealed class MirrorPlace(string folder, string? disk) : IDisposable
     /// <summary>True if its copy is damaged or has lost its stamp. It is then quarantined before it is rebuilt.</summary>
     public bool IsSuspect { get; set; }
 
-    /// <summary>Tables of its state that are known to equal those of the primary.</summary>
-    public HashSet<string> SameTables { get; set; } = [];
+    /// <summary>For each of its states, the tables that are known to equal those of the primary.</summary>
+    public ConcurrentDictionary<string, HashSet<string>> SameTables { get; set; } = [];
 
     /// <summary>True while work runs that nobody waits for any more. Until it ends the place gets no other.</summary>
     public bool IsStuck => !_abandoned.IsCompleted;

@@ -18,6 +18,12 @@ public sealed record MirrorSettings(string Folder, IReadOnlyList<string> Disks)
     /// <summary>How many places the operator has declared lost.</summary>
     public int DeclaredLost { get; init; }
 
+    /// <summary>True if other voters must confirm a start that misses a copy.</summary>
+    public bool NeedsConfirmation { get; init; }
+
+    /// <summary>True if an empty own folder begins a new replica, whatever an earlier one has left on the disks.</summary>
+    public bool IsNewReplica { get; init; }
+
     /// <summary>How long a disk may hold up the others.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(15);
 
@@ -35,6 +41,9 @@ public sealed record MirrorSettings(string Folder, IReadOnlyList<string> Disks)
 /// </summary>
 internal sealed class ReplicaMirror : IDisposable
 {
+    /// <summary>An empty file in each copy, while the replica <see cref="IsUnconfirmed"/>.</summary>
+    public const string UnconfirmedName = "unconfirmed";
+
     private readonly MirrorSet _set;
     private readonly MirrorDatabases _databases;
     private readonly MirrorKeeper _keeper;
@@ -52,7 +61,8 @@ internal sealed class ReplicaMirror : IDisposable
         ];
         (string Folder, CopyStamp? Stamp)[] found =
             [.. places.Select(place => (place.Folder, CopyStamp.Read(disk, place.Folder)))];
-        CopyStamp? newest = CopyChoice.Newest(found, IdentityOf(disk, databases, places[0])?.Incarnation, settings.DeclaredLost);
+        ulong? own = IdentityOf(disk, databases, places[0])?.Incarnation;
+        CopyStamp? newest = own is null && settings.IsNewReplica ? null : CopyChoice.Newest(found, own, settings.DeclaredLost);
         foreach ((MirrorPlace place, (_, CopyStamp? stamp)) in places.Zip(found))
         {
             place.Id = stamp is not null && stamp.Replica == newest?.Replica ? stamp.Self : 0;
@@ -69,8 +79,22 @@ internal sealed class ReplicaMirror : IDisposable
             if (_databases.States.Any(state => state.Place == place))
                 Moved?.Invoke($"the metadata moves from {place.Folder} to its copy in {_set.Primary.Folder}");
         };
+
+        // The next stamp no longer names the missing member, so the doubt must be durable first.
+        if (settings.NeedsConfirmation && newest?.Members.Length > _set.Members.Count)
+            _set.Each(place => disk.ReplaceFile(place[UnconfirmedName], []));
         Level(disk, databases);
+        IsUnconfirmed = Disk.Exists(places[0][UnconfirmedName]);
+        if (IsUnconfirmed && !settings.NeedsConfirmation)
+            Confirm();
     }
+
+    /// <summary>True from a start without one of the members until <see cref="Confirm"/>, also across restarts.</summary>
+    public bool IsUnconfirmed { get; private set; }
+
+    /// <summary>True if the replica is only in its own folder, and no other place has a stamp of it.</summary>
+    public bool IsPlain => _set.Members is [var only] && only == _set.Places[0]
+        && _set.Places.Skip(1).All(place => place.Id == 0) && _set.Needed == 1;
 
     /// <summary>How long it waits for a member that hangs.</summary>
     public TimeSpan Patience { get; }
@@ -97,8 +121,15 @@ internal sealed class ReplicaMirror : IDisposable
     /// <summary>The directories of the current copies.</summary>
     public string[] MemberDirectories => [.. _set.Members.Select(place => place.Folder)];
 
-    /// <summary>Runs a change of the state that was opened last. If its disk hangs, the next member takes over.</summary>
-    public void Apply(Action change) => _databases.Newest.Calls.RunShort(change);
+    /// <summary>Runs a change of the state. If its disk hangs, the next member takes over.</summary>
+    public void Apply(Action change) => _databases.Applying.Calls.RunShort(change);
+
+    /// <summary>Records that the copies in use have everything that the replica has promised.</summary>
+    public void Confirm()
+    {
+        Disk.DeleteFile(_set.Places[0][UnconfirmedName]);
+        IsUnconfirmed = false;
+    }
 
     /// <summary>Drops a damaged copy, so that it is rebuilt from a sound one. False if it is the last.</summary>
     public bool Reject(string directory, string damage)

@@ -75,7 +75,7 @@ internal sealed class TableCopy
             if (!checksums.Keys.ToHashSet().SetEquals(names.Where(IsTable)))
                 throw new KvException(KvFailure.Damaged, $"the manifest in {_source} does not name the tables in use");
         });
-        HashSet<string> present = [.. _disk.List(_target)], same = _place.SameTables;
+        HashSet<string> present = [.. _disk.List(_target)], same = _place.SameTables.GetOrAdd(_target, _ => []);
         foreach (string table in names.Where(IsTable))
         {
             bool has = present.Contains(table);

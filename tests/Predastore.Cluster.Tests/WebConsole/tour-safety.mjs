@@ -49,13 +49,13 @@ await run({
   async 'redundancy is good only if the objects and the metadata survive the loss of a host'() {
     const redundancy = { levels: [{ hosts: 1 }], hosts: 3, hostsSpared: 1, disksSpared: 1 };
     const storages = [1, 2, 3].map(id => ({ id, state: 'ok' }));
-    const status = { health: 'ok', ring: { parity: 1 }, raft: { voters: 3 }, redundancy, storages };
+    const status = { health: 'ok', ring: { parity: 1 }, raft: { disksSpared: 1, hostsSpared: 1 }, redundancy, storages };
     for (const [state, change] of Object.entries({
       redundant: {},
       critical: { health: 'critical' },
       unknown: { redundancy: null },
       'disks only': { redundancy: { ...redundancy, levels: [{ hosts: 0 }, { hosts: 1 }] } },
-      'one copy': { raft: { voters: 1 } },
+      'one copy': { raft: { disksSpared: 0, hostsSpared: 0 } },
       'shared disk': { storages: storages.map(disk => ({ ...disk, fileSystem: 'root' })) },
     })) assert.equal(await stateOf('redundancyCheck', { ...status, ...change }), state);
   },

@@ -100,6 +100,7 @@ const redundancy = ({ ring, redundancy: counts }) => counts && card('Redundancy'
   ['New objects', `${ring.data}+${ring.parity} shards, can lose ${counts.hostsSpared} of ${count(counts.hosts, 'host')}`],
   ...counts.disksSpared >= 0 && counts.disksSpared !== null ? [['Every object can lose', count(counts.disksSpared, 'disk')]] : [],
   ...counts.levels.map(({ hosts, objects }) => [levelName(hosts), `${counts.exact ? '' : 'about '}${count(objects, 'object')}`]),
+  ...(counts.metadataLimits ?? []).map(limit => ['Limit', limit]),
 ])));
 
 function healing(work) {

@@ -8,8 +8,9 @@ import { count, moment, size, span, time } from '../ui/format.js';
 /** @import { Backups } from './backups.js' */
 /** @typedef {{ tone: 'good' | 'warn' | 'bad', state: string, text: string, step: string, command?: string }} Check */
 /** @typedef {{ levels: { hosts: number }[], hosts: number, hostsSpared: number, disksSpared: ?number }} Redundancy */
+/** @typedef {{ voters: number, disksSpared: number, hostsSpared: number }} Raft */
 /**
- * @typedef {{ health: string, ring: { parity: number }, raft: { voters: number, copies: ?number }, redundancy: ?Redundancy,
+ * @typedef {{ health: string, ring: { parity: number }, raft: Raft, redundancy: ?Redundancy,
  *   storages: { id: number, fileSystem: ?string, state: string, unused: boolean }[], startedAs?: string }} Status
  */
 
@@ -48,8 +49,7 @@ export function redundancyCheck({ health, ring, raft, redundancy, storages, star
       'Keep a backup on another machine, and add disks or hosts.', GROW[startedAs]);
   }
   // Objects are unreadable without the metadata, so its replicas limit the result.
-  const hosts = Math.min(
-    redundancy.hostsSpared, ...redundancy.levels.map(level => level.hosts), Math.floor((raft.voters - 1) / 2));
+  const hosts = Math.min(redundancy.hostsSpared, ...redundancy.levels.map(level => level.hosts), raft.hostsSpared);
   const used = storages.filter(disk => !disk.unused && disk.state !== 'removed');
   const fileSystems = new Set(used.map(disk => disk.fileSystem ?? disk.id)).size;
   if (hosts > 0 && fileSystems >= redundancy.hosts) {
@@ -60,11 +60,12 @@ export function redundancyCheck({ health, ring, raft, redundancy, storages, star
     return check('bad', 'shared disk', 'Several data directories are on one file system, so they fail together.',
       'Put each data directory on a disk of its own.');
   }
-  if (raft.voters === 1 && (raft.copies ?? 1) < 2) {
-    return check('bad', 'one copy', 'Objects have parity, but the metadata is on one disk only.',
-      'Add metadata replicas.', 's3d admin replica add --help');
+  if (raft.disksSpared < 1) {
+    return check('bad', 'one copy', 'Objects have parity, but the failure of one metadata drive stops the store.',
+      'Put the metadata directory on RAID 1, or use three or more hosts.', GROW[startedAs]);
   }
-  return check('warn', 'disks only', `Every object survives the loss of ${count(disks, 'disk')}, but not of a host.`,
+  return check('warn', 'disks only',
+    `Every object survives the loss of ${count(Math.min(disks, raft.disksSpared), 'disk')}, but not of a host.`,
     'Keep a backup on another machine, or use three or more hosts.', GROW[startedAs]);
 }
 
