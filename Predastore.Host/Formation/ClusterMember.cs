@@ -16,6 +16,18 @@ internal sealed record ClusterMember(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsLeaving { get; init; }
 
+    /// <summary>True if it may leave although the voters then tolerate fewer failures.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AcceptsFewer { get; init; }
+
+    /// <summary>True if the operator has removed its replica from the group, so that only a command brings it back.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsReplicaRemoved { get; init; }
+
+    /// <summary>Its disks that are removed once they are drained.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<uint>? LeavingDisks { get; init; }
+
     /// <summary>Its directories that have had a file system of their own. Null until it has run at feature level 5.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyDictionary<string, FolderPlace>? Mounts { get; init; }
