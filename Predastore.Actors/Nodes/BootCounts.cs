@@ -16,12 +16,10 @@ internal sealed class BootCounts(IDisk disk, NodeDisks disks, Registrar registra
     public Job OfDisk(uint id)
         => Count($"storage {id}", cancel => CountDiskAsync(id, cancel), why => Log.DiskRefused(log, why.Message));
 
-    /// <summary>A refused replica ends the node.</summary>
-    public IEnumerable<Job> Jobs(RaftReplica? replica, Action<NodeRefusedException> end)
-    {
-        if (replica is not null)
-            yield return Count("the metadata replica", cancel => registrar.RegisterAsync(replica, replica.Count(), cancel), end);
-    }
+    public Job OfReplica(RaftReplica replica) => Count(
+        "the metadata replica",
+        cancel => replica.Refused.IsCompleted ? Task.CompletedTask : registrar.RegisterAsync(replica, replica.Count(), cancel),
+        older => replica.Refuse(older.Message, ReplicaFaultKind.RolledBack));
 
     private Job Count(string what, Func<CancellationToken, Task> count, Action<NodeRefusedException> refuse)
         => new($"boot count of {what}", JobEffects.None, interval, async round =>

@@ -233,7 +233,7 @@ public sealed class ClusterNode : IAsyncDisposable
             CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         var run = new NodeRun(
             this, _local.Settings, _local.Disk, _objects.Layer, _metadata.Replica, _metadata.Others,
-            _objects.Readiness, _local.Logger);
+            _objects.Readiness, _network.Peers, _local.Logger);
         _running = Task.Run(() => run.RunAsync(PartJobs, _ended, _stopping.Token), CancellationToken.None);
 
         Job[] PartJobs() =>

@@ -13,6 +13,9 @@ public interface IMembership
     /// <summary>False until all hosts of a new cluster have arrived.</summary>
     bool IsFormed { get; }
 
+    /// <summary>True if the definition gives this node a voter.</summary>
+    bool ShouldVote { get; }
+
     /// <summary>False until the feature level lets the metadata hold the definition.</summary>
     bool HasDefinition { get; }
 

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Actors.Raft.Mirror;
+using Predastore.Actors.Raft.Repair;
 using Predastore.Host.Config;
 using Predastore.Shards.Disk;
 
@@ -33,11 +34,14 @@ internal static class Preflight
             NodeFiles.LoadCertificate(tls, options.Node).Dispose();
         NodeFiles.CheckMasterKeys(options.MasterKeyFiles);
         CheckMetadata(options);
-        CheckFolder(options);
-        if (options.Db is { } db)
+        DbOptions? db = LacksMetadataDrive(options) ? null : options.Db;
+        if (db == options.Db || !LocalPaths.IsWithin(options.Db!.Folder, options.NodeFolder))
+            CheckFolder(options);
+        if (db is not null)
             CheckRoom(db.Folder);
         options = await DiskCheck.WithWorkingDisksAsync(options, CheckRoom);
-        locks.Take(options);
+        locks.Take(options with { Db = db });
+
         await CheckDoorsAsync(options, options.Cluster.IsAlone, cancel);
         if (options.Cluster.IsAlone)
             return;
@@ -113,6 +117,18 @@ internal static class Preflight
         {
             throw new StartupException(used.Refusal(db.Folder));
         }
+    }
+
+    // A node whose disks hold data serves them through the other replicas. Nothing may be written into a bare mount point.
+    private static bool LacksMetadataDrive(NodeOptions options)
+    {
+        if (options is not { Db: { } db, Cluster.Dbs.Count: > 1 })
+            return false;
+        string[] disks = [.. options.Storages.Select(storage => storage.Folder)];
+        var drive = new ReplicaDrive(new FileDisk(), db.Folder, disks.Prepend(options.NodeFolder), MountTable.Read);
+        return (!options.NewReplica && drive.WhyUnmounted() is not null)
+            || (drive.Probe() is { InnerException: not UnauthorizedAccessException }
+                && UsedDisk.Among(new FileDisk(), disks) is not null);
     }
 
     private static void CheckFolder(NodeOptions options)

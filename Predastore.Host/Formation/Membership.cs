@@ -31,6 +31,9 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
 
     public MemberGossip Gossip => new(member, run, () => _node?.Node);
 
+    public bool ShouldVote
+        => member.Definition.Find(member.Node) is { HasReplica: true, IsLeaving: false, IsReplicaRemoved: false };
+
     public ClusterAuthority Authority => member.Authority;
 
     private DefinitionStore Store => new(_node!.Node.Store, member);

@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Akka.Configuration;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Bootstrap;
+using Predastore.Actors.Raft.Repair;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Http.Settings;
@@ -19,6 +21,7 @@ namespace Predastore.Host.Nodes;
 internal sealed class NodeLauncher : INodeLauncher, IDisposable
 {
     private readonly Lock _lock = new();
+    private readonly ConcurrentDictionary<uint, RepairBackoff> _backoffs = [];
     private InProcessHub? _hub;
 
     public async Task<IRunningNode> StartAsync(NodeOptions options, CancellationToken cancellation)
@@ -118,6 +121,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
             DiskOfReplica = options.DiskOfDb,
             RestoreOptions = RestoreOptions.Of(options),
             NewReplica = options.NewReplica,
+            Repair = trust is null ? null : RepairOf(options),
             AcceptsOlderMetadata = options.AcceptsOlderMetadata,
             NewDisks = options.NewDisks,
             FencedDisks = options.FencedDisks,
@@ -135,6 +139,16 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
             Accounts = ClusterFileKeys.Accounts(file),
         };
     }
+
+    private ReplicaRepairSettings? RepairOf(NodeOptions options) => options.Membership is not { } membership
+        ? null
+        : new(membership.RestartAsync, _backoffs.GetOrAdd(options.Node, _ => new RepairBackoff(TimeProvider.System)))
+        {
+            ShouldVote = () => membership.ShouldVote,
+            // A cluster file, which comes with certificate files, fixes the path of the replica.
+            CanMove = options.Tls is null && options.Storages.Any(storage => storage.Folder != options.DiskOfDb),
+            MayHaveUnknownPeers = options.Tls is null || !options.IsDevelopment,
+        };
 
     private InProcessHub Hub()
     {

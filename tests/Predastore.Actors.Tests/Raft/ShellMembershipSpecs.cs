@@ -116,6 +116,7 @@ public sealed class ShellMembershipSpecs
         await cluster.UntilAsync("leader without a quorum", () => leader.Group.Status.Role != RaftRole.Leader);
         Assert.NotEqual(RaftRole.Leader, restored.Group.Status.Role);
         Assert.DoesNotContain("with its vote", leader.Machine.Lines);
+        await cluster.UntilAsync("the copy knows what it is", () => restored.Group.Fault?.Kind == ReplicaFaultKind.RolledBack);
     }
 
     [Fact]

@@ -7,7 +7,7 @@ namespace Predastore.Cluster.Tests.Chaos;
 
 /// <summary>
 /// Raft journals that are no longer what was synced: a replica that may have forgotten votes or entries says so and neither votes nor
-/// leads, the others serve on, and where all are damaged nobody serves rather than serve less than was acknowledged.
+/// leads until it is replaced, and where all are damaged nobody serves rather than serve less than was acknowledged.
 /// </summary>
 [Collection(Alone.Name)]
 public sealed class JournalDamageSpecs(ITestOutputHelper output)
@@ -32,7 +32,7 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
     public Task Damaged_replica_should_say_so_and_not_vote(string damage) => RunAsync(async (chaos, keys) =>
     {
         S3Cluster cluster = chaos.Nodes;
-        await cluster.KillAsync(Victim);
+        await cluster.KillAsync(1, Victim);
         Damage(cluster.Files, Victim, damage);
         ulong before = ReplicaLogs.LedTerm(cluster.Files, [Victim]);
         cluster.StartNode(Victim);
@@ -40,22 +40,19 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
         string said = "";
         await S3Cluster.WaitUntilAsync(
             async () => (said = await WarningAsync(cluster)).Contains("The Raft journal is damaged", StringComparison.Ordinal), SaidLimit, "a warning that names the damaged journal");
-        AmazonS3Client other = cluster.Client(1);
-        await S3Cluster.WaitUntilAsync(() => ChaosCluster.TakesWriteAsync(other), ServeLimit, "a write over the others");
-        await ReadAllAsync(cluster.Client(2), keys);
-        // The gate beside the damaged replica asks the others.
-        AmazonS3Client beside = cluster.Client(Victim);
-        await S3Cluster.WaitUntilAsync(() => ChaosCluster.TakesWriteAsync(beside), ServeLimit, "a write over the gate of the damaged replica");
-        await ReadAllAsync(beside, keys);
 
         // One whole replica and the damaged one are no majority.
-        await cluster.KillAsync(1);
         AmazonS3Client left = cluster.Client(2, config => (config.MaxErrorRetry, config.Timeout) = (0, TimeSpan.FromSeconds(5)));
         await NeverWritableAsync(left);
         Assert.Equal(before, ReplicaLogs.LedTerm(cluster.Files, [Victim]));
         cluster.StartNode(1);
         await S3Cluster.WaitUntilAsync(() => ChaosCluster.TakesWriteAsync(left), ServeLimit, "a write when two whole replicas are there again");
         await ReadAllAsync(cluster.Client(2), keys);
+
+        await S3Cluster.WaitUntilAsync(
+            async () => await cluster.TryStatusAsync(2) is { Raft.VotersReachable: 3 }, ServeLimit, "a new replica votes");
+        await cluster.WaitReadyAsync();
+        await ReadAllAsync(cluster.Client(Victim), keys);
         chaos.Say($"journal, {damage}: {said}");
     });
 
@@ -104,7 +101,7 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
 
     // What the others say of the damaged replica; nothing while no node answers.
     private static async Task<string> WarningAsync(S3Cluster cluster) =>
-        (await cluster.TryStatusAsync(1))?.Warnings.FirstOrDefault(line => line.Contains($"replica of node {Victim} is", StringComparison.Ordinal)) ?? "";
+        (await cluster.TryStatusAsync(2))?.Warnings.FirstOrDefault(line => line.Contains($"replica of node {Victim} is", StringComparison.Ordinal)) ?? "";
 
     private static async Task ReadAllAsync(AmazonS3Client s3, IReadOnlyList<string> keys)
     {

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Raft.Bootstrap;
+using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Sites;
 using Predastore.Host.Config;
@@ -35,28 +36,59 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
             await cluster.WaitReadyAsync();
 
             await admin.AdminAsync("disk", "scrub");
+            await S3Cluster.WaitUntilAsync(
+                () => Task.FromResult(cluster.Nodes.Any(node => cluster.Files.HasLogged(node, "differs from the majority"))),
+                Limit, "the verdict");
+
+            // The node would end the pause within seconds.
+            await cluster.KillAsync(3);
             await UntilAsync(cluster, "the alert", status => status.Raft.DivergedNodes is [3]
                 && status.Nodes.Any(node => node.Jobs?.Any(job => job is { Name: "rewind expiry", State: "paused" }) == true)
-                && cluster.Files.HasLogged(3, "replica of node 3 differs from the majority"));
-            Assert.Contains("replica replace --node 3", await admin.AdminAsync("recovery", "resume"), StringComparison.Ordinal);
+                && cluster.Files.HasLogged(1, "replica of node 3 differs from the majority"));
+            Assert.Contains("replaces its replica", await admin.AdminAsync("recovery", "resume"), StringComparison.Ordinal);
             await UntilMetricAsync(cluster, 1);
             Assert.True((await s3.SendAsync(HttpMethod.Delete, "data", "deleted")).IsOk);
 
             // A restart also ends the sessions, whose reads could keep the garbage too.
-            await cluster.KillAsync(1, 2, 3);
-            Directory.Move(cluster.Files.DbFolder(3), cluster.Files["diverged"]);
-            foreach (int node in cluster.Nodes)
-                cluster.StartNode(node, node == 3 ? ["--new-replica"] : []);
-            await cluster.WaitReadyAsync();
+            await cluster.KillAsync(1, 2);
+            cluster.StartNode(1);
+            cluster.StartNode(2);
+            await cluster.WaitReadyAsync(1, 2);
             await RequireAgreementAsync(cluster, "2 of 3");
             ClusterStatus held = await cluster.StatusAsync();
             Assert.Equal([3u], held.Raft.DivergedNodes);
             Assert.Equal(1, (long)held.Maintenance.GarbageBacklog);
 
-            await admin.AdminAsync("replica", "replace", "--node", "3");
+            cluster.StartNode(3);
             await UntilAsync(cluster, "the end of the pause",
                 status => status is { FeatureLevel: not null, Raft.DivergedNodes: null, Maintenance.GarbageBacklog: 0 });
             await UntilMetricAsync(cluster, 0);
+        });
+    }
+
+    [SkippableFact]
+    public async Task Diverged_leader_should_hand_over_and_be_replaced()
+    {
+        ChaosOptions.RequireLong();
+        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        await cluster.RunAsync(async () =>
+        {
+            await cluster.Process(3).TerminateAsync();
+            Plant(cluster.Files.DbFolder(3));
+            await cluster.KillAsync(2);
+            cluster.StartNode(3);
+            await cluster.WaitReadyAsync(1, 3);
+
+            // Node 2 lacks what node 3 has written since, so only node 3 can win.
+            await cluster.KillAsync(1);
+            cluster.StartNode(2);
+            await cluster.WaitReadyAsync(2, 3);
+            cluster.StartNode(1);
+            await cluster.WaitReadyAsync();
+            Assert.Equal(3u, (await cluster.StatusAsync()).Raft.Leader);
+
+            await RequireAgreementAsync(cluster);
+            Assert.True(File.Exists(Path.Combine(cluster.Files.DbFolder(3), "quarantine/1/identity")));
         });
     }
 
@@ -76,7 +108,7 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
     private static async Task UntilMetricAsync(S3Cluster cluster, int value)
     {
         using var http = new HttpClient();
-        foreach (Uri page in MetricsAddress.Pages(ClusterFile.Load(cluster.Files.ConfigFile), _ => null))
+        foreach (Uri page in MetricsAddress.Pages(ClusterFile.Load(cluster.Files.ConfigFile), _ => null).Take(2))
         {
             await S3Cluster.WaitUntilAsync(
                 async () => Regex.IsMatch(

@@ -76,9 +76,11 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
 
             Assert.Equal(0, await cluster.Process(Node).TerminateAsync());
             Replace(files.DbFolder(Node), Path.Combine(files["image"], Path.GetFileName(files.DbFolder(Node))));
-            CommandResult refused = await S3dProcess.RunAsync(files.NodeArgs(Node, cluster.Shape));
-            Assert.NotEqual(0, refused.ExitCode);
-            Assert.Contains("its folder is a copy or a restored backup", refused.OnlyError());
+            cluster.StartNode(Node);
+            await S3Cluster.WaitUntilAsync(
+                async () => File.Exists(Path.Combine(files.DbFolder(Node), "quarantine/1/identity"))
+                    && await cluster.TryStatusAsync(1) is { Raft.VotersReachable: 3 },
+                _options.OrphanLimit, "a new replica votes");
             Assert.True(await ChaosCluster.TakesWriteAsync(s3), "the others stopped with the refused node");
             chaos.Say($"old image: {_expected.Count} keys read right over every gate, census exact {exact.TotalSeconds:0} s after the reads; an old replica is refused");
         });

@@ -9,16 +9,12 @@ namespace Predastore.Cluster.Tests.Sweep;
 /// <summary>A cluster whose nodes each have a replica and one disk.</summary>
 internal sealed class ClusterLayout(S3Cluster cluster) : StoreLayout
 {
-    private int _gate;
-
     public override IReadOnlyList<string> Directories { get; } = [.. cluster.Nodes.Select(cluster.Files.NodeFolder)];
 
     public override IReadOnlyList<S3dProcess> Processes => [.. cluster.Nodes.Select(cluster.Process)];
 
     protected override StatusTarget Target => StatusTarget.Resolve(
         ClusterFile.Load(cluster.Files.ConfigFile), $"{cluster.Endpoint(2)}", cluster.Files.CaFile, _ => null);
-
-    private bool IsRefused => !cluster.IsRunning(1) || cluster.Process(1).Tail.Contains("--new-replica");
 
     public static ClusterLayout Of(S3Cluster cluster)
     {
@@ -28,32 +24,23 @@ internal sealed class ClusterLayout(S3Cluster cluster) : StoreLayout
 
     public override async Task<bool> TryStartAsync()
     {
-        _gate = 2;
         foreach (int node in cluster.Nodes)
             cluster.StartNode(node);
         await cluster.WaitReadyAsync(2, 3);
+
+        // A replica that has forgotten entries looks like a voter until the leader reaches it, but it never catches up.
+        ulong committed = (await WaitForAsync(status => status.Raft.Leader is not null, "a leader")).Raft.CommitIndex;
         await WaitForAsync(
-            status => IsRefused || (ReplicaRoles.Votes(status.Nodes[0].Replica?.Role) && status.Storages[0].Scrub is not null),
-            "node 1 joins or is refused");
-        if (IsRefused)
+            status => !cluster.IsRunning(1) || (status.Nodes[0].Replica is { } replica && ReplicaRoles.Votes(replica.Role)
+                && replica.AppliedIndex >= committed && status.Storages[0].Scrub is not null),
+            "node 1 votes or ends");
+        if (!cluster.IsRunning(1))
             return false;
-        await cluster.WaitReadyAsync(_gate = 1);
+        await cluster.WaitReadyAsync(1);
         return true;
     }
 
-    /// <summary>Does what node 1 has asked for. A replica that may have forgotten a vote must not rejoin by itself.</summary>
-    public async Task ReplaceReplicaAsync()
-    {
-        await cluster.KillAsync(1);
-        Assert.Contains("replica replace", cluster.Process(1).Tail);
-        Directory.Move(cluster.Files.DbFolder(1), cluster.Files.DbFolder(1) + "-damaged");
-        cluster.StartNode(1, "--new-replica");
-        await WaitForAsync(status => status.Nodes[0].Replica?.Role == ReplicaRoles.Waiting, "the new replica waits");
-        await new Administrator(cluster).AdminAsync("replica", "replace", "--node", "1");
-        await cluster.WaitReadyAsync(_gate = 1);
-    }
-
-    public override AmazonS3Client Client() => cluster.Client(_gate, config => config.MaxErrorRetry = 0);
+    public override AmazonS3Client Client() => cluster.Client(1, config => config.MaxErrorRetry = 0);
 
     public override ValueTask DisposeAsync() => cluster.DisposeAsync();
 }

@@ -23,14 +23,7 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
         int mayLose = store.IsRedundant ? 0 : cases.Zip(damaged, ShardsHit).Sum();
         Dictionary<string, string> before = store.IsRedundant ? [] : Irreplaceable();
         string outcome = "started";
-        bool hasStarted = await store.TryStartAsync();
-        if (!hasStarted && store is ClusterLayout cluster)
-        {
-            await RequireReadableAsync(0);
-            await cluster.ReplaceReplicaAsync();
-            outcome = "served by the other nodes, and repaired by replica replace";
-        }
-        else if (!hasStarted)
+        if (!await store.TryStartAsync())
         {
             Assert.False(store.IsRedundant, "a store with redundancy does not start");
             await store.KillAsync();

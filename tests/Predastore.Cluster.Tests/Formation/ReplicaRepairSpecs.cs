@@ -1,0 +1,86 @@
+using Predastore.Cluster.Tests.Growing;
+using Predastore.Testing.Disk;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Formation;
+
+/// <summary>Hosts whose metadata replica is bad get a new one with their usual command.</summary>
+public sealed class ReplicaRepairSpecs : IDisposable
+{
+    private readonly ServerHosts _hosts = new();
+    private readonly LedgerLoad _load;
+
+    public ReplicaRepairSpecs(ITestOutputHelper output) => _load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+
+    [Fact]
+    public async Task Rolled_back_founder_and_damaged_replica_should_be_replaced_but_only_with_a_quorum()
+    {
+        await GrowAfterSnapshotAsync();
+        await _hosts.WipeAsync(1);
+        TemporaryFolder.Copy(_hosts.PathOf("snapshot"), _hosts.Data(1));
+        Start(1);
+        await _hosts.ServesAsync(1);
+        await WriteAndCheckAsync(1, "as soon as the rolled-back founder is ready");
+        await ReplacedAsync(1);
+
+        await Task.WhenAll(_hosts[2].KillAsync(), _hosts[3].KillAsync());
+        await File.WriteAllTextAsync(_hosts.Own(3, "node-3/db/identity"), "damaged");
+        Start(3);
+        await _hosts.PrintsAsync(3, "s3d recover");
+        Assert.False(Directory.Exists(_hosts.Own(3, "node-3/db/quarantine")));
+        Start(2);
+        await ReplacedAsync(3);
+
+        // Only the two new replicas vote now, and reads need the shards that the founder had lost.
+        await _hosts[2].KillAsync();
+        await WriteAndCheckAsync(3, "without the last old replica");
+    }
+
+    public void Dispose()
+    {
+        _load.Dispose();
+        _hosts.Dispose();
+    }
+
+    private void Start(int host)
+        => _hosts.Start(host, [_hosts.Data(host), host == 1 ? "--advertise" : "--join", _hosts.Address(1)]);
+
+    private async Task GrowAfterSnapshotAsync()
+    {
+        _hosts.Start(1, [_hosts.Data(1)]);
+        await _hosts.ReadyAsync(1);
+        await _hosts[1].TerminateAsync();
+        _hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
+        Start(1);
+        await _hosts.ReadyAsync(1);
+        _hosts[1].Freeze();
+        TemporaryFolder.Copy(_hosts.Data(1), _hosts.PathOf("snapshot"));
+        _hosts[1].Thaw();
+        Start(2);
+        await _hosts.UntilAsync(() => File.Exists(_hosts.Own(2, "member")), "host 2 becomes node 2");
+        Start(3);
+        await WholeAsync();
+        await WriteAndCheckAsync(2, "grown");
+    }
+
+    private async Task WriteAndCheckAsync(int host, string when)
+    {
+        _load.Use(_hosts.Client(host));
+        await _load.DuringAsync(() => _load.AckedAsync(10));
+        await _load.CheckAsync(when);
+    }
+
+    private async Task ReplacedAsync(int host)
+    {
+        await _hosts.UntilAsync(
+            () => File.Exists(_hosts.Own(host, $"node-{host}/db/quarantine/1/identity")), $"the quarantine of host {host}");
+        await WholeAsync();
+        Assert.DoesNotContain("--new-replica", _hosts[host].Tail);
+    }
+
+    private async Task WholeAsync()
+    {
+        await _hosts.StatusAsync(2, status => status.Raft.VotersReachable == 3);
+        await _hosts.SettledAsync(2, nodes: 3);
+    }
+}
