@@ -66,7 +66,7 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
 
     public async Task InitializeAsync()
     {
-        _load = new LedgerLoad(Hosts.PathOf("ledger"), output);
+        _load = new LedgerLoad(Hosts.PathOf("ledger"), output, pause: TimeSpan.FromMilliseconds(100));
         _whyNoDrives = await _rack.Drives.MountAsync();
     }
 

@@ -16,11 +16,11 @@ internal sealed class LedgerLoad : IDisposable
     private readonly Ledger _ledger;
     private readonly Workload _workload;
 
-    public LedgerLoad(string ledger, ITestOutputHelper output)
+    public LedgerLoad(string ledger, ITestOutputHelper output, TimeSpan pause = default)
     {
         (_ledger, _output) = (new Ledger(ledger), output);
         var options = new WorkloadOptions(new ChaosOptions().Seed) { Writers = 2, KeysPerWriter = 100, MultipartPercent = 1 };
-        _workload = new Workload(_ledger, _clients, options);
+        _workload = new Workload(_ledger, _clients, options with { Pause = pause, ReplacesKeys = true });
         output.WriteLine($"seed {options.Seed}");
     }
 
