@@ -139,7 +139,8 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
         NodeReport?[] reports = await AskOthersAsync(replica.Settings.DbNodes, cancel).ConfigureAwait(false);
         var survey = new MirrorSurvey(replica.Group.Status, reports);
         if (survey.IsStale)
-            replica.Refuse($"the metadata in {mirror.MemberDirectories[0]} is older than its copy on a disk that is missing");
+            replica.Refuse($"the metadata in {mirror.MemberDirectories[0]} is older than its copy on a disk that is missing",
+                ReplicaFaultKind.Damaged);
         else if (survey.Floor is { } floor)
             replica.Group.Rejoin(floor);
     }

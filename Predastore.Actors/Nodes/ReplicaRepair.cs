@@ -166,7 +166,9 @@ internal sealed partial class ReplicaRepair(
         if (IsRefused)
         {
             _isRestarting = true;
-            End(new(fault.Kind == ReplicaFaultKind.Unavailable ? fault.Reason : _advice.For(fault.Reason, isSoleVoter: false)));
+            End(new(fault.Kind == ReplicaFaultKind.Unavailable
+                ? $"{fault.Reason}. Start the node again when its drive works"
+                : _advice.For(fault.Reason, isSoleVoter: false)));
         }
         else if (fault.Kind is not (ReplicaFaultKind.Unavailable or ReplicaFaultKind.Removed))
         {
@@ -199,6 +201,9 @@ internal sealed partial class ReplicaRepair(
         {
             string kept = await OnDriveAsync(() =>
             {
+                // The replica may have run from its mirrors.
+                if (!settings.NewReplica && replica.Drive.WhyUnmounted() is { } unmounted)
+                    throw new IOException(unmounted);
                 Trim(survey);
                 return replica.Replacement.Request(fault.Kind == ReplicaFaultKind.RolledBack);
             }, cancel).ConfigureAwait(false);
@@ -206,7 +211,7 @@ internal sealed partial class ReplicaRepair(
         }
         catch (IOException error) when (DiskHealth.IsDriveFault(error))
         {
-            Raft.Refuse($"cannot write to {Raft.Folder}: {error.Message}", ReplicaFaultKind.Unavailable);
+            Raft.Refuse(error.Message, ReplicaFaultKind.Unavailable);
             return;
         }
 

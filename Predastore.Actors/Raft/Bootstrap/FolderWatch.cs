@@ -113,8 +113,8 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
         }
 
         string? why = gone is not null
-            ? $"the metadata directory disappeared while the node was running ({gone}): "
-                + "mount it, or restore it, and start the node again"
+            ? $"the metadata directory disappeared while the node was running ({gone})"
+                + (replica.Settings.DbNodes.Count > 1 ? "" : ": mount it, or restore it, and start the node again")
             : IsAlone && replica.Group.Status.Members.All.Any(member => member.Node != identity.Id.Node)
                 ? "this store is part of a cluster now: start it with 's3d --config' and the files that 's3d grow' generated"
                 : null;

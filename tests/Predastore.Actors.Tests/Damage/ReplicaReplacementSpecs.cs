@@ -38,7 +38,8 @@ public sealed class ReplicaReplacementSpecs
             foreach (string copy in Copies)
             {
                 Assert.All(Names, name => Assert.Equal(
-                    (step, !isMoved, isMoved), (step, disk.Exists($"{copy}/{name}"), disk.Exists($"{copy}/quarantine/1/{name}"))));
+                    (step, !isMoved, isMoved),
+                    (step, disk.Exists($"{copy}/{name}"), disk.Exists($"{copy}/quarantine/1/{name}"))));
             }
 
             Assert.Equal(isMoved ? 0ul : 7, IdentityFile.TryRead(disk, "/disk")!.Boots);

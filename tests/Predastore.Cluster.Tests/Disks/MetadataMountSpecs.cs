@@ -1,0 +1,49 @@
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Http.Admin;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Disks;
+
+/// <summary>A cluster file puts the replica of node 3 on a drive of its own.</summary>
+public sealed class MetadataMountSpecs(ITestOutputHelper output)
+{
+    private const long DriveBytes = 1L << 30;
+
+    [SkippableFact]
+    public async Task Node_should_serve_without_its_metadata_drive_and_fill_only_a_mounted_one()
+    {
+        ChaosOptions.RequireLong();
+        Skip.If(SmallDisk.WhyNot() is not null, "it needs the right to mount");
+        await using S3Cluster cluster = await S3Cluster.CreateAsync(ClusterShape.Three, output);
+        cluster.Logs.ExpectDiskErrors();
+        string db = cluster.Files.DbFolder(3);
+        await cluster.RunAsync(async () =>
+        {
+            using (SmallDisk.Mount(db, DriveBytes))
+            {
+                Array.ForEach([1, 2, 3], node => cluster.StartNode(node));
+                await UntilAsync("the note", _ => File.Exists(Path.Combine(cluster.Files.StorageFolder(3), "metadata.place")));
+            }
+
+            await UntilAsync("the loss of the drive", status => Warns(status, "until this drive or a new one works"));
+            await cluster.KillAsync(3);
+            cluster.StartNode(3);
+            await cluster.WaitReadyAsync();
+            await cluster.Client(3).PutBucketAsync("without-a-replica");
+            await UntilAsync("the advice", status => Warns(status, $"mount it at {db}"));
+            Assert.Empty(Directory.GetFileSystemEntries(db));
+
+            using (SmallDisk.Mount(db, DriveBytes))
+            {
+                await UntilAsync("the new voter", status => status.Raft.VotersReachable == 3);
+                await cluster.KillAsync(3);
+            }
+        });
+
+        Task UntilAsync(string what, Func<ClusterStatus, bool> holds) => S3Cluster.WaitUntilAsync(
+            async () => await cluster.TryStatusAsync(1) is { } status && holds(status), TimeSpan.FromMinutes(2), what);
+    }
+
+    private static bool Warns(ClusterStatus status, string text) => status.Warnings.Any(warning => warning.Contains(text));
+}
