@@ -159,7 +159,7 @@ public static class NodeOptionsResolver
         {
             string path = flag is not null ? Path.GetFullPath(flag)
                 : configured is not null ? BesideFile(file, configured)
-                : throw new StartupException($"no TLS {key} file; specify {flagName} FILE or [tls] {key} (s3d certs creates "
+                : throw new StartupException($"no TLS {key} file; specify {flagName} FILE or [tls] {key} ('s3d certs' creates "
                     + "development certificates)");
             return path.Replace(NodePlaceholder, node.ToString(System.Globalization.CultureInfo.InvariantCulture), StringComparison.Ordinal);
         }
@@ -169,8 +169,8 @@ public static class NodeOptionsResolver
     {
         IEnumerable<string> given = flags.EncryptionKeyFiles.Count > 0 ? flags.EncryptionKeyFiles
             : environment(KeyFileVariable) is { Length: > 0 } variable ? [variable]
-            : throw new StartupException($"no master key; specify --encryption-key-file FILE or set {KeyFileVariable} (s3d "
-                + "keygen --out FILE creates one for a new store)");
+            : throw new StartupException($"no master key; specify --encryption-key-file FILE or set {KeyFileVariable} ('s3d "
+                + "keygen --out FILE' creates one for a new store)");
         return [.. given.Select(Path.GetFullPath)];
     }
 

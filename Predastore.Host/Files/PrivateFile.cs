@@ -45,12 +45,18 @@ internal static class PrivateFile
         return file;
     }
 
-    /// <summary>Makes a folder that only its owner may enter, if it is not there.</summary>
+    /// <summary>Makes a folder that only its owner may enter, if it is not there. Its name survives a power cut.</summary>
     public static void CreateFolder(string path)
     {
+        if (Directory.Exists(path))
+            return;
+        var disk = new FileDisk();
+        path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+        disk.CreateDurableDirectory(Path.GetDirectoryName(path) ?? path);
         if (OperatingSystem.IsWindows())
             Directory.CreateDirectory(path);
         else
             Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        disk.CreateDurableDirectory(path);
     }
 }

@@ -49,7 +49,7 @@ internal sealed class ClusterFolder(string folder)
     public void RequireEmpty()
     {
         if (File.Exists(folder) || (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any()))
-            throw new StartupException($"{folder} exists and is not empty, and s3d setup never overwrites files; "
+            throw new StartupException($"{folder} exists and is not empty, and 's3d setup' never overwrites files; "
                 + "choose another directory with --out, or remove this one");
     }
 

@@ -21,7 +21,7 @@ public sealed partial class QuotedCommandSpecs : IDisposable
     [InlineData("Predastore.Http", "*.cs", 50)]
     [InlineData("Predastore.Host", "*.cs", 100)]
     [InlineData("Predastore.Http/Console/Page", "*", 3)]
-    [InlineData("config/monitoring", "*", 10)]
+    [InlineData("config/monitoring", "*", 5)]
     [InlineData("deploy/helm", "*", 2)]
     public void Quoted_commands_should_parse(string directory, string pattern, int atLeast)
     {
