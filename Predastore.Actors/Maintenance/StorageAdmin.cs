@@ -2,6 +2,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Shards;
 using Predastore.Shards.Striping;
+using Ring = Predastore.Shards.Placement.Ring;
 
 namespace Predastore.Actors.Maintenance;
 
@@ -78,6 +79,25 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
             ? throw new StorageChangeException(refused: true, $"{why} The erasure coding scheme is unchanged.")
             : rows.Rings[0].Members,
         cancel, code);
+
+    /// <summary>Replaces the ring of an epoch. Its scheme changes in the same command, so no crash can separate the two.</summary>
+    /// <param name="epoch">If the ring has another one by now, nothing is changed.</param>
+    /// <param name="members">The disks of the new ring.</param>
+    /// <param name="schemeOf">Proposes a scheme for the new ring. The current one stays if the disks lack the space.</param>
+    /// <param name="cancel">Ends the wait for the metadata group.</param>
+    public async Task SetAsync(
+        ulong epoch, IReadOnlyList<RingMember> members, Func<ClusterView, Ring, Geometry> schemeOf, CancellationToken cancel)
+    {
+        if (members.Sum(disk => disk.Weight) > Ring.WeightSumMax)
+            throw new StorageChangeException(refused: true, $"the weights may sum to at most {Ring.WeightSumMax}: lower them");
+        ClusterView now = ClusterView.From(await RowsAsync(cancel).ConfigureAwait(false))!;
+        var next = new Ring(members.Select(
+            disk => new Shards.Placement.RingMember(disk.StorageId, disk.Node, disk.Host, disk.Zone, disk.Weight)));
+        Geometry code = schemeOf(now, next);
+        await ChangeAsync(
+            rows => rows.Rings[0].Epoch == epoch ? members : throw new StorageChangeException(true, "the ring has just changed"),
+            cancel, CodeCheck.WhyNot(now with { Ring = next }, code, true) is null ? code : null).ConfigureAwait(false);
+    }
 
     /// <summary>Says that the absence of a node moves no shard until a time; null ends that.</summary>
     public async Task SetMaintenanceAsync(uint node, DateTimeOffset? until, CancellationToken cancel)

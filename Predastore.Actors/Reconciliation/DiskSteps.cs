@@ -34,13 +34,16 @@ internal sealed class DiskSteps(WantedCluster wanted, ObservedCluster observed)
     private static string Named(RingMember[] disks)
         => $"{Plural.Word(disks.Length, "disk")} {string.Join(", ", disks.Select(disk => disk.StorageId))}";
 
-    private ChangeRing? Update(WantedNode node)
+    private ReconcileStep? Update(WantedNode node)
     {
         RingMember[] changed = [.. node.Disks.Select(Respelled)
             .Where(disk => _ring.TryGetValue(disk.StorageId, out RingMember? now) && now.Node == node.Node && !now.Equals(disk))];
-        return changed.Length == 0
-            ? null
-            : Put(node.Node, changed, $"updating the host, zone or weight of {Named(changed)} of node {node.Node}");
+        if (changed.Length == 0 || !observed.Nodes.ContainsKey(node.Node))
+            return null;
+        string text = $"updating the host, zone or weight of {Named(changed)} of node {node.Node}";
+        return observed.GrowthObstacle is { } obstacle
+            ? new Wait(node.Node, $"not {text} yet, because {obstacle}")
+            : Put(node.Node, changed, text);
     }
 
     // The new disks of a node enter together: shards move once, and the erasure coding scheme is chosen for all of them.

@@ -1,3 +1,5 @@
+using Predastore.Actors.Reconciliation;
+
 namespace Predastore.Host.Config;
 
 /// <summary>How a cluster spreads its data: shards of each object, and hosts with a metadata replica.</summary>
@@ -21,7 +23,7 @@ internal sealed record ClusterLayout(int Data, int Parity, int Replicas)
             <= DataMax + 2 => (places - 2, 2),
             _ => (DataMax, 3),
         };
-        return new ClusterLayout(data, parity, hosts switch { <= 2 => hosts, <= 4 => 3, _ => 5 });
+        return new ClusterLayout(data, parity, ReplicaPlacement.CountFor(hosts));
     }
 
     /// <summary>How many hosts may be down at once while the cluster reads and writes.</summary>

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
-using Predastore.Http.Admin.Nodes;
 using Predastore.Http.Admin.SharedSettings;
 using Predastore.Shards.Transport;
 
@@ -19,6 +18,9 @@ public interface IMembership
     /// <summary>False until the feature level lets the metadata hold the definition.</summary>
     bool HasDefinition { get; }
 
+    /// <summary>Null unless <see cref="HasDefinition"/>.</summary>
+    IDefinedCluster? Defined { get; }
+
     /// <summary>The cluster file that a backup stores; empty for a single server, and while every host has its own.</summary>
     byte[] ExportClusterFile();
 
@@ -31,9 +33,6 @@ public interface IMembership
     /// <summary>Stops the node gracefully, plans its start again, and starts it in the same process.</summary>
     Task RestartAsync(string reason);
 
-    /// <summary>Removes a node that the cluster no longer needs.</summary>
-    Task ForgetAsync(uint node, CancellationToken cancel);
-
     Task<SettingsDocument> ShowSettingsAsync(CancellationToken cancel);
 
     Task<SettingsDocument> SetSettingsAsync(SettingsChange change, CancellationToken cancel);
@@ -45,8 +44,8 @@ public interface IMembership
 /// <param name="Node">The node.</param>
 /// <param name="Trust">Its certificates; null for a single server.</param>
 /// <param name="Apply">Gives it a new list of hosts.</param>
-/// <param name="AddSelfAsync">Takes the next step of adding its replica and its disks to the cluster.</param>
+/// <param name="JoinAsync">True once its replica and its disks are part of the cluster.</param>
 /// <param name="Log">Its log.</param>
 public sealed record MemberNode(
-    ClusterNode Node, ClusterTrust? Trust, Action<ClusterFile> Apply, Func<CancellationToken, Task<NodeChange>> AddSelfAsync,
+    ClusterNode Node, ClusterTrust? Trust, Action<ClusterFile> Apply, Func<CancellationToken, Task<bool>> JoinAsync,
     ILogger Log);

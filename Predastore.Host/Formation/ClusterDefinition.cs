@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Predastore.Actors.Reconciliation;
 using Predastore.Host.Config;
 
 namespace Predastore.Host.Formation;
@@ -39,6 +40,10 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     /// <summary>True for a single server: its peer ports are closed, and it has no certificate.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsAlone { get; init; }
+
+    /// <summary>True once the operator has set the erasure coding scheme, so that new disks do not change it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsSchemeChosen { get; init; }
 
     /// <summary>The CA of an imported cluster file, as PEM; null if the cluster never had such a file.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -132,7 +137,9 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
         }).WithReplicas();
 
     // The newest host is preferred, because a running one needs a restart to get a replica.
-    private ClusterDefinition WithReplicas() => Members.Where(member => !member.HasReplica).Reverse()
-        .Take(Recommended().Replicas - Members.Count(member => member.HasReplica))
+    private ClusterDefinition WithReplicas() => Members
+        .Where(member => member is { HasReplica: false, IsLeaving: false, IsReplicaRemoved: false, Location.IsFromFile: false })
+        .Reverse().Take(ReplicaPlacement.CountFor(Members.Count(member => !member.IsLeaving))
+            - Members.Count(member => member.HasReplica || member.IsReplicaRemoved))
         .Aggregate(this, (definition, member) => definition.With(member with { HasReplica = true }));
 }

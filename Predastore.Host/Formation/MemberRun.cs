@@ -20,12 +20,16 @@ internal sealed record MemberRun(
     /// <summary>Between two rounds of the member's jobs.</summary>
     public TimeSpan Pause => TimeSpan.FromSeconds(Options.IsDevelopment ? 1 : 3);
 
+    public bool LacksReplica(LocalMember member) => Options.Db is null && member.View.Find(member.Node) is { HasReplica: true };
+
     /// <summary>What a restart would apply; null for nothing.</summary>
     public string? RestartReason(LocalMember member) => member.Definition switch
     {
         { Settings.Revision: var newest } when newest != Settings.Revision && newest != Rejected?.Revision => "the new settings",
-        _ when Options.Db is null && member.View.Find(member.Node) is { HasReplica: true }
-            => "its new metadata replica",
+        _ when LacksReplica(member) => "its new metadata replica",
+        _ when Options.Db is not null
+            && member.View.Find(member.Node) is { HasReplica: false, IsLeaving: false, IsReplicaRemoved: false }
+            => "the move of its metadata replica",
         _ when !OwnsRoot && !AdmissionRules.AreSame(Root, member.Secrets.Root) => "the new root credentials",
         _ => null,
     };

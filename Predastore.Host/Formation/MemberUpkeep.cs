@@ -3,6 +3,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft.Core;
 using Predastore.Host.Config;
+using Predastore.Http.Admin;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Transport;
 
@@ -16,6 +17,7 @@ internal sealed partial class MemberUpkeep(
     private static readonly TimeSpan RenewAfter = TimeSpan.FromDays(30);
 
     private readonly OwnAddress _address = new(flags, run.Options.Door.Address.Host);
+    private readonly RestartTurn _turn = new(member.Node, time);
     private long _gossiped = time.GetTimestamp();
     private ulong _gossipedVersion;
 
@@ -23,6 +25,10 @@ internal sealed partial class MemberUpkeep(
     {
         yield return new(member.Definition.IsAlone ? "watch of the settings" : "watch of the other hosts", JobEffects.None,
             run.Pause, WatchAsync);
+        yield return new("joining the cluster", JobEffects.None, TimeSpan.FromMilliseconds(500), JoinAsync)
+        {
+            Tolerates = error => error is StoreException or AdminException,
+        };
         if (member.File is { } file)
             yield return new FileReload(member, file, node.Log).Job;
         else if (node.Trust is { } trust)
@@ -67,6 +73,13 @@ internal sealed partial class MemberUpkeep(
         return Task.CompletedTask;
     }
 
+    private async Task JoinAsync(JobRound round)
+    {
+        if (member.State.IsJoining && node.Node.IsReady && await node.JoinAsync(round.Cancel))
+            member.Change(state => state with { IsJoining = false, IsAdditional = false, ReplacesDisks = false });
+        round.IsLast = !member.State.IsJoining;
+    }
+
     private async Task WatchAsync(JobRound round)
     {
         if (member.IsProvisional)
@@ -95,9 +108,9 @@ internal sealed partial class MemberUpkeep(
         _gossiped = time.GetTimestamp();
         if (!run.OwnsRoot && MemberReport.CommonRoot(others) is { } root)
             member.ReencryptIfIntact(root, node.Node.Masters.Keys.Current.Id);
-        bool isHealing = node.Node.Reports.LastSeen?.Storages.Values.Any(
-            disk => disk.State == StorageState.StorageHealing) == true;
-        if (reason is not null && !isHealing && MemberReport.IsTurnOf(member.Node, member.Definition, others))
+        IEnumerable<uint> healing = node.Node.Reports.LastSeen?.Storages.Values
+            .Where(disk => disk.State == StorageState.StorageHealing).Select(disk => disk.Node) ?? [];
+        if (_turn.HasCome(member.Definition, others, healing, run.LacksReplica(member)) && reason is not null)
             await RestartAsync(reason);
     }
 

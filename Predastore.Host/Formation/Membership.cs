@@ -29,6 +29,9 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
 
     public bool HasDefinition => _node is not null && Store.IsAvailable;
 
+    public IDefinedCluster? Defined
+        => HasDefinition ? new DefinedCluster(member, Store, Gossip, _node!.Node.Store.FeatureLevel >= Feature.Reconciler) : null;
+
     public MemberGossip Gossip => new(member, run, () => _node?.Node);
 
     public bool ShouldVote
@@ -69,7 +72,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
         Job[] raise = !member.IsProvisional && _admissions.IsForming
             ? [node.Node.Levels.RaiseNewCluster() with { Name = "completion of the formation" }]
             : [];
-        return [sync.Job, .. upkeep.Jobs(), new SelfAddition(member, node).Job, .. raise];
+        return [sync.Job, .. upkeep.Jobs(), .. raise];
 
         void Apply(ClusterDefinition definition)
         {
@@ -85,13 +88,6 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
         if (_node is { } node)
             MemberUpkeep.LogRestart(node.Log, reason);
         return run.Restart.CancelAsync();
-    }
-
-    public async Task ForgetAsync(uint node, CancellationToken cancel)
-    {
-        ClusterMember[] members = [.. member.Definition.Members];
-        await Store.ChangeAsync(known => known.Remove(node), cancel);
-        await Gossip.ExchangeAsync(members, [], cancel);
     }
 
     public async Task<SettingsDocument> ShowSettingsAsync(CancellationToken cancel)

@@ -55,11 +55,6 @@ internal sealed record MemberReport(uint Node, ClusterDefinition Definition, boo
     public static RootKey? CommonRoot(IEnumerable<MemberReport> reports)
         => reports.Select(report => report.OwnRoot).OfType<RootKey>().DistinctBy(root => (root.Id, root.Secret)).ToArray()
             is [var only] ? only : null;
-
-    /// <summary>Nodes restart in the order of their numbers, and only while all others serve.</summary>
-    public static bool IsTurnOf(uint node, ClusterDefinition definition, IReadOnlyList<MemberReport> reports)
-        => definition.Members.Where(other => other.Node != node).All(other => reports.Any(
-            report => report.Node == other.Node && report.IsReady && !(report.WantsRestart && report.Node < node)));
 }
 
 /// <summary>An application, or a member's copy of the definition.</summary>

@@ -72,7 +72,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         _status = new NodeStatusSource(_file, node);
         _certificate = options.Certificate is { } files ? new PublicCertificate(files) : null;
         _memberJobs = options.Membership?.Attach(
-            new MemberNode(node, trust, _file.TakeMembers, new MemberAdmin(_file, node).AddSelfAsync, _log)) ?? [];
+            new MemberNode(node, trust, _file.TakeMembers, new MemberAdmin(_file, node).JoinAsync, _log)) ?? [];
         _import = new VolumeImport(options.MinioImport, loggers.CreateLogger<VolumeImport>());
         Completion = Task.WhenAny(node.Completion, _import.Refusal).Unwrap();
         node.Reports.AddWarnings(() => _import.Warnings);
@@ -198,6 +198,10 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         foreach (Job job in NodeJobs.Of(Options, _node, _trust, _mover, door.Links!, _loggers).Concat(_backups?.Jobs ?? []))
             yield return job;
         yield return _buckets.Job;
+        var reconciler = new ReconcilerJob(_file, _node, TimeProvider.System, _log);
+        _node.Reports.AddWarnings(reconciler.Warnings);
+        if (_node.Replica is not null)
+            yield return reconciler.Job;
         AuthEntry root = Options.Cluster.Auths[0];
         foreach (Job job in _import.Jobs(door.Gate, root.AccountId, root.AccessKeyId, () => _node.IsReady))
             yield return job;

@@ -1,26 +1,25 @@
-using Predastore.Actors.Client;
-using Predastore.Actors.Maintenance;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
-using Predastore.Host.Config;
+using Predastore.Actors.Reconciliation;
 using Predastore.Host.Files;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Nodes;
-using Predastore.Http.Admin.Replicas;
-using Predastore.Http.Admin.Storages;
 using Predastore.Http.Migration.Volume;
-using StorageEntry = Predastore.Http.Admin.Storages.StorageEntry;
 
 namespace Predastore.Host.Operate;
 
-/// <summary>Whole nodes for the operator: their metadata replica and their disks in one go, one step at a time.</summary>
+/// <summary>Whole nodes for the operator. A command records what is wanted, and reports how far the reconciler is.</summary>
 internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
 {
     // A node that has just started may miss a question, and the others need this long to read their cluster file.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    private readonly ReplicaAdmin _replicas = new(current, node);
-    private readonly RingAdmin _ring = new(current, node);
+    private readonly ClusterSteps _steps = new(current, node);
+
+    private string HowToContinue => _steps.IsAutomatic
+        ? "This continues without another command, and 's3d status' shows the progress."
+        : "Run the same command again to continue.";
 
     public IEnumerable<AdminAction> Actions() =>
     [
@@ -28,9 +27,23 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
         NodeActions.Remove.By(RemoveAsync),
     ];
 
-    /// <summary>One step of adding this node. A disk that the operator is draining stays out.</summary>
-    public Task<NodeChange> AddSelfAsync(CancellationToken cancel)
-        => AddOnceAsync(new NodeTarget(node.Node), disk => disk.State is DiskStates.Draining or DiskStates.Removed, cancel);
+    /// <summary>True once nothing is left to add of this node. It takes the steps itself if the leader may not.</summary>
+    public async Task<bool> JoinAsync(CancellationToken cancel)
+    {
+        if (!_steps.IsAutomatic)
+            return await new NodeSteps(_steps, node.Node).AdvanceAsync(cancel) is null;
+        (WantedCluster wanted, ObservedCluster observed) = await _steps.ObserveAsync(cancel);
+        return Reconciler.Plan(wanted, observed).All(step => step.Node != node.Node);
+    }
+
+    // A node that is no longer listed may still have disks or a vote. The leader's job leaves those alone.
+    private static WantedCluster Listing(ClusterState state, uint number) => state.Wanted.Find(number) is not null
+        ? state.Wanted
+        : state.Wanted with
+        {
+            Nodes = [.. state.Wanted.Nodes, new WantedNode(number, state.Observed.IsInGroup(number), [])],
+            MovesReplicas = false,
+        };
 
     private async Task<NodeChange> AddAsync(NodeTarget target, CancellationToken cancel)
     {
@@ -40,126 +53,125 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
                 + "do. First run it with 's3d server --import-minio' until the import has ended.");
         }
 
-        long started = TimeProvider.System.GetTimestamp();
-        while (true)
+        var steps = new NodeSteps(_steps, target.Node);
+        ClusterState state = await steps.ObserveAsync(cancel);
+        if (state.Wanted.Find(target.Node) is { IsLeaving: true })
         {
-            try
-            {
-                return await AddOnceAsync(target, _ => false, cancel);
-            }
-            catch (Exception early) when (
-                early is StorageChangeException or AdminException { Fault: AdminFault.Refused or AdminFault.NotFound }
-                && current.Now.Nodes.Contains(target.Node) && TimeProvider.System.GetElapsedTime(started) < Patience)
-            {
-                await Task.Delay(Pause, cancel);
-            }
+            await KeepAsync(target.Node, state, cancel);
+            return new NodeChange(true, $"The removal of node {target.Node} is cancelled, and its disks are in the ring.");
         }
+
+        long started = TimeProvider.System.GetTimestamp();
+        while (WhyNotAdd(target.Node, state) is { } refusal)
+        {
+            if (!current.Now.Nodes.Contains(target.Node) || TimeProvider.System.GetElapsedTime(started) >= Patience)
+                throw refusal;
+            await Task.Delay(Pause, cancel);
+            state = await steps.ObserveAsync(cancel);
+        }
+
+        await KeepAsync(target.Node, state, cancel);
+        if (await steps.AdvanceAsync(cancel) is { } pending)
+            return new NodeChange(false, $"Node {target.Node} is not finished yet: the cluster is {pending}. {HowToContinue}");
+        return Added(target.Node, await steps.ObserveAsync(cancel));
+    }
+
+    private static NodeChange Added(uint number, ClusterState state)
+    {
+        uint[] disks = [.. state.Observed.Ring.Members.Where(disk => disk.Node == number).Select(disk => disk.StorageId)];
+        if (state.Observed.Nodes.GetValueOrDefault(number)?.FailedDisks.Except(disks).FirstOrDefault() is > 0 and var failed)
+            return new NodeChange(false, $"Node {number} is not finished yet: it cannot open disk {failed}. See 's3d status'.");
+        if (state.Observed.IsVoter(number) && !state.Observed.HasWorkingVoter(number))
+            return new NodeChange(false, $"Node {number} is not finished yet: its replica does not work. See 's3d status'.");
+        string votes = state.Observed.IsVoter(number) ? " Its metadata replica is a voter." : "";
+        string stores = disks.Length == 0 ? "" : $" New objects are also stored on its disks ({string.Join(", ", disks)}), "
+            + "and the cluster rebalances or rebuilds shards onto them. "
+            + "This is finished when 's3d status' shows no healing disk and 's3d admin fsck' finds nothing missing.";
+        return new NodeChange(true, $"Node {number} is part of the cluster.{votes}{stores}");
+    }
+
+    // Undoes 'node remove', 'replica remove' and 'disk drain', which the reconciler never does.
+    private async Task KeepAsync(uint number, ClusterState state, CancellationToken cancel)
+    {
+        WantedNode wanted = state.Wanted.Find(number)!;
+        if (wanted.IsLeaving && !state.Observed.IsInGroup(number) && state.Observed.Disks.Where(disk => disk.Node == number)
+            .Select(disk => disk.State).Distinct().ToArray() is [StorageState.StorageRemoved])
+        {
+            throw new AdminException(AdminFault.Refused,
+                $"The disks of node {number} are already removed. Empty its directories, and add it as a new host.");
+        }
+
+        bool isListed = state.Wanted.HasPlacedReplicas && current.Now.DbOf(number) is not null;
+        await _steps.RecordAsync(
+            number, one => new WantedNode(number, one.HasReplica || one.IsReplicaRemoved || isListed, one.Disks), cancel);
+
+        // The leader may have drained them since they were observed.
+        IEnumerable<uint> draining = (await node.Maintenance.Storages.RowsAsync(cancel)).Storages
+            .Where(disk => disk.State == StorageState.StorageDraining).Select(disk => disk.Id);
+        if (wanted.Disks.IntersectBy(draining, disk => disk.StorageId).ToArray() is [_, ..] drained)
+            await node.Maintenance.Storages.AddAsync(drained, cancel);
+    }
+
+    private AdminException? WhyNotAdd(uint number, ClusterState state)
+    {
+        const string Reload = "Running nodes reload it within 20 seconds.";
+        if (state.Wanted.Find(number) is not { } wanted)
+        {
+            return new(AdminFault.NotFound, state.Wanted.HasPlacedReplicas
+                ? $"The cluster file of node {node.Node} does not list node {number}: add its [[db]] or [[storage]] entries, "
+                    + $"and copy the file to every node. {Reload}"
+                : $"The cluster has no node {number}: start a new host with --join, and it is added without a command.");
+        }
+
+        if (state.Observed.GrowthObstacle is { } obstacle)
+        {
+            return new(AdminFault.Refused, $"Node {number} cannot be added yet, because {obstacle}."
+                + (state.Wanted.HasPlacedReplicas ? $" Copy the same cluster file to every node. {Reload}" : ""));
+        }
+
+        bool needsFlag = !_steps.IsAutomatic && state.Wanted.HasPlacedReplicas;
+        string advice = needsFlag ? " If it replaces a lost server, start it with --new-replica." : "";
+        if (!state.Observed.Nodes.ContainsKey(number))
+        {
+            return new(AdminFault.Refused, $"Node {number} does not respond: start it, and repeat this command.{advice}");
+        }
+
+        bool hasReplica = state.Observed.ReplicaOf(number) is { } replica
+            && (replica.Condition == ReplicaCondition.Waiting || state.Observed.Members.Contains(replica.Id));
+        return needsFlag && wanted.HasReplica && !hasReplica
+            ? new(AdminFault.NotFound, $"Node {number} has no new replica yet: restart it.{advice}")
+            : null;
     }
 
     private async Task<NodeChange> RemoveAsync(NodeTarget target, CancellationToken cancel)
     {
-        StorageList ring = await _ring.ListAsync(cancel);
-        StorageEntry[] disks = [.. ring.Storages.Where(storage => storage.Node == target.Node
-            && storage.State is not (DiskStates.Removed or DiskStates.Unregistered))];
-        uint[] inRing = [.. disks.Where(storage => storage.InRing).Select(storage => storage.Id)];
-        int left = ring.Storages.Count(storage => storage.InRing) - inRing.Length;
-        if (inRing.Length > 0 && left < ring.Shards)
+        uint number = target.Node;
+        ClusterState state = await new NodeSteps(_steps, number).ObserveAsync(cancel);
+        WantedCluster wanted = Listing(state, number);
+        if (wanted.Find(number) is { IsLeaving: false }
+            && Reconciler.WhyNotRemove(wanted, state.Observed, number, target.AcceptFewer) is { } refusal)
+            throw new AdminException(AdminFault.Refused, refusal);
+        if (wanted.Find(number) is { } before && Leave(before) != before)
+            await _steps.RecordAsync(number, Leave, cancel);
+
+        var steps = new NodeSteps(_steps, number)
         {
-            throw new AdminException(AdminFault.Refused,
-                $"An object has {ring.Shards} shards, and without node {target.Node} only {left} disks would remain: "
-                + "add a node first, or replace this one. Nothing was changed.");
+            Adjust = now => now with { Wanted = Listing(now, number).With(number, Leave) },
+        };
+        if (await steps.AdvanceAsync(cancel) is { } pending)
+        {
+            bool isHeld = state.Observed.Holds.PausesDeletions || state.Observed.Holds.KeepsUnknownShards;
+            return new NodeChange(false, $"Node {number} is still needed: the cluster is {pending}. "
+                + (state.Observed.Nodes.ContainsKey(number) ? "Leave the node running. " : "")
+                + (isHeld ? "Run the same command again to continue, because deletions are on hold." : HowToContinue));
         }
 
-        // This may be refused, so it comes before the disks are drained.
-        if ((await _replicas.ListAsync(cancel)).Replicas.Any(replica => replica.Node == target.Node
-            && replica.Member != ReplicaMembers.None))
-            await _replicas.RemoveAsync(new ReplicaTarget(target.Node, AcceptFewer: target.AcceptFewer), cancel);
-        if (inRing.Length > 0)
-            await _ring.DrainAsync(new StorageIds { Ids = inRing }, cancel);
-        long shards = disks.Sum(disk => disk.DataRows);
-        if (shards > 0)
-        {
-            return new NodeChange(false, $"Node {target.Node} is not empty yet: {shards} shards are still being moved to other "
-                + "disks, as 's3d status' shows. Leave the node running, and run the same command again to continue.");
-        }
-
-        try
-        {
-            await _ring.RemoveAsync(new StorageIds { Ids = [.. disks.Select(disk => disk.Id)] }, cancel);
-        }
-        catch (StorageChangeException early) when (early.Refused)
-        {
-            // Gates need some seconds to learn the new ring, and a disk with few shards is empty sooner.
-            return new NodeChange(false, $"Node {target.Node} is still needed: {early.Message.TrimEnd('.')}. "
-                + "Leave it running, and run the same command again to continue.");
-        }
-
-        if (current.Membership is { } membership)
-        {
-            await membership.ForgetAsync(target.Node, cancel);
-            return new NodeChange(true, $"Node {target.Node} is no longer needed, and stops by itself. "
+        return new NodeChange(true, wanted.HasPlacedReplicas
+            ? $"Node {number} is no longer needed: "
+                + "stop it, remove it from the cluster file, and copy the file to all other nodes."
+            : $"Node {number} is no longer needed, and stops by itself. "
                 + "Disable its service, and erase its directories, because they hold the keys of the cluster.");
-        }
 
-        return new NodeChange(true, $"Node {target.Node} is no longer needed: "
-            + "stop it, remove it from the cluster file, and copy the file to all other nodes.");
-    }
-
-    private async Task<NodeChange> AddOnceAsync(NodeTarget target, Func<StorageEntry, bool> staysOut, CancellationToken cancel)
-    {
-        ClusterFile file = current.Now;
-        await RequireKnownAsync(file, target.Node, cancel);
-        if (file.DbOf(target.Node) is not null && !await VotesAsync(target.Node, cancel))
-        {
-            ReplicaChange change = await _replicas.ReplaceAsync(new ReplicaTarget(target.Node), cancel);
-            if (!change.Done)
-                return new NodeChange(false,
-                    $"Node {target.Node} is not finished yet: {change.Message}. Run the same command again to continue.");
-        }
-
-        uint[] disks = [.. file.StoragesOf(target.Node).Select(storage => storage.Id).Order()];
-        StorageEntry[] listed = [.. (await _ring.ListAsync(cancel)).Storages.Where(storage => disks.Contains(storage.Id) && !staysOut(storage))];
-        if (listed.FirstOrDefault(storage => storage.State == DiskStates.Unregistered) is { } closed)
-            return new NodeChange(false, $"Node {target.Node} is not finished yet: it is still opening disk {closed.Id}. "
-                + "Run the same command again to continue.");
-        if (listed.Any(storage => !storage.InRing || storage.HostInFile is not null))
-            await _ring.AddAsync(new StorageIds { Ids = [.. listed.Select(storage => storage.Id)] }, cancel);
-        string votes = file.DbOf(target.Node) is null ? "" : " Its metadata replica is a voter.";
-        string stores = disks.Length == 0 ? "" : $" New objects are also stored on its disks ({string.Join(", ", disks)}), "
-            + "and the cluster rebalances or rebuilds shards onto them. "
-            + "This is finished when 's3d status' shows no healing disk and 's3d admin fsck' finds nothing missing.";
-        return new NodeChange(true, $"Node {target.Node} is part of the cluster.{votes}{stores}");
-    }
-
-    private async Task<bool> VotesAsync(uint number, CancellationToken cancel)
-        => (await _replicas.ListAsync(cancel)).Replicas.Any(replica => replica.Node == number
-            && replica is { Member: ReplicaMembers.Voter, Role: not ReplicaRoles.Unreachable });
-
-    // A node that does not know the new one could neither store on it nor count its vote.
-    private async Task RequireKnownAsync(ClusterFile file, uint number, CancellationToken cancel)
-    {
-        if (!file.Nodes.Contains(number))
-        {
-            throw new AdminException(AdminFault.NotFound,
-                $"The cluster file of node {node.Node} does not list node {number}: add its [[db]] or [[storage]] entries, "
-                + "and copy the file to every node. Running nodes reload it within 20 seconds.");
-        }
-
-        IReadOnlyDictionary<uint, NodeReport> reports = await node.Reports.AllAsync(cancel);
-        byte[] digest = file.SharedDigest();
-        uint[] others = [.. reports.Values.Where(report => !report.FileDigest.Span.SequenceEqual(digest)).Select(report => report.Node).Order()];
-        if (others.Length > 0)
-        {
-            throw new AdminException(AdminFault.Refused,
-                $"The cluster file of node {string.Join(" and ", others)} differs from that of node {node.Node}: "
-                + "copy the same file to every node. Running nodes reload it within 20 seconds.");
-        }
-
-        if (!reports.ContainsKey(number))
-        {
-            throw new AdminException(AdminFault.Refused,
-                $"Node {number} does not respond at {file.ControlOf(number)}: start it, and repeat this command. "
-                + "If it replaces a lost server, start it with --new-replica.");
-        }
+        WantedNode Leave(WantedNode one) => one with { IsLeaving = true, AcceptsFewer = one.AcceptsFewer || target.AcceptFewer };
     }
 }

@@ -42,7 +42,7 @@ internal static class NodeAdmin
         .. new SettingsAdmin(current.Membership).Actions(),
         .. new ReplicaAdmin(current, node).Actions(),
         .. new RingAdmin(current, node).Actions(),
-        .. new RedundancyAdmin(node).Actions(),
+        .. new RedundancyAdmin(node, new ClusterSteps(current, node)).Actions(),
         .. new UpgradeAdmin(node).Actions(),
         .. new MasterKeyAdmin(node).Actions(),
         .. new BackupAdmin(current.Now.Backup, node).Actions(),

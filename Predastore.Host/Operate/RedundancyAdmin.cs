@@ -11,7 +11,7 @@ using Predastore.Shards.Striping;
 namespace Predastore.Host.Operate;
 
 /// <summary>The operator's say in how much redundancy objects have: the erasure code, and nodes that may be away.</summary>
-internal sealed class RedundancyAdmin(ClusterNode node)
+internal sealed class RedundancyAdmin(ClusterNode node, ClusterSteps steps)
 {
     private const int ShardsMax = 32;
 
@@ -43,6 +43,7 @@ internal sealed class RedundancyAdmin(ClusterNode node)
         }
 
         await node.Maintenance.Storages.SetCodeAsync(new Geometry(change.Data, change.Parity), change.AcceptFewer, cancel);
+        await steps.KeepSchemeAsync(cancel);
         return await ShowAsync(cancel);
     }
 

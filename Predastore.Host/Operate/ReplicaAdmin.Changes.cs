@@ -1,78 +1,102 @@
 using System.Globalization;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Reconciliation;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Replicas;
 
 namespace Predastore.Host.Operate;
 
-/// <content>Changes of the group, one step at a time, so that an interrupted change can be repeated.</content>
+/// <content>Changes of the group by hand. A step that the reconciler has already taken counts as done.</content>
 internal sealed partial class ReplicaAdmin
 {
     /// <summary>A step that cannot be done right now is asked for again for this long; then the operator is told why.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
-    public async Task<ReplicaChange> AddAsync(ReplicaTarget target, CancellationToken cancel)
+    private readonly ClusterSteps _steps = new(current, node);
+
+    private string HowToStart => _steps.IsAutomatic ? "Start it" : "Start it with an empty metadata directory and --new-replica";
+
+    private async Task<ReplicaChange> AddAsync(ReplicaTarget target, CancellationToken cancel)
     {
+        await RestoreAsync(target.Node, cancel);
         Replica waiting = Find(await ListWithNodeAsync(target.Node, cancel), target,
-            replica => replica.Member == ReplicaMembers.None && replica.Incarnation.Length > 0,
-            "no replica waiting to be added; "
-                + "start the node with an empty metadata directory and --new-replica, and repeat this command");
+            replica => (replica.Member == ReplicaMembers.None && replica.Incarnation.Length > 0) || IsReconciled(replica),
+            $"no replica waiting to be added. {HowToStart}, and repeat this command");
+        await _steps.RecordAsync(target.Node, one => one with { HasReplica = true }, cancel);
         await StepAsync(MembershipStep.AddLearner, waiting, false, cancel);
-        return new ReplicaChange(true, $"replica {waiting.Incarnation} of node {target.Node} is now a learner; promote it once it has caught up");
+        return new ReplicaChange(true, $"replica {waiting.Incarnation} of node {target.Node} is now a "
+            + (waiting.Member == ReplicaMembers.Voter ? "voter" : "learner; promote it once it has caught up"));
     }
 
-    public async Task<ReplicaChange> PromoteAsync(ReplicaTarget target, CancellationToken cancel)
+    private async Task<ReplicaChange> PromoteAsync(ReplicaTarget target, CancellationToken cancel)
     {
-        Replica learner = Find(await ListAsync(cancel), target, replica => replica.Member == ReplicaMembers.Learner,
-            "no learner");
+        Replica learner = Find(await ListAsync(cancel), target,
+            replica => replica.Member == ReplicaMembers.Learner || IsReconciled(replica), "no learner");
         await StepAsync(MembershipStep.Promote, learner, false, cancel);
         return new ReplicaChange(true, $"replica {learner.Incarnation} of node {target.Node} is now a voter");
     }
 
-    public async Task<ReplicaChange> RemoveAsync(ReplicaTarget target, CancellationToken cancel)
+    private async Task<ReplicaChange> RemoveAsync(ReplicaTarget target, CancellationToken cancel)
     {
-        Replica member = Find(await ListAsync(cancel), target, replica => replica.Member != ReplicaMembers.None,
-            "no replica in the group");
+        ReplicaList list = await ListAsync(cancel);
+        Replica[] own = [.. list.Replicas.Where(replica => replica.Node == target.Node && replica.Member != ReplicaMembers.None)];
+        if (own is [var successor] && IsReconciled(successor) && !IsSelected(successor, target))
+        {
+            return new ReplicaChange(true,
+                $"replica {target.Incarnation} is not in the group; node {target.Node} has replica {successor.Incarnation}");
+        }
+
+        Replica member = Find(list, target, own.Contains, "no replica in the group");
         await StepAsync(MembershipStep.Remove, member, target.AcceptFewer, cancel);
+        if (own.Length == 1)
+            await _steps.RecordAsync(target.Node, one => one with { HasReplica = false, IsReplicaRemoved = true }, cancel);
         return new ReplicaChange(true, $"replica {member.Incarnation} of node {target.Node} has left the group");
     }
 
-    public async Task<ReplicaChange> ReplaceAsync(ReplicaTarget target, CancellationToken cancel)
+    private async Task<ReplicaChange> ReplaceAsync(ReplicaTarget target, CancellationToken cancel)
     {
+        await RestoreAsync(target.Node, cancel);
         ReplicaList list = await ListWithNodeAsync(target.Node, cancel);
         Replica[] own = [.. list.Replicas.Where(replica => replica.Node == target.Node)];
         Replica? old = own.FirstOrDefault(replica => replica.Member == ReplicaMembers.Voter);
-        if (old is { Role: not ReplicaRoles.Unreachable })
+        if (old is { Role: not ReplicaRoles.Unreachable } && !_steps.IsAutomatic)
             throw Refused($"the replica of node {target.Node} is healthy, so there is nothing to replace");
-        Replica fresh = own.FirstOrDefault(replica => replica.Member == ReplicaMembers.Learner)
+        Replica fresh = own.FirstOrDefault(replica => replica.Member == ReplicaMembers.Learner || IsReconciled(replica))
             ?? Find(list, target, replica => replica.Member == ReplicaMembers.None && replica.Role == ReplicaRoles.Waiting,
-                "no new replica yet. Start it with an empty metadata directory and --new-replica (on another machine if the old "
-                + "one is lost), and repeat this command. If the node never comes back, "
-                + $"run 's3d admin replica remove --node {target.Node} --allow-reduced-redundancy'");
-        if (fresh.Member == ReplicaMembers.None)
-        {
-            await StepAsync(MembershipStep.AddLearner, fresh, false, cancel);
-            return new ReplicaChange(false, $"replica {fresh.Incarnation} of node {target.Node} was added and is catching up");
-        }
+                $"no new replica yet. {HowToStart} (on another machine if the old one is lost), and repeat this command. "
+                + $"If the node never comes back, run 's3d admin node remove --node {target.Node}'");
+        if (list.Replicas.Count(one => one is { Member: ReplicaMembers.Voter, Role: not ReplicaRoles.Unreachable }) < list.Quorum
+            && await WithoutLeaderAsync(cancel) is { } leaderless)
+            throw Refused(leaderless);
 
-        // Remove the old voter only when the new replica can replace it. Until then the group stays as it was.
-        if (fresh.Behind is not { } behind || behind > RaftNode.CaughtUpEntries || fresh.Role != ReplicaRoles.Learner)
-        {
-            string how = fresh.Role != ReplicaRoles.Learner ? "does not respond"
-                : $"is behind by {fresh.Behind?.ToString("N0", CultureInfo.InvariantCulture) ?? "some"} entries";
-            return new ReplicaChange(false, $"replica {fresh.Incarnation} of node {target.Node} {how}");
-        }
+        await _steps.RecordAsync(target.Node, one => one with { HasReplica = true }, cancel);
+        var steps = new NodeSteps(_steps, target.Node) { Adjust = WithoutDisks };
+        string? pending = await steps.AdvanceAsync(cancel);
+        return pending is null && (await steps.ObserveAsync(cancel)).Observed.HasWorkingVoter(target.Node)
+            ? new ReplicaChange(true, $"replica {fresh.Incarnation} of node {target.Node} is now a voter, replacing "
+                + (old is null || old == fresh ? "the previous replica" : old.Incarnation))
+            : new ReplicaChange(false, $"the cluster is {pending ?? $"waiting for the replica of node {target.Node}"}");
 
-        if (old is not null)
-            await StepAsync(MembershipStep.Remove, old, true, cancel);
-        await StepAsync(MembershipStep.Promote, fresh, false, cancel);
-        return new ReplicaChange(true, $"replica {fresh.Incarnation} of node {target.Node} is now a voter, replacing "
-            + (old is null ? "the previous replica" : old.Incarnation));
+        ClusterState WithoutDisks(ClusterState state) => new(
+            state.Wanted.With(target.Node, one => new WantedNode(one.Node, true, [])),
+            state.Observed with { GrowthObstacle = _steps.IsAutomatic ? state.Observed.GrowthObstacle : null });
     }
+
+    // Undoes 'replica remove'. Without a leader nothing can be recorded, and the command then says which nodes to start.
+    private async Task RestoreAsync(uint number, CancellationToken cancel)
+    {
+        if (await WithoutLeaderAsync(cancel) is null)
+        {
+            await _steps.RecordAsync(
+                number, one => one.IsReplicaRemoved ? one with { HasReplica = true, IsReplicaRemoved = false } : one, cancel);
+        }
+    }
+
+    private bool IsReconciled(Replica replica)
+        => _steps.IsAutomatic && replica is { Member: not ReplicaMembers.None, Role: not ReplicaRoles.Unreachable };
 
     // A node that has just started may already show in the status of another node, and not yet respond to this one.
     private async Task<ReplicaList> ListWithNodeAsync(uint number, CancellationToken cancel)
@@ -98,12 +122,11 @@ internal sealed partial class ReplicaAdmin
         bool inDoubt = false;
         while (true)
         {
-            ChangeResult result = await node.ChangeReplicaAsync(change, StepTimeout, cancel);
+            ChangeResult result = await _steps.ChangeGroupAsync(change, cancel);
             inDoubt |= result.Outcome == ChangeOutcome.Unknown;
             switch (result.Outcome)
             {
                 case ChangeOutcome.Done:
-                    await AdminAudit.WriteAsync(node.Store, $"{step} replica {replica.Incarnation}", cancel);
                     return;
                 case ChangeOutcome.Refused:
                     throw Refused(result.Reason);
@@ -137,8 +160,7 @@ internal sealed partial class ReplicaAdmin
 
     private static Replica Find(ReplicaList list, ReplicaTarget target, Func<Replica, bool> wanted, string none)
     {
-        Replica[] found = [.. list.Replicas.Where(replica => replica.Node == target.Node && wanted(replica)
-            && (target.Incarnation is null || string.Equals(target.Incarnation, replica.Incarnation, StringComparison.OrdinalIgnoreCase)))];
+        Replica[] found = [.. list.Replicas.Where(replica => IsSelected(replica, target) && wanted(replica))];
         return found switch
         {
             [var one] => one,
@@ -148,6 +170,9 @@ internal sealed partial class ReplicaAdmin
                     + "select one with --replica"),
         };
     }
+
+    private static bool IsSelected(Replica replica, ReplicaTarget target) => replica.Node == target.Node
+        && (target.Incarnation?.Equals(replica.Incarnation, StringComparison.OrdinalIgnoreCase) ?? true);
 
     private static AdminException Refused(string reason) => new(AdminFault.Refused, reason);
 }

@@ -1,4 +1,5 @@
 using Predastore.Actors.Client;
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
@@ -12,6 +13,8 @@ namespace Predastore.Host.Operate;
 /// <summary>The storage actions of an operator: host, zone and weight come from the cluster file, everything else from Raft.</summary>
 internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
 {
+    private readonly ClusterSteps _steps = new(current, node);
+
     private ClusterFile File => current.Now;
 
     public IEnumerable<AdminAction> Actions() =>
@@ -35,6 +38,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
 
     public async Task<StorageList> AddAsync(StorageIds ids, CancellationToken cancel)
     {
+        await SetLeavingAsync(ids.Ids, false, cancel);
         await node.Maintenance.Storages.AddAsync([.. ids.Ids.Select(Member)], cancel);
         return await ListAsync(cancel);
     }
@@ -48,8 +52,22 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
 
     public async Task<StorageList> RemoveAsync(StorageIds ids, CancellationToken cancel)
     {
-        foreach (uint id in ids.Ids)
-            await node.Maintenance.Storages.RemoveAsync(id, cancel);
+        try
+        {
+            foreach (uint id in ids.Ids)
+                await node.Maintenance.Storages.RemoveAsync(id, cancel);
+        }
+        catch (StorageChangeException early) when (early.Refused && _steps.IsAutomatic)
+        {
+            StorageEntry[] left = [.. (await ListAsync(cancel)).Storages.IntersectBy(ids.Ids, disk => disk.Id)
+                .Where(disk => disk.State != DiskStates.Removed)];
+            if (left.Any(disk => disk.State != DiskStates.Draining || File.Storages.All(listed => listed.Id != disk.Id)))
+                throw;
+            await SetLeavingAsync([.. left.Select(disk => disk.Id)], true, cancel);
+            throw new StorageChangeException(refused: true, $"The drain has not finished: {early.Message.TrimEnd('.')}. "
+                + "The removal follows without another command, and 's3d status' shows the progress.");
+        }
+
         return await ListAsync(cancel);
     }
 
@@ -59,8 +77,21 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
             ? run(ids, cancel)
             : throw new AdminException(AdminFault.Invalid, $"{action.Name} requires disk IDs."));
 
+    // A drain can be undone, so only a disk whose removal was asked for is removed when it is empty.
+    private async Task SetLeavingAsync(IReadOnlyList<uint> ids, bool areLeaving, CancellationToken cancel)
+    {
+        foreach (IGrouping<uint, uint> disks in ids.GroupBy(id => Member(id).Node))
+        {
+            await _steps.RecordAsync(disks.Key, one => one with
+            {
+                LeavingDisks = [.. areLeaving ? one.LeavingDisks.Union(disks) : one.LeavingDisks.Except(disks)],
+            }, cancel);
+        }
+    }
+
     private async Task<StorageList> ReplaceAsync(StorageReplacement ids, CancellationToken cancel)
     {
+        await SetLeavingAsync([ids.By], false, cancel);
         await node.Maintenance.Storages.ReplaceAsync(ids.Old, Member(ids.By), cancel);
         return await ListAsync(cancel);
     }
@@ -96,10 +127,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
             ?? throw new AdminException(AdminFault.NotFound,
                 $"Node {node.Node} does not know disk {id}. 's3d admin disk list' shows the disk IDs. "
                 + "A new disk must be listed in the cluster file of every node.");
-        return new RingMember
-        {
-            StorageId = id, Node = entry.Node, Host = File.HostOf(entry.Node), Zone = entry.Zone ?? "", Weight = (uint)entry.Weight,
-        };
+        return ClusterSteps.RingMemberOf(File, entry);
     }
 
     private StorageList Show(QueryResult rows, HashSet<uint> answering)

@@ -44,7 +44,7 @@ internal static class RedundancyStatusOf
         if (inputs.View is not { } cluster)
             yield break;
         int hosts = Redundancy.Hosts(cluster.Ring);
-        if (hosts == 1 && cluster.Storages.Values.FirstOrDefault(
+        if (hosts == 1 && cluster.FeatureLevel < Feature.Reconciler && cluster.Storages.Values.FirstOrDefault(
             disk => disk.State == StorageState.StorageNormal && !cluster.Ring.Nodes.Values.Contains(disk.Node)) is { } waiting)
         {
             yield return $"All objects are on one host, because node {waiting.Node} is not part of the cluster yet: "

@@ -17,7 +17,7 @@ internal static class StatusWarnings
 
     public static IEnumerable<string> Of(ClusterFile file, StatusInputs inputs) =>
     [
-        .. Group(inputs), .. Restored(inputs), .. Nodes(file, inputs), .. Clocks(inputs), .. Replicas(inputs),
+        .. Group(inputs), .. Restored(inputs), .. Nodes(file, inputs), .. Clocks(inputs), .. Replicas(file, inputs),
         .. Disks(inputs), .. FileWarnings.Of(inputs),
         .. Slow(inputs.Reports),
         .. RecoveryWarnings.Of(inputs.Rows, inputs.Now),
@@ -118,7 +118,7 @@ internal static class StatusWarnings
         }
     }
 
-    private static IEnumerable<string> Replicas(StatusInputs inputs)
+    private static IEnumerable<string> Replicas(ClusterFile file, StatusInputs inputs)
     {
         IReadOnlyDictionary<uint, NodeReport> reports = inputs.Reports;
         foreach ((uint number, NodeReport report) in reports.Where(report => report.Value.Replica is not null).OrderBy(report => report.Key))
@@ -128,9 +128,9 @@ internal static class StatusWarnings
             if (report.Replica.Full)
                 yield return $"The metadata disk of node {number} is full (uploads fail if most metadata disks are): "
                     + SpaceStatusOf.Cause(inputs.Space, volume => volume.Replicas.Contains(number));
-            if (report.Replica.Role is ReplicaRoles.Waiting or ReplicaRoles.Removed)
+            if (report.Replica.Role is ReplicaRoles.Waiting or ReplicaRoles.Removed && file.DbOf(number) is not null)
                 yield return $"The metadata replica of node {number} is not a member of the metadata group: "
-                    + "check 's3d admin replica list'. After 's3d grow', run 's3d grow finish'.";
+                    + $"if it is not leaving, and is not added by itself, run 's3d admin node add --node {number}'.";
         }
     }
 

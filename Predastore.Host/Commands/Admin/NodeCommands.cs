@@ -16,8 +16,7 @@ internal static class NodeCommands
         (Change(NodeActions.Add) with
         {
             Verb = "replace",
-            Description = "Replace a lost node with a new machine that has the same node number. Put its address into the "
-                + "cluster file, and start it with --new-replica first.",
+            Description = "Wait until a new machine has replaced the lost node with the same number. The same as 'node add'.",
         }).Create(context),
         Remove().Create(context),
         Maintenance().Create(context),

@@ -7,12 +7,11 @@ public static class NodeActions
 {
     public static readonly AdminContract<NodeTarget, NodeChange> Add = new(
         "node/add", AdminEffect.Changes, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange,
-        "Add a new node: make its metadata replica a voter and add its disks to the ring. "
-        + "The node must be running, and listed in the cluster file of every node.");
+        "Cancel the removal of a node, of its replica or of its disks, or wait until a new node is part of the cluster.");
 
     public static readonly AdminContract<NodeTarget, NodeChange> Remove = new(
         "node/remove", AdminEffect.Changes, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange,
-        "Drain a node and remove it permanently. Its disks and its metadata replica cannot rejoin.");
+        "Move the metadata replica and the shards of a node to the others, and remove it permanently. This finishes by itself.");
 
     public static readonly AdminContract<NodeMaintenanceChange, NodeChange> Maintenance = new(
         "node/maintenance", AdminEffect.Changes, NodeJson.Default.NodeMaintenanceChange, NodeJson.Default.NodeChange,
@@ -32,7 +31,7 @@ public sealed record NodeMaintenanceChange([property: JsonRequired] uint Node, [
 public sealed record NodeTarget(uint Node, bool AcceptFewer = false);
 
 /// <summary>The progress of a node change.</summary>
-/// <param name="Done">False while the change is in progress: repeat the same request to continue it.</param>
+/// <param name="Done">False while the change is in progress: repeat the same request to follow it.</param>
 /// <param name="Message">What was done, the next step, and how to verify that the change is finished.</param>
 public sealed record NodeChange(bool Done, string Message);
 

@@ -1,5 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Host.Formation;
+using Predastore.Host.Operate;
 using Predastore.Shards.Placement;
 using Predastore.Shards.Striping;
 using static Predastore.Host.Tests.Formation.TestMembers;
@@ -68,10 +69,13 @@ public sealed class DefinitionSpecs
     {
         MemberReport first = new(1, _three, true, false, null), third = new(3, _three, true, true, null);
 
-        Assert.True(MemberReport.IsTurnOf(2, _three, [first, third]));
-        Assert.False(MemberReport.IsTurnOf(2, _three, [first]));
-        Assert.False(MemberReport.IsTurnOf(2, _three, [first with { WantsRestart = true }, third]));
-        Assert.False(MemberReport.IsTurnOf(2, _three, [first, third with { IsReady = false }]));
+        var turn = new RestartTurn(2, TimeProvider.System);
+        Assert.True(turn.HasCome(_three, [first, third], [], false));
+        Assert.False(turn.HasCome(_three, [first, third], healing: [3], false));
+        Assert.False(turn.HasCome(_three, [first], [], true));
+        Assert.False(turn.HasCome(_three, [first with { WantsRestart = true }, third], [], false));
+        Assert.False(turn.HasCome(_three, [first, third with { IsReady = false }], [], false));
+        Assert.True(turn.HasCome(_three.With(_three.Find(3)! with { IsLeaving = true }), [first], healing: [3], false));
     }
 
     [Theory]
@@ -96,7 +100,7 @@ public sealed class DefinitionSpecs
             .. disks.SelectMany((count, host) => Enumerable.Repeat((uint)host + 1, count))
                 .Select((node, at) => new RingMember((uint)at + 1, node, $"host{node}", "", 1)),
         ];
-        Assert.Equal(new Geometry(k, m), SelfAddition.SchemeFor(new Ring(members), new Geometry(data, parity)));
+        Assert.Equal(new Geometry(k, m), SchemeGrowth.For(new Ring(members), new Geometry(data, parity)));
     }
 
     private string Refusal(ClusterDefinition definition, Applicant applicant, DateTimeOffset now)

@@ -1,0 +1,21 @@
+using Predastore.Actors.Reconciliation;
+
+namespace Predastore.Host.Config;
+
+/// <summary>The cluster definition, as the reconciler and its commands read and change it.</summary>
+public interface IDefinedCluster
+{
+    /// <summary>Reads the definition from the metadata.</summary>
+    /// <param name="listed">The nodes of the cluster file that this node has made of the definition.</param>
+    /// <param name="cancel">Ends the wait.</param>
+    Task<WantedCluster> ReadAsync(Func<WantedCluster> listed, CancellationToken cancel);
+
+    /// <summary>Changes what is wanted of a member, except for its disks. An unknown node changes nothing.</summary>
+    Task ChangeAsync(uint node, Func<WantedNode, WantedNode> change, CancellationToken cancel);
+
+    /// <summary>Records that the operator has chosen the erasure coding scheme.</summary>
+    Task KeepSchemeAsync(CancellationToken cancel);
+
+    /// <summary>Removes a node that the cluster no longer needs, unless its removal was cancelled.</summary>
+    Task ForgetAsync(uint node, CancellationToken cancel);
+}
