@@ -13,39 +13,36 @@ namespace Predastore.Host.Backups;
 
 /// <summary>
 /// The jobs, metrics and status warning of scheduled backups on one node. Every node exports the metrics, so that the alert also
-/// fires if the leader's cluster file lacks <c>[backup]</c>.
+/// fires if the leader has no <c>[backup]</c>. A new schedule replaces the jobs, and so interrupts a running backup.
 /// </summary>
 internal sealed class BackupMonitor : IDisposable
 {
+    private static readonly TimeSpan ChangePause = TimeSpan.FromSeconds(1);
+
     private readonly Meter _meter;
+    private readonly ClusterNode _node;
+    private readonly TimeProvider _time;
+    private readonly Func<BackupTable?> _table;
+    private readonly Func<BackupTable, ScheduledBackup> _create;
     private readonly DateTimeOffset _started;
     private volatile BackupSchedule? _schedule;
+    private volatile ScheduledBackup? _backup;
 
-    public BackupMonitor(ClusterFile file, ClusterNode node, NodeMeters meters, ILogger log, TimeProvider time)
+    public BackupMonitor(NodeOptions options, ClusterNode node, NodeMeters meters, ILogger log, TimeProvider time)
     {
-        BackupTable? table = file.Backup;
-        (_meter, _started) = (meters.Create("Backups"), time.GetUtcNow());
+        (_node, _time, _meter, _started) = (node, time, meters.Create("Backups"), time.GetUtcNow());
+        _table = () => options.Membership is { } member ? member.Backup : options.Cluster.Backup;
+        _create = table => new ScheduledBackup(options.Cluster, table, node, log, time);
         _meter.CreateObservableGauge(
-            "predastore.backup.age", () => table is null ? [new(0)] : Age(time.GetUtcNow()), "s",
+            "predastore.backup.age", () => _table() is null ? [new(0)] : Age(time.GetUtcNow()), "s",
             "Age of the last complete scheduled backup.");
         _meter.CreateObservableGauge(
-            "predastore.backup.interval", () => table?.Every.TotalSeconds ?? 0, "s",
+            "predastore.backup.interval", () => _table()?.Every.TotalSeconds ?? 0, "s",
             "Time between two scheduled backups; 0 for none.");
-        if (table is null)
-            return;
-
-        var backup = new ScheduledBackup(file, table, node, log, time);
-        node.Reports.AddWarnings(() => node.Replica?.Role == RaftRole.Leader ? Warnings(backup) : []);
-        var watch = new Job("watch of backups", JobEffects.None, TimeSpan.FromSeconds(10), async round
-            => _schedule = await ScheduleState.StatusAsync(node.Store, table, time.GetUtcNow(), round.Cancel))
-        {
-            FirstPause = TimeSpan.FromSeconds(1),
-            Tolerates = error => error is StoreException,
-        };
-        Jobs = node.LeaderRows is null ? [watch] : [watch, backup.Job];
+        node.Reports.AddWarnings(() => node.Replica?.Role == RaftRole.Leader && _backup is { } backup ? Warnings(backup) : []);
     }
 
-    public IReadOnlyList<Job> Jobs { get; } = [];
+    public IReadOnlyList<Job> Jobs => [Job.Loop("watch of the backup settings", JobEffects.None, FollowAsync)];
 
     /// <summary>The warning about a schedule; null if all is well.</summary>
     public static string? WarningOf(BackupSchedule? schedule) => schedule switch
@@ -64,6 +61,40 @@ internal sealed class BackupMonitor : IDisposable
     };
 
     public void Dispose() => _meter.Dispose();
+
+    private async Task FollowAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            BackupTable? table = _table();
+            using var replaced = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            Task jobs = _node.Jobs.RunAsync(table is null ? [] : JobsOf(table), replaced.Token);
+            try
+            {
+                while (_table() == table)
+                    await Task.Delay(ChangePause, _time, cancel);
+            }
+            finally
+            {
+                await replaced.CancelAsync();
+                await jobs;
+                _backup = null;
+                _schedule = null;
+            }
+        }
+    }
+
+    private Job[] JobsOf(BackupTable table)
+    {
+        ScheduledBackup backup = _backup = _create(table);
+        var watch = new Job("watch of backups", JobEffects.None, TimeSpan.FromSeconds(10), async round
+            => _schedule = await ScheduleState.StatusAsync(_node.Store, table, _time.GetUtcNow(), round.Cancel))
+        {
+            FirstPause = TimeSpan.FromSeconds(1),
+            Tolerates = error => error is StoreException,
+        };
+        return _node.LeaderRows is null ? [watch] : [watch, backup.Job];
+    }
 
     private static string LastGoodOf(BackupSchedule schedule) => schedule.LastGood is { } good
         ? $"The last good backup is from {TimeText.FormatMinute(good)}"

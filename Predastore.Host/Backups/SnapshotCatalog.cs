@@ -9,7 +9,7 @@ namespace Predastore.Host.Backups;
 /// Lists the snapshots in the repository of the schedule, with their verifications. A hung mount ignores cancellation, so callers
 /// share one read, and stop waiting for it. Thread-safe.
 /// </summary>
-internal sealed class SnapshotCatalog(BackupTable? table)
+internal sealed class SnapshotCatalog
 {
     private const int SnapshotsMax = 50;
 
@@ -19,7 +19,7 @@ internal sealed class SnapshotCatalog(BackupTable? table)
     private readonly Lock _lock = new();
     private Task<BackupSnapshots>? _reading;
 
-    public async Task<BackupSnapshots> ListAsync(string clusterId, CancellationToken cancel)
+    public async Task<BackupSnapshots> ListAsync(BackupTable? table, string clusterId, CancellationToken cancel)
     {
         if (table is null)
             return new BackupSnapshots([], 0, null);

@@ -14,7 +14,8 @@ internal static class PositionalName
 
     /// <summary>The option whose name may be omitted; null if the command has none.</summary>
     public static Option? Of(Command command) => command is { Arguments.Count: 0, Subcommands.Count: 0 } && IsAdmin(command)
-        ? Subjects.SelectMany(name => command.Options.Where(option => option.Required && option.Name == name)).FirstOrDefault()
+        ? Subjects.SelectMany(name => command.Options.Where(option => IsRequired(option) && option.Name == name))
+            .FirstOrDefault()
         : null;
 
     /// <summary>Parses again with the omitted name, or returns <paramref name="parsed"/> if none was omitted.</summary>
@@ -32,6 +33,9 @@ internal static class PositionalName
                 retry => retry.CommandResult.Command == command && retry.UnmatchedTokens.Count < parsed.UnmatchedTokens.Count,
                 parsed);
     }
+
+    // 'master-key rotate' requires either --key or --save-to.
+    private static bool IsRequired(Option option) => option.Required || option.Parents.Any(verb => verb.Name == "rotate");
 
     private static bool IsAdmin(Symbol command) => command.Name == "admin" || command.Parents.Any(IsAdmin);
 }

@@ -11,7 +11,11 @@ public sealed class ClusterFileException : Exception
     {
         File = file;
         Line = line;
+        Reason = problem;
     }
+
+    /// <summary>The message without the file and the line.</summary>
+    public string Reason { get; }
 
     /// <summary>The file as the operator named it.</summary>
     public string File { get; }

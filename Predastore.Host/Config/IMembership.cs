@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
-using Predastore.Http.Admin.SharedSettings;
+using Predastore.Http.Admin;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Config;
@@ -33,11 +33,11 @@ public interface IMembership
     /// <summary>Stops the node gracefully, plans its start again, and starts it in the same process.</summary>
     Task RestartAsync(string reason);
 
-    Task<SettingsDocument> ShowSettingsAsync(CancellationToken cancel);
+    /// <summary>The backup schedule that is in force on this node now; null for none.</summary>
+    BackupTable? Backup { get; }
 
-    Task<SettingsDocument> SetSettingsAsync(SettingsChange change, CancellationToken cancel);
-
-    Task<SavedKeys> ConfirmSavedAsync(SavedKeys keys, CancellationToken cancel);
+    /// <summary>The admin actions for the shared settings and the key files.</summary>
+    IEnumerable<AdminAction> Actions { get; }
 }
 
 /// <summary>A running node, as its <see cref="IMembership"/> uses it.</summary>

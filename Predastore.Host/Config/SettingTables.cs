@@ -9,6 +9,11 @@ internal sealed class SettingTables
 {
     private readonly OrderedDictionary<string, OrderedDictionary<string, object>> _tables = [];
 
+    public bool IsEmpty => _tables.Count == 0;
+
+    public IEnumerable<SettingEntry> Entries => _tables.SelectMany(table => table.Value
+        .Select(pair => new SettingEntry(table.Key, pair.Key, Format(pair.Value))).DefaultIfEmpty(new(table.Key, "", "")));
+
     /// <summary>A string, an int, a bool or a list of strings. Null stands for a missing key.</summary>
     public object? this[string table, string key]
     {
@@ -68,6 +73,23 @@ internal sealed class SettingTables
             foreach ((string key, object value) in keys)
                 this[table, key] = value;
         }
+    }
+
+    /// <summary>A line with a minus for each old value, and with a plus for each new one. Secrets are hidden.</summary>
+    public IEnumerable<string> DiffTo(SettingTables next) => Entries.Except(next.Entries).Select(old => (old.Name, $"- {old}"))
+        .Concat(next.Entries.Except(Entries).Select(added => (added.Name, $"+ {added}")))
+        .OrderBy(line => line.Name, StringComparer.Ordinal).Select(line => line.Item2);
+
+    /// <summary>Puts these tables in the place of one table of a text. If it can, it keeps the comments of the others.</summary>
+    public string ReplaceIn(string toml, string table)
+    {
+        SettingTables others = Parse(toml, "settings");
+        others._tables.Remove(table);
+        string[] lines = toml.Split('\n');
+        string[] before = [.. lines.TakeWhile(line => !line.StartsWith($"[{table}]", StringComparison.Ordinal))];
+        string kept = string.Join('\n', before.Concat(lines.Skip(before.Length + 1).SkipWhile(line => !line.StartsWith('['))));
+        bool isExact = Parse(kept, "settings").Entries.SequenceEqual(others.Entries);
+        return $"{(isExact ? kept : others.ToToml()).TrimEnd()}\n{ToToml()}".TrimStart();
     }
 
     /// <summary>The tables as TOML, each after an empty line.</summary>

@@ -32,7 +32,7 @@ internal static class FileStart
                 Resolve(member, HostSettings.Over(settings, file), flags, context), member.File!.Proposal.Own.Location,
                 new RootKey(admin.AccessKeyId, admin.SecretAccessKey, file.Source), OwnsRoot: true, settings, rejected,
                 attempt.Restart)
-            { OwnBackup = file.Backup is not null };
+            { Own = OwnSettings.Of(file.Text, file.Source) };
         })];
         IReadOnlyList<NodeOptions> nodes = [.. runs.Select(run => run.Options)];
         return [.. (adjust?.Invoke(nodes) ?? nodes).Select(

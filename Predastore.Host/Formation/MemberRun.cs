@@ -14,18 +14,25 @@ internal sealed record MemberRun(
     NodeOptions Options, MemberLocation Location, RootKey Root, bool OwnsRoot, SharedSettings Settings,
     RejectedSettings? Rejected, CancellationTokenSource Restart)
 {
-    /// <summary>True if this host's own file has a <c>[backup]</c> table, which overrides the shared one.</summary>
-    public bool OwnBackup { get; init; }
+    private volatile AppliedSettings? _applied;
+
+    /// <summary>Null if this host has no file with settings.</summary>
+    public OwnSettings? Own { get; init; }
 
     /// <summary>Between two rounds of the member's jobs.</summary>
     public TimeSpan Pause => TimeSpan.FromSeconds(Options.IsDevelopment ? 1 : 3);
 
     public bool LacksReplica(LocalMember member) => Options.Db is null && member.View.Find(member.Node) is { HasReplica: true };
 
+    public AppliedSettings Applied(ClusterDefinition definition)
+        => _applied is { } known && known.Revision == definition.Settings.Revision
+            ? known
+            : _applied = AppliedSettings.Of(this, definition);
+
     /// <summary>What a restart would apply; null for nothing.</summary>
     public string? RestartReason(LocalMember member) => member.Definition switch
     {
-        { Settings.Revision: var newest } when newest != Settings.Revision && newest != Rejected?.Revision => "the new settings",
+        var newest when Applied(newest).NeedsRestart => "the new settings",
         _ when LacksReplica(member) => "its new metadata replica",
         _ when Options.Db is not null
             && member.View.Find(member.Node) is { HasReplica: false, IsLeaving: false, IsReplicaRemoved: false }

@@ -25,6 +25,8 @@ internal sealed partial class MemberUpkeep(
     {
         yield return new(member.Definition.IsAlone ? "watch of the settings" : "watch of the other hosts", JobEffects.None,
             run.Pause, WatchAsync);
+        if (member is { File: null, Definition.IsAlone: false })
+            yield return new MissedRotation(member, node, RestartAsync).Job;
         yield return new("joining the cluster", JobEffects.None, TimeSpan.FromMilliseconds(500), JoinAsync)
         {
             Tolerates = error => error is StoreException or AdminException,
@@ -55,9 +57,11 @@ internal sealed partial class MemberUpkeep(
         if (Leads && member.Definition is { IsAlone: false, Import: null }
             && !member.Definition.SavedKeys.Contains(MasterKey.NameOf(node.Node.Masters.Keys.Current.Id)))
             yield return SaveKeyAdvice(member.KeyFiles);
+        if (run.Applied(member.Definition).Warning is { } ignored)
+            yield return ignored;
         if (run.RestartReason(member) is { } reason)
             yield return $"it restarts to apply {reason} once all hosts are ready and no disk is healing; or restart it yourself";
-        else if (run.Rejected is { } rejected)
+        else if (run.Rejected is { } rejected && rejected.Revision == member.Definition.Settings.Revision)
             yield return $"it runs with the previous settings, because it cannot start with the new ones: {rejected.Reason}";
         if (member.State.IsJoining)
             yield return "it is still joining the cluster, which needs no command; 's3d status --verbose' shows the job";

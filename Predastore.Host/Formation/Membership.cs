@@ -2,8 +2,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
-using Predastore.Http.Admin.SharedSettings;
-using Predastore.Shards.Crypto;
+using Predastore.Http.Admin.Backups;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Formation;
@@ -38,6 +37,13 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
         => member.Definition.Find(member.Node) is { HasReplica: true, IsLeaving: false, IsReplicaRemoved: false };
 
     public ClusterAuthority Authority => member.Authority;
+
+    public BackupTable? Backup => run.Applied(member.Definition).Backup;
+
+    public IEnumerable<AdminAction> Actions => Shared.All.Append(
+        BackupActions.ClusterFile.By((_, output, cancel) => output.WriteAsync(ExportClusterFile(), cancel).AsTask()));
+
+    private MemberActions Shared => new(member, run, _node!.Node, Gossip);
 
     private DefinitionStore Store => new(_node!.Node.Store, member);
 
@@ -90,38 +96,6 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
         return run.Restart.CancelAsync();
     }
 
-    public async Task<SettingsDocument> ShowSettingsAsync(CancellationToken cancel)
-    {
-        await Store.RefreshAsync(cancel);
-        return DocumentOf(member.Definition);
-    }
-
-    public async Task<SettingsDocument> SetSettingsAsync(SettingsChange change, CancellationToken cancel)
-    {
-        ClusterDefinition changed = await Store.ChangeAsync(known => known with { Settings = Apply(known) }, cancel);
-        await Gossip.ExchangeAsync(changed.Members, [], cancel);
-        return DocumentOf(changed);
-
-        SharedSettings Apply(ClusterDefinition known)
-        {
-            SharedSettings next = known.Settings.Apply(change, member.Authority, known.Region);
-            return next.Parse(known.Region).S3.DiskReserve is null || _node!.Node.Store.FeatureLevel >= Feature.DiskReserve
-                ? next
-                : throw new AdminException(AdminFault.Refused, $"disk_reserve needs feature level {Feature.DiskReserve}. Run "
-                    + "'s3d admin upgrade finish' first, or set S3D_DISK_RESERVE on the upgraded hosts.");
-        }
-    }
-
-    public async Task<SavedKeys> ConfirmSavedAsync(SavedKeys keys, CancellationToken cancel)
-    {
-        MasterKeys masters = _node!.Node.Masters.Keys;
-        if (masters.Needed.Append(masters.Current.Id).Select(MasterKey.NameOf).Except(keys.Keys).FirstOrDefault() is { } missing)
-            throw new AdminException(
-                AdminFault.Refused, $"The copy lacks master key {missing}. Copy the key file of a host again.");
-        string[] saved = [.. masters.All.Select(key => MasterKey.NameOf(key.Id)).Intersect(keys.Keys)];
-        return new SavedKeys((await Store.ChangeAsync(known => known with { SavedKeys = saved }, cancel)).SavedKeys);
-    }
-
     public (Scram? Credential, string Refusal) CredentialOf(string user) => user switch
     {
         Scram.MemberUser => (member.Credential, ""),
@@ -136,9 +110,8 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
             return request.Applicant is { } applicant
                 ? await _admissions.AdmitAsync(user, applicant, _node?.Node, cancel)
                 : new PeerResponse("the request names no host");
+        if (_node is not null && request is { Keys: not null } or { AsksSettings: true })
+            return Shared.Respond(request);
         return new PeerResponse(Report: Gossip.Respond(request.Definition));
     }
-
-    private static SettingsDocument DocumentOf(ClusterDefinition definition)
-        => new(definition.Settings.Toml, definition.Settings.Revision);
 }

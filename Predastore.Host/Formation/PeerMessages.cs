@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Text.Json.Serialization;
 using Predastore.Host.Config;
+using Predastore.Http.Admin.MasterKeys;
+using Predastore.Http.Admin.SharedSettings;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Formation;
@@ -58,7 +60,14 @@ internal sealed record MemberReport(uint Node, ClusterDefinition Definition, boo
 }
 
 /// <summary>An application, or a member's copy of the definition.</summary>
-internal sealed record PeerRequest(Applicant? Applicant = null, ClusterDefinition? Definition = null);
+internal sealed record PeerRequest(Applicant? Applicant = null, ClusterDefinition? Definition = null)
+{
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public KeyDistribution? Keys { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AsksSettings { get; init; }
+}
 
 /// <summary>The outcome of a request.</summary>
 /// <param name="Problem">Why it did not succeed.</param>
@@ -67,4 +76,11 @@ internal sealed record PeerRequest(Applicant? Applicant = null, ClusterDefinitio
 /// <param name="Welcome">For an admitted applicant.</param>
 /// <param name="Report">For a member.</param>
 internal sealed record PeerResponse(
-    string? Problem = null, bool IsFinal = false, Applicant? Empty = null, Welcome? Welcome = null, MemberReport? Report = null);
+    string? Problem = null, bool IsFinal = false, Applicant? Empty = null, Welcome? Welcome = null, MemberReport? Report = null)
+{
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public KeyHolder? Keys { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public NodeSettingsState? Settings { get; init; }
+}

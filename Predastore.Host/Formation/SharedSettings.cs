@@ -3,6 +3,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Standalone;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.SharedSettings;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Formation;
 
@@ -38,8 +39,17 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
     public static SharedSettings OfFile(string? path)
         => new(path is null ? "" : ClusterFile.ReadText(path), Path.GetFullPath(path ?? "settings.toml"), "");
 
-    public static string ProofOf(SettingsChange change, ClusterAuthority authority)
-        => authority.Derive($"settings {change.IfRevision} {change.Path?.Length} {change.Path} {change.Toml}");
+    public static string ProofOf(SettingsChange change, ClusterAuthority authority) => authority.Derive(TextOf(change));
+
+    /// <summary>The proof of a command that has only key files: one word for each key, of which the current one counts.</summary>
+    public static string ProofOf(SettingsChange change, byte[][] masterKeys) => string.Join(' ', masterKeys.Select(bytes =>
+    {
+        using var key = new MasterKey(bytes);
+        return ProofOf(change, key);
+    }));
+
+    /// <summary>With absolute paths.</summary>
+    public SettingTables Tables() => HostSettings.TablesOf(Toml, Source);
 
     /// <summary>A cluster file with these settings, and without members.</summary>
     /// <exception cref="ClusterFileException">The text is wrong.</exception>
@@ -47,14 +57,14 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
         => ClusterFileParser.AddSettings(StoreNote.For(1, region).ToCluster(Source, ["disk"]), Toml, Source);
 
     /// <exception cref="AdminException">The change is wrong, or lacks its proof.</exception>
-    public SharedSettings Apply(SettingsChange change, ClusterAuthority authority, string region)
+    public SharedSettings Apply(SettingsChange change, ClusterAuthority authority, string region, MasterKey? current = null)
     {
         if (Encoding.UTF8.GetByteCount(change.Toml) > BytesMax)
             throw new AdminException(AdminFault.Invalid, $"The settings may have at most {BytesMax >> 10} KiB.");
         if (change.IfRevision is not null && change.IfRevision != Revision)
             throw new AdminException(AdminFault.Refused, "The settings have just been changed. Check them, and try again.");
-        if (change.Proof is not null && (change.IfRevision is null || !Scram.AreEqual(change.Proof, ProofOf(change, authority))))
-            throw new AdminException(AdminFault.Refused, "The directory of --data-dir belongs to another cluster.");
+        if (change.Proof is not null && (change.IfRevision is null || !change.Proof.Split(' ').Any(IsProof)))
+            throw new AdminException(AdminFault.Refused, "That master key is outdated, or belongs to another cluster.");
         SharedSettings next = this with { Toml = change.Toml, Source = change.Proof is null ? Source : change.Path ?? Source };
         try
         {
@@ -62,7 +72,7 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
             if (guarded is not null && change.Proof is null)
             {
                 throw new AdminException(AdminFault.Refused, $"A change of {guarded} gives access to the files of the hosts. "
-                    + "Run the command on a member host, and add --data-dir DIR.");
+                    + "Run the command on a member host, and add --data-dir DIR or --encryption-key-file FILE.");
             }
         }
         catch (ClusterFileException wrong)
@@ -71,7 +81,16 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
         }
 
         return next == this ? this : next with { Revision = NewRevision() };
+
+        bool IsProof(string word) => Scram.AreEqual(word, ProofOf(change, authority))
+            || (current is not null && Scram.AreEqual(word, ProofOf(change, current)));
     }
+
+    private static string ProofOf(SettingsChange change, MasterKey key)
+        => Convert.ToHexStringLower(key.Mark(Encoding.UTF8.GetBytes($"predastore/1/settings\0{TextOf(change)}")));
+
+    private static string TextOf(SettingsChange change)
+        => $"settings {change.IfRevision} {change.Path?.Length} {change.Path} {change.Toml}";
 
     private static string NewRevision() => Guid.NewGuid().ToString("N");
 

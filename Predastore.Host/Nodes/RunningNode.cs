@@ -181,7 +181,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                 running._leaderMetrics = new LeaderMetrics(meters, rows, options.Cluster.Metrics?.Buckets ?? 0, TimeProvider.System);
             node.Reports.AddWarnings(() => node.LeaderRows is { } leader ? EventPause.Warnings(leader) : []);
             node.Reports.AddWarnings(() => node.LeaderRows is { } leader ? RunningMigrations.Warnings(leader.Ask) : []);
-            running._backups = new BackupMonitor(options.Cluster, node, meters, loggers.CreateLogger<ScheduledBackup>(), TimeProvider.System);
+            running._backups = new BackupMonitor(
+                options, node, meters, loggers.CreateLogger<ScheduledBackup>(), TimeProvider.System);
             if (running._certificate is { } certificate)
                 node.Reports.AddWarnings(() => certificate.Warnings(TimeProvider.System.GetUtcNow()));
             running._jobs = node.Jobs.RunAsync([.. running.Jobs(running._door), .. running._memberJobs], running._stopping.Token);

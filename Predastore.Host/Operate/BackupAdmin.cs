@@ -15,11 +15,11 @@ namespace Predastore.Host.Operate;
 /// <summary>
 /// The backup actions: they export metadata and encrypted data, restore single versions, and control the schedule.
 /// </summary>
-internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
+internal sealed class BackupAdmin(Func<BackupTable?> schedule, ClusterNode node)
 {
     private readonly RestoreSessions _restores = new(node.Store, node.Masters.Keys, TimeProvider.System);
     private readonly ManualSnapshotProbe _manual = new();
-    private readonly SnapshotCatalog _catalog = new(schedule);
+    private readonly SnapshotCatalog _catalog = new();
 
     public IEnumerable<AdminAction> Actions() =>
     [
@@ -37,8 +37,9 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
             (chunk, output, cancel) => RespondAsync(_restores.BeginAsync(chunk.Id, chunk.Bytes, cancel), output, cancel)),
         BackupActions.RestoreData.By((chunk, output, cancel)
             => RespondAsync(_restores.FeedAsync(chunk.Id, chunk.Offset, chunk.Bytes, cancel), output, cancel)),
-        BackupActions.Status.By(async cancel => await _manual.AddToAsync(await StatusAsync(cancel), schedule, cancel)),
+        BackupActions.Status.By(async cancel => await _manual.AddToAsync(await StatusAsync(cancel), schedule(), cancel)),
         BackupActions.Snapshots.By(async cancel => await _catalog.ListAsync(
+            schedule(),
             Convert.ToHexStringLower((await ScheduleState.ClusterAsync(node.Store, cancel)).Cluster.ClusterId.Span), cancel)),
         BackupActions.Resume.By(cancel => ChangeAsync(ScheduleState.ResumeAsync, cancel)),
         BackupActions.Accept.By(AcceptAsync),
@@ -63,16 +64,16 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
         return RowsKey.Derive(node.Masters.Keys, request.MasterKey, request.Salt.Span) is { } key
             ? new BackupKey(key.MasterKey, key.Bytes)
             : throw new AdminException(AdminFault.Refused, $"The snapshot needs the master key {request.MasterKey}, which node "
-                + $"{node.Node} does not have. Start that node with that key's file as an additional --encryption-key-file.");
+                + $"{node.Node} does not have. Append that key to its key file, which it reloads within 20 seconds.");
     }
 
     private Task<BackupSchedule> StatusAsync(CancellationToken cancel)
-        => ScheduleState.StatusAsync(node.Store, schedule, TimeProvider.System.GetUtcNow(), cancel);
+        => ScheduleState.StatusAsync(node.Store, schedule(), TimeProvider.System.GetUtcNow(), cancel);
 
     private async Task<BackupSchedule> AcceptAsync(CancellationToken cancel) => (await StatusAsync(cancel)).State switch
     {
         BackupSchedule.Off => throw new AdminException(
-            AdminFault.Refused, "There is no backup schedule. Add [backup] to the cluster file first."),
+            AdminFault.Refused, "There is no backup schedule. Run 's3d admin backup schedule' first."),
 
         // The consent would count for whatever is mounted when the schedule is resumed.
         BackupSchedule.Paused => throw new AdminException(

@@ -65,12 +65,13 @@ internal static class MasterKeysOf
                     break;
                 case MasterKeyStates.New:
                     yield return missing.Length > 0 ? $"Master key {key.Id} is new, and is still missing on {missing}: "
-                        + "copy the same key file to all nodes."
+                        + "copy the same key file to all nodes, or repeat 's3d admin master-key rotate --save-to FILE'."
                         : $"Master key {key.Id} is new, and all reachable nodes have it: "
                             + $"activate it with 's3d admin master-key rotate --key {key.Id}'.";
                     break;
                 case MasterKeyStates.Retired:
-                    yield return $"Master key {key.Id} is no longer needed: remove it from the key files. "
+                    yield return $"Master key {key.Id} is no longer needed: remove it from the key files of all hosts "
+                        + "and disks, or repeat the command of an unfinished rotation. "
                         + "That may invalidate temporary credentials issued before the rotation; "
                         + $"the last of them expire on {key.SessionsEnd:yyyy-MM-dd} at {key.SessionsEnd:HH:mm} UTC.";
                     break;

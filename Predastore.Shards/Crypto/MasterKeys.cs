@@ -72,7 +72,10 @@ public sealed class MasterKeys : IDisposable
             MasterKey[] all = [.. given.Keys.Select(g => before.Keys.FirstOrDefault(k => k.Id == g.Id) ?? g)];
             _former.AddRange(before.Keys.Except(all));
             _former.AddRange(given.Keys.Except(all));
-            _held = new HeldKeys(all, all.FirstOrDefault(k => k.Id == before.Current.Id) ?? all[0]);
+            _held = new HeldKeys(all, all.FirstOrDefault(k => k.Id == before.Current.Id) ?? all[0])
+            {
+                EverHeld = [.. all.UnionBy(before.EverHeld, k => k.Id)],
+            };
         }
     }
 
@@ -89,7 +92,7 @@ public sealed class MasterKeys : IDisposable
             {
                 if (!key.Fingerprint(clusterId).AsSpan().SequenceEqual(fingerprint)) continue;
                 _needed = new HashSet<ulong>(needed) { key.Id };
-                if (key != _held.Current) _held = new HeldKeys(_held.Keys, key);
+                if (key != _held.Current) _held = _held with { Current = key };
                 return true;
             }
 
@@ -117,7 +120,7 @@ public sealed class MasterKeys : IDisposable
     /// <exception cref="KeyUnwrapException">The blob is malformed, of a master key this node has not, or damaged.</exception>
     public BucketKey UnwrapBucketKey(ReadOnlySpan<byte> blob, uint version)
     {
-        byte[] bytes = Unwrap(blob, static k => k.BucketKeys, "bucket key");
+        byte[] bytes = Unwrap(blob, static k => k.BucketKeys, "bucket key", _held.EverHeld);
         try
         {
             if (bytes.Length != BucketKey.SizeBytes)
@@ -173,10 +176,10 @@ public sealed class MasterKeys : IDisposable
         }
     }
 
-    private byte[] Unwrap(ReadOnlySpan<byte> blob, Func<MasterKey, KeyWrap> purpose, string what)
+    private byte[] Unwrap(ReadOnlySpan<byte> blob, Func<MasterKey, KeyWrap> purpose, string what, MasterKey[]? keys = null)
     {
         ulong id = KeyWrap.KeyIdOf(blob);
-        foreach (MasterKey key in _held.Keys)
+        foreach (MasterKey key in keys ?? _held.Keys)
         {
             KeyWrap wrap = purpose(key);
             if (wrap.KeyId != id) continue;
@@ -188,5 +191,9 @@ public sealed class MasterKeys : IDisposable
             + "pass its key file as a second --encryption-key-file.");
     }
 
-    private sealed record HeldKeys(MasterKey[] Keys, MasterKey Current);
+    private sealed record HeldKeys(MasterKey[] Keys, MasterKey Current)
+    {
+        // An upload or a backup that began before a rotation still has the bucket row of that time.
+        public MasterKey[] EverHeld { get; init; } = Keys;
+    }
 }

@@ -22,6 +22,9 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // It sends an event, and changes nothing.
         "events/test",
 
+        // It changes key files, and no metadata. The rotation has the row of master-key/use.
+        "master-key/distribute",
+
         // They need a cluster without a cluster file. ServerGrowthSpecs looks for their rows.
         "settings/set", "master-key/confirm-saved",
 

@@ -143,6 +143,6 @@ public sealed class RepositoryOwner
 
         (_ownToken, HasRival) = (null, true);
         return new RepositoryException("another copy of this cluster has used the repository, so one of them is a clone or was "
-            + $"rolled back; remove [backup] from any clone, and run {Accept} on the production cluster");
+            + $"rolled back; end the backup schedule of any clone, and run {Accept} on the production cluster");
     }
 }

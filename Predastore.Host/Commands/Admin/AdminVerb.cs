@@ -47,6 +47,9 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
     /// <summary>Makes the answer out of several requests, which it sends with its first argument; null where one request does it.</summary>
     public Func<Func<TRequest, Task<TAnswer>>, TRequest, CancellationToken, Task<TAnswer>>? InSteps { get; init; }
 
+    /// <summary>Takes the place of the request, in a verb that needs other actions too.</summary>
+    public Func<AdminCalls, ParseResult, TRequest, Task<TAnswer>>? Run { get; init; }
+
     /// <summary>Runs after the response is shown, and may print warnings.</summary>
     public Func<CommandContext, StatusTarget, TRequest, CancellationToken, Task>? FollowUp { get; init; }
 
@@ -74,7 +77,9 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
             await Confirm(result, cancel);
             long started = context.Time.GetTimestamp();
             Task<TAnswer> AskAsync(TRequest one) => client.RunAsync(whom, Action, one, Timeout, cancel);
-            TAnswer answer = await (InSteps?.Invoke(AskAsync, request, cancel) ?? AskAsync(request));
+            var calls = new AdminCalls(context, whom, result.GetValue(json) ? context.Error : context.Out, cancel);
+            TAnswer answer = await (Run?.Invoke(calls, result, request) ?? InSteps?.Invoke(AskAsync, request, cancel)
+                ?? AskAsync(request));
             while (IsUnderWay is not null && IsUnderWay(answer)
                 && context.Time.GetElapsedTime(started).TotalSeconds < result.GetValue(timeout))
             {

@@ -29,15 +29,53 @@ internal static class MasterKeyCommands
 
     private static AdminVerb<MasterKeyRequest, MasterKeyList> Use()
     {
-        Option<string> key = new("--key") { Description = "The ID of the new key, as shown by 'master-key list' and 's3d keygen'.", HelpName = "ID", Required = true };
+        Option<string?> save = new("--save-to")
+        {
+            Description = "Create a new key, and first save it with the old one in this new file, outside the cluster. "
+                + "The same file continues an interrupted rotation.",
+            HelpName = "FILE",
+        };
+        Option<bool> keep = new("--keep-old-key")
+        {
+            Description = "Leave the old key on the hosts, so that temporary credentials from before the rotation stay valid.",
+        };
+        Option<double> timeout = new("--timeout")
+        {
+            Description = "How many seconds to wait for each step.",
+            HelpName = "SECONDS",
+            DefaultValueFactory = _ => 600,
+            CustomParser = DurationOption.Seconds<double>,
+        };
+        Option<string?> key = new("--key")
+        {
+            Description = "Instead of --save-to: only switch to a key that you have added to all key files yourself.",
+            HelpName = "ID",
+        };
+        var proof = new HostProofOptions();
+        Option[] whole = [save, proof.Directory, proof.KeyFiles, keep, timeout];
         return new(MasterKeyActions.Use)
         {
             Verb = "rotate",
-            Options = [key],
-            Read = result => new MasterKeyRequest(result.GetRequiredValue(key)),
+            Description = "Replace the master key on all hosts. The cluster rewraps all its secrets without downtime.",
+            Options = [.. whole, key],
+            Read = result => result.GetValue(key) switch
+            {
+                null when result.GetValue(save) is [_, ..] => new MasterKeyRequest(),
+                { } id when !whole.Any(option => result.GetResult(option) is { Implicit: false }) => new MasterKeyRequest(id),
+                _ => throw new StartupException("give either --save-to FILE with its options, or only --key ID", ExitCode.Usage),
+            },
+            Run = (calls, result, request) => result.GetValue(save) is { } file
+                ? new KeyRotation(calls, Outside(file), proof.Read(result, calls.Context, file), result.GetValue(timeout))
+                    .RunAsync(result.GetValue(keep))
+                : calls.RunAsync(MasterKeyActions.Use, request),
             Show = Show,
         };
     }
+
+    private static string Outside(string copy) => Path.GetFullPath(copy) is var path
+        && path.Contains(NodeOptions.StoreFolder, StringComparison.Ordinal)
+            ? throw new StartupException($"{path} is in a data directory; specify a copy outside the cluster", ExitCode.Usage)
+            : path;
 
     private static AdminVerb<SavedKeys, SavedKeys> ConfirmSaved()
     {
@@ -45,10 +83,8 @@ internal static class MasterKeyCommands
         return new(SettingsActions.ConfirmSaved)
         {
             Options = [file],
-            Read = result => Path.GetFullPath(result.GetRequiredValue(file)) is var path
-                && path.Contains(NodeOptions.StoreFolder, StringComparison.Ordinal)
-                    ? throw new StartupException($"{path} is in a data directory; specify a copy outside the cluster", ExitCode.Usage)
-                    : new SavedKeys([.. MemberKeys.IdsIn(File.ReadAllBytes(path)).Take(MasterKeys.KeysMax).Select(MasterKey.NameOf)]),
+            Read = result => new SavedKeys([.. MemberKeys.IdsIn(File.ReadAllBytes(Outside(result.GetRequiredValue(file))))
+                .Take(MasterKeys.KeysMax).Select(MasterKey.NameOf)]),
             Show = (console, saved) => console.MarkupLineInterpolated($"The copy has master key {string.Join(" and ", saved.Keys)}."),
         };
     }
@@ -61,9 +97,6 @@ internal static class MasterKeyCommands
         console.Write(table);
         console.MarkupLineInterpolated($"{list.Message}");
         if (list.Keys.Count > 1)
-        {
-            console.WriteLine("Also update master.key in the directory of 's3d setup', in its host directories, and in your "
-                + "offline copy: a restore needs the new key. Keep the old key for older backups.");
-        }
+            console.WriteLine("Your saved copies need the new key for a restore, and the old key for older backups.");
     }
 }

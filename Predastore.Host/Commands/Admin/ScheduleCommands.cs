@@ -14,6 +14,7 @@ internal static class ScheduleCommands
 {
     public static IEnumerable<Command> Create(CommandContext context) =>
     [
+        new BackupScheduleCommand().Create(context),
         new AdminVerb<NoArguments, BackupSchedule>(BackupActions.Status)
         {
             Read = _ => new NoArguments(),
@@ -33,11 +34,11 @@ internal static class ScheduleCommands
         }.Create(context),
     ];
 
-    private static void Show(IAnsiConsole console, BackupSchedule schedule)
+    public static void Show(IAnsiConsole console, BackupSchedule schedule)
     {
         if (schedule.Repository is null)
         {
-            console.WriteLine("No backups are scheduled. Add [backup] to the cluster file, and restart the nodes.");
+            console.WriteLine("No backups are scheduled. Schedule them with 's3d admin backup schedule'.");
             return;
         }
 

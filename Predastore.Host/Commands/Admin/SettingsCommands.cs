@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Predastore.Host.Config;
 using Predastore.Host.Formation;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
@@ -7,7 +8,7 @@ using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
 
-/// <summary><c>s3d admin settings</c>: the shared settings of a cluster without a cluster file.</summary>
+/// <summary><c>s3d admin settings</c>: the shared settings of all nodes.</summary>
 internal static class SettingsCommands
 {
     public static Command Create(CommandContext context) => new("settings", "Show and change the shared settings of a cluster.")
@@ -17,36 +18,40 @@ internal static class SettingsCommands
             Read = _ => new NoArguments(),
             Show = (_, settings) => context.Out.WriteLine(settings.Toml.ReplaceLineEndings().TrimEnd()),
         }.Create(context),
-        Set(context).Create(context),
+        Set().Create(context),
     };
 
-    private static AdminVerb<SettingsChange, SettingsDocument> Set(CommandContext context)
+    private static AdminVerb<SettingsChange, SettingsDocument> Set()
     {
         Option<string> file =
             new("--file") { Description = "A TOML file with all settings.", HelpName = "FILE", Required = true };
-        Option<string?> data = new("--data-dir")
-        {
-            Description =
-                "A local data directory. A change of file paths, Vault, NATS or the backup target or retention needs it.",
-            HelpName = "DIR",
-        };
-        Option<string[]> keys = TokenCommand.KeyFilesOption();
+        Option<bool> empty = new("--allow-empty") { Description = "Accept a file without settings, which removes all of them." };
+        var proof = new HostProofOptions();
         return new(SettingsActions.Set)
         {
-            Options = [file, data, keys],
+            Description = $"{SettingsActions.Set.Description} A change of file paths, Vault, NATS or the backup target or "
+                + "retention needs --data-dir or --encryption-key-file.",
+            Options = [file, empty, proof.Directory, proof.KeyFiles],
             Read = result =>
             {
                 var read = SharedSettings.OfFile(result.GetRequiredValue(file));
                 _ = read.Parse("us-east-1");
-                var change = new SettingsChange(read.Toml, Path: read.Source);
-                if (result.GetValue(data) is not { } directory)
-                    return change;
-                (MemberState state, ClusterAuthority authority) = TokenCommand.Open([directory], result.GetValue(keys), context);
-                change = change with { IfRevision = state.Definition.Settings.Revision };
-                return change with { Proof = SharedSettings.ProofOf(change, authority) };
+                return !SettingTables.Parse(read.Toml, read.Source).IsEmpty || result.GetValue(empty)
+                    ? new SettingsChange(read.Toml, Path: read.Source)
+                    : throw new StartupException($"{read.Source} has no settings, so it would remove all of them, including "
+                        + "the backup schedule; add --allow-empty if you want that", ExitCode.Usage);
             },
-            Show = (console, _) => console.WriteLine(
-                "The settings are stored. The nodes restart one at a time, and 's3d status' warns until all have applied them."),
+            Run = (calls, result, change) => SettingsEdit.RunAsync(calls, result, proof, _ => change),
+            Show = ShowStored,
         };
+    }
+
+    private static void ShowStored(IAnsiConsole console, SettingsDocument settings)
+    {
+        console.WriteLine(settings.Nodes?.All(node => node.Revision == settings.Revision && !node.NeedsRestart) == true
+            ? "The settings are stored, and no node needs a restart."
+            : "The settings are stored. The nodes restart one at a time, and 's3d status' warns until all have applied them.");
+        foreach (NodeSettingsState node in settings.Nodes?.Where(node => node.Overridden.Count > 0) ?? [])
+            console.WriteLine($"On node {node.Node}, {node.File} overrides {string.Join(", ", node.Overridden)}.");
     }
 }

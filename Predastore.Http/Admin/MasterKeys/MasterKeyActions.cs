@@ -12,6 +12,10 @@ public static class MasterKeyActions
     public static readonly AdminContract<MasterKeyRequest, MasterKeyList> Use = new(
         "master-key/use", AdminEffect.Changes, MasterKeyJson.Default.MasterKeyRequest, MasterKeyJson.Default.MasterKeyList,
         "Rotate to another master key that all nodes have. The cluster rewraps all its secrets without downtime.");
+
+    public static readonly AdminContract<KeyDistribution, KeyHolders> Distribute = new(
+        "master-key/distribute", AdminEffect.Converges, MasterKeyJson.Default.KeyDistribution, MasterKeyJson.Default.KeyHolders,
+        "Pass an encrypted change of the key files to each node. It is a step of `s3d admin master-key rotate`.");
 }
 
 /// <summary>Selects a master key.</summary>
@@ -66,4 +70,6 @@ public static class MasterKeyStates
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
 [JsonSerializable(typeof(MasterKeyRequest))]
 [JsonSerializable(typeof(MasterKeyList))]
+[JsonSerializable(typeof(KeyDistribution))]
+[JsonSerializable(typeof(KeyHolders))]
 public sealed partial class MasterKeyJson : JsonSerializerContext;

@@ -2,16 +2,16 @@ using System.Text.Json.Serialization;
 
 namespace Predastore.Http.Admin.SharedSettings;
 
-/// <summary>The shared settings of a cluster that <c>s3d server</c> formed.</summary>
+/// <summary>The settings that all nodes share. A host's own file, flags and variables override them.</summary>
 public static class SettingsActions
 {
     public static readonly AdminContract<NoArguments, SettingsDocument> Show = new(
         "settings/show", AdminEffect.Reads, SettingsJson.Default.NoArguments, SettingsJson.Default.SettingsDocument,
-        "Show the shared settings of a cluster without a cluster file.");
+        "Show the shared settings.");
 
     public static readonly AdminContract<SettingsChange, SettingsDocument> Set = new(
         "settings/set", AdminEffect.Changes, SettingsJson.Default.SettingsChange, SettingsJson.Default.SettingsDocument,
-        "Replace the shared settings. The nodes restart one at a time to apply them.");
+        "Replace the shared settings. The nodes restart one at a time, unless only the backup schedule changes.");
 
     public static readonly AdminContract<SavedKeys, SavedKeys> ConfirmSaved = new(
         "master-key/confirm-saved", AdminEffect.Changes, SettingsJson.Default.SavedKeys, SettingsJson.Default.SavedKeys,
@@ -21,13 +21,22 @@ public static class SettingsActions
 /// <summary>The shared settings.</summary>
 /// <param name="Toml">The tables [s3], [metrics], [backup], [nats] and [vault] of a cluster file.</param>
 /// <param name="Revision">Identifies these settings. Each change gets a new one.</param>
-public sealed record SettingsDocument(string Toml, string Revision);
+/// <param name="Nodes">How each node applies them; null below feature level 5.</param>
+public sealed record SettingsDocument(string Toml, string Revision, IReadOnlyList<NodeSettingsState>? Nodes = null);
+
+/// <summary>The shared settings on one node.</summary>
+/// <param name="Revision">The newest revision that it has; null if it does not respond.</param>
+/// <param name="Overridden">The settings for which its own file has another value, like <c>[s3] domains</c>.</param>
+/// <param name="File">That file.</param>
+/// <param name="NeedsRestart">True until it has restarted with that revision, if it has to.</param>
+public sealed record NodeSettingsState(
+    uint Node, string? Revision, IReadOnlyList<string> Overridden, string? File = null, bool NeedsRestart = false);
 
 /// <summary>The request of <c>settings/set</c>.</summary>
 /// <param name="Toml">All settings, at most 16 KiB.</param>
 /// <param name="IfRevision">Refuse the change unless the current settings have this revision.</param>
 /// <param name="Proof">
-/// Proves access to a data directory. Only a change of file paths, or of the servers that receive secrets, needs it.
+/// Proves access to the master key. Only a change of file paths, or of the servers that receive secrets, needs it.
 /// </param>
 /// <param name="Path">With a proof: the absolute path of the settings file, beside which relative paths are resolved.</param>
 public sealed record SettingsChange(

@@ -52,6 +52,7 @@ public sealed class RewindLockSpecs(ITestOutputHelper output)
         site/switch site/promote site/rejoin site/leave {}
         settings/set {"toml": "[s3]\nallow_rewind_override = true"}
         master-key/use {"key": "0123456789abcdef"}
+        master-key/distribute {"envelopes": [{"node": 1, "publicKey": "AAAA", "ciphertext": "AAAA"}]}
         master-key/confirm-saved {"keys": []}
         code/set {"data": 3, "parity": 0}
         storage/drain storage/remove storage/renew storage/add storage/scrub {"ids": [1, 2, 3]}

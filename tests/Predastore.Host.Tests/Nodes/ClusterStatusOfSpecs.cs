@@ -224,7 +224,8 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
         Rows.Cluster.MasterKeys[0].State = MasterKeyState.MasterKeyRetired;
         Rows.Cluster.MasterKeys[0].SinceMs = Now.ToUnixTimeMilliseconds();
         Assert.Equal(
-            "Master key 0000000000000001 is no longer needed: remove it from the key files. "
+            "Master key 0000000000000001 is no longer needed: remove it from the key files of all hosts and disks, "
+            + "or repeat the command of an unfinished rotation. "
             + "That may invalidate temporary credentials issued before the rotation; "
             + "the last of them expire on 2026-05-02 at 12:00 UTC.", Make().MasterKeys!.Message);
         foreach (NodeReport report in Reports.Values)

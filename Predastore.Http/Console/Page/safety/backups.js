@@ -15,7 +15,7 @@ import { backupCheck } from './checks.js';
  * @typedef {{ schedule: Schedule, snapshots: Snapshot[], total: number, problem: ?string }} Backups
  */
 
-const EXAMPLE = '[backup]\nrepository = "/mnt/backups/store"\nat = "02:00"\nkeep_daily = 7\nkeep_monthly = 12';
+const EXAMPLE = 's3d admin backup schedule --repository /mnt/backups/store --keep-daily 7 --keep-monthly 12 --data-dir DIR';
 /** @type {Record<string, string>} */
 const TONES = { intact: 'good', decrypted: 'good', failed: 'bad' };
 /** @type {[string, (snapshot: Snapshot) => unknown, string?][]} */
@@ -47,9 +47,9 @@ export async function backupsView({ signal, reload }) {
 }
 
 const setupCard = () => card('Set up backups', null, el('div.padded.stack', {},
-  copyField('Table for the cluster file', EXAMPLE),
-  el('p.hint', {}, el('code', {}, 's3d server'), ' reads it from the file that ', el('code', {}, '--config'),
-    ' names. Put the repository on another machine: a mounted directory, or a bucket of another S3 store.'),
+  copyField('Command for daily backups', EXAMPLE),
+  el('p.hint', {}, 'Run it on a host, with a data directory or ', el('code', {}, '--encryption-key-file'),
+    '. Put the repository on another machine: a mounted directory, or a bucket of another S3 store.'),
   copyField('Command for a single backup', 's3d admin backup --repository /mnt/backups/store')));
 
 /** @param {Schedule} schedule */

@@ -119,7 +119,7 @@ export function backupCheck({ schedule, snapshots, problem }, nowMs) {
   const { state, lastGood, lastFault } = schedule;
   if (state === 'off') {
     return check('bad', 'not scheduled', 'No backups are scheduled. The cluster does not know about manual backups.',
-      'Add a [backup] table to the cluster file, or to the --config file of s3d server, and restart the nodes.');
+      "Schedule backups with 's3d admin backup schedule'.");
   }
   const latest = snapshots.find(snapshot => snapshot.verification);
   const verified = latest?.verification === 'intact' || latest?.verification === 'decrypted' ? latest : null;

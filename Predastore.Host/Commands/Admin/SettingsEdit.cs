@@ -1,0 +1,35 @@
+using System.CommandLine;
+using Predastore.Host.Config;
+using Predastore.Host.Formation;
+using Predastore.Http.Admin.SharedSettings;
+
+namespace Predastore.Host.Commands.Admin;
+
+/// <summary>Changes the shared settings, and prints the difference.</summary>
+internal static class SettingsEdit
+{
+    public const string Source = "the shared settings";
+
+    /// <summary>The change is refused if the settings that <paramref name="edit"/> gets have been replaced meanwhile.</summary>
+    public static async Task<SettingsDocument> RunAsync(
+        AdminCalls calls, ParseResult result, HostProofOptions proof, Func<string, SettingsChange> edit)
+    {
+        SettingsDocument before = await calls.RunAsync(SettingsActions.Show);
+        SettingsChange change = edit(before.Toml) with { IfRevision = before.Revision };
+
+        // Below feature level 5, a node may know only the proof that needs a member file.
+        if (before.Nodes is null && result.GetValue(proof.Directory) is { } directory)
+        {
+            (_, ClusterAuthority authority) = TokenCommand.Open([directory], result.GetValue(proof.KeyFiles), calls.Context);
+            change = change with { Proof = SharedSettings.ProofOf(change, authority) };
+        }
+        else if (proof.AreGiven(result))
+            change = change with { Proof = SharedSettings.ProofOf(change, proof.Read(result, calls.Context)) };
+
+        SettingsDocument after = await calls.RunAsync(SettingsActions.Set, change);
+        IEnumerable<string> lines = SettingTables.Parse(before.Toml, Source).DiffTo(SettingTables.Parse(after.Toml, Source));
+        foreach (string line in lines.DefaultIfEmpty("No setting has changed."))
+            calls.Progress.WriteLine(line);
+        return after;
+    }
+}
