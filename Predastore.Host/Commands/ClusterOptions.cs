@@ -49,8 +49,7 @@ internal sealed class ClusterOptions
         command.Options.Add(_dataPort);
     }
 
-    /// <summary>Null for a single server.</summary>
-    public ClusterFlags? Read(ParseResult result, ServerSettings settings, CommandContext context) => ClusterFlags.Read(
+    public ClusterFlags Read(ParseResult result, ServerSettings settings, CommandContext context) => ClusterFlags.Read(
         settings, result.GetValue(_join), result.GetValue(_token), result.GetValue(_advertise),
         PortFlags.Read(result.GetValue(_peerPort), result.GetValue(_dataPort), context.Environment), context.Environment);
 }

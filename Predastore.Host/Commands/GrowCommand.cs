@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Predastore.Host.Config;
+using Predastore.Host.Formation;
 using Predastore.Host.Setup;
 using Predastore.Host.Standalone;
 using Predastore.Host.Terminal;

@@ -126,13 +126,13 @@ internal sealed class NodeFlagOptions
         command.Options.Add(_tlsCert);
         command.Options.Add(_tlsCa);
         command.Options.Add(Keys);
-        command.Options.Add(_newReplica);
         AddCommonTo(command);
     }
 
     /// <summary>Adds the flags that <c>s3d server</c> has as well.</summary>
     public void AddCommonTo(Command command)
     {
+        command.Options.Add(_newReplica);
         command.Options.Add(_newDisks);
         command.Options.Add(_olderMetadata);
         command.Options.Add(_rewindOverride);
@@ -154,12 +154,12 @@ internal sealed class NodeFlagOptions
         TlsCert = result.GetValue(_tlsCert),
         TlsKey = result.GetValue(_tlsKey),
         EncryptionKeyFiles = result.GetValue(Keys) ?? [],
-        NewReplica = result.GetValue(_newReplica),
     };
 
     /// <summary>Reads the flags of <see cref="AddCommonTo"/>.</summary>
     public NodeFlags ReadCommon(ParseResult result) => new()
     {
+        NewReplica = result.GetValue(_newReplica),
         NewDisks = result.GetValue(_newDisks) ?? [],
         AcceptsOlderMetadata = result.GetValue(_olderMetadata),
         AllowsRewindOverride = result.GetValue(_rewindOverride),

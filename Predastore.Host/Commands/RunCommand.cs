@@ -1,10 +1,7 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
-using Predastore.Actors.Hosting;
 using Predastore.Host.Config;
-using Predastore.Host.Files;
 using Predastore.Host.Formation;
-using Predastore.Host.Nodes;
 using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
 
@@ -49,32 +46,5 @@ internal static class RunCommand
                 local?.PrintGuide(output, [.. nodes.Select(node => node.Options)]);
             });
         }
-    }
-
-    /// <summary>Checks the nodes, and runs them until they are stopped.</summary>
-    /// <param name="context">The world.</param>
-    /// <param name="nodes">Those of this process.</param>
-    /// <param name="guide">Says how to go on, once they are ready. It gets the rewind setting in words.</param>
-    /// <param name="cancellation">Stops them.</param>
-    public static async Task<ExitCode> RunAsync(
-        CommandContext context, IReadOnlyList<NodeOptions> nodes, Action<TextWriter, string> guide,
-        CancellationToken cancellation)
-    {
-        if (OpenFiles.Check(nodes, OpenFiles.Limit()) is { } few)
-            context.Error.WriteLine($"s3d: warning: {few}");
-        using var locks = new FolderLocks();
-        foreach (NodeOptions node in nodes)
-            await Preflight.CheckAsync(node, locks, cancellation);
-        foreach (string exposed in nodes.SelectMany(NodeFiles.WarningsOf).Distinct())
-            context.Error.WriteLine($"s3d: warning: {exposed}");
-        foreach (string unknown in await Preflight.FindUnknownNamesAsync(nodes, ListenAddress.ResolveAsync, cancellation))
-            context.Error.WriteLine($"s3d: warning: {unknown}");
-
-        // A terminal that is closed takes no more lines, and the stop goes on all the same.
-        context = context with { Out = new LastingWriter(context.Out), Error = new LastingWriter(context.Error) };
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, context.Stop);
-        using var signals = new StopSignals(
-            stop, reload: () => context.Out.WriteLine("SIGHUP is ignored, because a node reloads its files automatically"));
-        return await NodeGroup.RunAsync(context, nodes, rewind => guide(context.Out, rewind), () => false, stop.Token);
     }
 }

@@ -15,6 +15,7 @@ internal static class ServerCommand
         Argument<string[]> directories = new("DIR")
         {
             Description = "The data directory, or one directory per disk. /mnt/disk{1...4} expands to four directories. "
+                + "An additional empty directory becomes a disk. "
                 + "For a cluster, give every host the same URLs and S3D_CLUSTER_SECRET.",
         };
         Option<string?> address = Text("--address", "[HOST]:PORT", "Where S3 listens. Default: :9000 (all addresses).");
@@ -43,6 +44,8 @@ internal static class ServerCommand
         {
             directories, address, console, cert, key, certs, settings, import, masters, quiet, anonymous,
         };
+        var disks = new DiskOptions();
+        disks.AddTo(command);
         var cluster = new ClusterOptions();
         cluster.AddTo(command);
         var common = new NodeFlagOptions();
@@ -53,7 +56,7 @@ internal static class ServerCommand
         {
             context = ServerVariables.WithFile(context);
             NodeFlags node = common.ReadCommon(result);
-            ServerFlags flags = minio.Read(result) with
+            ServerFlags flags = disks.Read(result, minio.Read(result)) with
             {
                 Folders = result.GetValue(directories) ?? [],
                 Address = result.GetValue(address),
@@ -71,20 +74,15 @@ internal static class ServerCommand
                 },
             };
             ServerSettings read = ServerSettings.Read(flags, context);
-            if (cluster.Read(result, read, context) is { } member)
-                return await new ClusterServer(member, context, RunAsync).RunAsync(read, cancel);
-            ServerStart start = await ServerStart.PrepareAsync(read, context, cancel);
-            return await RunAsync(context, start, cancel);
+            var start = new ServerStart(read, cluster.Read(result, read, context), context, Guide);
+            return await MemberLoop.RunAsync(context, start.PlanAsync, cancel);
 
-            Task<ExitCode> RunAsync(CommandContext world, ServerStart server, CancellationToken stop)
-                => RunCommand.RunAsync(world, server.Nodes, (output, rewind) => Guide(output, server, rewind), stop);
-
-            void Guide(TextWriter output, ServerStart server, string rewind)
+            void Guide(TextWriter output, ServerGuide guide)
             {
                 if (result.GetValue(quiet))
                     return;
-                context.Error.WriteLine(ServerGuide.ApiLine(server.Nodes[0]));
-                ServerGuide.Write(output, server, rewind, result.GetValue(anonymous));
+                context.Error.WriteLine(guide.ApiLine());
+                guide.Write(output, result.GetValue(anonymous));
             }
         }));
         return command;

@@ -2,6 +2,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Setup;
 using Predastore.Host.Standalone;
 using Predastore.Shards;
+using Predastore.Shards.Placement;
 
 namespace Predastore.Host.Formation;
 
@@ -24,7 +25,8 @@ internal static class AdmissionRules
     {
         ClusterDefinition definition = applicants.Aggregate(
             new ClusterDefinition(id, region, 1, 0, settings),
-            (all, one) => all.Add(one.Host, one.Directories, one.EnrollmentHash(), one.Ports));
+            (all, one) => all.Add(one));
+        RequireWithinLimits(definition);
         return definition with { Data = definition.Recommended().Data, Parity = definition.Recommended().Parity };
     }
 
@@ -33,7 +35,7 @@ internal static class AdmissionRules
     {
         ClusterMember? member = definition.Members.FirstOrDefault(one => one.Enrollment == applicant.EnrollmentHash())
             ?? definition.At(applicant.Host);
-        return member is null || member.Disks.Count == applicant.Directories.Count ? member : throw new StartupException(
+        return member is null || member.Disks.Count <= applicant.Directories.Count ? member : throw new StartupException(
             $"{applicant.Host} is node {member.Node} with {member.Disks.Count} {Plural.Word(member.Disks.Count, "disk")}; "
             + $"specify as many directories, or first run 's3d admin node remove --node {member.Node}'");
     }
@@ -49,7 +51,14 @@ internal static class AdmissionRules
         if (token is not null)
             definition = Spend(definition, token, enrollment, now);
         if (MemberOf(definition, applicant) is { } member)
-            return definition.With(member with { Enrollment = enrollment });
+        {
+            // A host that boots without its mounts looks like a wiped one, and would rebuild everything on its system disk.
+            string? unmounted = applicant.Places?.Select(one => MountRules.WhyUnmounted(one.Key, one.Value, member))
+                .FirstOrDefault(why => why is not null);
+            return unmounted is null
+                ? definition.With(member with { Enrollment = enrollment })
+                : throw new StartupException(unmounted);
+        }
 
         string[] hosts = [.. definition.Members.Select(one => one.Location.Host).Distinct()];
         _ = ClusterPlan.ReadHosts([.. hosts, applicant.Host]);
@@ -57,10 +66,30 @@ internal static class AdmissionRules
             throw new StartupException("the directories hold the data of another node; start it at that node's address");
         if (token is null && applicant.Hosts.Count > 0 && hosts.Except(applicant.Hosts).Any())
             throw new StartupException($"{OtherHosts(hosts)}, with this host added");
-        if (applicant.Directories.Count is 0 or > ServerWords.FoldersMax
-            || definition.Members.Sum(one => one.Disks.Count) + applicant.Directories.Count > HostList.DisksMax)
+        if (applicant is { Directories.Count: > ServerWords.FoldersMax } or { Directories.Count: 0, MetadataDirectory: null })
+            throw new StartupException($"a host has 1 to {ServerWords.FoldersMax} data directories, or only --metadata-dir");
+        return RequireWithinLimits(definition.Add(applicant));
+    }
+
+    /// <summary>Gives empty directories of a member the next disk IDs.</summary>
+    public static ClusterDefinition AddDisks(
+        ClusterDefinition definition, uint node, IEnumerable<(string Directory, DiskLayout? Layout)> disks)
+    {
+        if (definition.Find(node)!.IsLeaving)
+            throw new StartupException($"node {node} is leaving the cluster");
+        return RequireWithinLimits(disks.Aggregate(definition, (all, disk) => all.AddDisk(node, disk.Directory, disk.Layout)));
+    }
+
+    /// <summary>Refuses a definition whose disks would not fit into a ring.</summary>
+    public static ClusterDefinition RequireWithinLimits(ClusterDefinition definition)
+    {
+        int[] weights = [.. definition.Members.SelectMany(
+            one => one.Disks.Select(id => one.Location.Layouts?.GetValueOrDefault(id)?.Weight ?? 1))];
+        if (weights.Length > HostList.DisksMax)
             throw new StartupException($"a cluster has at most {HostList.DisksMax} disks; specify fewer directories");
-        return definition.Add(applicant.Host, applicant.Directories, enrollment, applicant.Ports);
+        return weights.Sum() <= Ring.WeightSumMax ? definition : throw new StartupException(
+            $"the weights of all disks add up to {weights.Sum()}, and the limit is {Ring.WeightSumMax}; "
+            + "use a smaller --weight, because only the ratio counts");
     }
 
     private static ClusterDefinition Spend(ClusterDefinition definition, JoinToken token, string enrollment, DateTimeOffset now)

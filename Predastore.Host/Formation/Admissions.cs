@@ -67,9 +67,10 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
         if (await VolumeImport.IsUnfinishedAsync(node.Store, cancel))
             throw new StartupException(
                 "it is still importing a MinIO volume; join once 's3d admin migrate status' shows the end");
-        if (applicant.Ports is not null && node.Store.FeatureLevel < Feature.OneDefinition)
-            throw new StartupException(
-                $"other peer ports need feature level {Feature.OneDefinition}; run 's3d admin upgrade finish' first");
+        if (applicant is not { Ports: null, MetadataDirectory: null, Layouts: null }
+            && node.Store.FeatureLevel < Feature.OneDefinition)
+            throw new StartupException("--metadata-dir, --index-dir, --zone, --weight and other peer ports need feature level "
+                + $"{Feature.OneDefinition}; run 's3d admin upgrade finish' first");
         QueryResult rows = await node.Reports.ClusterRowsAsync(cancel);
         if (applicant.DataOf is { } other && other != node.Reports.LastSeen?.ClusterId)
             throw new StartupException("the directories hold another store, which was not touched; specify empty directories");

@@ -85,7 +85,11 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
         return last.Node == member.Node ? own.Host : $"node-{member.Node}.invalid";
     }
 
-    public ClusterLayout Recommended() => ClusterLayout.For(Members.Count, Math.Max(1, Members.Min(one => one.Disks.Count)));
+    public ClusterLayout Recommended()
+    {
+        int[] disks = [.. Members.Select(one => one.Disks.Count).Where(count => count > 0).DefaultIfEmpty(1)];
+        return ClusterLayout.For(disks.Length, disks.Min());
+    }
 
     /// <summary>The higher version, or this one of two equal versions, with the newest location of each member.</summary>
     public ClusterDefinition Merge(ClusterDefinition other)
@@ -116,17 +120,30 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
         return With(member with { Location = now with { Revision = revision } });
     }
 
-    public ClusterDefinition Add(string host, IReadOnlyList<string> directories, string enrollment, PeerPorts? ports = null)
+    /// <summary>A host without data directories is a witness, and so has a replica.</summary>
+    public ClusterDefinition Add(Applicant host)
     {
-        Dictionary<uint, string> disks = directories.Index().ToDictionary(
-            disk => HighestDisk + 1 + (uint)disk.Index, disk => disk.Item);
-        var location = new MemberLocation(host, disks, directories[0], 0) { Ports = ports };
-        return (this with
+        string home = host.MetadataDirectory ?? host.Directories[0];
+        var location = new MemberLocation(host.Host, new Dictionary<uint, string>(), home, 0) { Ports = host.Ports };
+        var member = new ClusterMember(HighestNode + 1, [], host.EnrollmentHash(), location, HasReplica: host.Directories is []);
+        return host.Directories.Index().Aggregate(
+            this with { Members = [.. Members, member], HighestNode = member.Node },
+            (all, disk) => all.AddDisk(member.Node, disk.Item, host.Layouts?.ElementAtOrDefault(disk.Index))).WithReplicas();
+    }
+
+    /// <summary>Gives a directory of a member the next disk ID. The location keeps its revision.</summary>
+    public ClusterDefinition AddDisk(uint node, string directory, DiskLayout? layout)
+    {
+        (ClusterMember member, uint id) = (Find(node)!, HighestDisk + 1);
+        MemberLocation at = member.Location;
+        at = at with
         {
-            Members = [.. Members, new ClusterMember(HighestNode + 1, [.. disks.Keys], enrollment, location)],
-            HighestNode = HighestNode + 1,
-            HighestDisk = disks.Keys.Max(),
-        }).WithReplicas();
+            Directories = new Dictionary<uint, string>(at.Directories) { [id] = directory },
+            Layouts = layout is null
+                ? at.Layouts
+                : new Dictionary<uint, DiskLayout>(at.Layouts?.AsEnumerable() ?? []) { [id] = layout },
+        };
+        return With(member with { Disks = [.. member.Disks, id], Location = at }) with { HighestDisk = id };
     }
 
     public ClusterDefinition Remove(uint node)

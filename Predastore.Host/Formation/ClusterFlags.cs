@@ -27,29 +27,21 @@ internal sealed record ClusterFlags(
         ? [.. (List?.Hosts ?? []).Select(host => new HostPort(host, Ports.Peer + 1 ?? PeerPorts.Default.Membership))]
         : [Join];
 
-    /// <returns>Null for a single server.</returns>
+    /// <summary>False if only member files can make this host part of a cluster.</summary>
+    public bool NamesCluster => this is not { List: null, Join: null, Advertise: null };
+
     /// <exception cref="StartupException">The options contradict each other.</exception>
-    public static ClusterFlags? Read(
+    public static ClusterFlags Read(
         ServerSettings settings, string? join, string? token, string? advertise, PortFlags ports,
         Func<string, string?> environment)
     {
         token ??= RootKey.Read(TokenVariable, environment);
-        if (settings.Urls.Count == 0 && (join ?? token ?? advertise) is null
-            && !new MemberDirectories(settings.Folders).HasMemberFile)
-        {
-            return ports == PortFlags.None
-                ? null
-                : throw Wrong("a single server opens no ports for other hosts; add --advertise HOST, or remove the peer ports");
-        }
-
-        Scram? secret = SecretOf(RootKey.Read(SecretVariable, environment)?.Trim(), settings.Root);
         var flags = new ClusterFlags(
             settings.Urls.Count > 0 ? HostList.Parse(settings.Urls) : null,
             join is null ? null : JoinAddress.Parse(join, settings.Address.Port),
             token is null ? null : JoinToken.TryParse(token) ?? throw Wrong("the join token is incomplete; copy all of it"),
             ClusterPlan.ReadHost(advertise, "--advertise"),
-            secret,
-            secret is null && settings.Root is { } root ? Scram.OfChosen(Scram.RootUser, root.Secret) : null)
+            Secret: null, RootPassword: null)
         { Ports = ports };
         return flags switch
         {
@@ -63,6 +55,18 @@ internal sealed record ClusterFlags(
             _ => flags,
         };
     }
+
+    /// <exception cref="StartupException">A flag needs other hosts.</exception>
+    public ClusterFlags ForSingleServer() => Ports == PortFlags.None
+        ? this
+        : throw Wrong("a single server opens no ports for other hosts; add --advertise HOST, or remove the peer ports");
+
+    /// <summary>Deriving them takes time, which a single server saves.</summary>
+    /// <exception cref="StartupException">The cluster secret is weak.</exception>
+    public ClusterFlags WithCredentials(ServerSettings settings, Func<string, string?> environment)
+        => SecretOf(RootKey.Read(SecretVariable, environment)?.Trim(), settings.Root) is { } secret
+            ? this with { Secret = secret }
+            : this with { RootPassword = settings.Root is { } root ? Scram.OfChosen(Scram.RootUser, root.Secret) : null };
 
     /// <summary>The credential that this host has for a SCRAM user of an applicant, or why it has none.</summary>
     public (Scram? Credential, string Refusal) CredentialOf(string user) => user switch

@@ -12,32 +12,11 @@ internal sealed class Enrollment(
     ServerSettings settings, SharedSettings shared, ClusterFlags flags, Applicant self, CommandContext context) : IPeerService
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500), Patience = TimeSpan.FromHours(1);
+    private static readonly TimeSpan AdviceAfter = TimeSpan.FromSeconds(15);
 
     private readonly HashSet<string> _printed = [];
 
     public ClusterAuthority? Authority => null;
-
-    /// <summary>Turns a single server into a cluster of one host.</summary>
-    public static void Convert(ServerSettings settings, SharedSettings shared, string host, PeerPorts? ports)
-    {
-        StoreFolders found = StoreFolders.Look(settings.Folders);
-        if (found is not { Note: { } note, LacksMetadata: false } || !found.All.Any(StoreFolders.HasDisk))
-        {
-            throw new StartupException(
-                "these directories hold no complete store; to join or rejoin a cluster, add --join HOST. "
-                + "To create a single server, start once without --advertise", ExitCode.Usage);
-        }
-
-        new RedundantKeys(found.All, settings.MasterKeyFiles).Repair();
-        var only = new Applicant(
-            host, [.. found.Disks.Select(MemberDirectories.DirectoryOfDisk)], Guid.NewGuid().ToByteArray(), [], null, null)
-        { Ports = ports };
-        ClusterDefinition definition = AdmissionRules.Found(NewId(), [only], note.Region, shared);
-        Store(
-            [.. found.All.Where(StoreFolders.HasDisk).Select(own => Path.GetDirectoryName(own)!)],
-            new MemberState(1, definition with { Data = note.Data, Parity = note.Parity }), ClusterSecrets.Create(),
-            MemberKeys.Read(new StoreKeys(found.Home).Existing(settings.MasterKeyFiles)));
-    }
 
     /// <exception cref="StartupException">The cluster refuses this host, or does not respond for an hour.</exception>
     public async Task RunAsync(string bind, CancellationToken cancel)
@@ -57,8 +36,11 @@ internal sealed class Enrollment(
             if (Array.Find(problems, one => one.Response.IsFinal) is ({ } member, var refusal))
                 throw new StartupException($"cannot join the cluster at {member}: {refusal.Problem}", ExitCode.Refused);
             string[] lines = [.. problems.Select(one => $"waiting for {one.Host}: {one.Response.Problem}")];
+            if (problems.Length == others.Length && context.Time.GetElapsedTime(started) > AdviceAfter)
+                lines = [.. lines, $"if these hosts have left the cluster, {Application.RejoinAdvice(settings)}"];
             if (context.Time.GetElapsedTime(started) > Patience)
-                throw new StartupException($"gave up after an hour of {lines.FirstOrDefault($"waiting for {others[0].Host}")}");
+                throw new StartupException(
+                    $"gave up after an hour of {string.Join(". ", lines.DefaultIfEmpty($"waiting for {others[0].Host}"))}");
             foreach (string line in lines.Where(_printed.Add))
                 await context.Error.WriteLineAsync($"s3d: {line}");
             _printed.IntersectWith(lines);
@@ -94,19 +76,19 @@ internal sealed class Enrollment(
             if (welcome.State is { IsAdditional: false, Definition.Version: > 0 })
                 context.Error.WriteLine($"s3d: this host takes the place of node {welcome.State.Node}, which had its address");
             MemberKeys.Install(welcome.MasterKeys, settings);
-            Store(settings.Folders, welcome.State, welcome.Secrets, welcome.MasterKeys);
+            Store(settings.AllDirectories, welcome.State, welcome.Secrets, welcome.MasterKeys);
             return true;
         }
 
         Applicant[] empty = [self, .. responses.Select(response => response.Empty).OfType<Applicant>()];
         if (!empty.Select(applicant => applicant.Host).SequenceEqual(self.Hosts))
             return false;
-        var keys = new StoreKeys(MemberDirectories.OwnOf(settings.Folders[0]));
+        var keys = new StoreKeys(MemberDirectories.OwnOf(settings.AllDirectories[0]));
         string[] files = keys.Masters(settings.MasterKeyFiles, isNew: true);
         Files.NodeFiles.CheckMasterKeys(files);
         string region = StoreNote.For(1, settings.Region).Region;
         ClusterDefinition definition = AdmissionRules.Found(NewId(), empty, region, shared);
-        Store(settings.Folders, new MemberState(1, definition), ClusterSecrets.Create(), MemberKeys.Read(files));
+        Store(settings.AllDirectories, new MemberState(1, definition), ClusterSecrets.Create(), MemberKeys.Read(files));
         return true;
     }
 }

@@ -57,8 +57,7 @@ internal sealed class LocalMember(
         => Definition.Members.Where(member => member.Node != Node).Select(member => member.Location.Contact);
 
     /// <exception cref="StartupException">The cluster has removed this node.</exception>
-    public ClusterMember Self => Definition.Find(Node) ?? throw new StartupException(
-        $"node {Node} was removed from its cluster; to use this host again, empty its directories, and join with --join");
+    public ClusterMember Self => _state.Self;
 
     public void Change(Func<MemberState, MemberState> change)
     {

@@ -38,8 +38,8 @@ internal static class MemberKeys
     /// <exception cref="StartupException">The key file has other keys.</exception>
     public static void Install(byte[] keys, ServerSettings settings)
     {
-        string[] files =
-            [.. settings.MasterKeyFiles.DefaultIfEmpty(new StoreKeys(MemberDirectories.OwnOf(settings.Folders[0])).MasterFile)];
+        var own = new StoreKeys(MemberDirectories.OwnOf(settings.AllDirectories[0]));
+        string[] files = [.. settings.MasterKeyFiles.DefaultIfEmpty(own.MasterFile)];
         if (!Path.Exists(files[0]))
             PrivateFile.WriteNew(files[0], keys);
         else if (!IdsIn(Read(files)).Intersect(IdsIn(keys)).Any())

@@ -19,6 +19,9 @@ internal sealed record MemberRun(
     /// <summary>Null if this host has no file with settings.</summary>
     public OwnSettings? Own { get; init; }
 
+    /// <summary>Null for a node of a cluster file.</summary>
+    public DirectorySetup? Setup { get; init; }
+
     /// <summary>Between two rounds of the member's jobs.</summary>
     public TimeSpan Pause => TimeSpan.FromSeconds(Options.IsDevelopment ? 1 : 3);
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Predastore.Host.Config;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Formation;
@@ -44,6 +45,11 @@ internal sealed record MemberState(uint Node, ClusterDefinition Definition)
     /// <summary>True if this host may have a replica of a Raft group that a recovery has replaced.</summary>
     [JsonIgnore]
     public bool PredatesRecovery => Definition.Recovery is { } last && last != FollowedRecovery;
+
+    /// <exception cref="StartupException">The cluster has removed this node.</exception>
+    [JsonIgnore]
+    public ClusterMember Self => Definition.Find(Node) ?? throw new StartupException(
+        $"node {Node} was removed from its cluster; to use this host again, empty its directories, and join with --join");
 
     /// <summary>Null if the bytes are damaged.</summary>
     public static MemberState? TryDecode(byte[] file)

@@ -19,7 +19,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
     /// <summary>The node, with this membership.</summary>
     public NodeOptions Options => run.Options with { Membership = this };
 
-    public bool IsFormed => member.Definition switch
+    public bool IsFormed => run.Setup is not { IsPending: true } && member.Definition switch
     {
         { IsAlone: true } => !(_isNewStore && member.IsProvisional && HasDefinition),
         { Import: not null } or { Members.Count: 1 } => true,
@@ -78,7 +78,8 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
         Job[] raise = !member.IsProvisional && _admissions.IsForming
             ? [node.Node.Levels.RaiseNewCluster() with { Name = "completion of the formation" }]
             : [];
-        return [sync.Job, .. upkeep.Jobs(), .. raise];
+        Job[] setup = run.Setup is null ? [] : [run.Setup.Attach(node, this)];
+        return [sync.Job, .. setup, .. upkeep.Jobs(), .. raise];
 
         void Apply(ClusterDefinition definition)
         {

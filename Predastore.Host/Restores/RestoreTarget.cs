@@ -2,6 +2,7 @@ using Predastore.Actors.Backups;
 using Predastore.Actors.Metadata;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Host.Formation;
 using Predastore.Host.Standalone;
 using Predastore.Host.Terminal;
 using Predastore.Shards.Crypto;
@@ -20,7 +21,7 @@ internal sealed class RestoreTarget : IDisposable
     public const string ReplaceFlag = "--replace-metadata";
 
     private readonly Dictionary<uint, string> _indexes = [], _disks = [];
-    private (StoreFolders Found, StoreNote Note)? _server;
+    private (SingleStore Found, StoreNote Note)? _server;
     private Action? _restoreMembership;
     private bool _replaces;
 
@@ -71,13 +72,13 @@ internal sealed class RestoreTarget : IDisposable
 
     public static RestoreTarget OfServer(string[] words, NodeFlags flags, Func<string, string?> environment, bool replace)
     {
-        StoreFolders found = StoreFolders.Look(ServerWords.Folders(words));
+        var found = SingleStore.Look(ServerWords.Folders(words));
         StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, null);
         if (!NamesKey(flags, environment))
             new RedundantKeys(found.All, []).Repair();
         string line = string.Join(' ', words.Concat(flags.EncryptionKeyFiles.Select(file => $"--encryption-key-file {file}")));
         RestoreTarget target = new RestoreTarget(1) { _replaces = replace, _server = (found, note), ServerLine = line }
-            .Load(note.ToCluster(found.NoteFile, found.Disks), flags with { BasePath = found.Home }, environment);
+            .Load(found.ToCluster(note), flags with { BasePath = found.Home }, environment);
         target.Masters ??= OwnKeys(found);
         return target;
     }
@@ -93,8 +94,8 @@ internal sealed class RestoreTarget : IDisposable
         List<StorageRow> storages = rows.Storages();
         if (_server is not null && storages.Exists(disk => disk.Node != Node))
             throw Usage("this is a backup of several nodes; restore each with 's3d restore node'");
-        if (_server is not null && storages.Count != _disks.Count)
-            throw Usage($"the server of this backup had {storages.Count} disks; specify that many directories");
+        if (_server is ({ } server, _))
+            FitDisks(storages, isNew: server.Note is null);
 
         // The other nodes may be healthy, and then this one needs no restore.
         if (_server is null && !input.IsCurrent && !_replaces && _disks.Values.FirstOrDefault(IsUsed) is { } used)
@@ -139,7 +140,7 @@ internal sealed class RestoreTarget : IDisposable
         => flags.EncryptionKeyFiles.Count > 0 || environment(NodeOptionsResolver.KeyFileVariable) is { Length: > 0 };
 
     // The copy of the key in one directory may be damaged, or older than the others.
-    private static MasterKeys? OwnKeys(StoreFolders found)
+    private static MasterKeys? OwnKeys(SingleStore found)
     {
         List<MasterKey> all = [];
         foreach (string home in found.All)
@@ -181,6 +182,21 @@ internal sealed class RestoreTarget : IDisposable
         RequireReplaceable();
         Masters = NamesKey(flags, environment) ? MasterKeys.Load(NodeOptionsResolver.MasterKeyFiles(flags, environment)) : null;
         return this;
+    }
+
+    // A server may have removed disks before the backup, and added some since.
+    private void FitDisks(List<StorageRow> storages, bool isNew)
+    {
+        uint[] ids = [.. storages.Where(disk => disk.State != StorageState.StorageRemoved).Select(disk => disk.Id)];
+        if (ids.All(_disks.ContainsKey) && (!isNew || storages.Count == _disks.Count))
+            return;
+        if (ids.Length != _disks.Count)
+            throw Usage($"the server of this backup had {ids.Length} disks; specify that many directories");
+        foreach ((uint given, uint id) in _disks.Keys.Except(ids).Zip(ids.Except(_disks.Keys)).ToArray())
+        {
+            _disks[id] = _disks[given];
+            _disks.Remove(given);
+        }
     }
 
     private void RequireReplaceable()

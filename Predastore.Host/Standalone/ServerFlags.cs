@@ -33,6 +33,14 @@ internal sealed record ServerFlags
 
     public string? MinioDirectory { get; init; }
 
+    public string? MetadataDirectory { get; init; }
+
+    public string? IndexDirectory { get; init; }
+
+    public string? Zone { get; init; }
+
+    public IReadOnlyList<string> Weights { get; init; } = [];
+
     /// <summary>The flags that every node has.</summary>
     public NodeFlags Node { get; init; } = new();
 }

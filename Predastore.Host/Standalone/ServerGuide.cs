@@ -6,15 +6,14 @@ namespace Predastore.Host.Standalone;
 /// <summary>
 /// What <c>s3d server</c> prints when it is ready: addresses, key, what a lost or stolen disk means, and commands to try.
 /// </summary>
-internal static class ServerGuide
+internal sealed class ServerGuide(NodeOptions node, RootKey root, bool isRootGiven, IReadOnlyList<string> folders, string rewind)
 {
-    public static void Write(TextWriter output, ServerStart start, string rewind, bool hidesKey)
+    public void Write(TextWriter output, bool hidesKey)
     {
-        NodeOptions node = start.Nodes[0];
         (string scheme, HostPort address) = node.Door;
-        bool showsKey = !start.IsRootGiven && !hidesKey;
-        string key = showsKey ? $"{start.Root.Id}, secret {start.Root.Secret}, kept in {start.Root.Source}"
-            : $"{(hidesKey ? "" : start.Root.Id + ", ")}from {start.Root.Source}";
+        bool showsKey = !isRootGiven && !hidesKey;
+        string key = showsKey ? $"{root.Id}, secret {root.Secret}, kept in {root.Source}"
+            : $"{(hidesKey ? "" : root.Id + ", ")}from {root.Source}";
         output.WriteLine(
             $"""
 
@@ -22,14 +21,14 @@ internal static class ServerGuide
             Console     {(node.Console is { } console ? Url(console) : "off")}
             Root key    {key}
             Region      {node.Cluster.Region}
-            Data        {string.Join(' ', start.Folders)}: {Safety(node)}
-            Master key  {string.Join(" and ", node.MasterKeyFiles)}: {Secrecy(node, start.Folders)}
+            Data        {string.Join(' ', folders)}: {Safety(node)}
+            Master key  {string.Join(" and ", node.MasterKeyFiles)}: {Secrecy(node, folders)}
             Rewind      {rewind}
 
             To try it, in a shell:
               export AWS_ENDPOINT_URL={Url(address)} AWS_DEFAULT_REGION={node.Cluster.Region}
-              export AWS_ACCESS_KEY_ID={(showsKey ? start.Root.Id : "ROOT_USER")}
-              export AWS_SECRET_ACCESS_KEY={(showsKey ? start.Root.Secret : "ROOT_PASSWORD")}
+              export AWS_ACCESS_KEY_ID={(showsKey ? root.Id : "ROOT_USER")}
+              export AWS_SECRET_ACCESS_KEY={(showsKey ? root.Secret : "ROOT_PASSWORD")}
               aws s3 mb s3://demo
               {ThisProgram.Name} status
             """);
@@ -38,7 +37,7 @@ internal static class ServerGuide
     }
 
     /// <summary>The line that MinIO prints to stderr when it is ready. Testcontainers for Rust waits for it.</summary>
-    public static string ApiLine(NodeOptions node) => $"API: {UrlOf(node.Door.Scheme, node.Door.Address)}";
+    public string ApiLine() => $"API: {UrlOf(node.Door.Scheme, node.Door.Address)}";
 
     private static string UrlOf(string scheme, HostPort at)
         => $"{scheme}://{(HostAddress.IsWildcard(at.Host) ? at with { Host = "localhost" } : at)}";
@@ -49,6 +48,7 @@ internal static class ServerGuide
             => $"node {node.Node} of a cluster; hosts: {hosts}, erasure coding: {rs.Data}+{rs.Parity}",
         { IsAlone: false } => "three nodes of the built-in cluster",
         { Rs.Parity: 0 } => "no redundancy, so losing the disk loses the data",
+        { Rs: var rs } when node.DiskOfDb is null => $"erasure coding {rs.Data}+{rs.Parity}; the metadata has one drive",
         { Rs.Parity: var parity } => $"objects and metadata survive the loss of {(parity == 1 ? "one disk" : $"{parity} disks")}",
     };
 

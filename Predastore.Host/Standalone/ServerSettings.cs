@@ -15,7 +15,13 @@ internal sealed record ServerSettings
 
     public required ServerFlags Flags { get; init; }
 
+    /// <summary>The data directories. A witness has none.</summary>
     public required IReadOnlyList<string> Folders { get; init; }
+
+    public DiskFlags Disks { get; private init; } = DiskFlags.None;
+
+    /// <summary>The metadata directory, if there is one, and then the data directories.</summary>
+    public IReadOnlyList<string> AllDirectories => [.. Folders.Prepend(Disks.MetadataDirectory).OfType<string>().Distinct()];
 
     /// <summary>The directories of a cluster, as they were written. With them, <see cref="Folders"/> is not known yet.</summary>
     public IReadOnlyList<string> Urls { get; private init; } = [];
@@ -88,10 +94,12 @@ internal sealed record ServerSettings
         HostPort s3 = address is null ? new HostPort(ServerWords.Everywhere, DefaultPort) : ServerWords.Address(address);
         IReadOnlyList<string> words = flags.Folders.Count > 0 ? flags.Folders : volumes?.Words ?? [];
         bool isCluster = words.Any(word => word.Contains("://", StringComparison.Ordinal));
+        var disks = DiskFlags.Read(flags, variables);
         var settings = new ServerSettings
         {
             Flags = flags,
-            Folders = isCluster ? [] : ServerWords.Folders(words),
+            Folders = isCluster || (words is [] && disks.MetadataDirectory is not null) ? [] : ServerWords.Folders(words),
+            Disks = disks,
             Urls = isCluster ? words : [],
             Address = s3,
             Console = browser is { Switch: false } ? null : ConsoleOf(console, s3),
@@ -122,6 +130,10 @@ internal sealed record ServerSettings
         warnings.AddRange([.. settings.Root?.Warnings(context.Environment) ?? [], .. opts.Unused(flags.Words)]);
         return settings with { Warnings = [.. guessable, .. warnings, .. variables.Unused()] };
     }
+
+    /// <summary>The warnings that hold for a node. Its settings may name the certificate.</summary>
+    public IEnumerable<string> WarningsOf(NodeOptions node)
+        => Warnings.Where(warning => node.Certificate is null || warning != CertificateSearch.Warning);
 
     private static Given? Pick(string flag, string? value, Given? variable, MinioOpts opts)
     {

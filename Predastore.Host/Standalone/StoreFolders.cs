@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
 using Predastore.Http.Minio.Volume;
 using Predastore.Http.Protocol;
@@ -9,7 +8,7 @@ using Predastore.Shards.Segments;
 namespace Predastore.Host.Standalone;
 
 /// <summary>
-/// The folders of <c>s3d server</c>, as they were found. Looking changes nothing.
+/// The folders of <c>s3d server</c>. The home is a data directory, or a metadata directory without a disk.
 /// <code>
 /// DIR/_predastore/disk           the shards of this disk; its identity has the storage id
 /// DIR/_predastore/node-1/db      the metadata; in the home only
@@ -21,29 +20,12 @@ namespace Predastore.Host.Standalone;
 /// DIR/_predastore/last-start.toml  see LastStart; in the home only
 /// </code>
 /// </summary>
-/// <param name="Home">The <c>_predastore</c> with the node's own folder.</param>
-/// <param name="Disks">The folder of each storage id, from 1 on.</param>
-/// <param name="Note">Null for a new store.</param>
-internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> Disks, StoreNote? Note)
+internal static partial class StoreFolders
 {
-    /// <summary>Marks the directories of a cluster member.</summary>
+    /// <summary>Marks the directories of a cluster member, and from feature level 5 those of a single server.</summary>
     public const string MemberFileName = "member";
 
-    private const string Own = NodeOptions.StoreFolder, DiskName = "disk", DbName = "node-1/db";
-
-    public string NoteFile => Path.Combine(Home, StoreNote.FileName);
-
-    /// <summary>The replica's own folder.</summary>
-    public string Db => Path.GetFullPath(Path.Combine(Home, DbName));
-
-    /// <summary>The <c>_predastore</c> of each other folder.</summary>
-    public IEnumerable<string> Others => Disks.Select(Parent).Where(own => own != Home);
-
-    /// <summary>Each <c>_predastore</c>, the home first.</summary>
-    public IReadOnlyList<string> All => [Home, .. Others];
-
-    /// <summary>True if some folders have objects, and all with the metadata are lost.</summary>
-    public bool LacksMetadata { get; private init; }
+    private const string Own = NodeOptions.StoreFolder, DiskName = "disk";
 
     /// <summary>True if the node has accepted the disk of a <c>_predastore</c>.</summary>
     public static bool HasDisk(string own) => File.Exists(Path.Combine(own, DiskName, IdentityFile.Name));
@@ -54,81 +36,6 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
 
     /// <summary>The cluster that the disk of a <c>_predastore</c> belongs to, or null.</summary>
     public static Guid? ClusterOf(string own) => IdentityOf(Path.Combine(own, DiskName))?.ClusterId;
-
-    /// <exception cref="StartupException">They are not those of one store, and cannot become one.</exception>
-    public static StoreFolders Look(IReadOnlyList<string> folders, string? importedVolume = null, bool allowsOtherFiles = false)
-    {
-        foreach (string folder in folders)
-            RequireUsable(folder, allowsOtherFiles, isImported: folder == importedVolume);
-        string[] owns = [.. folders.Select(folder => Path.Combine(folder, Own))];
-        if (Array.Find(owns, own => File.Exists(Path.Combine(own, MemberFileName))) is { } member)
-        {
-            throw new StartupException(
-                $"{Parent(member)} belongs to a cluster, not to a single server; add hosts with 's3d server --join', "
-                + $"and restore with --config {Path.Combine(member, "cluster.toml")} --node N", ExitCode.Usage);
-        }
-
-        string[] disks = [.. owns.Select(own => Path.Combine(own, DiskName))];
-        DiskIdentity?[] identities = [.. disks.Select(IdentityOf)];
-        uint?[] ids = [.. identities.Select(identity => identity?.Number)];
-        StoreNote? note = NoteOf(owns, identities);
-        // The home is the only folder without a place for a copy. If it is lost, an empty folder becomes the home.
-        string home = owns.OrderByDescending(own => Directory.Exists(Path.Combine(own, DbName)))
-            .ThenBy(own => Directory.Exists(CopyIn(own))).ThenBy(HasDisk).First();
-        bool hasMetadata = owns.SelectMany(own => new[] { Path.Combine(own, DbName), CopyIn(own) })
-            .Any(copy => File.Exists(Path.Combine(copy, IdentityFile.Name)));
-        return new StoreFolders(home, note is null ? disks : InOrder(disks, ids, note), note)
-        {
-            LacksMetadata = ids.Any(id => id is not null) && (note is null || !hasMetadata),
-        };
-
-        static string CopyIn(string own) => MirrorSettings.CopyOn(Path.Combine(own, DiskName));
-    }
-
-    private static StoreNote? NoteOf(string[] owns, DiskIdentity?[] identities)
-    {
-        string[] files = [.. owns.Select(own => Path.Combine(own, StoreNote.FileName))];
-        (string Own, StoreNote? Note, bool IsChecked, Guid? Cluster)[] found =
-        [
-            .. files.Select(StoreFiles.ReadSpare).Select((spare, at) => (owns[at],
-                    Note: StoreNote.TryDecode(spare ?? StoreFiles.Read(files[at])), spare is not null,
-                    Cluster: identities[at]?.ClusterId))
-                .Where(one => one.Note is not null).OrderBy(one => one.Cluster is null),
-        ];
-        if (found is not [var first, ..])
-            return Array.Find(files, File.Exists) is { } damaged ? StoreNote.Parse(File.ReadAllText(damaged), damaged) : null;
-
-        // Disks of one cluster are one store, so notes that differ among them are damaged.
-        StoreNote? best = found.Where(one => one.Cluster == first.Cluster).OrderByDescending(one => one.IsChecked)
-            .ThenByDescending(one => found.Count(same => same.Note == one.Note))
-            .ThenByDescending(one => one.Note == StoreNote.For(owns.Length, one.Note!.Region)).First().Note;
-        string? other = Array.Find(found, one => one.Cluster is null ? one.Note != best : one.Cluster != first.Cluster).Own;
-        return other is not null
-            ? throw new StartupException($"{Parent(Array.Find(found, one => one.Note == best).Own)} and {Parent(other)} belong "
-                + "to different stores; run each with its own 's3d server'")
-            : best;
-    }
-
-    // An empty folder takes the place of a lost disk.
-    private static string[] InOrder(string[] disks, uint?[] ids, StoreNote note)
-    {
-        if (disks.Length != note.Disks)
-        {
-            throw new StartupException(
-                $"this store was created on {Count(note.Disks)}, but the command specifies {Count(disks.Length)}; "
-                + "specify the same directories" + (note.Disks > 1 ? ", with an empty directory for a lost disk" : ""));
-        }
-
-        if (Array.FindIndex(
-            ids, id => id > note.Disks || (id is not null && ids.Count(same => same == id) > 1)) is >= 0 and int wrong)
-            throw new StartupException(
-                $"{Parent(Parent(disks[wrong]))} is a copy, or a disk of another store; specify the correct directory");
-        var empty = new Queue<string>(disks.Where((_, at) => ids[at] is null));
-        return [.. Enumerable.Range(1, note.Disks)
-            .Select(id => Array.IndexOf(ids, (uint)id) is >= 0 and int at ? disks[at] : empty.Dequeue())];
-
-        static string Count(int folders) => folders == 1 ? "one directory" : $"{folders} directories";
-    }
 
     // The node itself reports a disk that it cannot read, and goes on without it.
     public static DiskIdentity? IdentityOf(string disk)
@@ -204,8 +111,6 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
             return false;
         }
     }
-
-    private static string Parent(string path) => Path.GetDirectoryName(path)!;
 
     [LibraryImport("libc", EntryPoint = "geteuid")]
     private static partial uint UserId();

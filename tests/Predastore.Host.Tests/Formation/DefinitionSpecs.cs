@@ -39,7 +39,7 @@ public sealed class DefinitionSpecs
     [Fact]
     public void Removed_host_should_pass_on_its_replica_but_not_its_numbers()
     {
-        ClusterDefinition later = Cluster("a", "b", "c", "d").Remove(3).Add("e", ["/x", "/y"], "").Remove(5).Add("f", ["/x"], "");
+        ClusterDefinition later = Cluster("a", "b", "c", "d").Remove(3).Add("e", "/x", "/y").Remove(5).Add("f", "/x");
 
         Assert.Equal([(1u, true), (2u, true), (4u, true), (6u, false)], later.Members.Select(one => (one.Node, one.HasReplica)));
         Assert.Equal([7u], later.At("f")!.Disks);

@@ -17,7 +17,7 @@ public sealed class MemberDirectorySpecs : IDisposable
     {
         _paths = [Path.Combine(_folder.Path, "d1"), Path.Combine(_folder.Path, "d2")];
         _directories = new MemberDirectories(_paths);
-        _state = new MemberState(3, TestMembers.Cluster("old-a", "old-b").Add("old-c", _paths, ""));
+        _state = new MemberState(3, TestMembers.Cluster("old-a", "old-b").Add("old-c", _paths));
     }
 
     [Fact]
@@ -27,7 +27,8 @@ public sealed class MemberDirectorySpecs : IDisposable
         MemberLocation moved = _state.Definition.Find(3)!.Location with { Home = _paths[1] };
         MemberState state = _state with { Definition = _state.Definition.Relocate(3, moved), ConfirmedHome = _paths[0] };
 
-        Assert.Equal(_paths[0], _directories.HomeOf(state));
+        var found = HostDirectories.Read(_paths, null);
+        Assert.Equal(_paths[0], HomeChoice.Of(found, state, new DiskAssignment(found, state.Self, [], _ => null)).Wanted);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Predastore.Host.Config;
+using Predastore.Host.Formation;
 using Predastore.Host.Standalone;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
@@ -222,7 +223,7 @@ public sealed class RedundantKeysSpecs : IDisposable
     // The steps of a start, and then one round of the running store. Without a key, the feature level allows no spares.
     private void Run(byte[]? needed, params string[] named)
     {
-        StoreFolders found = StoreFolders.Look(_directories);
+        var found = SingleStore.Look(_directories);
         var keys = new RedundantKeys(found.All, named, found.Note);
         keys.Prepare(isNew: false, null);
         keys.Maintain(_cluster, "us-east-1", new HashSet<ulong> { KeyCopyRules.IdOf(needed ?? _key) }, needed is not null);

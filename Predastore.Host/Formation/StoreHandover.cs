@@ -1,8 +1,9 @@
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Setup;
+using Predastore.Host.Standalone;
 
-namespace Predastore.Host.Standalone;
+namespace Predastore.Host.Formation;
 
 /// <summary>Describes a store of <c>s3d server</c> as the first host of a cluster. It only reads, so the store may run.</summary>
 internal static class StoreHandover
@@ -15,10 +16,13 @@ internal static class StoreHandover
     {
         if (settings.Folders is [var only] && LocalCluster.IsIn(only))
             throw Wrong($"{only} has the built-in cluster, which runs on one machine only; copy its objects to a new cluster");
-        StoreFolders found = StoreFolders.Look(settings.Folders);
-        if (found is not { Note: { } note, LacksMetadata: false } || !found.Disks.Any(Directory.Exists))
+        var found = SingleStore.Look(settings.Folders);
+        if (found is not { Note: { } note, LacksMetadata: false } || !found.Disks.Values.Any(Directory.Exists))
             throw Wrong(
                 $"{string.Join(' ', settings.Folders)} contains no store; specify the directories that 's3d server' runs on");
+        if (found.Disks.Keys.Max() != found.Disks.Count || found.Layouts?.Values.Any(one => one != new DiskLayout()) == true)
+            throw Wrong("this server has removed disks, a zone, weights or an index directory; restart it with --advertise, "
+                + "and let the other hosts --join it");
 
         var keys = new StoreKeys(found.Home);
         string[] masters = keys.Existing(settings.MasterKeyFiles);
@@ -35,14 +39,14 @@ internal static class StoreHandover
             Region = note.Region,
             AccountId = StoreNote.Account,
             Domains = settings.Domains,
-            Server = new FormerServer(found.Db, found.Disks, root, bytes, plainPort),
+            Server = new FormerServer(found.Db, [.. found.Disks.Values], root, bytes, plainPort),
         };
         return SettingsHandover.Apply(plan, new LastStart(found.Home).Read(), settings);
     }
 
     /// <summary>The port on which the server has served plain HTTP; null if it has served HTTPS.</summary>
     public static int? PlainPortOf(ServerSettings settings)
-        => !settings.Folders.Any(LocalCluster.IsIn) && new LastStart(StoreFolders.Look(settings.Folders).Home).Read() is { } last
+        => !settings.Folders.Any(LocalCluster.IsIn) && new LastStart(SingleStore.Look(settings.Folders).Home).Read() is { } last
             ? last["s3", "plain_port"] as int?
             : settings.Address.Port;
 
