@@ -192,6 +192,9 @@ public sealed class ClusterNode : IAsyncDisposable
     /// </summary>
     public void BeginLeave() => _network.Keeper.Leave();
 
+    /// <summary>Stops the metadata replica at once, because a recovery has replaced its group.</summary>
+    public void StopReplica(string reason) => _metadata.Replica?.Raft.Refuse(reason, ReplicaFaultKind.Removed);
+
     /// <summary>
     /// Hands over leadership of the metadata group, waits until the others can do without this node, and until no shard is being written to
     /// its disks. Afterwards it can be disposed, and no request elsewhere notices.

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Text;
+using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Setup;
 using Predastore.Host.Standalone;
@@ -56,7 +57,7 @@ internal static class GeneratedClusterFile
         port = {ClusterText.ControlPort}
 
         [[auth]]
-        access_key_id = "unused"
+        access_key_id = "{StatusTarget.GeneratedKeyId}"
         secret_access_key = "{authority.Derive("unused access key")}"
         account_id = "{StoreNote.Account}"
         {string.Concat(DbsOf(state.Definition).Select(ClusterText.Entry))}

@@ -12,7 +12,7 @@ internal sealed record RecoveryMark(long TimeMs, uint Node, ulong Incarnation)
     /// <summary>Changes nothing if the definition has a later recovery, or if the cluster has removed the node.</summary>
     public ClusterDefinition AddTo(ClusterDefinition definition)
         => IsAfter(definition.Recovery) && definition.Find(Node) is { } voter
-            ? definition.With(voter with { HasReplica = true }) with { Recovery = this }
+            ? definition.With(voter with { HasReplica = true, IsReplicaRemoved = false }) with { Recovery = this }
             : definition;
 
     private bool IsAfter(RecoveryMark? other) => other is null || (TimeMs, Node).CompareTo((other.TimeMs, other.Node)) > 0;

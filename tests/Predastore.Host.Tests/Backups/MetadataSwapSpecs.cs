@@ -1,4 +1,4 @@
-using Predastore.Host.Restores;
+using Predastore.Host.Files;
 using Predastore.Testing.Disk;
 using Xunit;
 

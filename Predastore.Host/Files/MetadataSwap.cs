@@ -1,8 +1,7 @@
 using Predastore.Actors.Raft.Mirror;
-using Predastore.Host.Files;
 using Predastore.Shards.Disk;
 
-namespace Predastore.Host.Restores;
+namespace Predastore.Host.Files;
 
 /// <summary>
 /// Replaces the metadata of a stopped node, and keeps the old one. The metadata directory may be a mount point, so everything
