@@ -30,6 +30,9 @@ public sealed class BackupRows(SnapshotFile snapshot)
     /// <summary>The feature level that was in force.</summary>
     public uint FeatureLevel() => Cluster().FeatureLevel;
 
+    /// <summary>The hosts and shared settings; null if the cluster has stored none.</summary>
+    public DefinitionRow? Definition() => snapshot.Values(KeySchema.Definition, DefinitionRow.Parser).FirstOrDefault();
+
     /// <summary>The region of the cluster.</summary>
     public string Region() => Cluster().Region;
 

@@ -168,7 +168,7 @@ internal sealed class VersionRestore(
         if (Convert.ToHexStringLower(cluster.ClusterId.Span) != head.ClusterId)
         {
             throw new RestoreRefusedException("The snapshot belongs to another cluster, so its version IDs are not valid in "
-                + "this one. Restore the whole snapshot with 's3d restore server' or 's3d restore node'.");
+                + "this one. Restore the whole snapshot with 's3d recover'.");
         }
 
         return found.Bucket switch

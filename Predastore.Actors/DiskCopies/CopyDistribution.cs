@@ -46,7 +46,7 @@ internal sealed class CopyDistribution(uint self, Func<uint, bool> hasReplica, T
         // Only the lowest node that responds warns, so that the status shows the warning once.
         bool isLowest = !OthersIn(cluster).Any(node => node < self && CountOf(node) is not null);
         _shortage = current < wanted && isLowest
-            ? $"the metadata has a current copy on {current} of {wanted} data disks, so 's3d restore from-disks' may not "
+            ? $"the metadata has a current copy on {current} of {wanted} data disks, so 's3d recover' may not "
                 + "recover it: bring offline disks back, or free some space. The nodes then write the missing copies"
             : null;
         return current >= wanted;

@@ -12,6 +12,6 @@ internal static partial class Log
     public static partial void NotWritten(ILogger log, uint storageId, string why);
 
     [LoggerMessage(172, LogLevel.Warning, "The metadata copy {Directory} has changes that the running metadata lacks. It is kept "
-        + "until 's3d admin recovery release-shards'. To return to it, stop all nodes and run 's3d restore from-disks'")]
+        + "until 's3d admin recovery release-shards'. To return to it, stop all nodes and run 's3d recover'")]
     public static partial void Ahead(ILogger log, string directory);
 }

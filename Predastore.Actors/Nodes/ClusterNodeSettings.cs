@@ -54,7 +54,7 @@ public sealed record ClusterNodeSettings
     /// <summary>The one of <see cref="StorageFolders"/> that is known to share its disk with the replica; else null.</summary>
     public string? DiskOfReplica { get; init; }
 
-    /// <summary>The options of <c>s3d restore</c> that name this node's directories and keys, for messages.</summary>
+    /// <summary>The options of <c>s3d recover</c> that name this node's directories and keys, for messages.</summary>
     public string? RestoreOptions { get; init; }
 
     /// <summary>When the journal of the replica is cut; null for the default.</summary>

@@ -31,7 +31,7 @@ internal sealed class NodeJoin(ClusterNodeSettings settings, Registrar registrar
         }
         catch (NodeRefusedException older)
         {
-            string advice = NodeReplica.AdviceOf(settings, settings.ReplicaFolder!)
+            string advice = NodeReplica.AdviceOf(settings)
                 .For(older.Message, isSoleVoter: settings.System.DbNodes.Count == 1);
             throw new NodeRefusedException(advice, older);
         }

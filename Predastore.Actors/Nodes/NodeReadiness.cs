@@ -52,7 +52,8 @@ internal sealed class NodeReadiness(
         if (Replica is { Leader: null, Outside: false } leaderless)
         {
             return $"the metadata group has no leader: {leaderless.Members.Quorum} of its {leaderless.Members.Voters.Length} replicas must run and reach each other"
-                + Unseen(leaderless.Members.Voters.Select(voter => voter.Node));
+                + Unseen(leaderless.Members.Voters.Select(voter => voter.Node))
+                + ". If most replicas are lost for good, stop this node and run 's3d recover'";
         }
 
         if (!keeper.IsUp)

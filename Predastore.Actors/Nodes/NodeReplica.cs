@@ -3,7 +3,6 @@ using Akka.Hosting;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
-using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
@@ -51,7 +50,7 @@ internal sealed class NodeReplica : IDisposable
             : null;
         _copies = OpenOrNote(settings, ref fault, () => OpenCopies(settings, folder, disk, databases));
         (IDisk plainDisk, IOrderedKvFactory plainDatabases) = (disk, databases);
-        RecoveryAdvice advice = AdviceOf(settings, folder);
+        RecoveryAdvice advice = AdviceOf(settings);
         (disk, databases) = (_copies?.Mirror.Disk ?? disk, _copies?.Mirror.Databases ?? databases);
         Machine = new MetadataMachine(ReplicaFolder.StateOf(folder), disk, databases, folder)
         {
@@ -260,14 +259,8 @@ internal sealed class NodeReplica : IDisposable
     }
 
     /// <summary>The commands that recover the replica of a node.</summary>
-    public static RecoveryAdvice AdviceOf(ClusterNodeSettings settings, string folder) => new(settings.System.Node)
-    {
-        Target = settings.RestoreOptions,
-        Directories = () => settings.StorageFolders.Values.Select(MirrorSettings.CopyOn).Prepend(folder)
-            .Where(copy => Directory.Exists(ReplicaFolder.JournalOf(copy)) || Directory.Exists(ReplicaFolder.StateOf(copy))),
-        HasCopyOnDisks = () => settings.StorageFolders.Values.Select(disk => Path.Combine(disk, StoredCopy.RootName))
-            .Any(copies => Directory.Exists(copies) && StrayFiles.OtherNamesIn(copies).Any()),
-    };
+    public static RecoveryAdvice AdviceOf(ClusterNodeSettings settings)
+        => new(settings.System.Node) { Target = settings.RestoreOptions };
 
     private string? Refusal()
     {

@@ -30,7 +30,7 @@ internal sealed partial class ReplicaRepair(
 
     private readonly ReplicaRepairSettings _host = settings.Repair!;
     private readonly SoleVoterCheck _soleVoter = new(settings, replica, time);
-    private readonly RecoveryAdvice _advice = NodeReplica.AdviceOf(settings, settings.ReplicaFolder!);
+    private readonly RecoveryAdvice _advice = NodeReplica.AdviceOf(settings);
     private long? _removedAt, _failingAt, _writableAt;
     private volatile bool _isRestarting;
     private volatile ReplicaFault? _handled;

@@ -98,7 +98,7 @@ internal sealed partial class RollbackGuard(
     private string Refusal(string directory, DiskCheckpoint seen)
         => $"the metadata is an older copy: the disk {directory} records later changes. Nothing was deleted. "
             + "Put the newest metadata directory back"
-            + (seen.Origin == 0 ? ". " : $", or rebuild it with 's3d restore --from-disks {settings.RestoreOptions}'. ")
+            + (seen.Origin == 0 ? ". " : $", or {NodeReplica.AdviceOf(settings).Restore}. ")
             + (seen.Origin == 0 || settings.System.Trust is null ? "" : $"{RecoveryAdvice.OneNodeOnly}. ")
             + "To discard the later changes, start once with --accept-older-metadata";
 

@@ -29,6 +29,7 @@ internal static class CommandLine
         root.Subcommands.Add(KeygenCommand.Create(context));
         root.Subcommands.Add(WaitCommand.Create(context));
         root.Subcommands.Add(CheckCommand.Create(context));
+        root.Subcommands.Add(new RecoverCommand(context).Create());
         root.Subcommands.Add(RestoreCommand.Create(context));
         root.Subcommands.Add(new BucketCommands(context).Create());
         root.Subcommands.Add(new ProfileCommands(context).Create());

@@ -122,11 +122,16 @@ internal sealed class NodeFlagOptions
         command.Options.Add(_host);
         command.Options.Add(_port);
         command.Options.Add(BasePath);
+        AddTlsTo(command);
+        command.Options.Add(Keys);
+        AddCommonTo(command);
+    }
+
+    public void AddTlsTo(Command command)
+    {
         command.Options.Add(_tlsKey);
         command.Options.Add(_tlsCert);
         command.Options.Add(_tlsCa);
-        command.Options.Add(Keys);
-        AddCommonTo(command);
     }
 
     /// <summary>Adds the flags that <c>s3d server</c> has as well.</summary>

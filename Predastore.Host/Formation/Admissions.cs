@@ -30,7 +30,9 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
                 return AdmitFounder(user, applicant);
             if (user == Scram.RootUser)
                 throw new StartupException(Formed);
-            return node is { IsReady: true }
+
+            // After a recovery, a node may have too few disks to be ready until it has admitted the replacement hosts.
+            return node is { IsReady: true } or { HasJoined: true, Replica.Leader: not null }
                 ? await AdmitLaterAsync(JoinToken.OfId(user, member.Authority, member.Definition.Id), applicant, node, cancel)
                 : new PeerResponse("it is not ready; a majority of the hosts with a metadata replica must be running");
         }

@@ -56,6 +56,8 @@ internal static class MemberLoop
         using var locks = new FolderLocks();
         foreach (NodeOptions node in nodes)
             await Preflight.CheckAsync(node, locks, attempt.Cancel);
+        foreach (Membership node in plan.Nodes)
+            node.FollowRecovery(warning => attempt.Warn([warning]));
         attempt.Warn(nodes.SelectMany(NodeFiles.WarningsOf));
         try
         {

@@ -61,6 +61,9 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
             _listener = await PeerListener.StartAsync(run.Location.Contact with { Host = run.Options.ControlBind }, this, cancel);
     }
 
+    /// <inheritdoc cref="RecoveryWatch.BeforeStart"/>
+    public void FollowRecovery(Action<string> warn) => RecoveryWatch.BeforeStart(member, run.Options, time.GetUtcNow(), warn);
+
     public ValueTask ClosePortAsync() => _listener?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     public IReadOnlyList<Job> Attach(MemberNode node)
@@ -74,12 +77,14 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
         var upkeep = new MemberUpkeep(member, run, node, Gossip, flags, time);
         node.Node.Reports.AddWarnings(upkeep.Warnings);
 
+        Job[] recovery = member.Definition.IsAlone ? [] : [new RecoveryWatch(member, node.Node, Gossip, RestartAsync).Job];
+
         // The nodes that created the cluster raise its level, but all of them may have crashed before that.
         Job[] raise = !member.IsProvisional && _admissions.IsForming
             ? [node.Node.Levels.RaiseNewCluster() with { Name = "completion of the formation" }]
             : [];
         Job[] setup = run.Setup is null ? [] : [run.Setup.Attach(node, this)];
-        return [sync.Job, .. setup, .. upkeep.Jobs(), .. raise];
+        return [sync.Job, .. recovery, .. setup, .. upkeep.Jobs(), .. raise];
 
         void Apply(ClusterDefinition definition)
         {

@@ -1,7 +1,5 @@
 using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Raft;
-using Predastore.Actors.Raft.Bootstrap;
-using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
 using Predastore.Shards;
 using Predastore.Shards.Disk;
@@ -9,7 +7,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Host.Restores;
 
 /// <summary>
-/// <c>s3d restore from-disks</c>: rebuilds the metadata from its copies on the data disks, and extends it with the surviving Raft
+/// Rebuilds the metadata from its copies on the data disks, and extends it with the surviving Raft
 /// journals. Invariants: both are only read, so the restore can be repeated; and any evidence of later changes that were not
 /// recovered is printed and fails the command. A node without a copy restores from its own replica. Single use.
 /// </summary>
@@ -17,13 +15,27 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
 {
     private readonly DirectoryInfo _scratch = Directory.CreateTempSubdirectory("s3d-restore-");
 
-    private IEnumerable<string> ReplicaDirectories
-        => target.Disks.Values.Select(MirrorSettings.CopyOn).Prepend(target.MetadataDirectory!);
-
     private string OtherNodes => target.Cluster!.Nodes.Any(node => node != target.Node)
         ? $"\nThe copies on other nodes were NOT compared. {FoundCopies.OnOtherHosts}."
-            + "\nIf a majority of the metadata replicas still works, cancel and use 's3d admin replica replace'."
         : "";
+
+    /// <summary>Rebuilds the copies of one history, and changes nothing.</summary>
+    public static RecoverySource Examine(RestoreTarget target, StoredCopy[] copies, TextWriter output, CancellationToken cancel)
+    {
+        using var trial = new CopyRestore(target, output);
+        using RebuiltState state = trial.Rebuild(copies, cancel);
+        string[] lost = trial.Extend(state, copies, isChosen: true, TextWriter.Null);
+        return new RecoverySource(copies[0].Name, state.Copy.Directory, state.Position, state.End.TimeMs, RestoreAsync)
+        {
+            Losses = [.. lost.Select(evidence => $"It lacks {evidence}.")],
+        };
+
+        async Task<ExitCode> RestoreAsync(Restorer restorer, CancellationToken token)
+        {
+            using var restore = new CopyRestore(target, output);
+            return await restore.RunAsync(restorer, copies[0].Name, token);
+        }
+    }
 
     /// <param name="restorer">Asks for confirmation, verifies the shards, and installs the metadata.</param>
     /// <param name="named">See <see cref="FoundCopies.Choose"/>.</param>
@@ -39,8 +51,7 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
         }
 
         var found = new FoundCopies(target, output);
-        if (named is null && found.IsEmpty
-            && ReplicaDirectories.Where(one => Directory.Exists(ReplicaFolder.StateOf(one))).ToArray() is [_, ..] replicas)
+        if (named is null && found.IsEmpty && target.Replicas.ToArray() is [_, ..] replicas)
         {
             found.List();
             output.WriteLine($"Restoring from the metadata replica in {string.Join(", ", replicas)} instead.{OtherNodes}");
@@ -49,23 +60,13 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
 
         StoredCopy[] copies = found.Choose(named);
         using RebuiltState state = Rebuild(copies, cancel);
-        List<SurvivingJournal> journals = ReadJournals();
-        foreach (SurvivingJournal journal in journals.OrderByDescending(journal => (journal.Last.Term, journal.Last.Index)))
-        {
-            if (state.Continue(journal) is > 0 and var added)
-                output.WriteLine($"The journal in {journal.Directory} adds {Plural.Count((long)added, "entry", "entries")}.");
-            if (journal.IsDamaged)
-                output.WriteLine($"The journal in {journal.Directory} is damaged. The most recent changes may be lost.");
-        }
-
-        string[] lost = [.. LaterChanges(state, copies, journals, isChosen: named is not null)];
+        string[] lost = Extend(state, copies, isChosen: named is not null, output);
         foreach (string evidence in lost)
             output.WriteLine($"Not recovered: {evidence}.");
         var input = new RestoreInput(state, state.End.TimeMs, Describe(state))
         {
             IsCurrent = true,
             Founder = target.Node,
-            OtherNodes = $"Do NOT restore a second node: that would start two clusters. {RestoreInput.MoveOthersAway}",
         };
         ExitCode code = await restorer.RunAsync(target, input, cancel);
         return lost.Length == 0 ? code : throw new StartupException(
@@ -74,6 +75,21 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
     }
 
     public void Dispose() => _scratch.Delete(recursive: true);
+
+    // Applies the surviving journals, and returns the evidence of what is still missing.
+    private string[] Extend(RebuiltState state, StoredCopy[] copies, bool isChosen, TextWriter notes)
+    {
+        List<SurvivingJournal> journals = ReadJournals();
+        foreach (SurvivingJournal journal in journals.OrderByDescending(journal => (journal.Last.Term, journal.Last.Index)))
+        {
+            if (state.Continue(journal) is > 0 and var added)
+                notes.WriteLine($"The journal in {journal.Directory} adds {Plural.Count((long)added, "entry", "entries")}.");
+            if (journal.IsDamaged)
+                notes.WriteLine($"The journal in {journal.Directory} is damaged. The most recent changes may be lost.");
+        }
+
+        return [.. LaterChanges(state, copies, journals, isChosen)];
+    }
 
     // The evidence that the cluster had later changes than the rebuilt state has.
     private IEnumerable<string> LaterChanges(
@@ -118,7 +134,7 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
         }
 
         return best ?? throw new StartupException("no copy of the metadata can be used, for the reasons above, and nothing was "
-            + $"changed; fix the cause, or restore a backup with {target.BackupCommand}");
+            + "changed; fix the cause, or give 's3d recover' a backup with --from");
     }
 
     private RebuiltState? TryRebuild(StoredCopy copy, string scratch, CancellationToken cancel)
@@ -137,11 +153,8 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
     // Includes the journals that an earlier restore has set aside, so that a second attempt recovers as much as the first.
     private List<SurvivingJournal> ReadJournals()
     {
-        IEnumerable<string> setAside = target.Directories.SelectMany(
-            directory => DiskThread.AnswerOr(
-                [], () => Directory.GetDirectories(directory, $"*{MirrorSettings.SetAsidePrefix}*")));
         List<SurvivingJournal> journals = [];
-        foreach (string directory in ReplicaDirectories.Concat(setAside))
+        foreach (string directory in target.Replicas.Concat(target.SetAside))
         {
             try
             {

@@ -9,7 +9,7 @@ namespace Predastore.Host.Restores;
 internal sealed class FoundCopies
 {
     public const string OnOtherHosts =
-        "Only some nodes have a copy. Run 's3d restore list-copies' for each node, and restore the one with the highest entry";
+        "Run 's3d recover' with --dry-run for each node that survives, and recover the one with the highest entry";
 
     private readonly List<StoredCopy> _copies = [];
     private readonly RestoreTarget _target;
@@ -34,8 +34,8 @@ internal sealed class FoundCopies
     /// <summary>True if no copy has a readable manifest.</summary>
     public bool IsEmpty => !Histories.Any();
 
-    // The copies by history. The history that started last comes first, and within it the copy with the highest entry.
-    private IEnumerable<StoredCopy[]> Histories => _copies.Where(copy => copy.Manifest is not null)
+    /// <summary>The history that started last comes first, and within it the copy with the highest entry.</summary>
+    public IEnumerable<StoredCopy[]> Histories => _copies.Where(copy => copy.Manifest is not null)
         .OrderByDescending(copy => (copy.Manifest!.RestoredMs, copy.End.Index, copy.Damage is null, copy.Manifest.Index))
         .GroupBy(copy => (copy.Manifest!.ClusterId, copy.Manifest.Origin)).Select(history => history.ToArray());
 
@@ -93,7 +93,13 @@ internal sealed class FoundCopies
         throw new StartupException(
             "no usable copy of the metadata was found, and nothing was changed. "
             + (_target.ServerLine is null ? OnOtherHosts : "Mount and specify all disks")
-            + $". A cluster below feature level 4 keeps no copies: restore a backup with {_target.BackupCommand}");
+            + ". A cluster below feature level 4 keeps no copies: give 's3d recover' a backup with --from");
+    }
+
+    public void PrintUnreadable()
+    {
+        foreach (StoredCopy copy in _copies.Where(copy => copy.Manifest is null))
+            _output.WriteLine($"{copy.Directory} cannot be used: {copy.Damage}");
     }
 
     private StoredCopy Add(string directory)
@@ -106,11 +112,5 @@ internal sealed class FoundCopies
 
         _copies.Add(StoredCopy.Open(new FileDisk(), Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory))));
         return _copies[^1];
-    }
-
-    private void PrintUnreadable()
-    {
-        foreach (StoredCopy copy in _copies.Where(copy => copy.Manifest is null))
-            _output.WriteLine($"{copy.Directory} cannot be used: {copy.Damage}");
     }
 }

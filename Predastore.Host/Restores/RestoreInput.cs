@@ -9,9 +9,6 @@ namespace Predastore.Host.Restores;
 /// <param name="Loss">Printed before the confirmation: what is restored, and what may be lost.</param>
 internal sealed record RestoreInput(ISnapshotSource Rows, long UntilMs, string Loss)
 {
-    public const string MoveOthersAway =
-        "Stop all nodes. On every other node with a [[db]] entry, move the old metadata directory away, and keep it.";
-
     /// <summary>Opens the object data of a backup; null if there is only metadata.</summary>
     public Func<CancellationToken, IBackupData>? Data { get; init; }
 
@@ -24,6 +21,6 @@ internal sealed record RestoreInput(ISnapshotSource Rows, long UntilMs, string L
     /// <summary>The node that gets the metadata, if it is not <see cref="RestoreTarget.Founder"/>.</summary>
     public uint? Founder { get; init; }
 
-    /// <summary>The instruction for the other nodes of the cluster.</summary>
-    public string OtherNodes { get; init; } = "Run this command with the same source for every other node, on its machine.";
+    /// <summary>What the operator must run for the other nodes of the cluster; null for nothing.</summary>
+    public string? OtherNodes { get; init; }
 }

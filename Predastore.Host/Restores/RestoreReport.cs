@@ -1,4 +1,5 @@
 using Predastore.Actors.Backups;
+using Predastore.Actors.Metadata;
 using Predastore.Host.Config;
 using Predastore.Http.Protocol;
 using Predastore.Shards;
@@ -60,11 +61,12 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
             output.WriteLine($"The nodes need the master key {string.Join(" and ", rows.MasterKeys().Distinct())}.");
         }
 
-        if (target.Cluster is { } file
+        if (target is { Cluster: { } file, Server: null } && !input.IsCurrent
             && DiskRestore.StorageIdsOf(rows).Except(file.Storages.Select(storage => storage.Id)).ToArray() is [_, ..] absent)
         {
             output.WriteLine($"{file.Source} lacks disk {string.Join(", ", absent)} of the backup, "
-                + "so no node gets those shards. Keep all disk IDs in the cluster file.");
+                + "so no node gets those shards."
+                + (target.Member is FileMember ? " Keep all disk IDs in the cluster file." : ""));
         }
 
         foreach (FoundDisk empty in disks.Where(disk => disk.Identity is null && disks.Exists(one => one.Identity is not null)))
@@ -95,7 +97,7 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
         PrintNext();
         return count == 0 ? ExitCode.Ok : throw new StartupException(
             $"{Plural.Count(count, "object version")}, listed above, could not be recovered; start the cluster without them, "
-            + $"or run the restore again with {RestoreTarget.ReplaceFlag} and another backup or more disks", ExitCode.Failed);
+            + "or run 's3d recover' with another backup or more disks", ExitCode.Failed);
     }
 
     private void PrintShards(DiskRestore shards)
@@ -121,7 +123,12 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
         if (whyUnverified is not null)
             output.WriteLine($"Their content was NOT checked, because {whyUnverified}. Run {Check}.");
         if (shards.Elsewhere.Count > 0)
-            output.WriteLine($"The disks of other nodes were NOT checked by this command. When all nodes are up, run {Check}.");
+        {
+            output.WriteLine("The disks of other nodes were NOT checked by this command. "
+                + (target.OthersFollow(rows, input.IsCurrent)
+                    ? "Each node scrubs its disks after the start, and 's3d admin fsck' then lists what is missing."
+                    : $"When all nodes are up, run {Check}."));
+        }
     }
 
     private string? WhyUnverified(DiskRestore shards)
@@ -131,21 +138,38 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
         return target.Masters is null ? "--encryption-key-file is missing" : null;
     }
 
+    private IEnumerable<string> StartSteps()
+    {
+        string? line = target.ServerLine is null ? null : $"Start 's3d server {target.ServerLine}' with your usual options.";
+        if (target.Cluster is { Nodes.Count: 1 })
+        {
+            yield return line ?? "Start the node with its usual command.";
+            yield break;
+        }
+
+        if (target.Cluster is not null && input.OtherNodes is { } others)
+            yield return others;
+        else if (!target.OthersFollow(rows, input.IsCurrent))
+            yield return "Stop all nodes, and restore no second one. On each other node, move the old metadata directory away.";
+        if (rows.FeatureLevel() >= Feature.Recoveries || target.Member is ServerMember)
+        {
+            yield return line ?? $"Start node {input.Founder} with its usual command.";
+            yield return "Start the other hosts with their usual commands, also those that replace lost ones. "
+                + "They get new metadata replicas by themselves.";
+        }
+        else
+        {
+            yield return $"Start node {input.Founder}. Start the others with --new-replica.";
+            yield return "Run 's3d admin node replace --node N' for each of the others, "
+                + $"and for node {input.Founder} if it has a new address.";
+        }
+    }
+
     private void PrintNext()
     {
-        string[] start = target.ServerLine is { } line
-            ? [$"Start 's3d server {line}' with your usual options."]
-            :
-            [
-                target.Cluster is null ? RestoreInput.MoveOthersAway : input.OtherNodes,
-                $"Start node {input.Founder}. Start the others with --new-replica.",
-                "Run 's3d admin node replace --node N' for each of the others, "
-                    + $"and for node {input.Founder} if it has a new address.",
-                $"Run {Check} to find missing data.",
-            ];
         string[] steps =
         [
-            .. start,
+            .. StartSteps(),
             "Run 's3d admin recovery status'. Garbage collection, rebalancing, lifecycle rules, migrations, events, "
                 + "replication and scheduled backups start paused.",
             "Unless this is a test copy, run 's3d admin recovery resume'. With a second site, see 's3d admin site status' first.",

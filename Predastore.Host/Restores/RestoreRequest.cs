@@ -1,4 +1,6 @@
+using Predastore.Actors.Metadata.Recovery;
 using Predastore.Host.Config;
+using Predastore.Host.Files;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Restores;
@@ -37,7 +39,9 @@ internal sealed record RestoreRequest(CommandContext Context, NodeFlags Paths)
         if (sources is not [var location])
             throw Usage("--from takes only one backup");
         using RestoreSource backup = await RestoreSource.OpenAsync(location, at, target.Masters, Paths, Context, cancel);
-        return await CreateRestorer().RunAsync(target, backup, cancel);
+        await using FileStream file = PrivateFile.CreateTemporary();
+        using SnapshotFile snapshot = await backup.FetchAsync(file, cancel);
+        return await CreateRestorer().RunAsync(target, backup, snapshot, founder: null, cancel);
     }
 
     /// <summary>Restores from the metadata copies on the data disks. Existing metadata is always set aside.</summary>
@@ -56,9 +60,9 @@ internal sealed record RestoreRequest(CommandContext Context, NodeFlags Paths)
         return ExitCode.Ok;
     }
 
-    private static StartupException Usage(string message) => new(message, ExitCode.Usage);
+    public Restorer CreateRestorer() => new(Context, AcceptsLoss) { SkipsContent = SkipsVerification };
 
-    private Restorer CreateRestorer() => new(Context, AcceptsLoss) { SkipsContent = SkipsVerification };
+    private static StartupException Usage(string message) => new(message, ExitCode.Usage);
 
     private RestoreTarget OpenDisks() => ServerDirectories.Length > 0 || ClusterFilePath is not null
         ? OpenTarget(replace: true)
@@ -70,14 +74,14 @@ internal sealed record RestoreRequest(CommandContext Context, NodeFlags Paths)
         {
             if (Node != 0 || (ClusterFilePath ?? MetadataDirectory ?? Paths.BasePath) is not null)
                 throw Usage("--server takes no --node, --config, --out or --base-path");
-            return RestoreTarget.OfServer(ServerDirectories, Paths, Context.Environment, replace);
+            return RestoreTargets.OfServer(ServerDirectories, Paths, Context.Environment, replace);
         }
 
         if (Node == 0)
             throw Usage("--node must be the number of a node");
         return (ClusterFilePath, MetadataDirectory) switch
         {
-            ({ } file, null) => RestoreTarget.OfNode(ClusterFile.Load(file), Node, Paths, Context.Environment, replace),
+            ({ } file, null) => RestoreTargets.OfNode(ClusterFile.Load(file), Node, Paths, Context.Environment, replace),
             (null, { } directory) => RestoreTarget.OfDirectory(directory, Node, replace),
             _ => throw Usage("give either --config FILE to restore a node, or --out DIR to create only a metadata directory"),
         };

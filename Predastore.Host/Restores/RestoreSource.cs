@@ -69,6 +69,9 @@ internal abstract class RestoreSource(BackupNote manifest, IRepositoryFiles file
     /// <summary>Writes the metadata to an empty file, and checks it.</summary>
     public abstract Task<SnapshotFile> FetchAsync(FileStream file, CancellationToken cancel);
 
+    /// <summary>The cluster file that the backup has stored; empty for none.</summary>
+    public abstract Task<byte[]> ClusterFileAsync(CancellationToken cancel);
+
     public abstract IBackupData Data(CancellationToken cancel);
 
     public void Dispose() => files.Dispose();
@@ -84,6 +87,9 @@ internal abstract class RestoreSource(BackupNote manifest, IRepositoryFiles file
             snapshot.Check();
             return snapshot;
         }
+
+        public override async Task<byte[]> ClusterFileAsync(CancellationToken cancel)
+            => await Files.ReadAsync(BackupWriter.ClusterFileName, cancel) ?? [];
 
         public override IBackupData Data(CancellationToken cancel)
             => new StreamedData(
@@ -101,6 +107,9 @@ internal abstract class RestoreSource(BackupNote manifest, IRepositoryFiles file
 
         public override Task<SnapshotFile> FetchAsync(FileStream file, CancellationToken cancel)
             => snapshot.FetchAsync(file, cancel);
+
+        public override Task<byte[]> ClusterFileAsync(CancellationToken cancel)
+            => Task.FromResult(snapshot.ClusterFile.ToArray());
 
         public override IBackupData Data(CancellationToken cancel)
         {

@@ -1,13 +1,18 @@
 using Predastore.Actors.Backups;
+using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Recovery;
+using Predastore.Actors.Nodes;
+using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Formation;
 using Predastore.Host.Standalone;
-using Predastore.Host.Terminal;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
+using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Restores;
 
@@ -16,21 +21,26 @@ namespace Predastore.Host.Restores;
 /// changes nothing. It throws <see cref="StartupException"/> if the node is running, or has metadata that the operator has not
 /// agreed to replace.
 /// </summary>
-internal sealed class RestoreTarget : IDisposable
+internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
 {
     public const string ReplaceFlag = "--replace-metadata";
 
     private readonly Dictionary<uint, string> _indexes = [], _disks = [];
-    private (SingleStore Found, StoreNote Note)? _server;
-    private Action? _restoreMembership;
-    private bool _replaces;
+    private string? _nodeFolder;
 
-    private RestoreTarget(uint node) => (Node, Founder) = (node, node);
-
-    public uint Node { get; }
+    public uint Node { get; } = node;
 
     /// <summary>The only node that gets the metadata. Two such nodes would start two separate Raft groups.</summary>
-    public uint Founder { get; private set; }
+    public uint Founder { get; init; } = node;
+
+    /// <summary>Null unless it is a single server.</summary>
+    public (SingleStore Found, StoreNote Note)? Server { get; init; }
+
+    /// <summary>Null unless it is a node of a cluster.</summary>
+    public IRestoredMember? Member { get; init; }
+
+    /// <summary>Metadata directories on drives that the replica has left.</summary>
+    public IReadOnlyList<string> FormerReplicas { get; init; } = [];
 
     /// <summary>Null for a node without a replica.</summary>
     public string? MetadataDirectory { get; private set; }
@@ -42,13 +52,22 @@ internal sealed class RestoreTarget : IDisposable
     public ClusterFile? Cluster { get; private set; }
 
     /// <summary>The directories and keys of <c>s3d server</c> as the operator wrote them; null for other targets.</summary>
-    public string? ServerLine { get; private set; }
+    public string? ServerLine { get; init; }
 
     /// <summary>Null if no key is named, and the directories of a server have none.</summary>
     public MasterKeys? Masters { get; private set; }
 
-    /// <summary>The command that restores a backup to this kind of target, quoted for a message.</summary>
-    public string BackupCommand => ServerLine is null ? "'s3d restore node'" : "'s3d restore server'";
+    /// <summary>The directories that hold the replica, a mirror of it, or a quarantined one.</summary>
+    public IEnumerable<string> Replicas => _disks.Values.Select(MirrorSettings.CopyOn).Prepend(MetadataDirectory)
+        .OfType<string>().Concat(FormerReplicas).Where(HoldsReplica);
+
+    /// <summary>The replicas and mirrors that were set aside.</summary>
+    public IEnumerable<string> SetAside => Directories.Concat(FormerReplicas).SelectMany(
+        directory => DiskThread.AnswerOr([], () => Directory.GetDirectories(directory, $"*{MirrorSettings.SetAsidePrefix}*")))
+        .Where(HoldsReplica);
+
+    /// <summary>True if it has neither metadata nor a disk.</summary>
+    public bool IsEmpty => !Replicas.Any() && !_disks.Values.Any(disk => File.Exists(Path.Combine(disk, IdentityFile.Name)));
 
     public IEnumerable<string> Directories => _disks.Values.Prepend(MetadataDirectory).OfType<string>();
 
@@ -56,31 +75,43 @@ internal sealed class RestoreTarget : IDisposable
 
     public static RestoreTarget OfDirectory(string directory, uint node, bool replace)
     {
-        var target = new RestoreTarget(node) { MetadataDirectory = directory, _replaces = replace };
+        var target = new RestoreTarget(node, replace) { MetadataDirectory = directory };
         target.RequireReplaceable();
         return target;
     }
 
-    public static RestoreTarget OfNode(
-        ClusterFile file, uint node, NodeFlags flags, Func<string, string?> environment, bool replace)
+    /// <summary>Takes the directories of the node from a cluster file.</summary>
+    public RestoreTarget Load(ClusterFile file, string nodeFolder, Func<MasterKeys?> loadKeys)
     {
-        if (!file.Nodes.Contains(node))
-            throw Usage($"{file.Source} does not have node {node}; --node must be one of {string.Join(", ", file.Nodes)}");
-        Action? membership = RestoredMember.PrepareRestore(file, node);
-        return new RestoreTarget(node) { _replaces = replace, _restoreMembership = membership }.Load(file, flags, environment);
+        foreach (StorageEntry storage in file.StoragesOf(Node))
+        {
+            _disks[storage.Id] = Path.GetFullPath(storage.Path, nodeFolder);
+            if (storage.IndexPath is { } index)
+                _indexes[storage.Id] = Path.GetFullPath(index, nodeFolder);
+        }
+
+        (Cluster, _nodeFolder) = (file, nodeFolder);
+        MetadataDirectory = file.DbOf(Node) is { } own ? Path.GetFullPath(own.Path, nodeFolder) : null;
+        RequireReplaceable();
+        Masters = loadKeys();
+        return this;
     }
 
-    public static RestoreTarget OfServer(string[] words, NodeFlags flags, Func<string, string?> environment, bool replace)
+    /// <summary>Lets a node without a replica get the metadata, because it may have the last copy.</summary>
+    public void AllowNewReplica() => MetadataDirectory ??= Path.Combine(_nodeFolder!, MemberDirectories.DbName);
+
+    /// <summary>True if the other hosts give up their replicas by themselves, once they hear of this restore.</summary>
+    public bool OthersFollow(BackupRows rows, bool isCurrent)
+        => rows.FeatureLevel() >= Feature.Recoveries && Member?.StateFor(rows, isCurrent) is { Definition.Members.Count: > 1 };
+
+    /// <summary>The reports of the other nodes that are running.</summary>
+    public async Task<NodeReport[]> AskOthersAsync(TimeProvider time, CancellationToken cancel)
     {
-        var found = SingleStore.Look(ServerWords.Folders(words));
-        StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, null);
-        if (!NamesKey(flags, environment))
-            new RedundantKeys(found.All, []).Repair();
-        string line = string.Join(' ', words.Concat(flags.EncryptionKeyFiles.Select(file => $"--encryption-key-file {file}")));
-        RestoreTarget target = new RestoreTarget(1) { _replaces = replace, _server = (found, note), ServerLine = line }
-            .Load(found.ToCluster(note), flags with { BasePath = found.Home }, environment);
-        target.Masters ??= OwnKeys(found);
-        return target;
+        if (Member is null || Cluster!.Nodes.Count == 1)
+            return [];
+        using ClusterTrust trust = Member.LoadTrust(time);
+        IEnumerable<Peer> others = CurrentFile.AddressesOf(Cluster).Peers.Values.Where(peer => peer.Node != Node);
+        return await OfflineReports.AskAsync(trust, others, cancel);
     }
 
     public MasterKeys RequireMasters() => Masters ?? throw new StartupException(
@@ -92,18 +123,24 @@ internal sealed class RestoreTarget : IDisposable
         if (Cluster is null)
             return [];
         List<StorageRow> storages = rows.Storages();
-        if (_server is not null && storages.Exists(disk => disk.Node != Node))
-            throw Usage("this is a backup of several nodes; restore each with 's3d restore node'");
-        if (_server is ({ } server, _))
+        if (Server is not null && storages.Exists(disk => disk.Node != Node))
+            throw Usage("this is a backup of several nodes; restore each with 's3d recover' and --node, and any cluster file");
+        if (input.Founder == Node && Cluster.DbOf(Node) is null && !OthersFollow(rows, input.IsCurrent))
+        {
+            throw Usage($"node {Node} has no replica, and gets none below feature level {Feature.Recoveries}; bring the directory "
+                + "of its copy to a node that has one, and give it to 's3d restore from-disks' with --copy");
+        }
+
+        if (Server is ({ } server, _))
             FitDisks(storages, isNew: server.Note is null);
 
         // The other nodes may be healthy, and then this one needs no restore.
-        if (_server is null && !input.IsCurrent && !_replaces && _disks.Values.FirstOrDefault(IsUsed) is { } used)
+        if (Server is null && !input.IsCurrent && !replaces && _disks.Values.FirstOrDefault(IsUsed) is { } used)
             throw NotEmpty(used);
         List<FoundDisk> disks = FoundDisk.Identify(new FileDisk(), _disks, rows);
         bool areDisksEmpty = disks.TrueForAll(disk => disk.Identity is null);
-        if (areDisksEmpty && input is { Data: null, IsCurrent: false } && !_replaces)
-            throw Usage("this backup has only metadata, so it cannot fill disks; use 's3d restore metadata', or another backup");
+        if (areDisksEmpty && input is { Data: null, IsCurrent: false } && !replaces)
+            throw Usage("this backup has only metadata, so it cannot fill disks; use it on a host that has its disks");
 
         // Shards that are written from the backup must be encrypted. Without the key, existing ones are just not verified.
         MasterKeys? masters = areDisksEmpty && input.Data is not null ? RequireMasters() : Masters;
@@ -126,63 +163,34 @@ internal sealed class RestoreTarget : IDisposable
         locks.Take(Node, Directories);
     }
 
-    /// <summary>Writes what <c>s3d server</c> needs beside its disks and metadata.</summary>
-    public void Finish(BackupRows rows)
+    /// <summary>Writes what the node needs beside its disks and metadata. The voter is null if it got no metadata.</summary>
+    public void Finish(BackupRows rows, bool isCurrent, ReplicaId? voter, DateTimeOffset now)
     {
-        _restoreMembership?.Invoke();
-        if (_server is var (found, note) && !File.Exists(found.NoteFile))
+        MemberState? state = Member?.StateFor(rows, isCurrent);
+        if (state is not null && voter is { } first)
+        {
+            long timeMs = Math.Max(now.ToUnixTimeMilliseconds(), (state.Definition.Recovery?.TimeMs ?? 0) + 1);
+            var recovery = new RecoveryMark(timeMs, Node, first.Incarnation);
+            if (OthersFollow(rows, isCurrent))
+                state = state with { Definition = recovery.AddTo(state.Definition), NeedsScrub = true };
+            state = state with { FollowedRecovery = state.Definition.Recovery };
+        }
+
+        Member?.Save(state);
+        if (Server is var (found, note) && !File.Exists(found.NoteFile))
             (note with { Region = rows.Region() }).Write(found.NoteFile);
     }
 
     public void Dispose() => Masters?.Dispose();
 
-    private static bool NamesKey(NodeFlags flags, Func<string, string?> environment)
-        => flags.EncryptionKeyFiles.Count > 0 || environment(NodeOptionsResolver.KeyFileVariable) is { Length: > 0 };
-
-    // The copy of the key in one directory may be damaged, or older than the others.
-    private static MasterKeys? OwnKeys(SingleStore found)
-    {
-        List<MasterKey> all = [];
-        foreach (string home in found.All)
-        {
-            try
-            {
-                all.AddRange(MasterKeyFile.ReadAll(new StoreKeys(home).MasterFile));
-            }
-            catch (Exception error) when (error is MasterKeyException or IOException)
-            {
-                // Check reports a key that is missing.
-            }
-        }
-
-        MasterKey[] distinct = [.. all.DistinctBy(key => key.Id).Take(MasterKeys.KeysMax)];
-        foreach (MasterKey spare in all.Except(distinct))
-            spare.Dispose();
-        return distinct.Length == 0 ? null : new MasterKeys(distinct);
-    }
+    private static bool HoldsReplica(string directory)
+        => DiskThread.AnswerOr(false, () => ReplicaRemains.IsAt(new FileDisk(), directory));
 
     private static StartupException Usage(string message) => new(message, ExitCode.Usage);
 
     private static StartupException NotEmpty(string directory) => Usage(
         $"{directory} is not empty, and a restore overwrites nothing; if the node's metadata is lost, damaged or outdated, "
         + $"add {ReplaceFlag}, which sets it aside and keeps all object data");
-
-    private RestoreTarget Load(ClusterFile file, NodeFlags flags, Func<string, string?> environment)
-    {
-        string directory = NodeOptionsResolver.FolderOf(file, flags, Node);
-        foreach (StorageEntry storage in file.StoragesOf(Node))
-        {
-            _disks[storage.Id] = Path.GetFullPath(storage.Path, directory);
-            if (storage.IndexPath is { } index)
-                _indexes[storage.Id] = Path.GetFullPath(index, directory);
-        }
-
-        (Cluster, Founder) = (file, file.Dbs.Min(db => db.Node));
-        MetadataDirectory = file.DbOf(Node) is { } own ? Path.GetFullPath(own.Path, directory) : null;
-        RequireReplaceable();
-        Masters = NamesKey(flags, environment) ? MasterKeys.Load(NodeOptionsResolver.MasterKeyFiles(flags, environment)) : null;
-        return this;
-    }
 
     // A server may have removed disks before the backup, and added some since.
     private void FitDisks(List<StorageRow> storages, bool isNew)
@@ -201,9 +209,9 @@ internal sealed class RestoreTarget : IDisposable
 
     private void RequireReplaceable()
     {
-        if (!_replaces && Swap.Occupied.FirstOrDefault() is { } occupied)
+        if (!replaces && Swap.Occupied.FirstOrDefault() is { } occupied)
         {
-            throw _server is null ? NotEmpty(occupied) : Usage(
+            throw Server is null ? NotEmpty(occupied) : Usage(
                 "these directories already hold metadata, and a restore overwrites nothing; if that metadata is damaged "
                 + $"or outdated, add {ReplaceFlag}, which sets it aside and keeps all object data");
         }

@@ -2,6 +2,7 @@ using Predastore.Actors.Backups;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft;
+using Predastore.Actors.Raft.Core;
 using Predastore.Host.Backups;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
@@ -13,7 +14,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Host.Restores;
 
 /// <summary>
-/// Every form of <c>s3d restore</c>: says what is lost, asks, verifies and refills the shards, and then replaces the metadata.
+/// Every recovery and restore: says what is lost, asks, verifies and refills the shards, and then replaces the metadata.
 /// </summary>
 internal sealed class Restorer(CommandContext context, bool accepted)
 {
@@ -22,19 +23,28 @@ internal sealed class Restorer(CommandContext context, bool accepted)
     /// <inheritdoc cref="DiskRestore.SkipsContent"/>
     public bool SkipsContent { get; init; }
 
-    /// <summary>Restores a backup.</summary>
-    public async Task<ExitCode> RunAsync(RestoreTarget target, RestoreSource backup, CancellationToken cancel)
+    /// <summary>The refusal to replace the metadata of a cluster that has a quorum.</summary>
+    public static StartupException Unneeded(string quorum) => new(
+        $"{quorum}, so nothing was changed. Start this host with its usual command, and the cluster repairs it. "
+        + "To replace the cluster's metadata anyway, stop all hosts first; for a test copy, use other addresses",
+        ExitCode.Refused);
+
+    /// <summary>Restores a backup. Without a founder, the operator does so on every node.</summary>
+    public Task<ExitCode> RunAsync(
+        RestoreTarget target, RestoreSource backup, SnapshotFile snapshot, uint? founder, CancellationToken cancel)
     {
-        await using FileStream file = PrivateFile.CreateTemporary();
-        using SnapshotFile snapshot = await backup.FetchAsync(file, cancel);
         string at = backup.Snapshot is { } number ? $" and --at {number}" : "";
+        string others = founder is null ? "node" : "empty node";
         var input = new RestoreInput(snapshot, backup.Manifest.Began.ToUnixTimeMilliseconds(), Describe(backup))
         {
             Data = backup.Manifest.Data is null ? null : backup.Data,
             LacksData = backup.Manifest.Unreadable > 0,
-            OtherNodes = $"Run this command with the same backup{at} for every other node, on its machine.",
+            Founder = founder,
+            OtherNodes = founder == target.Node
+                ? null
+                : $"Run this command with the same backup{at} for every other {others}, on its host.",
         };
-        return await RestoreAsync(target, input, snapshot, cancel);
+        return RestoreAsync(target, input, snapshot, cancel);
     }
 
     /// <summary>Restores metadata from any source.</summary>
@@ -74,6 +84,8 @@ internal sealed class Restorer(CommandContext context, bool accepted)
         var report = new RestoreReport(context.Out, target, input, rows);
         report.PrintPlan(disks);
         await AskAsync(cancel);
+        if (target.Node == input.Founder && target.OthersFollow(rows, input.IsCurrent))
+            await RequireNoLeaderAsync(target, cancel);
 
         using var locks = new FolderLocks();
         target.Lock(locks);
@@ -84,13 +96,16 @@ internal sealed class Restorer(CommandContext context, bool accepted)
             Elsewhere = target.Cluster?.Storages.Select(storage => storage.Id).Except(target.Disks.Keys).ToHashSet() ?? [],
         };
         bool hasHistoryData;
+        ReplicaId? voter = null;
         try
         {
             await using (IBackupData? data = input.Data?.Invoke(cancel))
                 await shards.RunAsync(rows, data, disks, cancel);
             hasHistoryData = CoversAllShards(target, input, shards) && !shards.Lost.History(rows).Any();
+            foreach (string former in target.FormerReplicas)
+                new MetadataSwap(former, []).Run(null, context.Time.GetUtcNow(), report.PrintSetAside);
             target.Swap.Run(target.Node == input.Founder ? Seed : null, context.Time.GetUtcNow(), report.PrintSetAside);
-            target.Finish(rows);
+            target.Finish(rows, input.IsCurrent, voter, context.Time.GetUtcNow());
         }
         catch (Exception error) when (error is IOException or InvalidDataException or StoreException or StartupException)
         {
@@ -100,16 +115,34 @@ internal sealed class Restorer(CommandContext context, bool accepted)
 
         return report.PrintResult(shards, hasHistoryData);
 
-        void Seed(string folder) => ReplicaSeed.Make(
+        void Seed(string folder) => voter = ReplicaSeed.Make(
             new FileDisk(), new RocksKvFactory(), folder, target.Node, snapshot,
-            context.Time.GetUtcNow().ToUnixTimeMilliseconds(), input.UntilMs, hasHistoryData);
+            context.Time.GetUtcNow().ToUnixTimeMilliseconds(), input.UntilMs, hasHistoryData).Id;
+    }
+
+    // The other hosts would give up their replicas, and they may have started while the operator read the plan.
+    private async Task RequireNoLeaderAsync(RestoreTarget target, CancellationToken cancel)
+    {
+        string? quorum = null;
+        try
+        {
+            quorum = RecoveryChoice.Quorum(await target.AskOthersAsync(context.Time, cancel), ReplicaId.None);
+        }
+        catch (StartupException)
+        {
+            // The restore commands have never needed a certificate.
+            context.Out.WriteLine("The other nodes were NOT asked whether they still have a quorum. 's3d recover' does that.");
+        }
+
+        if (quorum is not null)
+            throw Unneeded(quorum);
     }
 
     private async Task AskAsync(CancellationToken cancel)
     {
         if (accepted)
             return;
-        await new Questions(context.In, context.Out).AskAsync($"Type '{Consent}' to continue", "--accept-loss", Check, cancel);
+        await new Questions(context.In, context.Out).AskAsync($"Type '{Consent}' to continue", "--yes", Check, cancel);
 
         static string Check(string answer) => answer.Trim() == Consent
             ? answer : throw new StartupException($"Nothing was changed. Type '{Consent}', or cancel with Ctrl+C.");

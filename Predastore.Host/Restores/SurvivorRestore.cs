@@ -11,6 +11,30 @@ namespace Predastore.Host.Restores;
 /// </summary>
 internal static class SurvivorRestore
 {
+    /// <summary>Reads the directories, and changes nothing.</summary>
+    public static RecoverySource Examine(string name, RestoreTarget target, string[] sources)
+    {
+        DirectoryInfo scratch = Directory.CreateTempSubdirectory("s3d-restore-");
+        try
+        {
+            using Survivors survivors = Survivors.Read(sources, Path.Combine(scratch.FullName, "replica"));
+            ReplicaRemains best = survivors.Best;
+            string[] journal = best.JournalDamage is null ? [] : ["Its journal is damaged."];
+            return new RecoverySource(
+                name, string.Join(", ", sources), best.Last, best.NewestMs,
+                (restorer, cancel) => RunAsync(restorer, target, sources, cancel))
+            {
+                Losses = [.. journal, .. best.Losses.Select(survivors.WithOwnPaths)],
+                IsPartial = best.Losses.Count > 0,
+                SoundIncarnation = best.SoundVoters.Contains(target.Node) ? best.Id.Incarnation : 0,
+            };
+        }
+        finally
+        {
+            scratch.Delete(recursive: true);
+        }
+    }
+
     public static async Task<ExitCode> RunAsync(
         Restorer restorer, RestoreTarget target, string[] sources, CancellationToken cancel)
     {
@@ -26,7 +50,6 @@ internal static class SurvivorRestore
         {
             IsCurrent = true,
             Founder = target.Node,
-            OtherNodes = RestoreInput.MoveOthersAway,
         };
         ExitCode code = await restorer.RunAsync(target, input, cancel);
         if (best is { Losses.Count: 0, JournalDamage: null })
@@ -35,8 +58,8 @@ internal static class SurvivorRestore
             ? "the metadata listed above could not be recovered. Check users, policies and bucket settings"
             : "its journal was damaged, so the newest acknowledged changes may be missing";
         throw new StartupException(
-            $"the cluster can start, but {loss}. The damaged files were kept, and 's3d restore from-disks' or a restore "
-            + "from a backup is still possible", ExitCode.Failed);
+            $"the cluster can start, but {loss}. The damaged files were kept, and 's3d recover' can still "
+            + "use another source", ExitCode.Failed);
     }
 
     private static IEnumerable<string> Describe(ReplicaRemains best)
@@ -61,6 +84,5 @@ internal static class SurvivorRestore
             yield return $"The journal is damaged, so there may have been later changes: {damage}";
         if (best.Losses.Count > 0)
             yield return $"Part of the metadata cannot be read:\n  {string.Join("\n  ", best.Losses)}";
-        yield return "After this restore, do not start a node on the old metadata directories again.";
     }
 }

@@ -155,7 +155,7 @@ internal sealed class Survivors : IDisposable
             return;
         throw new StartupException(
             $"{here.Count} of {voters} voters are intact, so nothing is lost: start node "
-            + $"{string.Join(" and ", here.Order())}, and then replace the others with 's3d admin replica replace'",
+            + $"{string.Join(" and ", here.Order())} with the usual command",
             ExitCode.Refused);
     }
 }

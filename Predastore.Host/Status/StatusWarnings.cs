@@ -42,7 +42,8 @@ internal static class StatusWarnings
         yield return answer < members.Quorum && members.Voters.Length > 0
             ? $"Metadata quorum is lost, so nothing can be read or written: the metadata group needs {members.Quorum} of its "
                 + $"{members.Voters.Length} voters, and reaches {answer}. Start the others: "
-                + $"node {string.Join(", ", members.Voters.Where(voter => !inputs.Votes(voter)).Select(voter => voter.Node))}."
+                + $"node {string.Join(", ", members.Voters.Where(voter => !inputs.Votes(voter)).Select(voter => voter.Node))}. "
+                + "If their metadata is lost for good, stop a surviving host and run 's3d recover' on it."
             : "The metadata group does not respond: nothing can be read or written.";
     }
 

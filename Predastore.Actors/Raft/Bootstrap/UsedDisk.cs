@@ -27,7 +27,7 @@ public sealed record UsedDisk(string Folder, Guid ClusterId)
 
     /// <summary>What is wrong if the metadata folder beside this disk is empty, and what to do.</summary>
     public string Refusal(string metadataFolder)
-        => "the metadata directory is empty: mount it, or restore it with 's3d restore'. "
+        => "the metadata directory is empty: mount it, or restore it with 's3d recover'. "
             + $"{metadataFolder} has no metadata, but the disk {Folder} belongs to cluster {ClusterId}, and a new cluster could "
-            + "not read its objects. 's3d restore --from-disks' rebuilds the metadata from its copy on the data disks";
+            + "not read its objects";
 }

@@ -30,7 +30,7 @@ internal static class CopyChoice
         if (!found.Any(place => newest.Members.Contains(place.Stamp.Self)))
         {
             throw Refuse($"no directory has a current copy of the metadata, and {missing} cannot be read: "
-                + "mount the disks, or restore the metadata with 's3d restore --from-disks' or from a backup");
+                + "mount the disks, or restore the metadata with 's3d recover'");
         }
 
         // The operator may have taken disks out of the cluster file.

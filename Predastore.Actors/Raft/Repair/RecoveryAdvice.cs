@@ -1,5 +1,3 @@
-using Predastore.Shards;
-
 namespace Predastore.Actors.Raft.Repair;
 
 /// <summary>Tells the operator what to run when a replica cannot repair itself. It never advises deleting anything.</summary>
@@ -7,30 +5,13 @@ namespace Predastore.Actors.Raft.Repair;
 public sealed record RecoveryAdvice(uint Node)
 {
     /// <summary>Every node of a cluster may give the same advice, and two restored nodes would form two clusters.</summary>
-    internal const string OneNodeOnly = "Restore the metadata on one node only, as docs/guides/recovery.md describes";
+    internal const string OneNodeOnly = "Recover the metadata on one node only, as docs/guides/recovery.md describes";
 
-    /// <summary>The options of <c>s3d restore</c> that name this node's directories and keys; null if unknown.</summary>
+    /// <summary>The options of <c>s3d recover</c> that name this node's directories and keys; null if unknown.</summary>
     public string? Target { get; init; }
 
-    /// <summary>Finds the directories that hold the replica or a mirror of it.</summary>
-    public Func<IEnumerable<string>> Directories { get; init; } = static () => [];
-
-    /// <summary>True if the data disks have a copy of the metadata.</summary>
-    public Func<bool> HasCopyOnDisks { get; init; } = static () => false;
-
-    /// <summary>The commands that restore the metadata, the best first, as a clause that begins with "run".</summary>
-    public string Restore
-    {
-        get
-        {
-            string target = Target ?? $"--config FILE --node {Node}";
-            string sources = string.Join(' ', Directories().Select(ShellText.Word).DefaultIfEmpty("DIRECTORY"));
-            return "run "
-                + (HasCopyOnDisks() ? $"'s3d restore --from-disks {target}' to rebuild it from the data disks, or " : "")
-                + $"'s3d restore --from {sources} {target} --replace-metadata' to salvage what is readable. "
-                + "To restore a backup instead, specify it with --from";
-        }
-    }
+    /// <summary>The command that recovers the metadata, as a clause that begins with "run".</summary>
+    public string Restore => Target is null ? "run 's3d recover' for this node" : $"run 's3d recover {Target}'";
 
     /// <summary>The damage, and what to do about it.</summary>
     public string For(string damage, bool isSoleVoter) => $"{damage.TrimEnd('.')}. " + (isSoleVoter

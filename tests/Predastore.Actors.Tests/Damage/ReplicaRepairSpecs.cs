@@ -32,12 +32,12 @@ public sealed class ReplicaRepairSpecs
         nodes.FlipState("db-1");
         nodes.HideCopiesOnDisks();
         await nodes[1].Scrubs.BeginAsync([], default);
-        Assert.Contains($"'s3d restore --from {nodes["db-1"]} ", await nodes.RefusalAsync(), StringComparison.Ordinal);
+        Assert.Contains("'s3d recover", await nodes.RefusalAsync(), StringComparison.Ordinal);
         string[] kept = StoredReplica.Tables(nodes["db-1/quarantine"]);
         Assert.NotEmpty(kept);
 
         await nodes.LaunchAsync();
-        Assert.Contains($"'s3d restore --from {nodes["db-1"]} ", await nodes.RefusalAsync(), StringComparison.Ordinal);
+        Assert.Contains("'s3d recover", await nodes.RefusalAsync(), StringComparison.Ordinal);
         Assert.Equal(kept, StoredReplica.Tables(nodes["db-1/quarantine"]));
     }
 
@@ -80,7 +80,7 @@ public sealed class ReplicaRepairSpecs
         nodes.HideCopiesOnDisks();
         await nodes.LaunchAsync();
         await nodes.UntilAsync("advice", () => all.All(db => nodes.HasLogged($"--from {nodes[db]} "))
-            && Enumerable.Range(1, 3).All(node => nodes[node].Reports.Own().Replica.Reason.Contains("s3d restore")));
+            && Enumerable.Range(1, 3).All(node => nodes[node].Reports.Own().Replica.Reason.Contains("s3d recover")));
         Assert.All(all, db => Assert.NotEmpty(
             Directory.GetDirectories(nodes[$"{db}/quarantine"], "state-*", SearchOption.AllDirectories)));
 

@@ -48,7 +48,7 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
             await cluster.KillAsync(1, 2);
             Directory.Delete(cluster.Files.DbFolder(1), recursive: true);
 
-            Assert.Contains("list-copies' for each node", (await admin.TryAsync(Restore(cluster, 1, "--accept-loss"))).Error);
+            Assert.Contains("--dry-run for each node", (await admin.TryAsync(Restore(cluster, 1, "--accept-loss"))).Error);
             Assert.Contains("--copy DIRECTORY", (await admin.TryAsync(Restore(cluster, 3, "--accept-loss"))).Error);
             string copy = Assert.Single(Directory.GetDirectories(Path.Combine(cluster.Files.StorageFolder(3), "metadata-copy")));
             Assert.Contains("NOT checked", await admin.RunAsync(Restore(cluster, 1, "--accept-loss", "--copy", copy)));

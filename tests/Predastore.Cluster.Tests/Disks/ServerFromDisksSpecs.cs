@@ -68,7 +68,7 @@ public sealed class ServerFromDisksSpecs : IDisposable
         string friday = Path.GetFileName(original[0]);
         Directory.Delete(Db, recursive: true);
         Assert.Contains(
-            "s3d restore --from-disks", await _server.RunAsync(["server", Data, "--address", $"{_server.Host}:9000"], exit: 3));
+            "s3d recover", await _server.RunAsync(["server", Data, "--address", $"{_server.Host}:9000"], exit: 3));
 
         await _server.RunAsync(["restore", "--from", _server["monday"], "--accept-loss", "--server", Data]);
         await StartAsync(copies: 4);

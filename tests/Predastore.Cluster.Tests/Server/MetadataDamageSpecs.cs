@@ -9,7 +9,7 @@ namespace Predastore.Cluster.Tests.Server;
 /// <summary>Where damaged metadata cannot repair itself, the command in the message recovers the store as printed.</summary>
 public sealed class MetadataDamageSpecs(ITestOutputHelper output)
 {
-    private const string Bucket = "kept", FromDirectory = "'s3d restore --from /";
+    private const string Bucket = "kept", Recover = "'s3d recover ";
 
     private static readonly string Body = new('x', 50_000);
 
@@ -24,7 +24,7 @@ public sealed class MetadataDamageSpecs(ITestOutputHelper output)
         await server.Process.TerminateAsync();
 
         File.WriteAllBytes(Path.Combine(db, "journal/synced"), new byte[1024]);
-        await server.RunAsync(CommandIn(await RefusalAsync(), "'s3d restore --from-disks"));
+        await server.RunAsync(CommandIn(await RefusalAsync()));
 
         // A sound directory is accepted too, which is how an operator goes back to an older one.
         await server.RunAsync(["restore", "--from", db, "--server", data, "--replace-metadata", "--accept-loss"]);
@@ -32,8 +32,8 @@ public sealed class MetadataDamageSpecs(ITestOutputHelper output)
         Directory.Delete(server["data/_predastore/disk/metadata-copy"], recursive: true);
         File.Delete(Path.Combine(db, "state/state-1/CURRENT"));
         string refusal = await RefusalAsync();
-        Assert.DoesNotContain("--from-disks", refusal);
-        string said = await server.RunAsync(CommandIn(refusal, FromDirectory), exit: 1);
+        Assert.Contains("Recommended: set-aside-", await server.RunAsync([.. CommandIn(refusal), "--dry-run"]));
+        string said = await server.RunAsync([.. CommandIn(refusal), "--source", "replica"], exit: 1);
         output.WriteLine(said);
         Assert.Contains("reassembled from the intact table files", said);
         await server.StartAsync(data);
@@ -64,11 +64,11 @@ public sealed class MetadataDamageSpecs(ITestOutputHelper output)
             cluster.StartNode(1);
             string said = "";
             await S3Cluster.WaitUntilAsync(
-                () => Task.FromResult((said = cluster.Process(1).Tail).Contains(FromDirectory)), OneServer.Limit, "the advice");
+                () => Task.FromResult((said = cluster.Process(1).Tail).Contains(Recover)), OneServer.Limit, "the advice");
             await cluster.KillAsync(1);
 
             var admin = new Administrator(cluster);
-            CommandResult restore = await admin.TryAsync(CommandIn(said, FromDirectory));
+            CommandResult restore = await admin.TryAsync([.. CommandIn(said), "--source", "replica"]);
             Assert.Contains("changes may be missing", restore.Error);
             Assert.Equal(1, restore.ExitCode);
             foreach (int node in cluster.Nodes.Skip(1))
@@ -78,11 +78,11 @@ public sealed class MetadataDamageSpecs(ITestOutputHelper output)
         });
     }
 
-    private static string[] CommandIn(string message, string start)
+    private static string[] CommandIn(string message)
     {
-        Assert.Contains(start, message);
-        string command = message[message.LastIndexOf(start, StringComparison.Ordinal)..].Split('\'')[1];
-        return [.. command.Split(' ')[1..], "--accept-loss"];
+        Assert.Contains(Recover, message);
+        string command = message[message.LastIndexOf(Recover, StringComparison.Ordinal)..].Split('\'')[1];
+        return [.. command.Split(' ')[1..], "--yes"];
     }
 
     private static async Task WriteAsync(AmazonS3Client s3)

@@ -1,4 +1,5 @@
 using System.Text;
+using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Formation;
 using Predastore.Host.Restores;
@@ -48,10 +49,35 @@ public sealed class MemberDirectorySpecs : IDisposable
     [InlineData("old-", false)]
     public void Restore_should_start_a_separate_cluster_only_if_all_hosts_are_new(string edited, bool isSame)
     {
-        RestoredMember.PrepareRestore(FileWith(edited), 3)!();
+        MemberState restored = SavedMembers.InFile(_state, FileWith(edited), 3);
+        _directories.Create(restored);
 
-        Assert.Equal(isSame, _directories.Read()!.Definition.Id == _state.Definition.Id);
-        Assert.Null(RestoredMember.PrepareRestore(FileWith(edited), 3));
+        Assert.Equal(isSame, restored.Definition.Id == _state.Definition.Id);
+        using RestoreTarget again = Open(FileWith(edited));
+        Assert.Equal(2, again.Disks.Count);
+    }
+
+    [Fact]
+    public void Restore_should_accept_a_replica_on_a_disk_that_was_removed()
+    {
+        MemberState state = _state with { Definition = _state.Definition.With(_state.Self with { Disks = [4] }) };
+
+        using RestoreTarget target = Open(FileWith("-", state));
+
+        Assert.Equal(MemberDirectories.DbOf(_paths[0], 3), target.MetadataDirectory);
+        Assert.Equal([MemberDirectories.DiskOf(_paths[1])], target.Disks.Values);
+    }
+
+    [Fact]
+    public void Client_should_find_the_server_of_a_generated_file_and_leave_the_AWS_variables_to_the_backup()
+    {
+        Dictionary<string, string> variables = new() { ["AWS_ENDPOINT_URL"] = "https://backups", ["AWS_ACCESS_KEY_ID"] = "b" };
+        Assert.Contains("was generated", Assert.Throws<StartupException>(Resolve).Message);
+
+        (variables[RootKey.User], variables[RootKey.Password]) = ("admin", "a-long-secret");
+        Assert.Equal((9000, "admin"), (Resolve().Endpoints.Single().Port, Resolve().Credentials.AccessKeyId));
+
+        StatusTarget Resolve() => StatusTarget.Resolve(FileWith("-"), null, null, variables.GetValueOrDefault);
     }
 
     [Fact]
@@ -60,14 +86,16 @@ public sealed class MemberDirectorySpecs : IDisposable
         _directories.Create(_state with { Definition = _state.Definition.Remove(1) });
 
         Assert.Contains(
-            "aside", Assert.Throws<StartupException>(() => RestoredMember.PrepareRestore(FileWith("-"), 3)).Message);
+            "aside", Assert.Throws<StartupException>(() => Open(FileWith("-"))).Message);
     }
 
     public void Dispose() => _folder.Dispose();
 
-    private ClusterFile FileWith(string editedHosts)
+    private static RestoreTarget Open(ClusterFile file) => RestoreTargets.OfNode(file, 3, new NodeFlags(), _ => null, false);
+
+    private ClusterFile FileWith(string editedHosts, MemberState? state = null)
     {
-        string text = Encoding.UTF8.GetString(GeneratedClusterFile.TextOf(_state, ClusterAuthority.CreateRandom()));
+        string text = Encoding.UTF8.GetString(GeneratedClusterFile.TextOf(state ?? _state, ClusterAuthority.CreateRandom()));
         string path = Path.Combine(_folder.Path, "cluster.toml");
         File.WriteAllText(path, text.Replace($"host = \"{editedHosts}", "host = \"new"));
         return ClusterFile.Load(path);

@@ -79,7 +79,8 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
         Assert.Equal(ClusterHealth.Down, status.Health);
         Assert.Contains(
             "Metadata quorum is lost, so nothing can be read or written: "
-                + "the metadata group needs 2 of its 3 voters, and reaches 1. Start the others: node 2, 3.", status.Warnings);
+                + "the metadata group needs 2 of its 3 voters, and reaches 1. Start the others: node 2, 3. "
+                + "If their metadata is lost for good, stop a surviving host and run 's3d recover' on it.", status.Warnings);
     }
 
     [Fact]

@@ -1,0 +1,58 @@
+using Predastore.Actors.Backups;
+using Predastore.Host.Config;
+using Predastore.Host.Files;
+using Predastore.Host.Formation;
+using Predastore.Shards.Transport;
+
+namespace Predastore.Host.Restores;
+
+/// <summary>A restored node of a cluster file.</summary>
+internal sealed class FileMember(ClusterFile file, uint node, NodeFlags flags, Func<string, string?> environment)
+    : IRestoredMember
+{
+    private readonly string _folder = NodeOptionsResolver.FolderOf(file, flags, node);
+
+    private MemberState? Saved
+        => FileMemberState.Read(_folder) is { } state && state.Node == node && Describes(state.Definition) ? state : null;
+
+    /// <summary>The file, with the hosts that it does not list.</summary>
+    public ClusterFile Complete()
+    {
+        ClusterFile all = Saved is { } state ? GeneratedClusterFile.WithMembers(file, state.Definition) : file;
+        return file with
+        {
+            Dbs = [.. file.Dbs.UnionBy(all.Dbs, db => db.Node)],
+            Storages = [.. file.Storages.UnionBy(all.Storages.Where(disk => disk.Node != node), disk => disk.Id)],
+        };
+    }
+
+    // A backup may have disks that were removed since, so its definition counts, unless hosts have joined without a file.
+    public MemberState? StateFor(BackupRows rows, bool isCurrent)
+    {
+        MemberState? saved = Saved;
+        if (saved is not null && (isCurrent || saved.Definition.HasMembershipPorts))
+            return saved;
+        if (rows.Definition() is not { } row || ClusterDefinition.Decode(row.Document.Span) is var stored && !Describes(stored))
+            return null;
+        stored = saved?.Definition.Recovery?.AddTo(stored) ?? stored;
+        return new MemberState(node, stored) { FollowedRecovery = stored.Recovery };
+    }
+
+    public void Save(MemberState? state)
+    {
+        if (state is null)
+        {
+            FileMemberState.ForgetUnlessJoined(_folder);
+            return;
+        }
+
+        PrivateFile.CreateFolder(_folder);
+        FileMemberState.Write(_folder, state);
+    }
+
+    public ClusterTrust LoadTrust(TimeProvider time)
+        => NodeFiles.LoadCertificate(NodeOptionsResolver.Resolve(file, flags with { Node = node }, environment)[0].Tls!, node);
+
+    private bool Describes(ClusterDefinition definition)
+        => DefinitionImport.Describes(definition, FileMembers.DefinitionOf(file, "").Members);
+}

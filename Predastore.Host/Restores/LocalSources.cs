@@ -1,0 +1,47 @@
+using Predastore.Actors.DiskCopies;
+using Predastore.Actors.Raft.Mirror;
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Restores;
+
+/// <summary>Finds the metadata on a stopped host. It reads one source at a time, to bound the temporary space.</summary>
+internal sealed class LocalSources(RestoreTarget target, TextWriter output)
+{
+    private const int SetAsideMax = 3;
+
+    /// <summary>Prints the sources that cannot be used, and returns the others.</summary>
+    /// <param name="brought">Metadata directories from other hosts.</param>
+    /// <param name="cancel">Cancels the search.</param>
+    public List<RecoverySource> Find(string[] brought, CancellationToken cancel)
+    {
+        List<RecoverySource> sources = [];
+        string[] replicas = [.. target.Replicas.Union(brought.Select(Path.GetFullPath))];
+        if (brought.Length > 0)
+            sources.Add(SurvivorRestore.Examine(RecoverySource.Replica, target, replicas));
+        else if (replicas.Length > 0)
+            Add(RecoverySource.Replica, () => SurvivorRestore.Examine(RecoverySource.Replica, target, replicas));
+
+        var copies = new FoundCopies(target, output);
+        copies.PrintUnreadable();
+        foreach (StoredCopy[] history in copies.Histories)
+            Add(history[0].Name, () => CopyRestore.Examine(target, history, output, cancel));
+        foreach (IGrouping<string, string> aside in target.SetAside
+            .GroupBy(path => path[path.LastIndexOf(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)..])
+            .OrderByDescending(group => group.Key, StringComparer.Ordinal).Take(SetAsideMax))
+            Add(aside.Key, () => SurvivorRestore.Examine(aside.Key, target, [.. aside]));
+        return sources;
+
+        void Add(string name, Func<RecoverySource> examine)
+        {
+            cancel.ThrowIfCancellationRequested();
+            try
+            {
+                sources.Add(examine());
+            }
+            catch (StartupException error)
+            {
+                output.WriteLine($"The source {name} is skipped: {error.Message}");
+            }
+        }
+    }
+}

@@ -1,0 +1,154 @@
+using Predastore.Host.Config;
+using Predastore.Host.Formation;
+using Predastore.Host.Standalone;
+using Predastore.Host.Terminal;
+using Predastore.Shards;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Host.Restores;
+
+/// <summary>Finds the <see cref="RestoreTarget"/> for each way in which a command line names a node.</summary>
+internal static class RestoreTargets
+{
+    /// <summary>A node of a cluster file, which <c>s3d server</c> may have generated.</summary>
+    public static RestoreTarget OfNode(
+        ClusterFile file, uint node, NodeFlags flags, Func<string, string?> environment, bool replace)
+    {
+        if (!file.Nodes.Contains(node))
+            throw Usage($"{file.Source} does not have node {node}; --node must be one of {string.Join(", ", file.Nodes)}");
+        string[] keys = NamedKeys(flags, environment);
+        if (SavedMembers.Read(ClusterFile.ReadText(file.Source), file.Source) is not { } saved)
+        {
+            var own = new FileMember(file, node, flags, environment);
+            return new RestoreTarget(node, replace) { Member = own, Founder = file.Dbs.Min(db => db.Node) }
+                .Load(own.Complete(), NodeOptionsResolver.FolderOf(file, flags, node), () => LoadKeys(keys, []));
+        }
+
+        MemberState state = SavedMembers.InFile(saved, file, node);
+        if (state.Self.Location.IsFromFile)
+            throw Usage($"node {node} runs from a cluster file of its own; specify that with --config");
+        string[] directories = DirectoriesOf(state);
+        MemberState? present = new MemberDirectories(directories).Read();
+        if (present is not null && (present.Definition.Id != state.Definition.Id
+            || file.Storages.Any(disk => present.Definition.Find(disk.Node)?.Disks.Contains(disk.Id) != true)))
+        {
+            throw Usage($"the present member files list other hosts or disks than {file.Source}; use 's3d recover', or "
+                + $"move the files {NodeOptions.StoreFolder}/member aside on all hosts, and restore each");
+        }
+
+        var member = new ServerMember(present ?? state, directories, keys);
+        return new RestoreTarget(node, replace) { Member = member, Founder = file.Dbs.Min(db => db.Node) }
+            .Load(file, MemberDirectories.NodeOf(directories[0], node), () => LoadKeys(keys, []));
+    }
+
+    /// <summary>A single server.</summary>
+    public static RestoreTarget OfServer(
+        string[] words, NodeFlags flags, Func<string, string?> environment, bool replace, string? metadata = null)
+    {
+        var found = SingleStore.Look(ServerWords.Folders(words), metadata);
+        StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, null);
+        return new RestoreTarget(1, replace) { Server = (found, note), ServerLine = LineOf(words, metadata, flags) }.Load(
+            found.ToCluster(note), Path.GetDirectoryName(found.Db)!, () => LoadKeys(NamedKeys(flags, environment), found.All));
+    }
+
+    /// <summary>A cluster member, as its next start would find it. Drives that do not work are left out.</summary>
+    public static RestoreTarget OfHost(HostDirectories found, NodeFlags flags, CommandContext context)
+    {
+        MemberState state = found.State!;
+        found = found.WithFormer(state.Self);
+        var disks = new DiskAssignment(found, state.Self, declaredLost: state.Self.Disks, _ => null);
+        if (disks.Omitted.Count > 0 || disks.Additional.Count > 0)
+        {
+            throw Usage($"node {state.Node} has the disks {string.Join(' ', disks.Directories.Values)}; "
+                + "specify the same directories, with an empty directory for a lost disk");
+        }
+
+        var choice = HomeChoice.Of(found, state, disks);
+        string home = choice.Current ?? choice.Wanted;
+        List<FoundDirectory> usable = [];
+        foreach (FoundDirectory one in found.All)
+        {
+            string? why = MountRules.WhyUnusable(one, state.Self) ?? disks.Unused.GetValueOrDefault(one.Path);
+            if (why is null || one.Path == home)
+                usable.Add(one);
+            else
+                context.Error.WriteLine($"s3d: warning: {one.Path} is left out: {why}");
+        }
+
+        string[] keys = NamedKeys(flags, context.Environment);
+        string[] own = [.. usable.Where(one => one.IsClaimed).Select(one => one.Path).Prepend(home).Distinct()];
+        MemberLocation here = state.Self.Location with
+        {
+            Home = home,
+            Directories = disks.Directories
+                .Where(disk => !disks.Fenced.ContainsKey(disk.Key) && usable.Exists(one => one.Path == disk.Value)).ToDictionary(),
+        };
+        ClusterFile file = FileOf(state.Definition.With(state.Self with { Location = here }));
+        return new RestoreTarget(state.Node, replaces: true)
+        {
+            Member = new ServerMember(state, own, keys),
+            Founder = file.Dbs.Min(db => db.Node),
+            FormerReplicas = [.. own.Skip(1).Select(one => MemberDirectories.DbOf(one, state.Node)).Where(Directory.Exists)],
+        }.Load(file, MemberDirectories.NodeOf(home, state.Node), () => LoadKeys(keys, [.. own.Select(MemberDirectories.OwnOf)]));
+    }
+
+    /// <summary>A member of a backup, on directories without a member file.</summary>
+    public static RestoreTarget OfEmptyHost(MemberState state, NodeFlags flags, Func<string, string?> environment)
+    {
+        (string[] directories, string[] keys) = (DirectoriesOf(state), NamedKeys(flags, environment));
+        if (HostDirectories.Read(directories, null).All.Select(one => MountRules.WhyUnusable(one, null))
+            .FirstOrDefault(why => why is not null) is { } problem)
+            throw new StartupException(problem);
+        (ClusterFile file, MemberLocation at) = (FileOf(state.Definition), state.Self.Location);
+        return new RestoreTarget(state.Node, replaces: true)
+        {
+            Member = new ServerMember(state, directories, keys),
+            Founder = file.Dbs.Min(db => db.Node),
+            ServerLine = LineOf(
+                at.Directories.Values.Select(ShellText.Word), at.Directories.Values.Contains(at.Home) ? null : at.Home, flags),
+        }.Load(file, MemberDirectories.NodeOf(at.Home, state.Node), () => LoadKeys(keys, []));
+    }
+
+    private static string[] DirectoriesOf(MemberState state)
+        => [.. state.Self.Location.Directories.Values.Prepend(state.Self.Location.Home).Distinct()];
+
+    private static ClusterFile FileOf(ClusterDefinition definition) => GeneratedClusterFile.WithMembers(
+        SharedSettings.None.Parse(definition.Region) with { Source = "The cluster" }, definition);
+
+    private static string LineOf(IEnumerable<string> directories, string? metadata, NodeFlags flags) => string.Join(
+        ' ', directories.Concat(metadata is null ? [] : ["--metadata-dir", ShellText.Word(metadata)])
+            .Concat(flags.EncryptionKeyFiles.Select(file => $"--encryption-key-file {ShellText.Word(file)}")));
+
+    private static string[] NamedKeys(NodeFlags flags, Func<string, string?> environment)
+        => flags.EncryptionKeyFiles.Count > 0 || environment(NodeOptionsResolver.KeyFileVariable) is { Length: > 0 }
+            ? [.. NodeOptionsResolver.MasterKeyFiles(flags, environment)]
+            : [];
+
+    // The copy of the key in one directory may be damaged, or older than the others.
+    private static MasterKeys? LoadKeys(string[] named, IReadOnlyList<string> own)
+    {
+        if (named.Length > 0)
+            return MasterKeys.Load(named);
+        if (own.Count > 0)
+            new RedundantKeys(own, []).Repair();
+        List<MasterKey> all = [];
+        foreach (string home in own)
+        {
+            try
+            {
+                all.AddRange(MasterKeyFile.ReadAll(new StoreKeys(home).MasterFile));
+            }
+            catch (Exception error) when (error is MasterKeyException or IOException)
+            {
+                // The restore reports a key that is missing.
+            }
+        }
+
+        MasterKey[] distinct = [.. all.DistinctBy(key => key.Id).Take(MasterKeys.KeysMax)];
+        foreach (MasterKey spare in all.Except(distinct))
+            spare.Dispose();
+        return distinct.Length == 0 ? null : new MasterKeys(distinct);
+    }
+
+    private static StartupException Usage(string message) => new(message, ExitCode.Usage);
+}
