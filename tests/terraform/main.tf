@@ -1,4 +1,4 @@
-# Every resource that docs/reference/s3.md lists under "Terraform resources".
+# The resources of the AWS provider that scripts/terraform.sh tests.
 # scripts/terraform.sh applies round 1, then round 2, and expects an empty plan after each.
 terraform {
   required_providers {
