@@ -67,7 +67,7 @@ pack() {
 tarball() {
   local name=predastore-$VERSION-linux-$ARCH
   publish
-  cp -r "$DEPLOY/predastore.service" "$DEPLOY/image" "$ROOT"/docs/*.md "$PROGRAM/"
+  cp -r "$DEPLOY/predastore.service" "$DEPLOY/image" "$ROOT/docs" "$ROOT/SECURITY.md" "$PROGRAM/"
   mv "$PROGRAM" "$WORK/$name"
   pack -C "$WORK" -c "$name" | gzip -n > "$WORK/$name.tar.gz"
   finish "$name.tar.gz"
@@ -81,7 +81,7 @@ deb() {
   mkdir -p "$tree"/{DEBIAN,etc/predastore,usr/bin,usr/lib/systemd/system,usr/lib/sysusers.d} "$doc"
   rm "$PROGRAM/LICENSE"
   mv "$PROGRAM/THIRD-PARTY.txt" "$doc/"
-  cp "$ROOT"/docs/*.md "$doc/"
+  cp -r "$ROOT/docs" "$ROOT/SECURITY.md" "$doc/"
   mv "$PROGRAM" "$tree/usr/lib/predastore"
   ln -s ../lib/predastore/s3d "$tree/usr/bin/s3d"
   cp "$DEPLOY/predastore.service" "$tree/usr/lib/systemd/system/"

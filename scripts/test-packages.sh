@@ -210,8 +210,8 @@ test_deb() {
   mkdir "$home/admin"
   cp "$file" "$home/admin/"
   # shellcheck disable=SC2016 # the marks of a block of code
-  sed -n '/^## On Debian or Ubuntu/,/^```$/p' "$ROOT/docs/guides/deploy.md" | sed '1,/^```sh/d; $d' > "$home/found.sh"
-  sed -n 's/^prometheus .*/& \&/p' "$ROOT/docs/guides/monitoring.md" >> "$home/found.sh"
+  sed -n '/^### Install from a cluster file/,/^```$/p' "$ROOT/docs/reference/compatibility.md" | sed '1,/^```sh/d; $d' > "$home/found.sh"
+  sed -n 's/^prometheus .*/& \&/p' "$ROOT/docs/reference/compatibility.md" >> "$home/found.sh"
   inside 1 env -C /root/admin bash -e /root/found.sh > "$WORK/found.log" 2>&1 < /dev/null || die "$(tail "$WORK/found.log")"
   check_version "$file" "$(inside 2 s3d --version)"
   inside 2 systemd-analyze verify predastore.service

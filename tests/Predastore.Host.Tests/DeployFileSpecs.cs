@@ -18,12 +18,10 @@ public sealed partial class DeployFileSpecs
     [InlineData("deploy/compose.yaml", 7)]
     [InlineData("deploy/compose.cluster.yaml", 1)]
     [InlineData("deploy/kubernetes.yaml", 1)]
-    [InlineData("docs/guides/deploy.md", 4)]
-    [InlineData("docs/guides/disks.md", 6)]
-    [InlineData("docs/guides/hosts.md", 7)]
-    [InlineData("docs/guides/monitoring.md", 4)]
-    [InlineData("docs/guides/tls.md", 9)]
-    [InlineData("docs/guides/users.md", 20)]
+    [InlineData("docs/guides/deploy.md", 5)]
+    [InlineData("docs/guides/monitoring.md", 5)]
+    [InlineData("docs/guides/users.md", 18)]
+    [InlineData("docs/reference/compatibility.md", 3)]
     public void Command_lines_should_have_flags_that_exist(string file, int atLeast)
     {
         using var runner = new CommandRunner();
@@ -103,7 +101,7 @@ public sealed partial class DeployFileSpecs
     [GeneratedRegex(@"\$[({]NODE[)}]")]
     private static partial Regex NodeVariable();
 
-    [GeneratedRegex(@"^(?:ExecStart=/usr/bin/| *)s3d ([^#|\n]+)", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^(?:ExecStart=/usr/bin/| *)s3d ([^#|>\n]+)", RegexOptions.Multiline)]
     private static partial Regex ShellLine();
 
     [GeneratedRegex(@"(?:command|args|test): \[(.*)\]")]

@@ -24,6 +24,21 @@ public sealed partial class DocumentLinkSpecs
         AssertResolved(links, file => Path.GetDirectoryName(file)!);
     }
 
+    // scripts/package.sh ships only docs and SECURITY.md.
+    [Fact]
+    public void Packaged_pages_should_link_only_to_packaged_files()
+    {
+        string docs = Path.Combine(Repository.Root, "docs"), security = Path.Combine(Repository.Root, "SECURITY.md");
+
+        Assert.Empty(
+            from file in MarkdownFiles().Where(IsPackaged)
+            from target in LinksIn(File.ReadAllText(file))
+            where target[0] != '#' && !IsPackaged(Path.GetFullPath(target.Split('#')[0], Path.GetDirectoryName(file)!))
+            select $"{file}: {target}");
+
+        bool IsPackaged(string path) => path == security || path.StartsWith(docs, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Pages_named_in_source_and_deployment_files_should_exist()
     {

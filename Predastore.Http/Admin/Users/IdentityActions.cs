@@ -20,7 +20,7 @@ public static class IdentityActions
 
     public static readonly AdminContract<AuditQuestion, AuditAnswer> Audit = new(
         "identity/audit", AdminEffect.Reads, IdentityAdminJson.Default.AuditQuestion, IdentityAdminJson.Default.AuditAnswer,
-        "Show the audit log: who changed permissions and settings, newest first.");
+        "Show the audit trail: who changed permissions and settings, newest first.");
 
     public static readonly AdminContract<AccessQuestion, AccessAnswer> Explain = new(
         "access/explain", AdminEffect.Reads, IdentityAdminJson.Default.AccessQuestion, IdentityAdminJson.Default.AccessAnswer,

@@ -33,7 +33,7 @@ export async function showMenu(main) {
         !no('iam:ListGroups') && item('groups', 'Groups', 'group'),
         !no('iam:ListPolicies') && item('policies', 'Policies', 'shield'),
         isAdmin && item('check', 'Check access', 'good'),
-        isAdmin && item('audit', 'Audit log', 'file'),
+        isAdmin && item('audit', 'Audit trail', 'file'),
         user && !(noKeys('iam:ListAccessKeys') && noKeys('iam:CreateAccessKey')) && item('keys', 'My keys', 'key')),
       isAdmin && part('Cluster',
         item('safety', 'Is my data safe?', 'lock'), item('health', 'Health', 'server'), item('traffic', 'Requests', 'pulse'),

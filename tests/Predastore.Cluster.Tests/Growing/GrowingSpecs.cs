@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Growing;
 
-/// <summary>From one machine to five, with the commands of <c>docs/guides/hosts.md</c>.</summary>
+/// <summary>From one machine to five, with a cluster file and <c>s3d grow</c>.</summary>
 [Collection(Alone.Name)]
 public sealed class GrowingSpecs : IDisposable
 {

@@ -1,4 +1,4 @@
-// The audit log, a page at a time.
+// The audit trail, a page at a time.
 import { admin } from '../api/client.js';
 import { el, href } from '../ui/dom.js';
 import { moment } from '../ui/format.js';
@@ -22,7 +22,7 @@ const COLUMNS = [
 export async function auditView(page, before = '') {
   const { entries, next } = await admin('identity/audit', { limit: PAGE_ENTRIES, before: Number(before) }, page.signal);
   return [
-    heading('Audit log', {
+    heading('Audit trail', {
       about: ['Who changed permissions and settings, newest first.', (before || next) && ' The filter searches this page only.'],
       actions: [
         before && el('a.button', { href: href('audit') }, 'Newest entries'),
