@@ -117,8 +117,8 @@ internal sealed record HostRecovery(RestoreRequest Request, string[] From, strin
     {
         if (backup is null)
         {
-            throw Usage("these directories hold no store; mount the disks, run this command on a host that has survived, "
-                + "or specify a backup with --from");
+            throw Usage((From is [var other, ..] ? $"{other} is not a backup, and " : "") + "these directories hold no store; "
+                + "mount the disks, run this command on a host that has survived, or specify a backup with --from");
         }
 
         string text = Encoding.UTF8.GetString(await backup.ClusterFileAsync(cancel));

@@ -104,14 +104,13 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
     public bool OthersFollow(BackupRows rows, bool isCurrent)
         => rows.FeatureLevel() >= Feature.Recoveries && Member?.StateFor(rows, isCurrent) is { Definition.Members.Count: > 1 };
 
-    /// <summary>The reports of the other nodes that are running.</summary>
+    /// <summary>The reports of the running nodes. If this is a copy, its original may be one of them.</summary>
     public async Task<NodeReport[]> AskOthersAsync(TimeProvider time, CancellationToken cancel)
     {
         if (Member is null || Cluster!.Nodes.Count == 1)
             return [];
         using ClusterTrust trust = Member.LoadTrust(time);
-        IEnumerable<Peer> others = CurrentFile.AddressesOf(Cluster).Peers.Values.Where(peer => peer.Node != Node);
-        return await OfflineReports.AskAsync(trust, others, cancel);
+        return await OfflineReports.AskAsync(trust, CurrentFile.AddressesOf(Cluster).Peers.Values, cancel);
     }
 
     public MasterKeys RequireMasters() => Masters ?? throw new StartupException(
@@ -127,8 +126,8 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
             throw Usage("this is a backup of several nodes; restore each with 's3d recover' and --node, and any cluster file");
         if (input.Founder == Node && Cluster.DbOf(Node) is null && !OthersFollow(rows, input.IsCurrent))
         {
-            throw Usage($"node {Node} has no replica, and gets none below feature level {Feature.Recoveries}; bring the directory "
-                + "of its copy to a node that has one, and give it to 's3d restore from-disks' with --copy");
+            throw Usage($"node {Node} has no replica, and gets none below feature level {Feature.Recoveries}; bring the "
+                + "directory of its copy to a node that has one, and give it to 's3d restore from-disks' with --copy");
         }
 
         if (Server is ({ } server, _))

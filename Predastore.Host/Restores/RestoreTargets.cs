@@ -81,7 +81,8 @@ internal static class RestoreTargets
         {
             Home = home,
             Directories = disks.Directories
-                .Where(disk => !disks.Fenced.ContainsKey(disk.Key) && usable.Exists(one => one.Path == disk.Value)).ToDictionary(),
+                .Where(disk => !disks.Fenced.ContainsKey(disk.Key) && usable.Exists(one => one.Path == disk.Value))
+                .ToDictionary(),
         };
         ClusterFile file = FileOf(state.Definition.With(state.Self with { Location = here }));
         return new RestoreTarget(state.Node, replaces: true)

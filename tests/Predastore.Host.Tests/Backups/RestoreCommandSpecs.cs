@@ -58,12 +58,29 @@ public sealed class RestoreCommandSpecs : IDisposable
     public async Task Flag_combination_should_take_a_directory_that_is_named_like_a_subcommand(string line, string expected)
         => Assert.Contains(expected, (await RunAsync(line)).Text);
 
-    private async Task<(int ExitCode, string Text)> RunAsync(string line)
+    [Theory]
+    [InlineData("", "give either the directories")]
+    [InlineData("@/d1 --config @/c.toml --node 1", "give either the directories")]
+    [InlineData("@/d1 --force", "has no flag --force")]
+    [InlineData("@/d1 --tls-ca @/ca", "need --config")]
+    [InlineData("@/d1 --at 3", "--at needs a backup")]
+    [InlineData("@/d1 --yes", "hold no store")]
+    [InlineData("@/d1 --from @/typo", "typo is not a backup")]
+    public async Task Recover_should_refuse_and_create_nothing(string line, string expected)
+    {
+        (int exitCode, string text) = await RunAsync(line, "recover");
+
+        Assert.Contains(expected, text);
+        Assert.Equal((int)ExitCode.Usage, exitCode);
+        Assert.Empty(Directory.GetFileSystemEntries(_root.Path));
+    }
+
+    private async Task<(int ExitCode, string Text)> RunAsync(string line, string command = "restore")
     {
         using var output = new StringWriter();
         string[] words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         int exitCode = await CommandLine.RunAsync(
-            ["restore", .. words.Select(word => word.Replace("@", _root.Path, StringComparison.Ordinal))],
+            [command, .. words.Select(word => word.Replace("@", _root.Path, StringComparison.Ordinal))],
             CommandContext.OfProcess(null!) with { In = TextReader.Null, Out = output, Error = output, Environment = _ => null });
         return (exitCode, output.ToString());
     }

@@ -1,0 +1,127 @@
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Growing;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing.Disk;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Formation;
+
+/// <summary><c>s3d recover</c> on one host, and the usual starts.</summary>
+public sealed class RecoverSpecs : IDisposable
+{
+    private readonly ServerHosts _hosts = new();
+    private readonly ITestOutputHelper _output;
+    private readonly LedgerLoad _load;
+    private int[] _all = [];
+
+    public RecoverSpecs(ITestOutputHelper output) => (_output, _load) = (output, new LedgerLoad(_hosts.PathOf("ledger"), output));
+
+    [Fact]
+    public async Task Rolled_back_majority_should_give_way_to_the_recovered_host()
+    {
+        await FormAsync(1, 2, 3);
+        foreach (int host in (int[])[1, 2])
+        {
+            _hosts[host].Freeze();
+            TemporaryFolder.Copy(_hosts.Data(host), _hosts.PathOf($"snapshot{host}"));
+            _hosts[host].Thaw();
+            await _hosts.Client(3).PutBucketAsync($"after-{host}");
+        }
+
+        await _hosts[3].TerminateAsync();
+        Assert.Contains("quorum, ", await RecoverAsync(3, exit: 6));
+        await Task.WhenAll(_hosts.WipeAsync(1), _hosts.WipeAsync(2));
+        Array.ForEach([1, 2], host => TemporaryFolder.Copy(_hosts.PathOf($"snapshot{host}"), _hosts.Data(host)));
+        Assert.Contains("Recommended: ", await RecoverAsync(3));
+
+        // Host 1 is running when it hears of the recovery, and host 2 is starting.
+        Start(1);
+        await _hosts.PrintsAsync(1, "s3d recover");
+        Start(3);
+        await _hosts.PrintsAsync(1, "the previous one is kept");
+        Start(2);
+        await WholeAsync(2);
+        Assert.Contains((await _hosts.Client(1).ListBucketsAsync()).Buckets, bucket => bucket.BucketName == "after-2");
+        Assert.All([1, 2, 3], host => Assert.Single(Directory.GetDirectories(_hosts.Own(host, $"node-{host}/db"), "set-aside*")));
+    }
+
+    [SkippableFact]
+    public async Task Last_host_should_admit_the_replacements_of_the_first_two()
+    {
+        ChaosOptions.RequireLong();
+        await FormAsync(1, 2, 3);
+        await _hosts.AdminAsync(3, "backup", "--repository", _hosts.PathOf("backups"));
+        await Task.WhenAll(_hosts.WipeAsync(1), _hosts.WipeAsync(2));
+        await _hosts[3].KillAsync();
+        string[] backup = ["--from", _hosts.PathOf("backups"), "--encryption-key-file", _hosts.Own(3, "master.key")];
+        await RecoverAsync(3);
+        Start(3, 2);
+        await _hosts.ReadyAsync(3, 2);
+
+        // The parity covers one host, so the other one takes its shards from the backup.
+        Assert.DoesNotContain("is now the metadata directory", await RecoverAsync(1, 0, [.. backup, "--node", "1"]));
+        _hosts.Start(1, [.. _hosts.Line(_all), .. backup[2..]]);
+        await WholeAsync(1);
+    }
+
+    [SkippableFact]
+    public async Task Backup_should_become_a_separate_cluster_on_other_hosts()
+    {
+        ChaosOptions.RequireLong();
+        await FormAsync(1, 2);
+        await _hosts.AdminAsync(1, "backup", "--out", _hosts.PathOf("backup"));
+        string[] backup = ["--from", _hosts.PathOf("backup"), "--encryption-key-file", _hosts.Own(1, "master.key")];
+        Assert.Contains($"node 2 ({_hosts.Address(2)}, 1 disk)", await RecoverAsync(5, exit: 2, backup));
+        foreach (int node in _all)
+        {
+            Assert.Contains("for a test copy", await RecoverAsync(node + 4, exit: 6, [.. backup, "--node", $"{node}"]));
+            await RecoverAsync(
+                node + 4, 0, [.. backup, "--node", $"{node}", "--hosts", $"{_hosts.Address(5)},{_hosts.Address(6)}"]);
+            _hosts.Start(node + 4, [_hosts.Data(node + 4), .. backup[2..]]);
+        }
+
+        await _hosts.ReadyAsync(5, 6);
+        await WriteAndCheckAsync(6);
+        Assert.DoesNotContain(_hosts.Address(5), File.ReadAllText(_hosts.Own(2, "cluster.toml")));
+        await _hosts.SettledAsync(1, nodes: 2);
+    }
+
+    public void Dispose()
+    {
+        _load.Dispose();
+        _hosts.Dispose();
+    }
+
+    private void Start(params int[] hosts) => Array.ForEach(hosts, host => _hosts.Start(host, _hosts.Line(_all)));
+
+    private async Task FormAsync(params int[] hosts)
+    {
+        _hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
+        Start(_all = hosts);
+        await _hosts.ReadyAsync(hosts);
+        await WriteAndCheckAsync(hosts[^1]);
+    }
+
+    private async Task<string> RecoverAsync(int host, int exit = 0, params string[] flags)
+    {
+        CommandResult result = await S3dProcess.RunAsync(["recover", _hosts.Data(host), "--yes", .. flags], _hosts.Variables);
+        _output.WriteLine(result.Output + result.Error);
+        Assert.Equal(exit, result.ExitCode);
+        return result.Output + result.Error;
+    }
+
+    private async Task WholeAsync(int host)
+    {
+        await _hosts.ReadyAsync(_all);
+        await _hosts.StatusAsync(host, status => status.Raft.VotersReachable == 3
+            && status.Storages.All(disk => disk.State == "ok"));
+        await WriteAndCheckAsync(host);
+    }
+
+    private async Task WriteAndCheckAsync(int host)
+    {
+        _load.Use(_hosts.Client(host));
+        await _load.DuringAsync(() => _load.AckedAsync(10));
+        await _load.CheckAsync($"at host {host}");
+    }
+}
