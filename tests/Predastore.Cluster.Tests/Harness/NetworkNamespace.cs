@@ -42,6 +42,15 @@ public sealed class NetworkNamespace : IDisposable
         }
     }
 
+    /// <summary>A namespace that only its own processes reach.</summary>
+    public static async Task<NetworkNamespace> IsolatedAsync()
+    {
+        var made = new NetworkNamespace("");
+        await made.AddDeviceAsync();
+        await RunAsync(made.Enter, "ip link set lo up");
+        return made;
+    }
+
     /// <summary>A namespace for one host, whose device <c>tests</c> is attached to a bridge.</summary>
     public static async Task<NetworkNamespace> OnBridgeAsync(string bridge)
     {

@@ -25,6 +25,7 @@ internal sealed class MirroredReplica : IDisposable
     private JournalStore? _journal;
     private IOrderedKv? _state;
     private volatile bool _hasMoved;
+    private string _stateName = "state-0";
 
     public MirroredReplica()
     {
@@ -38,6 +39,8 @@ internal sealed class MirroredReplica : IDisposable
     public long Acked { get; private set; }
 
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(1);
+
+    public bool HasOtherVoters { get; set; }
 
     public int Copies => _mirror!.Copies;
 
@@ -68,6 +71,7 @@ internal sealed class MirroredReplica : IDisposable
         {
             SharedDisk = this[0],
             Patience = Patience,
+            NeedsConfirmation = HasOtherVoters,
         };
         _mirror = new ReplicaMirror(settings, new Sized(this), new RocksKvFactory { ReservesRoom = false }, new Hasty());
         _mirror.Moved += _ => _hasMoved = true;
@@ -80,7 +84,7 @@ internal sealed class MirroredReplica : IDisposable
 
     public void Keep(int copies = 3)
     {
-        var wish = new MirrorWish(_folder!.Self.Incarnation, Cluster, copies, Losses: copies - 1);
+        var wish = new MirrorWish(_folder!.Self.Incarnation, Cluster, copies, Losses: HasOtherVoters ? 4 : copies - 1);
         _mirror!.Keep(wish with { SlowDisks = [.. SlowDisks.Select(disk => this[disk])] }, CancellationToken.None);
         if (_hasMoved)
             Recover();
@@ -112,6 +116,23 @@ internal sealed class MirroredReplica : IDisposable
         _journal!.DeleteAsync("log", Acked).GetAwaiter().GetResult();
     }
 
+    /// <summary>Receives a snapshot with the first numbers, as a follower does.</summary>
+    public void Receive(string name, long numbers)
+    {
+        _mirror!.Databases.Delete(StatePath(name));
+        using IOrderedKv received = _mirror.Databases.Open(StatePath(name), new OrderedKvOptions(false));
+        for (long number = 1; number <= numbers; number++)
+            received.Write(new KvBatch().Put(BitConverter.GetBytes(number), new byte[100]), sync: false);
+        received.Flush();
+    }
+
+    public void Install(string name)
+    {
+        (string old, _stateName) = (_stateName, name);
+        Recover();
+        _mirror!.Databases.Delete(StatePath(old));
+    }
+
     public void Stop()
     {
         _journal?.Dispose();
@@ -126,6 +147,8 @@ internal sealed class MirroredReplica : IDisposable
         Directory.Delete(_root, recursive: true);
     }
 
+    private string StatePath(string name) => Path.Combine(ReplicaFolder.StateOf(Own), name);
+
     private void Apply(long number)
         => _state!.Write(new KvBatch().Put(BitConverter.GetBytes(number), new byte[100]), sync: false);
 
@@ -135,7 +158,7 @@ internal sealed class MirroredReplica : IDisposable
         _state?.Dispose();
         _state = null;
         List<JournalRecord> events = _journal!.ReadAsync(reader => reader.Events("log")).GetAwaiter().GetResult();
-        _state = _mirror!.Databases.Open(Path.Combine(ReplicaFolder.StateOf(Own), "state-0"), new OrderedKvOptions(false));
+        _state = _mirror!.Databases.Open(StatePath(_stateName), new OrderedKvOptions(false));
         events.ForEach(one => Apply(one.SequenceNr));
         for (long number = 1; number <= Acked; number++)
             Assert.True(_state.Get(BitConverter.GetBytes(number)) is not null, $"number {number} of {Acked} is lost");

@@ -264,6 +264,46 @@ public sealed class ReplicaMirrorSpecs : IDisposable
         _replica.Start();
     }
 
+    [Fact]
+    public void Start_without_a_member_should_stay_unconfirmed_across_restarts()
+    {
+        _replica.HasOtherVoters = true;
+        Begin(_replica);
+        Assert.False(IsUnconfirmedAfterLosing(3));
+        Assert.True(IsUnconfirmedAfterLosing(0, 1));
+        Assert.True(IsUnconfirmedAfterLosing());
+        _replica.Mirror.Confirm();
+        Assert.False(IsUnconfirmedAfterLosing());
+
+        bool IsUnconfirmedAfterLosing(params int[] disks)
+        {
+            _replica.Stop();
+            Array.ForEach(disks, Away);
+            _replica.Start();
+            return _replica.Mirror.IsUnconfirmed;
+        }
+    }
+
+    [Fact]
+    public void Received_snapshot_should_replace_the_state_of_every_member()
+    {
+        Begin(_replica);
+        _replica.Receive("state-1", 1);
+        _replica.Receive("state-1", _replica.Acked);
+        Assert.Equal([0, 1, 2], _replica.Members);
+
+        _replica.Keep(copies: 4);
+        _replica.Install("state-1");
+        _replica.Keep(copies: 4);
+
+        Assert.Equal(4, _replica.Copies);
+        Assert.All(_replica.Members, disk => Assert.Equal(
+            ["state-1"], _replica.Disk.List(Path.Combine(MirrorSettings.CopyOn(_replica[disk]), CopyFiles.State))));
+        _replica.Stop();
+        Away(0);
+        _replica.Start();
+    }
+
     public void Dispose() => _replica.Dispose();
 
     // A store with one copy, which then gets more.

@@ -1,0 +1,89 @@
+using Predastore.Actors.Client;
+using Predastore.Actors.Nodes;
+using Predastore.Actors.Raft;
+using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Tests.Raft.Core;
+using Xunit;
+
+namespace Predastore.Actors.Tests.Raft.Mirror;
+
+/// <summary>Voters 1 and 2 commit an entry without voter 3. Then voter 2 restarts from a mirror that has none of that.</summary>
+public sealed class StaleMirrorSpecs
+{
+    private static readonly Membership Members = new([Group.Id(1), Group.Id(2), Group.Id(3)], []);
+    private static readonly RaftStatus Own = new() { Id = Group.Id(2), Members = Members, Term = 2, LastTerm = 2, LastIndex = 5 };
+
+    private readonly Group _group = new(3);
+
+    [Fact]
+    public void Stale_voter_should_elect_nobody_who_lacks_a_committed_entry()
+    {
+        _group.Elect(1);
+        _group[1].Propose(Group.Text("kept"), out _);
+        _group.Deliver(3);
+        Assert.Equal(["kept"], _group.Applied[1]);
+        _group.Applied.Remove(2);
+        _group.Add(Group.Create(Group.Id(2), Members));
+        _group[2].Abstain();
+
+        Assert.False(HasLeaderWithout(1));
+        _group[2].Rejoin(new VoteFloor(_group[1].Term, _group[1].Log.LastTerm, _group[1].Log.LastIndex));
+        Assert.False(HasLeaderWithout(1));
+        Assert.True(_group[2].Abstains);
+
+        Assert.True(HasLeaderWithout(3));
+        Assert.False(_group[2].Abstains);
+        Assert.True(HasLeaderWithout(1));
+        Assert.All(_group.Applied.Values, applied => Assert.Equal(["kept"], applied));
+    }
+
+    [Fact]
+    public void Abstention_should_end_only_when_the_vote_of_the_highest_term_is_durably_spent()
+    {
+        _group[2].Abstain();
+        _group[2].Rejoin(new VoteFloor(Term: 7, 1, 1));
+        Assert.True(_group[2].Abstains);
+        _group.Deliver();
+        Assert.Equal((false, 7ul, Group.Id(2)), (_group[2].Abstains, _group[2].Term, _group[2].VotedFor));
+    }
+
+    [Fact]
+    public void Survey_should_wait_for_silent_and_starting_voters_but_not_for_a_failed_one()
+    {
+        NodeReport follower = Report("follower", 3, 9), failed = Report("refused", 4, 20), unsure = Report("recovering", 4, 8);
+        (unsure.Replica.Abstains, unsure.Replica.Reason) = (true, MirrorSurvey.Waits);
+
+        Assert.Null(new MirrorSurvey(Own, [follower, null]).Floor);
+        Assert.Null(new MirrorSurvey(Own, [follower, Report("recovering", 0, 0)]).Floor);
+        Assert.Null(new MirrorSurvey(Own, [failed, failed]).Floor);
+        Assert.Equal(new VoteFloor(3, 3, 9), new MirrorSurvey(Own, [follower, failed]).Floor);
+        Assert.Equal(new VoteFloor(4, 4, 8), new MirrorSurvey(Own, [follower, unsure]).Floor);
+    }
+
+    [Theory]
+    [InlineData(2, 5, false)]
+    [InlineData(2, 6, true)]
+    [InlineData(3, 0, false)]
+    [InlineData(3, 5, true)]
+    public void Mirror_should_be_stale_if_the_leader_counts_on_entries_that_it_lacks(ulong term, ulong match, bool isStale)
+    {
+        NodeReport leader = Report("leader", term, 9);
+        leader.Replica.Matches.Add(new ReplicaMatch { Replica = Own.Id.ToWire(), Index = match });
+        Assert.Equal(isStale, new MirrorSurvey(Own, [leader, null]).IsStale);
+    }
+
+    private static NodeReport Report(string role, ulong term, ulong index)
+        => new() { Replica = new() { Role = role, Term = term, LastTerm = term, LastIndex = index } };
+
+    private bool HasLeaderWithout(uint cutOff)
+    {
+        uint[] nodes = [1, 2, 3];
+        for (int tick = 0; tick < 600; tick++)
+        {
+            _group[nodes[tick % 3]].Tick();
+            _group.Deliver(cutOff);
+        }
+
+        return nodes.Any(node => _group[node].Role == RaftRole.Leader);
+    }
+}

@@ -1,0 +1,47 @@
+using Predastore.Cluster.Tests.Growing;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Formation;
+
+/// <summary>Three voters with two disks each. Two parity shards promise more than a majority of three survives.</summary>
+public sealed class MirroredVoterSpecs(ITestOutputHelper output) : IDisposable
+{
+    private static readonly int[] All = [1, 2, 3];
+
+    private readonly ServerHosts _hosts = new();
+
+    [Fact]
+    public async Task Cluster_should_start_without_the_replica_drives_of_two_voters()
+    {
+        await StartAsync();
+        await _hosts.SettledAsync(3, nodes: 3);
+        Assert.Empty(Mirrored());
+        await _hosts.AdminAsync(3, "erasure", "set", "--data", "2", "--parity", "2");
+        await _hosts.StatusAsync(3, status => status.Raft.DisksSpared == 2);
+        Assert.Equal([1, 2], Mirrored());
+        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+        load.Use(_hosts.Client(3));
+        await load.DuringAsync(() => load.AckedAsync(20));
+        await _hosts.SettledAsync(3, nodes: 3);
+
+        await Task.WhenAll(All.Select(host => _hosts[host].KillAsync()));
+        foreach (int host in All[..2])
+            Directory.Delete($"{_hosts.Data(host)}/d1/_predastore", recursive: true);
+        await StartAsync();
+
+        await _hosts.StatusAsync(3, status => status.Raft.VotersReachable == 3);
+        await load.DuringAsync(() => load.AckedAsync(5));
+        await load.CheckAsync("after the loss of two drives");
+    }
+
+    public void Dispose() => _hosts.Dispose();
+
+    private IEnumerable<int> Mirrored()
+        => All.Where(host => Directory.Exists($"{_hosts.Data(host)}/d2/_predastore/disk/metadata"));
+
+    private Task StartAsync()
+    {
+        Array.ForEach(All, host => _hosts.Start(host, [.. _hosts.Line(All).Select(url => url + "/d{1...2}")]));
+        return _hosts.ReadyAsync(All);
+    }
+}
