@@ -49,8 +49,12 @@ internal sealed class ServerGuide(NodeOptions node, RootKey root, bool isRootGiv
         { IsAlone: false } => "three nodes of the built-in cluster",
         { Rs.Parity: 0 } => "no redundancy, so losing the disk loses the data",
         { Rs: var rs } when node.DiskOfDb is null => $"erasure coding {rs.Data}+{rs.Parity}; the metadata has one drive",
-        { Rs.Parity: var parity } => $"objects and metadata survive the loss of {(parity == 1 ? "one disk" : $"{parity} disks")}",
+        { Rs.Parity: var parity } when node.Db is { Entry.CopiesOnDisks: false }
+            => $"objects survive the loss of {Disks(parity)}, but losing the metadata drive stops the store until it is restored",
+        { Rs.Parity: var parity } => $"while the store is healthy, objects and metadata survive the loss of {Disks(parity)}",
     };
+
+    private static string Disks(int count) => count == 1 ? "one disk" : $"{count} disks";
 
     private static string Secrecy(NodeOptions node, IReadOnlyList<string> folders)
         => node.MasterKeyFiles.Any(file => folders.Any(folder => LocalPaths.IsWithin(file, folder)))

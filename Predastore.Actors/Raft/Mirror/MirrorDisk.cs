@@ -31,7 +31,12 @@ internal sealed class MirrorDisk(MirrorSet set) : IDisk
 
     public void DeleteDirectory(string path) => Change(path, isFolder: true, Disk.DeleteDirectory);
 
-    public void SyncDirectory(string path) => Change(path, isFolder: true, Disk.SyncDirectory);
+    public void SyncDirectory(string path)
+    {
+        // A start syncs the parent of the own folder, whose drive may be dead.
+        if (set.Members.Contains(set.Places[0]) || path != Path.GetDirectoryName(set.Places[0].Folder))
+            Change(path, isFolder: true, Disk.SyncDirectory);
+    }
 
     public void Rename(string from, string to)
     {

@@ -21,7 +21,7 @@ public sealed class Ipv6Specs
         Start(2, list);
         await hosts.ReadyAsync(1, 2);
         Assert.Contains("http://[fd77::1]:9000", hosts[1].Tail);
-        Assert.Contains("--join '[fd77::1]:7000'", (await S3dProcess.RunAsync(["token", hosts.Data(1)])).Error);
+        Assert.Contains("--join \"[fd77::1]:7000\"", (await S3dProcess.RunAsync(["token", hosts.Data(1)])).Error);
 
         Start(3, hosts.Data(3), "--join", "[fd77::1]:7000", "--advertise", "[fd77::03]", "--data-port", "7102");
         await hosts.ReadyAsync(3);
