@@ -16,27 +16,45 @@ internal static class TokenCommand
     {
         Argument<string[]> directories = new("DIR")
         {
-            Description = "A data directory of the 's3d server' on this host.",
-            Arity = ArgumentArity.OneOrMore,
+            Description = "A data directory of the 's3d server' on this host. For a node with a cluster file, use --config.",
+            Arity = ArgumentArity.ZeroOrMore,
         };
         Option<TimeSpan?> lifetime = DurationOption.Create("--ttl", "How long the token is valid, at most 24h. Default: 1h.");
         Option<string[]> keys = KeyFilesOption();
+        Option<string?> config = new("--config", "-c")
+        {
+            Description = "The cluster file of a node that runs on this host. With the first token, all nodes open a port for "
+                + "joins, and trust the certificates of joined hosts.",
+            HelpName = "FILE",
+        };
+        Option<uint?> node = new("--node") { Description = "With --config: the number of that node.", HelpName = "N" };
+        var usual = new NodeFlagOptions();
         var command = new Command(
             "token", "Print a single-use token with which a host joins the cluster. Run it on a member host.")
         {
-            directories, lifetime, keys,
+            directories, lifetime, keys, config, node, usual.BasePath,
         };
-        command.SetAction((result, _) => CommandLine.GuardAsync(context, () =>
+        usual.AddTlsTo(command);
+        command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
-            (MemberState state, ClusterAuthority authority) = Open(
-                result.GetRequiredValue(directories), result.GetValue(keys), context);
+            var flags =
+                new NodeFlags { BasePath = result.GetValue(usual.BasePath), EncryptionKeyFiles = result.GetValue(keys) ?? [] };
+            (MemberState state, ClusterAuthority authority) =
+                (result.GetValue(directories) ?? [], result.GetValue(config), result.GetValue(node)) switch
+                {
+                    ([_, ..] named, null, null) when flags.BasePath is null => Open(named, result.GetValue(keys), context),
+                    ([], { } file, { } number) => await JoinRequest.SendAsync(
+                        NodeOptionsResolver.FolderOf(ClusterFile.Load(file), flags, number),
+                        NodeOptionsResolver.MasterKeyFiles(flags, context.Environment), context.Time, cancel),
+                    _ => throw new StartupException("specify either a data directory, or --config and --node", ExitCode.Usage),
+                };
             var token = JoinToken.Issue(
                 authority, state.Definition.Id, context.Time.GetUtcNow() + (result.GetValue(lifetime) ?? DefaultLifetime));
             context.Out.WriteLine(token.Text);
             context.Error.WriteLine($"The token gives access to all data. Use it before {TimeText.FormatMinute(token.Expires)}:");
-            string member = JoinAddress.Format(state.Definition.Find(state.Node)!.Location.Contact);
+            string member = JoinAddress.Format(state.Self.Location.Contact);
             context.Error.WriteLine($"  s3d server DIR... --join {ShellText.Word(member)} --token TOKEN");
-            return Task.FromResult(ExitCode.Ok);
+            return ExitCode.Ok;
         }));
         return command;
     }

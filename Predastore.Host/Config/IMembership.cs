@@ -15,6 +15,9 @@ public interface IMembership
     /// <summary>True if the definition gives this node a voter.</summary>
     bool ShouldVote { get; }
 
+    /// <summary>The CAs that the node trusts besides that of its own certificate, as PEM; null for none.</summary>
+    string? OtherCas { get; }
+
     /// <summary>False until the feature level lets the metadata hold the definition.</summary>
     bool HasDefinition { get; }
 

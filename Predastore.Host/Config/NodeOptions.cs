@@ -67,10 +67,10 @@ public sealed record NodeOptions
     /// <summary>Address the data plane listens on; may be a wildcard.</summary>
     public required string DataBind { get; init; }
 
-    /// <summary>Null for a node that is alone, or has a <see cref="Membership"/>.</summary>
+    /// <summary>Null for a node of <c>s3d server</c>, which needs no certificate files.</summary>
     public required TlsFiles? Tls { get; init; }
 
-    /// <summary>Null unless <c>s3d server</c> has formed the cluster.</summary>
+    /// <summary>Every running node has one. It is null only while a start is being planned.</summary>
     public IMembership? Membership { get; init; }
 
     /// <summary>Master key files: the first seals, all open.</summary>

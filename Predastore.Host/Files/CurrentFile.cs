@@ -30,7 +30,7 @@ internal sealed class CurrentFile(NodeOptions options, ClusterNode node)
     ];
 
     /// <inheritdoc cref="NodeOptions.Membership"/>
-    public IMembership? Membership => options.Membership;
+    public IMembership Membership => options.Membership!;
 
     /// <summary>Takes the nodes and their addresses, and opens the disks that a cluster file has added to this node.</summary>
     public void TakeMembers(ClusterFile file)

@@ -25,7 +25,9 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
         try
         {
             if (applicant.Root is not null && !AdmissionRules.AreSame(applicant.Root, root))
-                throw new StartupException(AdmissionRules.OtherRoot);
+                throw new StartupException(member.File is null
+                    ? AdmissionRules.OtherRoot
+                    : $"it has the access keys of its cluster file; unset {RootKey.User} and {RootKey.Password}");
             if (IsForming)
                 return AdmitFounder(user, applicant);
             if (user == Scram.RootUser)
@@ -112,9 +114,13 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
     {
         state = state with { MasterKey = member.Authority.KeyId };
         byte[] keys = MemberKeys.Read(member.KeyFiles);
+        ClusterSecrets secrets = member.Secrets with
+        {
+            Root = applicant.Root is null ? root : null,
+            Accounts = member.File?.Accounts ?? member.Secrets.Accounts,
+        };
         return ClusterSecrets.Decrypt(member.State.Secrets, keys) is null
             ? new PeerResponse("its master key file is missing or damaged; restore that file")
-            : new PeerResponse(
-                Welcome: new Welcome(state, member.Secrets with { Root = applicant.Root is null ? root : null }, keys));
+            : new PeerResponse(Welcome: new Welcome(state, secrets, keys));
     }
 }

@@ -61,7 +61,7 @@ internal sealed class ClusterAuthority
         return Convert.ToHexStringLower(SHA256.HashData(key.ExportSubjectPublicKeyInfo()));
     }
 
-    private string CertificatePem(TimeProvider time)
+    public string CertificatePem(TimeProvider time)
     {
         using DevelopmentCa authority = Open(time);
         return authority.CertificatePem;

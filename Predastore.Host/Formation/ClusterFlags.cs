@@ -68,6 +68,10 @@ internal sealed record ClusterFlags(
             ? this with { Secret = secret }
             : this with { RootPassword = settings.Root is { } root ? Scram.OfChosen(Scram.RootUser, root.Secret) : null };
 
+    /// <summary>Those of a node with a cluster file. Its secret admits hosts once the operator has asked for joins.</summary>
+    public static ClusterFlags OfFileNode(RootKey admin, Func<string, string?> environment)
+        => None with { Secret = SecretOf(RootKey.Read(SecretVariable, environment)?.Trim(), admin) };
+
     /// <summary>The credential that this host has for a SCRAM user of an applicant, or why it has none.</summary>
     public (Scram? Credential, string Refusal) CredentialOf(string user) => user switch
     {

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Predastore.Host.Config;
 using Predastore.Shards.Crypto;
 
@@ -14,6 +15,10 @@ namespace Predastore.Host.Formation;
 internal sealed record ClusterSecrets(byte[] Seed, RootKey? Root)
 {
     private const int SeedBytes = 32, NonceBytes = 12, TagBytes = 16;
+
+    /// <summary>The access keys of the cluster files; null on a node with such a file, and if there never was one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<AuthEntry>? Accounts { get; init; }
 
     public static ClusterSecrets Create() => new(RandomNumberGenerator.GetBytes(SeedBytes), null);
 

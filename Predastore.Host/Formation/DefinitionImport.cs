@@ -15,6 +15,7 @@ internal static class DefinitionImport
     {
         Version = Math.Max(own.Version, stored.Version),
         Settings = stored.Settings,
+        IsSchemeChosen = stored.IsSchemeChosen,
         SavedKeys = stored.SavedKeys,
         HighestNode = Math.Max(own.HighestNode, stored.HighestNode),
         HighestDisk = Math.Max(own.HighestDisk, stored.HighestDisk),

@@ -88,7 +88,7 @@ internal sealed class DefinitionSync(LocalMember member, MemberRun run, ClusterN
         {
             known = member.File?.Proposal.Apply(known, disk => cluster.Storages.GetValueOrDefault(disk)?.Node == member.Node)
                 ?? known;
-            return Leads ? Follow(known, cluster) : known;
+            return Leads ? JoinTerms.Inherit(Follow(known, cluster)) : known;
         }
     }
 }

@@ -1,5 +1,3 @@
-using Predastore.Host.Config;
-
 namespace Predastore.Host.Formation;
 
 /// <summary>The part of a definition that only a cluster with cluster files has.</summary>
@@ -15,11 +13,3 @@ internal sealed record FileImport(
 
     public FileImport Without(IEnumerable<uint> disks) => this with { RemovedDisks = [.. RemovedDisks.Union(disks).Order()] };
 }
-
-/// <summary>What the hosts without a cluster file take from the file of one node.</summary>
-/// <param name="Node">That node. Only it changes the terms, so that files which differ cannot make them alternate.</param>
-/// <param name="Name">The name of the cluster.</param>
-/// <param name="Toml">Its settings, without addresses, and with absolute paths.</param>
-/// <param name="Transport">How shards travel.</param>
-/// <param name="PlainReadsPort">The port for sealed fragments; null for none.</param>
-internal sealed record JoinTerms(uint Node, string Name, string Toml, TransportChoice Transport, int? PlainReadsPort);

@@ -28,6 +28,9 @@ internal sealed class FileInput
 
     public NodeOptions Written { get; }
 
+    /// <summary>The access keys with which the node has started.</summary>
+    public IReadOnlyList<AuthEntry> Accounts => FileAccounts.Of(Written.Cluster);
+
     public ClusterFile File => _file;
 
     public FileProposal Proposal => _proposal;

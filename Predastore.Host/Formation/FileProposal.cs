@@ -25,9 +25,10 @@ internal sealed record FileProposal(IReadOnlyList<ClusterMember> Listed, Cluster
     }
 
     /// <summary>Records only this node's addresses, which spread without a quorum.</summary>
-    public ClusterDefinition Announce(ClusterDefinition definition) => definition.Find(Own.Node) is { Location.IsFromFile: true } known
-        ? definition.Relocate(Own.Node, FileMembers.MoveTo(known.Location, Own.Location))
-        : definition;
+    public ClusterDefinition Announce(ClusterDefinition definition)
+        => definition.Find(Own.Node) is { Location.IsFromFile: true } known
+            ? definition.Relocate(Own.Node, FileMembers.MoveTo(known.Location, Own.Location))
+            : definition;
 
     /// <param name="definition">The newest one.</param>
     /// <param name="owns">Whether this node may take a disk that the definition has on another node.</param>
@@ -37,7 +38,7 @@ internal sealed record FileProposal(IReadOnlyList<ClusterMember> Listed, Cluster
 
         // The operator has removed their disks and their replica one by one, and then their entries.
         ClusterMember[] unused = [.. definition.Members.Where(
-            member => member is { Location.IsFromFile: true, HasReplica: false, IsLeaving: false, Disks: [] } && Find(member) is null)];
+            one => one is { Location.IsFromFile: true, HasReplica: false, IsLeaving: false, Disks: [] } && Find(one) is null)];
         return definition with
         {
             Members = [.. definition.Members.Except(unused)],
@@ -55,13 +56,13 @@ internal sealed record FileProposal(IReadOnlyList<ClusterMember> Listed, Cluster
     {
         definition = Apply(definition, _ => true);
         HashSet<uint> defined = [.. definition.Members.SelectMany(member => member.Disks)];
-        return definition with
-        {
-            Members = [.. definition.Members.Select(one => one.Location.IsFromFile && Find(one) is { } listed ? See(one, listed) : one)],
-        };
+        return definition with { Members = [.. definition.Members.Select(See)] };
 
-        ClusterMember See(ClusterMember member, ClusterMember listed)
+        ClusterMember See(ClusterMember member)
         {
+            if (!member.Location.IsFromFile || Find(member) is not { } listed)
+                return member;
+
             // A data port may be forwarded, so only another control address shows that the file is outdated.
             bool hasMoved = heard.Contains(member.Node) && member.Location.Control != listed.Location.Control;
             MemberLocation at = hasMoved ? member.Location : listed.Location;
@@ -96,7 +97,7 @@ internal sealed record FileProposal(IReadOnlyList<ClusterMember> Listed, Cluster
         if (location.Control != listed.Location.Control)
         {
             return $"has node {node} at {listed.Location.Control}, but that node runs at {location.Control}: "
-                + (member.Location.IsFromFile ? "correct the file, or restart that node with it" : "give the entry an unused node number");
+                + (location.IsFromFile ? "correct the file, or restart that node with it" : "give the entry an unused number");
         }
 
         if (!member.Location.IsFromFile)

@@ -35,8 +35,9 @@ internal static class FileStart
             { Own = OwnSettings.Of(file.Text, file.Source) };
         })];
         IReadOnlyList<NodeOptions> nodes = [.. runs.Select(run => run.Options)];
+        var cluster = ClusterFlags.OfFileNode(runs[0].Root, context.Environment);
         return [.. (adjust?.Invoke(nodes) ?? nodes).Select(
-            (node, at) => new Membership(members[at], runs[at] with { Options = node }, ClusterFlags.None, context.Time))];
+            (node, at) => new Membership(members[at], runs[at] with { Options = node }, cluster, context.Time))];
     }
 
     /// <summary>The member that a node of a cluster file is. This writes nothing, so the node may be running.</summary>

@@ -83,6 +83,14 @@ internal sealed class LocalMember(
             Changed?.Invoke(Definition);
     }
 
+    /// <summary>No node has the key of a cluster file's CA, so nodes with and without a file trust each other's CAs.</summary>
+    public string? OtherCas(TimeProvider time) => (Definition.Import?.Joins, File) switch
+    {
+        (null, _) => null,
+        (_, null) => Definition.Members.Any(member => member.Location.IsFromFile) ? Definition.ImportedCa : null,
+        _ => string.Join('\n', Authorities.Select(authority => authority.CertificatePem(time))),
+    };
+
     /// <summary>Lays the members over a file that has the settings.</summary>
     public ClusterFile WithMembers(ClusterFile settings)
         => File is not null && IsProvisional ? settings : GeneratedClusterFile.WithMembers(settings, View);
@@ -118,6 +126,9 @@ internal sealed class LocalMember(
             [.. responses.Select(response => response.Report).OfType<MemberReport>().DistinctBy(one => one.Node)];
         foreach (MemberReport report in reports)
             Learn(report.Definition);
+        if (File is null && FileAccounts.Common(reports) is { } accounts && !FileAccounts.AreSame(accounts, _secrets.Accounts)
+            && MemberKeys.Read(keyFiles) is var keys && ClusterSecrets.Decrypt(_state.Secrets, keys) is not null)
+            Change(known => known with { Secrets = (_secrets = _secrets with { Accounts = accounts }).Encrypt(keys) });
         return reports;
     }
 
@@ -159,8 +170,7 @@ internal sealed class LocalMember(
         if (AdmissionRules.AreSame(root, _secrets.Root) && keys.Length == _state.Secrets.Count
             && keys.All(key => ClusterSecrets.Decrypt(_state.Secrets, key) is not null))
             return;
-        _secrets = _secrets with { Root = root };
-        Change(known => known with { Secrets = _secrets.Encrypt(masterKeys) });
+        Change(known => known with { Secrets = (_secrets = _secrets with { Root = root }).Encrypt(masterKeys) });
     }
 
     /// <summary>A key file that is being rewritten, or is damaged, must not become the only key to the secrets.</summary>

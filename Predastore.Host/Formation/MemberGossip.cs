@@ -17,7 +17,8 @@ internal sealed class MemberGossip(LocalMember member, MemberRun run, Func<Clust
             member.Learn(theirs);
         bool isReady = node() is { IsReady: true, IsLeaving: false } && !run.Restart.IsCancellationRequested;
         RootKey? root = run.OwnsRoot && member.Definition.HasMembershipPorts ? run.Root : null;
-        return new MemberReport(member.Node, member.Definition, isReady, run.RestartReason(member) is not null, root);
+        return new MemberReport(member.Node, member.Definition, isReady, run.RestartReason(member) is not null, root)
+        { Accounts = root is null ? null : member.File?.Accounts };
     }
 
     public void ServeDataPort(IPeerService service) => node()!.Reports.ServeMembers(async (from, bytes, cancel) =>
@@ -28,7 +29,8 @@ internal sealed class MemberGossip(LocalMember member, MemberRun run, Func<Clust
             Hear(from, true);
 
         // A node certificate does not prove the master key, so it gets no credentials.
-        response = response with { Report = response.Report is { } report ? report with { OwnRoot = null } : null };
+        if (response.Report is { } report)
+            response = response with { Report = report with { OwnRoot = null, Accounts = null } };
         return JsonSerializer.SerializeToUtf8Bytes(response, FormationJson.Default.PeerResponse);
     });
 

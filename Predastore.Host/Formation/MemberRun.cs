@@ -22,6 +22,9 @@ internal sealed record MemberRun(
     /// <summary>Null for a node of a cluster file.</summary>
     public DirectorySetup? Setup { get; init; }
 
+    /// <summary>Null unless this host has joined nodes with cluster files.</summary>
+    public JoinTerms? Terms { get; init; }
+
     /// <summary>Between two rounds of the member's jobs.</summary>
     public TimeSpan Pause => TimeSpan.FromSeconds(Options.IsDevelopment ? 1 : 3);
 
@@ -41,6 +44,9 @@ internal sealed record MemberRun(
             && member.View.Find(member.Node) is { HasReplica: false, IsLeaving: false, IsReplicaRemoved: false }
             => "the move of its metadata replica",
         _ when !OwnsRoot && !AdmissionRules.AreSame(Root, member.Secrets.Root) => "the new root credentials",
+        { Import.Joins: { } terms } newest when Terms is not null && (terms with { Node = Terms.Node } != Terms
+            || !FileAccounts.AreSame(Options.Cluster.Auths, FileAccounts.InForce(member.Secrets.Accounts, newest, Root)))
+            => "the settings and access keys of the cluster files",
         _ => null,
     };
 }

@@ -20,6 +20,7 @@ internal sealed partial class MemberUpkeep(
     private readonly RestartTurn _turn = new(member.Node, time);
     private long _gossiped = time.GetTimestamp();
     private ulong _gossipedVersion;
+    private string? _otherCas = "";
 
     public IEnumerable<Job> Jobs()
     {
@@ -74,6 +75,8 @@ internal sealed partial class MemberUpkeep(
     {
         if (member.ReloadAuthorities() || IsDue(trust, time))
             trust.Renew(ClusterAuthority.Issue(member.Node, member.Authorities, time));
+        if (member.OtherCas(time) is var others && others != _otherCas)
+            trust.AlsoTrust(_otherCas = others);
         return Task.CompletedTask;
     }
 
@@ -86,7 +89,8 @@ internal sealed partial class MemberUpkeep(
 
     private async Task WatchAsync(JobRound round)
     {
-        if (member.IsProvisional)
+        // Where every host has a cluster file, the operator or Helm stops a removed node.
+        if (member is { IsProvisional: true } or { Definition.HasMembershipPorts: false, IsRemoved: true })
             return;
         if (member.IsRemoved)
             await RestartAsync("its removal from the cluster");

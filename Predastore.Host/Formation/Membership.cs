@@ -36,6 +36,8 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
     public bool ShouldVote
         => member.Definition.Find(member.Node) is { HasReplica: true, IsLeaving: false, IsReplicaRemoved: false };
 
+    public string? OtherCas => member.OtherCas(time);
+
     public ClusterAuthority Authority => member.Authority;
 
     public BackupTable? Backup => run.Applied(member.Definition).Backup;
@@ -55,11 +57,8 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
 
     /// <summary>Opens the membership port before the node starts, because the hosts of a new cluster need it.</summary>
     /// <exception cref="StartupException">The port cannot be bound.</exception>
-    public async Task ListenAsync(CancellationToken cancel)
-    {
-        if (member is { File: null, Definition.IsAlone: false })
-            _listener = await PeerListener.StartAsync(run.Location.Contact with { Host = run.Options.ControlBind }, this, cancel);
-    }
+    public Task ListenAsync(CancellationToken cancel)
+        => member is { File: null, Definition.IsAlone: false } ? OpenPortAsync(cancel) : Task.CompletedTask;
 
     /// <inheritdoc cref="RecoveryWatch.BeforeStart"/>
     public void FollowRecovery(Action<string> warn) => RecoveryWatch.BeforeStart(member, run.Options, time.GetUtcNow(), warn);
@@ -83,14 +82,13 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
         Job[] raise = !member.IsProvisional && _admissions.IsForming
             ? [node.Node.Levels.RaiseNewCluster() with { Name = "completion of the formation" }]
             : [];
+        Job[] joins = member.File is null ? [] : [new JoinOffer(member, run, node, OpenPortAsync, time).Job];
         Job[] setup = run.Setup is null ? [] : [run.Setup.Attach(node, this)];
-        return [sync.Job, .. recovery, .. setup, .. upkeep.Jobs(), .. raise];
+        return [sync.Job, .. recovery, .. joins, .. setup, .. upkeep.Jobs(), .. raise];
 
         void Apply(ClusterDefinition definition)
         {
-            ClusterFile started = run.Options.Cluster;
-            ClusterFile file = member.File is { File: var read } ? read with { Backup = started.Backup } : started;
-            if (member.WithMembers(file) is var now && now.Nodes.Contains(member.Node))
+            if (member.WithMembers(member.File?.File ?? run.Options.Cluster) is var now && now.Nodes.Contains(member.Node))
                 node.Apply(now);
         }
     }
@@ -104,6 +102,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
 
     public (Scram? Credential, string Refusal) CredentialOf(string user) => user switch
     {
+        _ when !member.Definition.HasMembershipPorts => (null, "it does not accept joins yet; run 's3d token' on it"),
         Scram.MemberUser => (member.Credential, ""),
         Scram.RootUser when !_admissions.IsForming => (null, Admissions.Formed),
         _ when JoinToken.OfId(user, member.Authority, member.Definition.Id) is { } token => (token.Credential(), ""),
@@ -120,4 +119,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
             return Shared.Respond(request);
         return new PeerResponse(Report: Gossip.Respond(request.Definition));
     }
+
+    private async Task OpenPortAsync(CancellationToken cancel) => _listener ??=
+        await PeerListener.StartAsync(run.Location.Contact with { Host = run.Options.ControlBind }, this, cancel);
 }

@@ -53,6 +53,10 @@ internal sealed record Welcome(MemberState State, ClusterSecrets Secrets, byte[]
 /// <param name="OwnRoot">Its root key, unless it takes that from the other hosts.</param>
 internal sealed record MemberReport(uint Node, ClusterDefinition Definition, bool IsReady, bool WantsRestart, RootKey? OwnRoot)
 {
+    /// <summary>The access keys of its cluster file; null if it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<AuthEntry>? Accounts { get; init; }
+
     /// <summary>The root key on which the hosts that have their own agree; null while it is being changed.</summary>
     public static RootKey? CommonRoot(IEnumerable<MemberReport> reports)
         => reports.Select(report => report.OwnRoot).OfType<RootKey>().DistinctBy(root => (root.Id, root.Secret)).ToArray()

@@ -40,9 +40,13 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
         RootKey root = ownRoot ?? (member.Secrets.Root is { } common ? common with { Source = "the other hosts" } : null)
             ?? throw new StartupException($"the root credentials are missing; set {RootKey.User} and {RootKey.Password}");
         (SharedSettings shared, RejectedSettings? rejected) = attempt.SettingsOf(member);
-        ClusterFile file = FileOf(member, storage, definition.IsAlone
+        JoinTerms? terms = definition.Import?.Joins;
+        IReadOnlyList<AuthEntry> auths = FileAccounts.InForce(member.Secrets.Accounts, definition, root);
+        ClusterFile file = FileOf(member, storage, auths[0].AccountId, definition.IsAlone
             ? HostSettings.Over(shared, OwnFile.Parse(definition.Region))
-            : shared.Parse(definition.Region));
+            : terms?.Over(shared, definition.Region) ?? shared.Parse(definition.Region));
+        if (terms is not null)
+            CheckAccounts(file with { Auths = auths }, ownRoot, attempt);
         NodeFlags own = settings.Flags.Node with
         {
             Node = definition.IsAlone ? null : member.Node,
@@ -54,7 +58,7 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
         NodeOptions resolved = NodeOptionsResolver.Resolve(file, own, context.Environment)[0];
         NodeOptions options = ServerDoors.WithDoors(resolved, settings) with
         {
-            Cluster = file with { Auths = [StoreNote.AuthOf(root)] },
+            Cluster = file with { Auths = auths },
             FencedDisks = storage.Disks.Fenced,
             Storages = [.. resolved.Storages.Select(disk => storage.Disks.Fenced.ContainsKey(disk.Entry.Id)
                 ? disk with { Folder = Path.Combine(resolved.NodeFolder, $"missing-disk-{disk.Entry.Id}") }
@@ -66,7 +70,7 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
             StopGrace = resolved.StopGrace,
         };
         return new MemberRun(options, location, root, ownRoot is not null, shared, rejected, attempt.Restart)
-        { Own = OwnSettingsOf(definition) };
+        { Own = terms?.Settings() ?? OwnSettingsOf(definition), Terms = terms };
 
         IEnumerable<BucketEntry> FindBuckets() => storage.Disks.InUse.SelectMany(StoreFolders.BucketsIn)
             .Select(name => new BucketEntry(name, definition.Region, StoreNote.Account, Public: false, 1));
@@ -102,8 +106,20 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
             yield return $"a cluster imports no MinIO volume; remove {MinioImportStart.Flag} or {MinioImportStart.Variable}";
         if (settings.Flags.SettingsFile is not null)
             yield return "--config counts only when this host founds a cluster; use 's3d admin settings' from now on";
-        if (definition.SavedKeys is [])
+        if (definition is { SavedKeys: [], Import: null })
             yield return MemberUpkeep.SaveKeyAdvice(member.KeyFiles);
+    }
+
+    // The keys of a cluster file must not be more exposed on a joined host than on the nodes of that file.
+    private void CheckAccounts(ClusterFile file, RootKey? ownRoot, StartAttempt attempt)
+    {
+        if (ClusterFileRules.KnownCredentials(file) is not null && !HostAddress.IsLoopback(settings.Address.Host))
+            throw new StartupException($"the cluster files: {ClusterFileRules.KnownCredentialsProblem(settings.Address.Host)}");
+        if ((settings.Certificate ?? file.S3.Certificate) is null)
+            attempt.Warn(["this host serves plain HTTP, unlike the nodes with a cluster file; add --certs-dir DIR"]);
+        if (ownRoot is not null
+            && file.Auths.All(auth => (auth.AccessKeyId, auth.SecretAccessKey) != (ownRoot.Id, ownRoot.Secret)))
+            attempt.Warn([$"this host accepts the access keys of the cluster files, and not that of {ownRoot.Source}; unset it"]);
     }
 
     private OwnSettings? OwnSettingsOf(ClusterDefinition definition)
@@ -124,18 +140,21 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
     private SettingTables TablesOver(SharedSettings shared)
         => HostSettings.Merge(shared, HostSettings.TablesOf(OwnFile.Toml, OwnFile.Source));
 
-    private ClusterFile FileOf(LocalMember member, HostStorage storage, ClusterFile used)
+    private ClusterFile FileOf(LocalMember member, HostStorage storage, string account, ClusterFile used)
     {
-        ClusterFile file = member.WithMembers(ServerDoors.With(used, settings, StoreNote.Account));
+        JoinTerms? terms = member.Definition.Import?.Joins;
+        ClusterFile file = member.WithMembers(ServerDoors.With(used, settings, account));
         file = file with
         {
+            S3 = terms is null ? file.S3 : file.S3 with { AnyBucketRegion = used.S3.AnyBucketRegion },
             Dbs = [.. file.Dbs.Select(db => db.Node == member.Node ? db with { CopiesOnDisks = !storage.HasMetadataDrive } : db)],
         };
         string host = member.Self.Location.Host, bind = new OwnAddress(flags, settings.Address.Host).BindFor(host);
+        TransportChoice transport = terms?.Transport ?? TransportChoice.Auto;
         return file.IsAlone ? file : file with
         {
             // QUIC takes its port on all addresses, which the nodes of one machine cannot share.
-            Transport = bind == host ? TransportChoice.Tls : TransportChoice.Auto,
+            Transport = transport == TransportChoice.Auto && bind == host ? TransportChoice.Tls : transport,
             Cluster = file.Cluster with { Bind = bind },
         };
     }

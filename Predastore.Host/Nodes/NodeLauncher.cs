@@ -32,6 +32,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
         ClusterTrust? trust = options.Tls is { } tls
             ? ClusterTrust.LoadFiles(tls.CaFile, tls.CertFile, tls.KeyFile)
             : options.Membership?.IssueCertificate();
+        trust?.AlsoTrust(options.Membership?.OtherCas);
         trust?.Members = options.Cluster.Nodes.ToHashSet();
         try
         {

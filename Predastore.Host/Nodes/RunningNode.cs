@@ -71,8 +71,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         _file = new CurrentFile(options, node);
         _status = new NodeStatusSource(_file, node);
         _certificate = options.Certificate is { } files ? new PublicCertificate(files) : null;
-        _memberJobs = options.Membership?.Attach(
-            new MemberNode(node, trust, _file.TakeMembers, new MemberAdmin(_file, node).JoinAsync, _log)) ?? [];
+        _memberJobs = _file.Membership.Attach(
+            new MemberNode(node, trust, _file.TakeMembers, new MemberAdmin(_file, node).JoinAsync, _log));
         _import = new VolumeImport(options.MinioImport, loggers.CreateLogger<VolumeImport>());
         Completion = Task.WhenAny(node.Completion, _import.Refusal).Unwrap();
         node.Reports.AddWarnings(() => _import.Warnings);
@@ -108,7 +108,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     // The very first deletion on a new server must be kept too.
     private bool LacksRewind => Options.Cluster.IsAlone && _node.Levels.IsRaising;
 
-    private bool HasJoined => _node.IsReady && Options.Membership is not { IsFormed: false };
+    private bool HasJoined => _node.IsReady && _file.Membership.IsFormed;
 
     public Task Completion { get; }
 

@@ -23,9 +23,9 @@ internal sealed class ClusterSteps(CurrentFile current, ClusterNode node)
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>True if the leader takes the steps. Below that feature level, commands and joining hosts do.</summary>
-    public bool IsAutomatic => current.Membership is not null && node.Store.FeatureLevel >= Feature.Reconciler;
+    public bool IsAutomatic => node.Store.FeatureLevel >= Feature.Reconciler;
 
-    private IDefinedCluster? Defined => current.Membership?.Defined;
+    private IDefinedCluster? Defined => current.Membership.Defined;
 
     public static RingMember RingMemberOf(ClusterFile file, StorageEntry disk) => new()
     {

@@ -17,6 +17,7 @@ public sealed class ClusterTrust : IDisposable
 
     private readonly TimeProvider _time;
     private volatile Files _files;
+    private volatile X509Certificate2Collection _otherRoots = [];
 
     private ClusterTrust(
         X509Certificate2Collection roots, X509Certificate2 own, X509Certificate2Collection intermediates, uint node, TimeProvider time)
@@ -80,6 +81,9 @@ public sealed class ClusterTrust : IDisposable
         // Handshakes under way still use the old ones, so they are left to the garbage collector.
         _files = newer._files;
     }
+
+    /// <summary>Sets more CAs whose nodes are accepted, as PEM, or none. They stay through a <see cref="Renew"/>.</summary>
+    public void AlsoTrust(string? caPem) => _otherRoots = caPem is null ? [] : PemText.Certificates(caPem, "the other CAs");
 
     /// <summary>As <see cref="Load(string, string, string, TimeProvider)"/>, also with a certificate that peers refuse: what an impostor would hold.</summary>
     internal static ClusterTrust LoadUnchecked(string caPem, string certPem, string keyPem, TimeProvider? time = null)
@@ -222,6 +226,7 @@ public sealed class ClusterTrust : IDisposable
             DisableCertificateDownloads = true,
         };
         policy.CustomTrustStore.AddRange(files.Roots);
+        policy.CustomTrustStore.AddRange(_otherRoots);
         policy.ExtraStore.AddRange(files.Intermediates);
         policy.VerificationTimeIgnored = false;
         policy.VerificationTime = _time.GetUtcNow().LocalDateTime;
