@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Runs simulations from many seeds, and names each seed that fails. -s runs and shrinks one.
-# -r: Raft groups. -c: whole clusters. -l: two clusters that replicate. -o: operator actions. -w: rewind. By default, all run.
-#   scripts/simulate.sh [-r|-c|-l|-o|-w] [FROM TO] seeds FROM to TO (default 1 10000)
+# -r: Raft groups. -c: whole clusters. -l: two clusters that replicate. -o: operator actions. -w: rewind.
+# -m: the reconciler. By default, all run.
+#   scripts/simulate.sh [KIND] [FROM TO]           seeds FROM to TO (default 1 10000)
 #   scripts/simulate.sh [-l] -s SEED               one seed; PREDA_BUG, PREDA_TROUBLES and PREDA_UNTIL change the run
 #   scripts/simulate.sh [-l] --planted [FROM TO]   count the seeds (default 1 200) that find each planted bug
 #   scripts/simulate.sh --crash [WORKLOADS]        cut the power at every I/O step of this many workloads (default 200)
@@ -36,11 +37,12 @@ case ${1:-} in
   -c) what=cluster; shift ;;
   -o) what=recovery; shift ;;
   -w) what=rewind; shift ;;
+  -m) what=members; shift ;;
   -s) what=one; shift ;;
   --planted) what=planted; shift ;;
   --crash) what=crash; shift ;;
   --flips) what=flips; shift ;;
-  -*) sed -n '2,9p' "${BASH_SOURCE[0]}" | cut -c3-; exit 2 ;;
+  -*) sed -n '2,10p' "${BASH_SOURCE[0]}" | cut -c3-; exit 2 ;;
 esac
 
 compile build "$SIMULATION" -c Release -v quiet -nologo
@@ -60,6 +62,7 @@ case $what in
     if [[ $what == all || $what == links ]]; then run "$SIMULATION" ReplicationSimulationSpecs.Two_clusters_should || code=1; fi
     if [[ $what == all || $what == recovery ]]; then run "$SIMULATION" RecoverySimulationSpecs.Store_should || code=1; fi
     if [[ $what == all || $what == rewind ]]; then run "$SIMULATION" RewindSimulationSpecs.History_should || code=1; fi
+    if [[ $what == all || $what == members ]]; then run "$SIMULATION" ReconcilerSimulationSpecs.Reconciler_should || code=1; fi
     exit "$code"
     ;;
 esac

@@ -51,15 +51,20 @@ internal sealed class ReplicaSteps(WantedCluster wanted, ObservedCluster observe
         bool cannotWait = isLeaving && (!wanted.MovesReplicas || (node!.AcceptsFewer && !hasSuccessor));
         if (remaining < _chosen.Count && !cannotWait)
         {
-            string awaited = string.Join(" and ", _chosen.Select(one => one.Node).Where(one => !observed.HasWorkingVoter(one)));
-            return new Wait(voter.Node, $"keeping the voter of node {voter.Node} until node {awaited} has a working one");
+            uint[] awaited = [.. _chosen.Select(one => one.Node).Where(one => !observed.HasWorkingVoter(one))];
+            uint down = Array.Find(awaited, one => !observed.Nodes.ContainsKey(one));
+            return new Wait(voter.Node, $"keeping the voter of node {voter.Node} until one works on node "
+                + string.Join(" and ", awaited)
+                + (down == 0 ? "" : $"; if node {down} stays down, remove it too, or add a host"));
         }
 
-        // Raft would refuse it. For a leaving node, that refusal tells the operator what to do.
-        if (Members.Voters.Length % 2 == 1 && !acceptsFewer && !isLeaving)
+        // Only the operator may accept fewer than three voters. For a leaving node, Raft's refusal says how.
+        int voters = Members.Voters.Length;
+        if (voters == 3 && !acceptsFewer && !isLeaving)
             return null;
+        bool acceptsLess = voters % 2 == 1 && (acceptsFewer || (voters > 3 && wanted.MovesReplicas));
         return new ChangeGroup(
-            new(MembershipStep.Remove, voter, acceptsFewer), $"removing the voter {voter} of node {voter.Node}");
+            new(MembershipStep.Remove, voter, acceptsLess), $"removing the voter {voter} of node {voter.Node}");
     }
 
     // An empty replica starts only if most assigned nodes confirm the cluster, so there is at most one assignment too many.

@@ -14,7 +14,7 @@ internal sealed class DefinedCluster(LocalMember member, DefinitionStore store, 
         return new([.. definition.Members.Select(one => WantedOf(one) with { Disks = file.Find(one.Node)?.Disks ?? [] })])
         {
             HasPlacedReplicas = definition.Import is not null,
-            IsSchemeChosen = definition.Import is not null || definition.IsSchemeChosen,
+            IsSchemeChosen = definition.IsSchemeChosen,
         };
     }
 

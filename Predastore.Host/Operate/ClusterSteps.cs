@@ -111,6 +111,12 @@ internal sealed class ClusterSteps(CurrentFile current, ClusterNode node)
     {
         if (wanted.IsSchemeChosen || next.Members.Count <= now.Ring.Members.Count)
             return now.Geometry;
+        if (wanted.HasPlacedReplicas)
+        {
+            var listed = new Geometry(current.Now.Rs.Data, current.Now.Rs.Parity);
+            return IsAutomatic ? SchemeGrowth.Towards(listed, next, now.Geometry) : now.Geometry;
+        }
+
         return IsAutomatic ? SchemeGrowth.After(now.Ring, next, now.Geometry) : SchemeGrowth.For(next, now.Geometry);
     }
 
@@ -119,7 +125,7 @@ internal sealed class ClusterSteps(CurrentFile current, ClusterNode node)
         ClusterFile file = current.Now;
         IEnumerable<WantedNode> nodes = file.Nodes.Select(number => new WantedNode(
             number, file.DbOf(number) is not null, [.. file.StoragesOf(number).Select(disk => RingMemberOf(file, disk))]));
-        return new WantedCluster([.. nodes]) { HasPlacedReplicas = true, IsSchemeChosen = true };
+        return new WantedCluster([.. nodes]) { HasPlacedReplicas = true };
     }
 
     private async Task<string?> GrowthObstacleAsync(IReadOnlyDictionary<uint, NodeReport> reports, CancellationToken cancel)

@@ -15,6 +15,11 @@ internal static class SchemeGrowth
     public static Geometry After(Ring before, Ring after, Geometry current)
         => For(before, current) == current ? For(after, current) : current;
 
+    /// <summary>The scheme of a cluster file, once it fits and gives the redundancy that the current one lacks.</summary>
+    public static Geometry Towards(Geometry listed, Ring ring, Geometry current)
+        => listed.Total <= ring.Members.Count && listed.M >= current.M
+            && For(ring, current) != current && For(ring, listed) == listed ? listed : current;
+
     /// <summary>The current scheme if it survives such a loss, or else the widest one that does, with no less parity.</summary>
     public static Geometry For(Ring ring, Geometry current)
     {

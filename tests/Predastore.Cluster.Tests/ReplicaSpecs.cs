@@ -29,22 +29,19 @@ public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<R
         // The command names the way that the rest of this test takes.
         CommandResult early = await AdminAsync("replace", "--node", "1", "--timeout", "60");
         Assert.Equal(6, early.ExitCode);
-        Assert.Contains("Start it with an empty metadata directory and --new-replica", early.Error);
+        Assert.Contains("no new replica yet. Start it", early.Error);
 
-        // A disk that is not mounted looks the same: whoever knows better has to say so.
-        CommandResult refused = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(1, Cluster.Shape));
-        Assert.NotEqual(0, refused.ExitCode);
-        Assert.Contains("start the node with --new-replica", refused.OnlyError());
-
-        // It serves S3 at once; only its replica has to wait.
-        Cluster.StartNode(1, "--new-replica");
-        await Cluster.WaitReadyAsync(1);
-        Assert.Equal(["voter unreachable", "none waiting"], (await ListAsync()).Replicas
-            .Where(replica => replica.Node == 1).Select(replica => $"{replica.Member} {replica.Role}"));
         using var stop = new CancellationTokenSource();
         Task<int> writing = WriteAsync(s3, stop.Token);
 
         // What it is filled with is over 32 KiB: its data plane takes that.
+        Cluster.StartNode(1);
+        await Cluster.WaitReadyAsync(1);
+        await S3Cluster.WaitUntilAsync(
+            async () => (await ListAsync()).Replicas.All(replica => replica is { Member: "voter", Role: not "unreachable" }),
+            TimeSpan.FromMinutes(1), "the new voter");
+
+        // A script that still has the command finds its work done.
         CommandResult replaced = await AdminAsync("replace", "--node", "1", "--timeout", "60");
 
         await stop.CancelAsync();

@@ -1,0 +1,91 @@
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Growing;
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Formation;
+
+/// <summary>Four hosts, of which the last has no replica. Each command is given once, and nobody waits for it.</summary>
+public sealed class NodeRemovalSpecs(ITestOutputHelper output) : IDisposable
+{
+    private readonly ServerHosts _hosts = new();
+
+    [Fact]
+    public async Task Leader_should_leave_by_itself_and_keep_three_voters()
+    {
+        using LedgerLoad load = await StartAsync();
+        int leader = (int)(await _hosts.SettledAsync(4, nodes: 4)).Raft.Leader!;
+
+        await BeginAsync("node", "remove", "--node", $"{leader}", "--timeout", "0");
+
+        await _hosts.StatusAsync((leader % 3) + 1, status =>
+        {
+            Assert.InRange(status.Raft.Voters, 3, 4);
+            return status.Nodes.Count == 3;
+        });
+        await _hosts[leader].WaitForExitAsync();
+        Assert.Equal(3, (await _hosts.SettledAsync(4, nodes: 3)).Raft.VotersReachable);
+        Assert.Contains("assigning a metadata replica to node 4", await _hosts.AdminAsync(4, "audit", "--json"));
+        await load.CheckAsync("without the first leader");
+    }
+
+    [SkippableFact]
+    public async Task Dead_host_should_leave_by_itself_after_another_removal_was_cancelled()
+    {
+        ChaosOptions.RequireLong();
+        using LedgerLoad load = await StartAsync();
+        await BeginAsync("node", "remove", "--node", "4", "--timeout", "0");
+        Assert.Contains("cancelled", await _hosts.AdminAsync(2, "node", "add", "--node", "4"));
+        await _hosts.SettledAsync(4, nodes: 4);
+
+        await _hosts[1].KillAsync();
+        await BeginAsync("node", "remove", "--node", "1", "--timeout", "0");
+
+        Assert.Equal(3, (await _hosts.SettledAsync(4, nodes: 3)).Raft.VotersReachable);
+        await load.CheckAsync("without the dead host");
+    }
+
+    [SkippableFact]
+    public async Task Replica_should_move_off_a_host_that_stays_down()
+    {
+        ChaosOptions.RequireLong();
+        File.WriteAllText(_hosts.Variables["S3D_HOCON"] = _hosts.PathOf("conf"), "predastore.maintenance.move-replica-after=70s");
+        using LedgerLoad load = await StartAsync();
+
+        await _hosts[1].KillAsync();
+        await _hosts.PrintsAsync(4, "its new metadata replica");
+        await _hosts.StatusAsync(2, status => status.Raft is { Voters: 3, VotersReachable: 3 });
+
+        _hosts.Start(1, _hosts.Line(1, 2, 3));
+        await _hosts.SettledAsync(1, nodes: 4);
+        await _hosts.AdminAsync(2, "disk", "drain", "--id", "1");
+        await BeginAsync("disk", "remove", "--id", "1");
+        await _hosts.UntilAsync(
+            () => Enumerable.Range(2, 3).Any(host => _hosts[host].Tail.Contains("removing the empty disk 1")), "the removal");
+        await load.CheckAsync("without the first disk");
+    }
+
+    public void Dispose() => _hosts.Dispose();
+
+    private async Task<LedgerLoad> StartAsync()
+    {
+        _hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
+        Array.ForEach([1, 2, 3], host => _hosts.Start(host, _hosts.Line(1, 2, 3)));
+        await _hosts.ReadyAsync(1, 2, 3);
+        _hosts.Start(4, [_hosts.Data(4), "--join", _hosts.Address(1)]);
+        await _hosts.ReadyAsync(4);
+        await _hosts.SettledAsync(4, nodes: 4);
+        var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+        load.Use(_hosts.Client(4));
+        await load.DuringAsync(() => load.AckedAsync(20));
+        return load;
+    }
+
+    private async Task BeginAsync(params string[] words)
+    {
+        CommandResult result = await S3dProcess.RunAsync(["admin", .. words, "--endpoint", _hosts.Url(2)], _hosts.Variables);
+        output.WriteLine(result.Output + result.Error);
+        Assert.Contains("without another command", (result.Output + result.Error).ReplaceLineEndings(" "));
+        Assert.Equal(6, result.ExitCode);
+    }
+}

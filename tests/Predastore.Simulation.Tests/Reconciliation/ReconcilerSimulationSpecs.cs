@@ -1,0 +1,48 @@
+using System.Collections.Concurrent;
+using Predastore.Simulation.Tests.Raft;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace Predastore.Simulation.Tests.Reconciliation;
+
+[Collection("seeds")]
+public sealed class ReconcilerSimulationSpecs(ITestOutputHelper output)
+{
+    private const int SeedsInTests = 5, SeedsInCi = 100;
+
+    private static readonly string[] Scenarios =
+    [
+        "crash", "partition", "unreadable replica", "damaged replica", "lost replica", "rolled-back replica", "quarantine",
+        "quarantine refused", "step from a stale observation", "voter replaced", "learner removed", "dead voter moved",
+        "working voter moved", "leaving voter removed", "witness joined", "host removed", "dead host removed",
+        "leader asked to leave", "election during a removal", "removal cancelled",
+    ];
+
+    [Fact]
+    public void Reconciler_should_lose_nothing_and_converge()
+    {
+        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInCi);
+        ConcurrentDictionary<string, int> seen = [];
+        (int seeds, ulong digest) = range.Run(seed =>
+        {
+            var simulation = new ReconcilerSimulation(seed, ReconcilerBug.None);
+            simulation.Run();
+            foreach (string scenario in simulation.World.Seen)
+                seen.AddOrUpdate(scenario, 1, (_, count) => count + 1);
+            return simulation.World.Committed.Aggregate((ulong)simulation.World.Now, (sum, entry) => (31 * sum) + entry.Term);
+        }, seed => $"-m {seed} {seed}", SeedRunner.Until);
+        output.WriteLine($"{seeds} seeds of {range}, digest {digest:x16}: {string.Join(", ", seen.OrderBy(one => one.Value))}");
+        Assert.Empty(seeds < SeedsInCi ? [] : Scenarios.Except(seen.Keys));
+    }
+
+    [Theory]
+    [Trait("Tier", "CI")]
+    [InlineData(ReconcilerBug.QuarantineWithoutQuorum, "the quorum is lost")]
+    [InlineData(ReconcilerBug.NewReplicaKeepsItsVote, "a committed entry is lost")]
+    [InlineData(ReconcilerBug.VoterRemovedFirst, "before its successor voted")]
+    [InlineData(ReconcilerBug.StaleLearnerKept, "no convergence")]
+    [InlineData(ReconcilerBug.DeadHostKeepsReplica, "too few voters work")]
+    public void Planted_bug_should_be_found(ReconcilerBug bug, string finding) => Assert.Contains(
+        Enumerable.Range(1, 300).Select(seed => Record.Exception(new ReconcilerSimulation((ulong)seed, bug).Run)),
+        found => found is InvariantException && found.Message.Contains(finding, StringComparison.Ordinal));
+}
