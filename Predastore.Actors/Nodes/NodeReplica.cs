@@ -92,13 +92,13 @@ internal sealed class NodeReplica : IDisposable
             },
         };
         // A node that never has a peer need not wait for one, and sends no heartbeats.
-        raft = settings.System.Timing != Hosting.TimingProfile.Alone ? raft : raft with
+        RaftReplicaSettings timed = settings.System.Timing != Hosting.TimingProfile.Alone ? raft : raft with
         {
             BootstrapInterval = TimeSpan.FromMilliseconds(50),
             Shell = shell => raft.Shell(shell) with { TickInterval = TimeSpan.FromMilliseconds(400), Core = new() { ElectionTicks = 1 } },
         };
-        Raft = OpenOrNote(settings, ref fault, () => settings.RepairsReplica ? RaftReplica.Open(raft) : Open(advice, raft))
-            ?? RaftReplica.Unusable(raft, fault!);
+        Raft = OpenOrNote(settings, ref fault, () => settings.RepairsReplica ? RaftReplica.Open(timed) : Open(advice, timed))
+            ?? RaftReplica.Unusable(timed, fault!);
         Raft.Admission = settings.Repair is null ? EmptyAdmission.Manual : EmptyAdmission.Pending;
         AwaitsPeers = Raft.Identity is { Boots: > 1 }
             && (settings.RepairsReplica || settings.Repair is { MayHaveUnknownPeers: true });
