@@ -11,7 +11,8 @@ namespace Predastore.Actors.Raft.Repair;
 /// offset size  field
 ///      0    4  number of the quarantine entry, big-endian
 ///      4    1  1 if the host was rolled back
-///      5    4  CRC32C
+///      5    8  incarnation in the directory, big-endian; 0 if it was unreadable
+///     13    4  CRC32C
 /// </code>
 /// </summary>
 /// <param name="disk">The disk itself, not a mirror.</param>
@@ -31,7 +32,8 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
         var own = new Quarantine(disk, folder);
         int number = Mirrors.Select(mirror => DiskThread.AnswerOr(0, () => new Quarantine(disk, mirror).NextNumber))
             .Append(own.NextNumber).Max();
-        byte[] request = [0, 0, 0, 0, isRolledBack ? (byte)1 : (byte)0];
+        byte[] request = [0, 0, 0, 0, isRolledBack ? (byte)1 : (byte)0, .. new byte[sizeof(ulong)]];
+        BinaryPrimitives.WriteUInt64BigEndian(request.AsSpan(5), ReadIncarnation() ?? 0);
         BinaryPrimitives.WriteInt32BigEndian(request, number);
         disk.CreateDurableDirectory(own.PathOf(number));
         disk.ReplaceFile(RequestPath, ChecksummedFile.Encode(request));
@@ -41,17 +43,25 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
     /// <summary>Carries out a request, if there is one. Returns true if it was for a rolled-back host.</summary>
     public bool Finish()
     {
-        if (ChecksummedFile.TryRead(disk, RequestPath) is not [_, _, _, _, var rolledBack] request)
+        if (ChecksummedFile.TryRead(disk, RequestPath) is not { Length: 13 } request)
             return false;
-        int number = BinaryPrimitives.ReadInt32BigEndian(request);
-        foreach (string directory in rolledBack == 1 ? dataDisks : [])
+
+        // The drive may have been away since, and hold a later replica by now.
+        bool applies = ReadIncarnation() is not { } found || found == BinaryPrimitives.ReadUInt64BigEndian(request.AsSpan(5));
+        bool isRolledBack = applies && request[4] == 1;
+        foreach (string directory in isRolledBack ? dataDisks : [])
             DiskThread.AnswerOr(false, () => MarkOlder(directory));
-        foreach (string mirror in Mirrors)
-            IgnoreDriveFault(() => Move(mirror, number));
-        Move(folder, number);
+        if (applies)
+        {
+            int number = BinaryPrimitives.ReadInt32BigEndian(request);
+            foreach (string mirror in Mirrors)
+                IgnoreDriveFault(() => Move(mirror, number));
+            Move(folder, number);
+        }
+
         disk.DeleteFile(RequestPath);
         disk.SyncDirectory(Path.GetDirectoryName(RequestPath)!);
-        return rolledBack == 1;
+        return isRolledBack;
     }
 
     /// <inheritdoc cref="Quarantine.Trim"/>
@@ -72,6 +82,8 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
             // The node reports the disk when it uses it.
         }
     }
+
+    private ulong? ReadIncarnation() => DiskThread.AnswerOr(null, () => IdentityFile.TryRead(disk, folder)?.Incarnation);
 
     private void Move(string directory, int number)
     {

@@ -48,6 +48,18 @@ public sealed class ReplicaReplacementSpecs
     }
 
     [Fact]
+    public void Old_request_should_not_move_a_later_replica()
+    {
+        MemoryDisk disk = Filled();
+        var replacement = new ReplicaReplacement(disk, "/db", ["/disk"]);
+        replacement.Request(isRolledBack: true);
+        IdentityFile.Write(disk, "/db", new(Guid.NewGuid(), IdentityKind.Replica, 1, Guid.NewGuid(), Incarnation: 9, Boots: 1));
+
+        Assert.False(replacement.Finish());
+        Assert.True(disk.Exists("/db/journal/1"));
+    }
+
+    [Fact]
     public void Refused_replica_should_stay_refused_however_often_it_starts()
     {
         (MemoryDisk disk, MemoryKvFactory databases) = (new(), new());
