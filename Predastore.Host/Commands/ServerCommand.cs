@@ -26,7 +26,8 @@ internal static class ServerCommand
         Option<string?> certs = Text("--certs-dir", "DIR", "A directory with public.crt/private.key or tls.crt/tls.key.");
         certs.Aliases.Add("-S");
         Option<string?> settings = Text(
-            "--config", "FILE", "A TOML file with the cluster file tables [s3], [metrics], [backup], [nats] and [vault].");
+            "--config", "FILE", "A TOML file with the cluster file tables [s3], [metrics], [backup], [nats] and [vault]. "
+            + "A cluster reads it only when it forms; later, use 's3d admin settings set'.");
         Option<string?> import = Text(MinioImportStart.Flag, "DIR", "Import the data directory of a stopped single-drive MinIO, "
             + $"and serve meanwhile. It may be the server's own directory. Default: {MinioImportStart.Variable}.");
         Option<string[]> masters = new("--encryption-key-file")

@@ -48,6 +48,9 @@ internal static class TokenCommand
                         NodeOptionsResolver.MasterKeyFiles(flags, context.Environment), context.Time, cancel),
                     _ => throw new StartupException("specify either a data directory, or --config and --node", ExitCode.Usage),
                 };
+            if (state.Definition.IsAlone)
+                throw new StartupException("to let hosts join a single server, restart it with --advertise and the address at "
+                    + "which they reach it", ExitCode.Usage);
             var token = JoinToken.Issue(
                 authority, state.Definition.Id, context.Time.GetUtcNow() + (result.GetValue(lifetime) ?? DefaultLifetime));
             context.Out.WriteLine(token.Text);

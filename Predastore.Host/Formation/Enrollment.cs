@@ -12,7 +12,7 @@ internal sealed class Enrollment(
     ServerSettings settings, SharedSettings shared, ClusterFlags flags, Applicant self, CommandContext context) : IPeerService
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500), Patience = TimeSpan.FromHours(1);
-    private static readonly TimeSpan AdviceAfter = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan AdviceAfter = TimeSpan.FromSeconds(5);
 
     private readonly HashSet<string> _printed = [];
 
@@ -37,7 +37,7 @@ internal sealed class Enrollment(
                 throw new StartupException($"cannot join the cluster at {member}: {refusal.Problem}", ExitCode.Refused);
             string[] lines = [.. problems.Select(one => $"waiting for {one.Host}: {one.Response.Problem}")];
             if (problems.Length == others.Length && context.Time.GetElapsedTime(started) > AdviceAfter)
-                lines = [.. lines, $"if these hosts have left the cluster, {Application.RejoinAdvice(settings)}"];
+                lines = [.. lines, $"if this host was wiped, and those have retired, {Application.RejoinAdvice(settings)}"];
             if (context.Time.GetElapsedTime(started) > Patience)
                 throw new StartupException(
                     $"gave up after an hour of {string.Join(". ", lines.DefaultIfEmpty($"waiting for {others[0].Host}"))}");

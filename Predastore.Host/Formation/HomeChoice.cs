@@ -35,6 +35,6 @@ internal sealed record HomeChoice(string? Current, string Wanted, string? Proble
         return working.Any(one => one.HasMirrorStamp)
             ? working.Where(one => one.Disk is not null || MountRules.WhyNoDisk(one, member, found.Disks) is null)
                 .MinBy(one => (one.HasMirrorStamp, !one.HasMirror, one.Disk is not null))
-            : working.Where(one => MountRules.WhyUnusable(one, null) is null).MaxBy(one => (one.Disk is not null, one.IsClaimed));
+            : working.Where(one => MountRules.WhyUnusable(one, null) is null).MaxBy(one => one.Disk is not null);
     }
 }

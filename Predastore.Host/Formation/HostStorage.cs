@@ -46,6 +46,9 @@ internal sealed class HostStorage
             _flags = flags with { IndexDirectory = null };
             Report("--index-dir", why, "the indexes are on the data disks");
         }
+
+        if (flags.Weights.Count > 0)
+            AdmissionRules.RequireWithinLimits(state.Definition.Relocate(state.Node, Locate(state.Self)));
     }
 
     /// <summary>Where the node directory is now.</summary>

@@ -36,8 +36,6 @@ internal sealed class MemberOpening(ServerSettings settings, ClusterFlags flags,
             Ports = flags.Ports.Apply(before.Ports, settings),
             Revision = time.GetUtcNow().ToUnixTimeMilliseconds(),
         };
-        if (location.Layouts is not null)
-            AdmissionRules.RequireWithinLimits(member.Definition.Relocate(member.Node, location));
         member.Change(state => state with
         {
             Definition = state.Definition.Relocate(state.Node, location),

@@ -22,7 +22,7 @@ internal static class RestoreOptions
 
     private static string[] OfServer(NodeOptions node)
     {
-        string[] directories = [.. node.Storages.Select(storage => Parent(Parent(storage.Folder)))];
+        string[] directories = [.. node.Storages.Select(storage => Parent(Parent(storage.Entry.Path)))];
         string home = Parent(Parent(node.NodeFolder));
         return directories.Contains(home) ? directories : [.. directories, "--metadata-dir", home];
     }

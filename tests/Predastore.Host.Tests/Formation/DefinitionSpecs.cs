@@ -31,7 +31,7 @@ public sealed class DefinitionSpecs
     [Fact]
     public void Host_that_does_not_fit_should_be_refused()
     {
-        Assert.Contains("as many directories", Refusal(_three, TestMembers.Host("b") with { Directories = ["/x", "/y"] }, Now));
+        Assert.Contains("as many directories", Refusal(_three, TestMembers.Host("b") with { Directories = [] }, Now));
         Assert.Contains("data of another node", Refusal(_three, TestMembers.Host("d") with { DataOf = Guid.NewGuid() }, Now));
         Assert.Contains("its own machine", Refusal(_three, TestMembers.Host("127.0.0.1"), Now));
     }
