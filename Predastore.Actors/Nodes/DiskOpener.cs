@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Stores;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Metrics;
@@ -56,9 +57,18 @@ internal sealed class DiskOpener(
             _places.IsEmpty(path.Folder)
         )).ConfigureAwait(false);
 
-        // Only this guess looks at the other disks, and one of them may hang.
-        if (sure is not null || !isEmpty || !(tries.IsAdded || await registrar.HasDiskAsync(id, cancel).ConfigureAwait(false)))
+        if (sure is not null || !isEmpty)
             return sure;
+        StorageRow? known = await registrar.FindDiskAsync(id, cancel).ConfigureAwait(false);
+
+        // The node has started before it learned of the removal. The new drive must not get the old ID.
+        if (known?.State == StorageState.StorageRemoved)
+            return $"disk {id} was removed from the cluster: restart the node to add {path.Folder}. "
+                + "In a cluster file, give its entry an ID that 's3d admin disk list' does not show";
+        if (known is null && !tries.IsAdded)
+            return null;
+
+        // Only this guess looks at the other disks, and one of them may hang.
         return await DiskThread.Start(() => _places.WhyLikelyUnmounted(path.Id, path.Folder, others, id)).ConfigureAwait(false);
 
         bool HasSegments() => disk.Exists(Path.Combine(path.Folder, SegmentStore.SegmentsFolder));

@@ -75,9 +75,9 @@ internal sealed class Registrar(
         return result.Storage;
     }
 
-    /// <summary>True if a disk was ever registered under a storage id.</summary>
-    public async Task<bool> HasDiskAsync(uint storageId, CancellationToken cancel)
-        => (await ReadClusterAsync(cancel).ConfigureAwait(false)).Storages.Any(row => row.Id == storageId);
+    /// <summary>Null if no disk was ever registered under a storage id.</summary>
+    public async Task<StorageRow?> FindDiskAsync(uint storageId, CancellationToken cancel)
+        => (await ReadClusterAsync(cancel).ConfigureAwait(false)).Storages.FirstOrDefault(row => row.Id == storageId);
 
     /// <summary>The rows of the cluster, once it exists.</summary>
     public async Task<QueryResult> ReadClusterAsync(CancellationToken cancel)

@@ -138,8 +138,10 @@ internal sealed record FoundDirectory(string Path)
         string probe = Combine(own, $".probe-{Guid.NewGuid():N}");
         try
         {
-            disk.Open(probe, DiskOpenMode.CreateNew).Dispose();
+            using IDiskFile file = disk.Open(probe, DiskOpenMode.CreateNew);
             disk.DeleteFile(probe);
+            file.Write(0, [1]);
+            file.Sync();
         }
         catch (IOException error) when (error is DiskFullException or { InnerException: UnauthorizedAccessException })
         {

@@ -27,9 +27,13 @@ public sealed class DirectoryChangeSpecs : IDisposable
         Assert.Equal([next], new[] { first, ssd, next }.Where(home => Directory.Exists($"{home}/_predastore/node-1")));
 
         await RestartAsync(all, _hosts.PathOf("typo/d4"));
-        await _hosts.StatusAsync(1, status => status is { Raft.Copies: 2, Redundancy.Levels: [{ Disks: 1 }, ..], Maintenance.Work: [] }
+        await _hosts.StatusAsync(1, status
+            => status is { Raft.Copies: 2, Ring.Parity: 1, Maintenance.Work: [] }
             && status.Warnings.Any(warning => warning.Contains("typo/d4 does not exist")));
         Assert.False(Path.Exists(_hosts.PathOf("typo")));
+        await S3Cluster.WaitUntilAsync(
+            async () => (await _hosts.AdminAsync(1, "erasure", "show")).Contains("All objects use this scheme"),
+            TimeSpan.FromMinutes(2), "the old objects have parity");
 
         _hosts.Logs.ExpectDiskErrors();
         await RestartAsync(_hosts.PathOf("d{2...3}"));

@@ -16,7 +16,7 @@ public sealed class DirectoryRuleSpecs
     public DirectoryRuleSpecs()
     {
         ClusterDefinition two = TestMembers.Cluster().Add("a", First, Second).Add("b", First, Second);
-        Dictionary<string, FolderPlace> mounts = new[] { First, Second, Ssd }.ToDictionary(path => path, path => Drive(path).Place!);
+        var mounts = new[] { First, Second, Ssd }.ToDictionary(path => path, path => Drive(path).Place!);
         _state = new MemberState(1, two.With(two.Members[0] with { Mounts = mounts }));
     }
 
@@ -97,7 +97,8 @@ public sealed class DirectoryRuleSpecs
     public void Home_should_leave_a_drive_that_is_dead_unmounted_or_omitted(bool isMirrored)
     {
         FoundDirectory other = Disk(Second, 2) with { HasMirror = isMirrored, HasMirrorStamp = isMirrored };
-        FoundDirectory[][] firsts = [[Home with { Failure = "EIO" }], [Bare(First)], [Bare(First) with { MissingMount = First }], []];
+        FoundDirectory[][] firsts =
+            [[Home with { Failure = "EIO" }], [Bare(First)], [Bare(First) with { MissingMount = First }], []];
 
         Assert.All(firsts, first => Assert.Equal(new HomeChoice(null, Second, null), Choose(new([.. first, other], null))));
     }
@@ -118,10 +119,10 @@ public sealed class DirectoryRuleSpecs
         Assert.Contains("no longer mounted", Assert.Throws<StartupException>(() => Admit(Bare(First), Bare(Second))).Message);
         Assert.Equal(2, Admit(Drive(First), Drive(Second), Drive(Third)).Members.Count);
 
-        ClusterDefinition Admit(params FoundDirectory[] empty) => AdmissionRules.Admit(_state.Definition, TestMembers.Host("a") with
+        ClusterDefinition Admit(params FoundDirectory[] all) => AdmissionRules.Admit(_state.Definition, TestMembers.Host("a") with
         {
-            Directories = [.. empty.Select(one => one.Path)],
-            Places = empty.ToDictionary(one => one.Path, one => one.Place!),
+            Directories = [.. all.Select(one => one.Path)],
+            Places = all.ToDictionary(one => one.Path, one => one.Place!),
         }, null, default);
     }
 

@@ -12,7 +12,8 @@ public sealed class DiskFlagsSpecs
         {
             Variables =
             {
-                ["S3D_METADATA_DIR"] = "@/ssd", ["S3D_INDEX_DIR"] = "@/ssd", ["S3D_ZONE"] = "a", ["S3D_WEIGHT"] = "2,@/d{2...3}=5",
+                ["S3D_METADATA_DIR"] = "@/ssd", ["S3D_INDEX_DIR"] = "@/ssd", ["S3D_ZONE"] = "a",
+                ["S3D_WEIGHT"] = "2,@/d{2...3}=5",
             },
         };
 
@@ -21,7 +22,8 @@ public sealed class DiskFlagsSpecs
         Assert.Equal(server.Temp["ssd/_predastore/node-1/db"], node.Db!.Folder);
         Assert.Equal([2, 5, 5], node.Cluster.Storages.Select(disk => disk.Weight));
         Assert.All(
-            node.Cluster.Storages, disk => Assert.Equal(("b", server.Temp["ssd/_predastore/indexes"]), (disk.Zone, disk.IndexPath)));
+            node.Cluster.Storages,
+            disk => Assert.Equal(("b", server.Temp["ssd/_predastore/indexes"]), (disk.Zone, disk.IndexPath)));
     }
 
     [Fact]
