@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Predastore.Cluster.Tests.Growing;
 using Predastore.Cluster.Tests.Hardware;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Upgrades;
 using Predastore.Http.Admin;
 using Xunit.Abstractions;
@@ -108,7 +109,9 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
         {
             // With this scheme, one of the three remaining hosts has every object.
             await AdminAsync("erasure", "set", "--data", "1", "--parity", "2", "--allow-reduced-redundancy");
-            await AdminAsync("node", "remove", "--node", "1");
+            CommandResult begun = await S3dProcess.RunAsync(
+                ["admin", "node", "remove", "--node", "1", "--timeout", "1", "--endpoint", Hosts.Url(2)], Hosts.Variables);
+            Assert.True(begun.ExitCode is 0 or 6, begun.Error);
             await Hosts.UntilAsync(() => Hosts[1].HasExited, "the end of the founder");
             await HealthyAsync(2, 3, 4);
         });
