@@ -51,7 +51,13 @@ internal sealed class FileMember(ClusterFile file, uint node, NodeFlags flags, F
     }
 
     public ClusterTrust LoadTrust(TimeProvider time)
-        => NodeFiles.LoadCertificate(NodeOptionsResolver.Resolve(file, flags with { Node = node }, environment)[0].Tls!, node);
+    {
+        NodeOptions written = NodeOptionsResolver.Resolve(file, flags with { Node = node }, environment)[0];
+        string? joined = FileStart.Open(written).OtherCas(time);
+        ClusterTrust trust = NodeFiles.LoadCertificate(written.Tls!, node);
+        trust.AlsoTrust(joined);
+        return trust;
+    }
 
     private bool Describes(ClusterDefinition definition)
         => DefinitionImport.Describes(definition, FileMembers.DefinitionOf(file, "").Members);

@@ -24,7 +24,8 @@ internal static class RecoveryChoice
         RecoverySource best = ranked[0];
         if (others.MaxBy(one => one.Replica?.LastIndex) is { } ahead && ahead.Replica?.LastIndex > best.Position.Index)
             return $"node {ahead.Node} has later changes, so it is better to stop that node and recover it instead";
-        if (best.TimeMs != 0 && Array.Find(ranked, one => one.TimeMs > best.TimeMs + ClockSkewMs) is { } later)
+        if (best.TimeMs != 0
+            && Array.Find(ranked, one => one.Position != best.Position && one.TimeMs > best.TimeMs + ClockSkewMs) is { } later)
             return $"{best.Name} and {later.Name} may each have changes that the other lacks";
         return Array.FindIndex(ranked, one => one.Name == RecoverySource.Backup) > 0
             ? $"{best.Name} has newer metadata than the backup, but only a backup brings back lost shards"

@@ -20,10 +20,12 @@ internal sealed class ServerMember(MemberState known, IReadOnlyList<string> dire
 
     public ClusterTrust LoadTrust(TimeProvider time)
     {
-        byte[] keys = MemberKeys.Read(keyFiles.Concat(
-            directories.Select(directory => new StoreKeys(MemberDirectories.OwnOf(directory)).MasterFile)));
-        ClusterSecrets secrets = ClusterSecrets.Decrypt(known.Secrets, keys) ?? throw new StartupException(
+        string[] files = [.. keyFiles, .. directories.Select(one => new StoreKeys(MemberDirectories.OwnOf(one)).MasterFile)];
+        ClusterSecrets secrets = ClusterSecrets.Decrypt(known.Secrets, MemberKeys.Read(files)) ?? throw new StartupException(
             "the master key of this cluster is missing; specify it with --encryption-key-file", ExitCode.Usage);
-        return ClusterAuthority.Issue(known.Node, ClusterAuthority.AllOf(known, secrets, keys), time);
+        var member = new LocalMember(new MemberDirectories([]), known, secrets, files);
+        ClusterTrust trust = ClusterAuthority.Issue(known.Node, member.Authorities, time);
+        trust.AlsoTrust(member.OtherCas(time));
+        return trust;
     }
 }

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Metadata;
@@ -50,6 +51,20 @@ public sealed class IdentitySpecs : IDisposable
         Assert.Equal(ResultCode.ResultRefused, Register(1, "disk 1", empty: true).Code);
         Assert.Equal(ResultCode.ResultRefused, Register(9, "disk 1", empty: true).Code);
         Assert.Equal(ResultCode.ResultOk, Register(1, "new disk", empty: false).Code);
+    }
+
+    [Theory]
+    [InlineData(Feature.Recoveries - 1, ResultCode.ResultRefused)]
+    [InlineData(Feature.Recoveries, ResultCode.ResultOk)]
+    public void Disk_that_a_restore_has_forgotten_should_return_until_the_shards_are_released(uint level, ResultCode expected)
+    {
+        for (uint next = 2; next <= level; next++)
+            _bench.Execute(new Command { RaiseLevel = new() { Level = next, Version = "test", Origin = next == 3 ? 7u : 0 } });
+        _bench.Execute(SafetyHolds.Place(SafetyHolds.ShardsName, HoldRows.Restored));
+        Assert.Equal(expected, Register(1, "original 1", empty: false).Code);
+
+        _bench.Execute(SafetyHolds.Release(SafetyHolds.ShardsName));
+        Assert.Equal(ResultCode.ResultRefused, Register(2, "original 2", empty: false).Code);
     }
 
     [Fact]

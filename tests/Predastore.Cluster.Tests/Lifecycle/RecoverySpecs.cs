@@ -41,6 +41,39 @@ public sealed class RecoverySpecs(ITestOutputHelper output)
         });
     }
 
+    [SkippableFact]
+    public async Task Serving_majority_should_follow_a_node_that_was_recovered_while_it_was_off()
+    {
+        ChaosOptions.RequireLong();
+        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        var admin = new Administrator(cluster);
+        await cluster.RunAsync(async () =>
+        {
+            var objects = new ObjectSet(6, 100_000);
+            await cluster.Client(3).PutBucketAsync(ObjectSet.Bucket);
+            await objects.PutAllAsync([cluster.Client(3)]);
+            await cluster.KillAsync(3);
+            string[] recover =
+                ["recover", .. cluster.Files.NodeArgs(3, ClusterShape.Three).TakeWhile(word => word != "--log-level"), "--yes"];
+            Assert.Contains("quorum, ", (await admin.TryAsync(recover)).Error);
+            await cluster.KillAsync(1, 2);
+            output.WriteLine(await admin.RunAsync(recover));
+
+            Array.ForEach([1, 2], node => cluster.StartNode(node));
+            await UntilVotersAsync(2);
+            cluster.StartNode(3);
+            await UntilVotersAsync(3);
+            await cluster.WaitReadyAsync();
+            await objects.ReadAllAsync([cluster.Client(1)]);
+            await objects.PutAsync(cluster.Client(2), 0);
+            Assert.All([1, 2, 3], node => Assert.Single(Directory.GetDirectories(cluster.Files.DbFolder(node), "set-aside*")));
+        });
+
+        Task UntilVotersAsync(int count) => S3Cluster.WaitUntilAsync(
+            async () => (await cluster.TryStatusAsync())?.Raft is { Leader: not null } raft && raft.VotersReachable == count,
+            TimeSpan.FromMinutes(3), $"{count} voters");
+    }
+
     private static string[] Fingerprint(string folder) => [.. Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
         .Select(file => $"{file} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))}")];
 

@@ -50,7 +50,7 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
         return outcome;
     }
 
-    [GeneratedRegex("'s3d (restore [^']+)'")]
+    [GeneratedRegex("'s3d (recover [^']+)'")]
     private static partial Regex Advice();
 
     private async Task<string> FollowAdviceAsync(int mayLose)
@@ -58,9 +58,9 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
         Match advice = Advice().Match(store.Log);
         Assert.True(advice.Success, "the refusal names no command");
         string[] words = advice.Groups[1].Value.Split(' ');
-        CommandResult result = await S3dProcess.RunAsync(words.Append("--accept-loss").Distinct());
+        CommandResult result = await S3dProcess.RunAsync(words.Append("--yes"));
         Assert.True(result.ExitCode == 0 || mayLose > 0, $"{advice} ends with {result.ExitCode}: {result.Output}{result.Error}");
-        return $"refused, and recovered by restore {words[1]}";
+        return "refused, and recovered";
     }
 
     private async Task RequireReadableAsync(int mayLose)
