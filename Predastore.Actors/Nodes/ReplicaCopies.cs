@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Mirror;
+using Predastore.Actors.Raft.Repair;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Nodes;
