@@ -29,9 +29,10 @@ public static class Reconciler
         if (voters == 0)
             return $"Node {node} has the last voter: without it the cluster could neither read nor write. Nothing was changed.";
         int losses = (voters - 1) / 2, planned = (ReplicaPlacement.Choose(wanted, observed).Count - 1) / 2;
+        string remedy = wanted.MovesReplicas ? "add a node" : "finish the upgrade or add a replica";
         return acceptsFewer || losses >= Math.Min(observed.Members.LossesMax, planned) ? null
             : $"The metadata group now survives the loss of {observed.Members.LossesMax} of {observed.Members.Voters.Length} "
-                + $"voters, and would then survive only {losses} of {voters}: add a node first, or accept this with "
+                + $"voters, and would then survive only {losses} of {voters}: {remedy} first, or accept this with "
                 + "--allow-reduced-redundancy. Nothing was changed.";
     }
 

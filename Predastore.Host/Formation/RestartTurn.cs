@@ -20,7 +20,8 @@ internal sealed class RestartTurn(uint node, TimeProvider time)
     {
         _silentSince = definition.Members.Select(one => one.Node).Except([node, .. reports.Select(report => report.Node)])
             .ToDictionary(silent => silent, silent => _silentSince.GetValueOrDefault(silent, time.GetTimestamp()));
-        long[] awaited = [.. _silentSince.Where(silent => !definition.Find(silent.Key)!.IsLeaving).Select(silent => silent.Value)];
+        long[] awaited =
+            [.. _silentSince.Where(silent => !definition.Find(silent.Key)!.IsLeaving).Select(silent => silent.Value)];
 
         // A node that restarts for another reason still waits for those hosts, so it cannot go first.
         return awaited.All(since => getsReplica && time.GetElapsedTime(since) >= SilenceMax)

@@ -16,7 +16,7 @@ public enum ReconcilerBug
     DeadHostKeepsReplica,
 }
 
-/// <summary>What hosts do by themselves, around the real decisions. Reports arrive one by one, and steps are taken late.</summary>
+/// <summary>The jobs around the real decisions. Reports arrive one by one, and steps are taken late.</summary>
 internal sealed class MemberJobs(MemberWorld world, ReconcilerBug bug)
 {
     // A node first tries to reopen its replica.

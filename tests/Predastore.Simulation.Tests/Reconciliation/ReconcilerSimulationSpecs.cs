@@ -42,7 +42,12 @@ public sealed class ReconcilerSimulationSpecs(ITestOutputHelper output)
     [InlineData(ReconcilerBug.VoterRemovedFirst, "before its successor voted")]
     [InlineData(ReconcilerBug.StaleLearnerKept, "no convergence")]
     [InlineData(ReconcilerBug.DeadHostKeepsReplica, "too few voters work")]
-    public void Planted_bug_should_be_found(ReconcilerBug bug, string finding) => Assert.Contains(
-        Enumerable.Range(1, 300).Select(seed => Record.Exception(new ReconcilerSimulation((ulong)seed, bug).Run)),
-        found => found is InvariantException && found.Message.Contains(finding, StringComparison.Ordinal));
+    public void Planted_bug_should_be_found(ReconcilerBug bug, string finding)
+    {
+        int first = Enumerable.Range(1, 300).FirstOrDefault(
+            seed => Record.Exception(new ReconcilerSimulation((ulong)seed, bug).Run) is InvariantException found
+                && found.Message.Contains(finding, StringComparison.Ordinal));
+        Assert.NotEqual(0, first);
+        new ReconcilerSimulation((ulong)first, ReconcilerBug.None).Run();
+    }
 }
