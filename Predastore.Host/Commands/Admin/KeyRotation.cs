@@ -19,6 +19,9 @@ namespace Predastore.Host.Commands.Admin;
 /// <param name="timeoutSeconds">For each step.</param>
 internal sealed class KeyRotation(AdminCalls calls, string file, byte[][] hostKeys, double timeoutSeconds)
 {
+    // Members that switch refuse each other on the membership port for a few seconds.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+
     private IReadOnlyList<KeyHolder> _nodes = [];
     private byte[][] _saved = [];
 
@@ -114,11 +117,13 @@ internal sealed class KeyRotation(AdminCalls calls, string file, byte[][] hostKe
     private async Task RepeatAsync(KeyOrder? order, Func<KeyHolder, bool> isDone, string goal)
     {
         HashSet<uint> silent = [];
+        long started = calls.Context.Time.GetTimestamp();
         KeyHolder? late = await calls.PollAsync(
             async () =>
             {
                 await SendAsync(order);
-                foreach (KeyHolder node in _nodes.Where(node => node.Current is null && silent.Add(node.Node)))
+                bool isSlow = calls.Context.Time.GetElapsedTime(started) > Patience;
+                foreach (KeyHolder node in _nodes.Where(node => isSlow && node.Current is null && silent.Add(node.Node)))
                     calls.Progress.WriteLine($"Waiting for node {node.Node}, which does not respond.");
                 return _nodes.FirstOrDefault(node => !node.IsSettled || !isDone(node));
             },

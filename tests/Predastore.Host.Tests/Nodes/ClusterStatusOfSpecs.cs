@@ -211,7 +211,8 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
         Reports[1].MasterKeys.Add(2);
         Reports[2].MasterKeys.Add(2);
         Assert.Equal("Master key 0000000000000002 is new, and is still missing on node 3: "
-            + "copy the same key file to all nodes.", Make().MasterKeys!.Message);
+            + "copy the same key file to all nodes, or repeat 's3d admin master-key rotate --save-to FILE'.",
+            Make().MasterKeys!.Message);
         Reports[3].MasterKeys.Add(2);
         Assert.Contains("s3d admin master-key rotate --key 0000000000000002", Make().MasterKeys!.Message);
 
