@@ -4,7 +4,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Mirror;
-using Predastore.Actors.Raft.Repair;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Nodes;
@@ -19,6 +18,7 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
     // What the other voters last reported. One that restarts must not make the copies move.
     private readonly Dictionary<uint, VoterCopies> _voters = [];
     private long _surveyed;
+    private volatile uint[] _removed = [];
     private volatile int _wanted = mirror.Copies;
 
     /// <summary>Called if no copy can be made, because the one in use is damaged.</summary>
@@ -109,7 +109,9 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
 
         if (!status.Readable || machine.ClusterFeatureLevel < Feature.Mirrors)
             return;
-        RingRow ring = machine.Answer(new Query { GetCluster = new GetCluster() }).Rings[0];
+        QueryResult rows = machine.Answer(new Query { GetCluster = new GetCluster() });
+        _removed = [.. rows.Storages.Where(disk => disk.State == StorageState.StorageRemoved).Select(disk => disk.Id)];
+        RingRow ring = rows.Rings[0];
         int parity = (int)ring.ParityShards;
 
         // The other voters confirm a start with missing disks, so it needs no minimum of stamps.
@@ -174,7 +176,10 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
     private Task<NodeReport?[]> AskOthersAsync(IEnumerable<uint> nodes, CancellationToken cancel)
         => Task.WhenAll(nodes.Where(node => node != settings.System.Node).Select(node => ReportOf(node, cancel)));
 
-    private string[] FailedDisks() => [.. settings.StorageFolders.Where(disk => HasFailed(disk.Key)).Select(disk => disk.Value)];
+    // A removed disk is about to be unplugged, unless it is reserved for the replica.
+    private string[] FailedDisks() => [.. settings.StorageFolders
+        .Where(disk => HasFailed(disk.Key) || (_removed.Contains(disk.Key) && disk.Value != settings.DiskOfReplica))
+        .Select(disk => disk.Value)];
 
     private void KeepOrFail(RaftReplica replica, int copies, int losses, CancellationToken cancel)
     {
