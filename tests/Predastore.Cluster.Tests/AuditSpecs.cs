@@ -25,7 +25,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // It changes key files, and no metadata. The rotation has the row of master-key/use.
         "master-key/distribute",
 
-        // They need a cluster without a cluster file. ServerGrowthSpecs looks for their rows.
+        // ServerGrowthSpecs looks for their rows.
         "settings/set", "master-key/confirm-saved",
 
         // RewindRestoreSpecs and RewindAdminSpecs look for their rows.

@@ -100,7 +100,7 @@ internal sealed class KeyRotation(AdminCalls calls, string file, byte[][] hostKe
         if (!IsRewrapped(list))
             throw Refused(list.Message);
         string keep = $"Keep {file} in a safe place outside the cluster: new backups need the new key, and older backups need "
-            + "the old one. The file has both.";
+            + "the old one. The file has both. If you used 's3d setup', copy the key file of a host into its directory.";
         if (keepsOld)
             return list with { Message = $"The hosts keep the old key until you repeat this without --keep-old-key. {keep}" };
         string[] old = [.. _saved[1..].Select(NameOf)];

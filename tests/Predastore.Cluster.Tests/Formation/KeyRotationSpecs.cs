@@ -1,3 +1,4 @@
+using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Growing;
 using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -15,9 +16,10 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
 
     private string[] Schedule => ["backup", "schedule", "--data-dir", _hosts.Data(1)];
 
-    [Fact]
+    [SkippableFact]
     public async Task Cluster_should_rotate_despite_an_interruption_and_take_back_a_rolled_back_host()
     {
+        ChaosOptions.RequireTime();
         Array.ForEach([1, 2, 3], Start);
         await _hosts.SettledAsync(1, nodes: 3);
         await RefusedAsync("--data-dir", "backup", "schedule", "--repository", _hosts.PathOf("backups"));
