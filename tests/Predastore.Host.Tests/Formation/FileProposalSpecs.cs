@@ -1,0 +1,215 @@
+using System.Text;
+using Predastore.Host.Config;
+using Predastore.Host.Formation;
+using Predastore.Testing;
+
+namespace Predastore.Host.Tests.Formation;
+
+/// <summary>Cluster files as inputs of the definition.</summary>
+public sealed class FileProposalSpecs
+{
+    private static readonly string Three = Node(1) + Node(2) + Node(3);
+
+    // Three nodes on one host with adjacent ports: a witness, one with a second network, and one without a replica.
+    private static readonly string Unusual = "[cluster]\nname = \"main\"\nport = 7002\n"
+        + Db(1, "a", 7000) + "data_port = 7003\n" + Db(2, "a", 7001) + "copies_on_disks = false\n"
+        + Disk(9, 2, "a-data") + "weight = 3\nzone = \"east\"\nindex_path = \"/ssd\"\n" + Disk(4, 5, "a");
+
+    [Fact]
+    public void Import_should_keep_every_entry_and_choose_unused_membership_ports()
+    {
+        ClusterFile file = Parse(Unusual);
+        var stored = ClusterDefinition.Decode(Import(Unusual).Encode());
+        ClusterFile view = View(stored, Unusual, 2);
+        ClusterFile text = ClusterFile.Parse(
+            Encoding.UTF8.GetString(GeneratedClusterFile.TextOf(new(1, stored), ClusterAuthority.CreateRandom())), "generated");
+
+        Assert.Equal(file.Dbs.Select(db => db with { Line = 1 }), view.Dbs);
+        Assert.Equal(file.Storages.Select(disk => disk with { Line = 1 }), view.Storages);
+        Assert.Equal(view.Storages, text.Storages.Select(disk => disk with { Line = 1, ControlPort = null }));
+        Assert.Equal(file.Nodes.Select(file.ControlOf), text.Nodes.Select(text.ControlOf));
+        Assert.Equal(file.SharedDigest(), view.SharedDigest());
+        Assert.Equal([7004, 7005, 7006], stored.Members.Select(member => member.Location.Contact.Port));
+        Assert.False(stored.HasMembershipPorts);
+        Assert.All(file.Nodes, node => Assert.True(Apply(stored, Unusual, node).IsSameAs(stored)));
+    }
+
+    [Fact]
+    public void Different_files_should_settle_on_what_each_node_says_of_itself()
+    {
+        uint[] nodes = [1, 2, 3, 4];
+        for (int seed = 0; seed < 40; seed++)
+        {
+            var random = new Random(seed);
+            Dictionary<uint, string> files = nodes.ToDictionary(self => self, self => string.Concat(
+                nodes.Where(node => node == self || random.Next(4) > 0).Select(node => Node(node, $"h{node}-{random.Next(2)}")
+                    + $"weight = {random.Next(1, 4)}\nzone = \"z{random.Next(2)}\"\n")));
+            random.Shuffle(nodes);
+
+            ClusterDefinition settled = nodes.Aggregate(Import(Three), (all, node) => Apply(all, files[node], node));
+
+            foreach (uint node in nodes)
+            {
+                Assert.True(Apply(settled, files[node], node).IsSameAs(settled), $"seed {seed}");
+                Assert.Equal(
+                    nodes.Order().Select(one => Parse(files[one]).StoragesOf(one)[0]).Select(disk => (disk.Weight, disk.Zone)),
+                    View(settled, files[node], node).Storages.Select(disk => (disk.Weight, disk.Zone)));
+            }
+        }
+    }
+
+    [Fact]
+    public void Omitted_entries_should_stay_while_their_directories_hold_them()
+    {
+        ClusterDefinition stored = Import(Three + Disk(7, 1));
+        string less = Node(1) + Node(2), noReplica = "[cluster]\nport = 6660\n" + Disk(1, 1) + Disk(7, 1) + Node(2) + Node(3);
+
+        Assert.All([less, noReplica], text => Assert.True(Apply(stored, text, 1).IsSameAs(stored)));
+        Assert.Collection(
+            Proposal(less, 1).Warnings(stored).Concat(Proposal(noReplica, 1).Warnings(stored)),
+            warning => Assert.Contains("disk drain --id 7", warning),
+            warning => Assert.Contains("node remove --node 3", warning),
+            warning => Assert.Contains("replica remove --node 1", warning));
+        Assert.Equal([1u], Proposal(less, 1, holds: false).Apply(stored, _ => false).Find(1)!.Disks);
+        Assert.False(Proposal(noReplica, 1, holds: false).Apply(stored, _ => false).Find(1)!.HasReplica);
+    }
+
+    [Fact]
+    public void Stale_file_should_undo_no_removal()
+    {
+        ClusterDefinition stored = Import(Three).Remove(3);
+        stored = stored.With(stored.Find(2)! with { HasReplica = false });
+
+        Assert.All([1u, 2u, 3u], node => Assert.True(Apply(stored, Three, node).IsSameAs(stored)));
+        Assert.Equal([1u, 2u], View(stored, Three + Disk(8, 3), 1).Nodes);
+        Assert.Contains("node 3, which was removed", Assert.Single(Proposal(Three, 1).Warnings(stored)));
+        Assert.Equal([8u], Apply(stored, Node(1) + Db(3, "h3") + Disk(8, 3), 1).Find(3)!.Disks);
+    }
+
+    [Fact]
+    public void Host_should_dial_the_address_in_its_file_until_the_node_tells_it_another()
+    {
+        ClusterDefinition moved = Apply(Import(Three), Node(3, "new"), 3);
+        ClusterDefinition forwarded = Apply(Import(Three), Node(3).Replace("9991", "19991"), 3);
+
+        Assert.Equal(("h3", "new"), (View(moved, Three, 1).HostOf(3), View(moved, Three, 1, heard: 3).HostOf(3)));
+        Assert.Equal(9991, View(forwarded, Three, 1, heard: 3).DataOf(3).Port);
+        Assert.Equal("node-3.invalid", View(Import(Three), Node(1) + Node(4, "h3"), 1).HostOf(3));
+    }
+
+    [Fact]
+    public void Running_node_should_propose_its_new_disks_but_not_its_new_address_or_paths()
+    {
+        string edited = Node(1, "new").Replace("disk-1", "moved") + "weight = 2\n" + Disk(7, 1, "new");
+
+        MemberLocation own =
+            Proposal(Three, 1).After(FileMembers.Of(Parse(edited))).Apply(Import(Three), _ => false).Find(1)!.Location;
+
+        Assert.Equal("h1", own.Host);
+        Assert.Equal([new DiskLayout(2, Path: "disk-1"), new DiskLayout(Path: "disk-7")], own.Layouts!.Values);
+    }
+
+    [Fact]
+    public void Definition_of_other_hosts_or_of_a_single_server_should_leave_only_its_settings()
+    {
+        ClusterDefinition stored = Import(Three) with { Settings = new("[s3]", "/etc/s.toml", "r") };
+        ClusterDefinition copy = Import(Node(1, "lab"));
+
+        Assert.True(DefinitionImport.Describes(stored, Import(Node(1, "lab") + Node(2)).Members));
+        Assert.False(DefinitionImport.Describes(stored, copy.Members));
+        Assert.False(DefinitionImport.Describes(stored with { Import = null, IsAlone = true }, stored.Members));
+        ClusterDefinition replaced = DefinitionImport.Replace(stored, copy);
+        Assert.Equal((copy.Members, stored.Settings, 3u), (replaced.Members, replaced.Settings, replaced.HighestDisk));
+    }
+
+    [Fact]
+    public void File_should_override_shared_settings_and_keep_the_paths_of_each()
+    {
+        var shared = new SharedSettings(
+            "[s3]\nstrict_region = true\nslow_request_ms = 5\ncert = \"c\"\nkey = \"k\"\n[metrics]\n"
+            + "[backup]\nrepository = \"shared\"\nkeep_last = 1", "/shared/settings.toml", "r");
+
+        ClusterFile both = HostSettings.Over(
+            shared, Parse(Three + "[s3]\nport = 443\nslow_request_ms = 9\n[backup]\nrepository = \"own\""));
+
+        Assert.Equal((443, true, 9), (both.S3.Port, both.S3.StrictRegion, both.S3.SlowRequest!.Value.Milliseconds));
+        Assert.Equal(("/shared/c", "/etc/own", 0), (both.S3.Certificate!.Cert, both.Backup!.Repository, both.Backup.Keep.Last));
+        Assert.NotNull(both.Metrics);
+    }
+
+    [Fact]
+    public void Joined_hosts_should_inherit_the_settings_and_the_root_key_from_the_last_file()
+    {
+        ClusterDefinition mixed = Joined(Node(1)), alone = JoinTerms.Inherit(mixed.Remove(1));
+        (AuthEntry[] accounts, RootKey root) = (FileAccounts.Of(Parse(Three)), new RootKey("new", "new-secret", ""));
+
+        Assert.Same(mixed, JoinTerms.Inherit(mixed));
+        Assert.Equal((true, ""), (alone.Settings.Parse("r").S3.StrictRegion, alone.Import!.Joins!.Toml));
+        Assert.Equal(accounts, FileAccounts.InForce(accounts, mixed, root));
+        Assert.Equal(
+            [accounts[0] with { AccessKeyId = "new", SecretAccessKey = "new-secret" }],
+            FileAccounts.InForce(accounts, alone, root));
+    }
+
+    [Fact]
+    public void Member_file_of_level_5_should_keep_opening()
+    {
+        byte[] key = new byte[32];
+        ClusterDefinition definition = Joined(Unusual + Node(6)).Remove(6);
+        ClusterSecrets secrets = ClusterSecrets.Of(definition) with { Accounts = FileAccounts.Of(Parse(Three)) };
+        definition = definition.With(definition.Find(2)! with
+        {
+            IsLeaving = true, AcceptsFewer = true, IsReplicaRemoved = true, LeavingDisks = [9],
+        });
+        ClusterDefinition server = TestMembers.Cluster("127.0.0.1") with { IsAlone = true, IsSchemeChosen = true };
+        server = server.With(server.Members[0] with { Enrollment = "" });
+
+        MemberState state = MemberState.TryDecode(
+            Golden("member-level-5", new MemberState(7, definition) { Secrets = secrets.Encrypt(key) }.Encode()))!;
+
+        Assert.True(definition.IsSameAs(state.Definition));
+        Assert.Equal(secrets.Seed, ClusterSecrets.Decrypt(state.Secrets, key)!.Seed);
+        Assert.Equal(secrets.Accounts, ClusterSecrets.Decrypt(state.Secrets, key)!.Accounts);
+        Assert.True(server.IsSameAs(ClusterDefinition.Decode(Golden("definition-level-5", server.Encode()))));
+    }
+
+    private static byte[] Golden(string name, byte[] fresh)
+    {
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+            File.WriteAllBytes(Path.Combine(folder, name), fresh);
+        return File.ReadAllBytes(Path.Combine(Repository.Root, "tests", "Predastore.Host.Tests", "golden", name));
+    }
+
+    private static ClusterDefinition Joined(string entries) => Import(entries).Add(
+        TestMembers.Host("j") with { Enrollment = [] }) with
+    {
+        ImportedCa = "PEM",
+        Import = new FileImport(Guid.Empty, [], [], new(1, "main", "[s3]\nstrict_region = true", TransportChoice.Tls, 9992)),
+    };
+
+    private static ClusterDefinition Import(string entries) => FileMembers.DefinitionOf(Parse(entries), "id");
+
+    private static ClusterDefinition Apply(ClusterDefinition stored, string entries, uint node)
+        => Proposal(entries, node).Apply(stored, _ => false);
+
+    private static ClusterFile View(ClusterDefinition stored, string entries, uint node, uint heard = 0)
+        => GeneratedClusterFile.WithMembers(Parse(entries), Proposal(entries, node).View(stored, new HashSet<uint> { heard }));
+
+    private static FileProposal Proposal(string entries, uint node, bool holds = true)
+    {
+        ClusterDefinition listed = Import(entries);
+        return new FileProposal(listed.Members, listed.Find(node)!, (_, _) => holds);
+    }
+
+    private static ClusterFile Parse(string entries) => ClusterFile.Parse(
+        "version = 1\nregion = \"us-east-1\"\n[rs]\ndata = 1\nparity = 0\n[[auth]]\naccess_key_id = \"admin\"\n"
+        + $"secret_access_key = \"a-long-secret\"\naccount_id = \"000000000007\"\n{entries}", "/etc/cluster.toml");
+
+    private static string Node(uint node, string? host = null) => Db(node, host ?? $"h{node}") + Disk(node, node, host);
+
+    private static string Db(uint node, string host, int port = 6660)
+        => $"[[db]]\nid = {node}\nhost = \"{host}\"\nport = {port}\npath = \"db\"\n";
+
+    private static string Disk(uint id, uint node, string? host = null)
+        => $"[[storage]]\nid = {id}\nnode = {node}\nhost = \"{host ?? $"h{node}"}\"\nport = 9991\npath = \"disk-{id}\"\n";
+}
