@@ -24,11 +24,18 @@ internal sealed record FileProposal(IReadOnlyList<ClusterMember> Listed, Cluster
         };
     }
 
-    /// <summary>Records only this node's addresses, which spread without a quorum.</summary>
+    /// <summary>
+    /// Records what needs no quorum: this node's addresses, and the paths of its new disks, which may get data at once.
+    /// </summary>
     public ClusterDefinition Announce(ClusterDefinition definition)
-        => definition.Find(Own.Node) is { Location.IsFromFile: true } known
-            ? definition.Relocate(Own.Node, FileMembers.MoveTo(known.Location, Own.Location))
-            : definition;
+    {
+        if (definition.Find(Own.Node) is not { Location.IsFromFile: true } known)
+            return definition;
+        IEnumerable<uint> used = definition.Members.SelectMany(member => member.Disks).Concat(definition.Import!.RemovedDisks);
+        known = FileMembers.WithDisks(
+            known, known.Location.Layouts!.Concat(FileMembers.DisksOf(Own).ExceptBy(used, disk => disk.Key)));
+        return definition.Relocate(Own.Node, FileMembers.MoveTo(known.Location, Own.Location));
+    }
 
     /// <param name="definition">The newest one.</param>
     /// <param name="owns">Whether this node may take a disk that the definition has on another node.</param>
@@ -146,7 +153,7 @@ internal sealed record FileProposal(IReadOnlyList<ClusterMember> Listed, Cluster
         IEnumerable<uint> foreign = definition.Members.Where(other => other.Node != Own.Node)
             .SelectMany(other => other.Disks.Where(id => !other.Location.IsFromFile || !owns(id)));
         ClusterMember own = FileMembers.WithDisks(Own, FileMembers.DisksOf(Own)
-            .Concat(FileMembers.DisksOf(known).Where(disk => !Own.Disks.Contains(disk.Key)
+            .Concat(known.Location.Layouts!.Where(disk => !Own.Disks.Contains(disk.Key)
                 && !Own.Location.Directories.Values.Contains(disk.Value.Path) && Holds(disk.Value.Path!, disk.Key)))
             .ExceptBy(foreign.Concat(definition.Import!.RemovedDisks), disk => disk.Key));
 

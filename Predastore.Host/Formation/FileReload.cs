@@ -29,6 +29,7 @@ internal sealed partial class FileReload
             if (!file.Nodes.Contains(_member.Node))
                 throw new StartupException($"{file.Source} no longer lists node {_member.Node}");
             _input.Take(file);
+            _member.Redefine(_input.Proposal.Announce);
             _member.Publish();
             if (_watch.HasSeenChange || !file.SharedDigest().AsSpan().SequenceEqual(before.SharedDigest()))
                 LogRead(_log, string.Join(", ", file.Nodes));

@@ -70,6 +70,7 @@ public sealed class FileProposalSpecs
             warning => Assert.Contains("disk drain --id 7", warning),
             warning => Assert.Contains("node remove --node 3", warning),
             warning => Assert.Contains("replica remove --node 1", warning));
+        Assert.Equal([1u, 7u], Apply(Proposal(Three + Disk(7, 1), 1).Announce(Import(Three)), Three, 1).Find(1)!.Disks);
         Assert.Equal([1u], Proposal(less, 1, holds: false).Apply(stored, _ => false).Find(1)!.Disks);
         Assert.False(Proposal(noReplica, 1, holds: false).Apply(stored, _ => false).Find(1)!.HasReplica);
     }
