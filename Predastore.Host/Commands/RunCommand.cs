@@ -34,11 +34,13 @@ internal static class RunCommand
             flags = local.With(flags) with { LogLevel = flags.LogLevel ?? LogLevel.Warning };
         }
 
+        ClusterFile? running = null;
         return await MemberLoop.RunAsync(context, attempt => Task.FromResult(Plan(attempt)), cancellation);
 
         StartPlan Plan(StartAttempt attempt)
         {
-            Membership[] nodes = FileStart.Plan(ClusterFile.Load(config), flags, attempt, context);
+            running = FileStart.Load(config, running, flags.Node, attempt);
+            Membership[] nodes = FileStart.Plan(running, flags, attempt, context);
             return new StartPlan(nodes, (output, rewind) =>
             {
                 if (rewind.Length > 0)

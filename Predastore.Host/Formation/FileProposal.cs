@@ -89,7 +89,7 @@ internal sealed record FileProposal(IReadOnlyList<ClusterMember> Listed, Cluster
     {
         foreach (ClusterMember gone in Listed.Where(listed => view.Find(listed.Node) is null))
             yield return $"its cluster file lists node {gone.Node}, which was removed: delete the entries of that node";
-        foreach (ClusterMember member in view.Members)
+        foreach (ClusterMember member in view.Members.Where(one => !one.IsLeaving))
         {
             if (WarningOf(member, Find(member)) is { } warning)
                 yield return $"its cluster file {warning}";

@@ -9,6 +9,23 @@ internal static class FileStart
 {
     private static readonly TimeSpan DiskTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>Reads a cluster file. A node that restarts by itself must not end because somebody is editing it.</summary>
+    public static ClusterFile Load(string path, ClusterFile? previous, uint? node, StartAttempt attempt)
+    {
+        try
+        {
+            ClusterFile file = ClusterFile.Load(path);
+            return previous is null || node is null || file.Nodes.Contains(node.Value)
+                ? file
+                : throw new StartupException($"{path} no longer lists node {node}");
+        }
+        catch (Exception error) when (error is ClusterFileException or StartupException && previous is not null)
+        {
+            attempt.Warn([$"the node restarts with the cluster file of its last start: {error.Message}"]);
+            return previous;
+        }
+    }
+
     /// <param name="file">The cluster file.</param>
     /// <param name="flags">The command line.</param>
     /// <param name="attempt">The round of the loop.</param>

@@ -38,6 +38,7 @@ internal sealed record MemberRun(
     /// <summary>What a restart would apply; null for nothing.</summary>
     public string? RestartReason(LocalMember member) => member.Definition switch
     {
+        _ when member.IsProvisional => null,
         var newest when Applied(newest).NeedsRestart => "the new settings",
         _ when LacksReplica(member) => "its new metadata replica",
         _ when Options.Db is not null

@@ -153,6 +153,18 @@ public sealed class FileProposalSpecs
     }
 
     [Fact]
+    public void Only_a_restart_should_outlast_an_unreadable_file()
+    {
+        using var restart = new CancellationTokenSource();
+        using var error = new StringWriter();
+        (StartAttempt attempt, ClusterFile running) = (new(restart, error, null), Parse(Three));
+
+        Assert.Throws<StartupException>(() => FileStart.Load("missing.toml", null, 1, attempt));
+        Assert.Same(running, FileStart.Load("missing.toml", running, 1, attempt));
+        Assert.Contains("missing.toml does not exist", error.ToString());
+    }
+
+    [Fact]
     public void Member_file_of_level_5_should_keep_opening()
     {
         byte[] key = new byte[32];
