@@ -93,7 +93,7 @@ internal static partial class Log
     public static partial void ShardsRecovered(ILogger log, uint storageId, int shards);
 
     [LoggerMessage(25, LogLevel.Information,
-        "The cluster file has the new disk {StorageId} in {Folder}. It gets shards after 's3d admin disk add'")]
+        "This node has the new disk {StorageId} in {Folder}. It gets shards once it is in the ring")]
     public static partial void DiskAdded(ILogger log, uint storageId, string folder);
 
     [LoggerMessage(30, LogLevel.Information, "The cluster is now at feature level {Level}")]

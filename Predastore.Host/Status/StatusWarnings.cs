@@ -53,7 +53,7 @@ internal static class StatusWarnings
         if (inputs.Members.Voters.Length == 2)
         {
             yield return "The metadata has two voters, so all requests fail while either is down: "
-                + "add a witness on a small machine with 's3d grow --witness HOST'.";
+                + "add a third host, or a witness on a small machine (docs/guides/hosts.md).";
         }
 
         foreach ((uint node, NodeReport report) in inputs.Reports.OrderBy(report => report.Key))

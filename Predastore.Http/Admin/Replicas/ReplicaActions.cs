@@ -23,7 +23,7 @@ public static class ReplicaActions
 
     public static readonly AdminContract<ReplicaTarget, ReplicaChange> Replace = new(
         "replica/replace", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
-        "Replace a node's lost replica with a new one. Start the node with an empty metadata directory and --new-replica first.");
+        "Wait until a node's new replica has replaced its lost one. Only a cluster below feature level 5 needs this.");
 }
 
 /// <summary>Selects a metadata replica.</summary>
