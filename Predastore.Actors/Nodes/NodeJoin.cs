@@ -85,7 +85,10 @@ internal sealed class NodeJoin(ClusterNodeSettings settings, Registrar registrar
             cancel).ConfigureAwait(false);
         RequireLevel(result.Cluster);
         masters.Require(result.Cluster);
-        foreach (FileDifference difference in FileKeys.Compare(settings.FileKeys, result.Cluster, result.Ring))
+
+        // The reconciler applies a new host, zone or weight by itself.
+        foreach (FileDifference difference in FileKeys.Compare(settings.FileKeys, result.Cluster, result.Ring)
+            .Where(one => one.Storage is null || result.Cluster.FeatureLevel < Feature.Reconciler))
             Log.Joining(log, settings.System.Node, difference.ToString());
     }
 

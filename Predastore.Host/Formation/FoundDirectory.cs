@@ -9,8 +9,8 @@ namespace Predastore.Host.Formation;
 /// <summary>What a start finds in one directory of the command line. All decisions about directories use only this.</summary>
 internal sealed record FoundDirectory(string Path)
 {
-    // Long enough for a drive that has to spin up.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    // Long enough for a drive that has to spin up. While none has responded, the whole machine may be busy.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20), FirstPatience = TimeSpan.FromSeconds(60);
 
     /// <summary>Why its drive cannot be read or written. A full one has not failed.</summary>
     public string? Failure { get; init; }
@@ -73,6 +73,7 @@ internal sealed record FoundDirectory(string Path)
     public static FoundDirectory[] ReadAll(IReadOnlyList<string> paths, bool probes, Action<string> require)
     {
         Task<FoundDirectory>[] reads = [.. paths.Select(path => DiskThread.Start(() => Read(path, probes, require)))];
+        Task.WaitAny([.. reads], FirstPatience);
         Task.WaitAny([Task.WhenAll(reads)], Patience);
         return
         [

@@ -108,7 +108,8 @@ internal sealed class ServerStart(
     private async Task<HostDirectories> FindAsync(ServerSettings settings, CancellationToken cancel)
     {
         var found = HostDirectories.Read(
-            settings.Folders, settings.Disks.MetadataDirectory, settings.MinioDirectory, settings.Flags.AllowsOtherFiles);
+            settings.Folders, settings.Disks.MetadataDirectory, settings.MinioDirectory, settings.Flags.AllowsOtherFiles,
+            probes: settings.AllDirectories.Count > 1);
         if (found.IsNew && settings.Flags.Node.NewDisks.Count > 0)
             found = found with { Data = [.. found.Data.Select(one => one with { AllowsUnmounted = true })] };
 
