@@ -163,7 +163,7 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
         return row switch
         {
             null => throw new StorageChangeException(
-                refused: true, $"Disk {storageId} is not registered: start its node with a cluster file that lists it."),
+                refused: true, $"Disk {storageId} is not registered: start its node with that disk."),
             { State: StorageState.StorageRemoved } => throw new StorageChangeException(
                 refused: true, $"Disk {storageId} was removed: use a new ID."),
             _ => row,

@@ -11,14 +11,20 @@ namespace Predastore.Actors.Nodes;
 /// <param name="Storage">The storage id that the key belongs to; null for a key of the whole cluster.</param>
 public sealed record FileDifference(string Key, string InFile, string InForce, uint? Storage)
 {
+    /// <summary>True if the reconciler applies the hosts, zones and weights of disks.</summary>
+    public bool IsReconciled { get; init; }
+
     /// <summary>How the difference ends.</summary>
-    public string Remedy => Storage is uint moved && Key == FileKeys.OfStorage(moved, "host")
-        ? "run 's3d admin node replace' for its node to use the value of the file, or correct the file"
-        : Storage is uint id
-        ? $"run 's3d admin disk add --id {id}' to use the value of the file, or correct the file"
-        : Key is FileKeys.Data or FileKeys.Parity ? "correct the file, or change the erasure coding scheme with "
-            + "'s3d admin erasure set' or 's3d grow finish --shards'"
-        : "correct the file";
+    public string Remedy => Storage switch
+    {
+        not null when IsReconciled => "it takes the value of the file by itself, once that node runs and all files agree",
+        uint moved when Key == FileKeys.OfStorage(moved, "host")
+            => "run 's3d admin node replace' for its node to use the value of the file, or correct the file",
+        uint id => $"run 's3d admin disk add --id {id}' to use the value of the file, or correct the file",
+        _ when Key is FileKeys.Data or FileKeys.Parity => "correct the file, or change the erasure coding scheme with "
+            + "'s3d admin erasure set' or 's3d grow finish --shards'",
+        _ => "correct the file",
+    };
 
     /// <inheritdoc/>
     public override string ToString() => $"{Key} is {InFile} in the cluster file, and the cluster runs with {InForce}; {Remedy}";
@@ -48,7 +54,10 @@ public static class FileKeys
         return InForce(cluster, ring)
             .Where(key => !isFormer || key.Key is not (Data or Parity))
             .Where(key => file.TryGetValue(key.Key, out string? said) && CanonicalText.Compose(said) != CanonicalText.Compose(key.Value))
-            .Select(key => new FileDifference(key.Key, Shown(file[key.Key]), Shown(key.Value), key.Storage));
+            .Select(key => new FileDifference(key.Key, Shown(file[key.Key]), Shown(key.Value), key.Storage)
+            {
+                IsReconciled = cluster.FeatureLevel >= Feature.Reconciler,
+            });
     }
 
     private static IEnumerable<(string Key, string Value, uint? Storage)> InForce(ClusterRow cluster, RingRow ring)

@@ -82,7 +82,7 @@ internal sealed partial class NodeDisks
     {
         uint id = request.StorageId;
         if (!opener.Paths.ContainsKey(id))
-            return new RenewReply { Failure = "its node does not have it. Copy the same cluster file to every node" };
+            return new RenewReply { Failure = "its node does not have it. Start that node with the disk" };
         lock (_opened)
         {
             bool serves = _opened.GetValueOrDefault(id) is { Store.Vanished: null };

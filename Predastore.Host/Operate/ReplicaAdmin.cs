@@ -69,7 +69,7 @@ internal sealed partial class ReplicaAdmin(CurrentFile current, ClusterNode node
 
     private static Replica Outside(uint number, ReplicaReport? report) => report is null
         ? new Replica(number, "", ReplicaMembers.None, ReplicaRoles.Unreachable, null, null, null,
-            "the cluster file lists a replica on this node, but the node does not respond")
+            "this node should have a replica, but does not respond or has not opened it yet")
         : new Replica(number, Hex(report.Incarnation), ReplicaMembers.None, report.Role, null, null, report.Applied,
             report.Reason);
 

@@ -125,8 +125,8 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
     {
         Config.StorageEntry entry = File.Storages.FirstOrDefault(storage => storage.Id == id)
             ?? throw new AdminException(AdminFault.NotFound,
-                $"Node {node.Node} does not know disk {id}. 's3d admin disk list' shows the disk IDs. "
-                + "A new disk must be listed in the cluster file of every node.");
+                $"Node {node.Node} does not know disk {id}. 's3d admin disk list' shows the disk IDs."
+                + (File.IsGenerated || File.IsAlone ? "" : " A new disk must be listed in the cluster file of every node."));
         return ClusterSteps.RingMemberOf(File, entry);
     }
 

@@ -18,7 +18,7 @@ internal static class StatusWarnings
     public static IEnumerable<string> Of(ClusterFile file, StatusInputs inputs) =>
     [
         .. Group(inputs), .. Restored(inputs), .. Nodes(file, inputs), .. Clocks(inputs), .. Replicas(file, inputs),
-        .. Disks(inputs), .. FileWarnings.Of(inputs),
+        .. Disks(inputs), .. FileWarnings.Of(file, inputs),
         .. Slow(inputs.Reports),
         .. RecoveryWarnings.Of(inputs.Rows, inputs.Now),
         .. SingleCopy(file, inputs),

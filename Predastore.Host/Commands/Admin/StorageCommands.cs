@@ -86,9 +86,8 @@ internal static class StorageCommands
         console.Write(table);
         foreach (StorageEntry moved in ring.Where(storage => storage.HostInFile is not null).DistinctBy(storage => storage.Node))
         {
-            string fact = $"Node {moved.Node} is on {moved.HostInFile} in the cluster file, "
-                + $"but shard placement still assumes {moved.Host}";
-            console.MarkupLineInterpolated($"[yellow]! {fact}: run 's3d admin node replace --node {moved.Node}'.[/]");
+            string fact = $"Node {moved.Node} is on {moved.HostInFile}, but shard placement still assumes {moved.Host}";
+            console.MarkupLineInterpolated($"[yellow]! {fact}: see 's3d status'.[/]");
         }
     }
 
