@@ -149,7 +149,8 @@ internal sealed class NodeReplica : IDisposable
     public bool AwaitsPeers { get; set; }
 
     /// <summary>True while it would acknowledge writes alone, and must not.</summary>
-    public bool IsHeld => AwaitsPeers && Status is { IsSoleVoter: true, Phase: RaftPhase.Running };
+    public bool IsHeld
+        => (AwaitsPeers || Raft.Group.Fault is not null) && Status is { IsSoleVoter: true, Phase: RaftPhase.Running };
 
     public bool IsHung => _health.IsHung;
 

@@ -25,7 +25,10 @@ internal sealed partial class ReplicaLoop
         else if (_node.Role == RaftRole.Leader && _node.Log.Membership.Voters.Length == 1 && IsFromLeader(message)
             && _node.Log.MembershipIndex <= _node.Commit)
             ReportRollback($"it is the only voter that it knows, but node {message.From.Node} leads the cluster");
-        _node.Step(message);
+
+        // A sole voter has committed entries of its own since the rollback, so it cannot follow.
+        if (_group.Fault is null || _node.Log.Membership.Voters.Length != 1)
+            _node.Step(message);
     }
 
     private bool IsFromLeader(RaftMessage message) => message.Type is MessageType.MessageHeartbeat or MessageType.MessageAppend

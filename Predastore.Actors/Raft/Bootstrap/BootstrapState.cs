@@ -79,6 +79,8 @@ internal sealed class BootstrapState(
     // A majority of the other nodes, so that a single folder of a foreign cluster cannot draw empty replicas into that cluster.
     private int OthersMajority => ((_configured.Count - 1) / 2) + 1;
 
+    private BootstrapDecision.Wait AwaitsLeader => new($"the metadata replica of node {self.Node} is empty ({folder})");
+
     /// <summary>What an empty replica does.</summary>
     public BootstrapDecision DecideEmpty(EmptyAdmission admission = EmptyAdmission.Manual)
     {
@@ -116,7 +118,7 @@ internal sealed class BootstrapState(
 
             bool lost = cluster.Any(heard => heard.Initial.Voters.Any(voter => voter.Node == self.Node));
             if (lost && !accepts && !isManual)
-                return new BootstrapDecision.Wait($"the metadata replica of node {self.Node} is empty ({folder})");
+                return AwaitsLeader;
             return !lost || accepts
                 ? new BootstrapDecision.Adopt(cluster.Key, Membership.Empty)
                 : new BootstrapDecision.Refuse(
@@ -126,6 +128,8 @@ internal sealed class BootstrapState(
         }
 
         bool all = _configured.All(node => node == self.Node || _heard.ContainsKey(node));
+        if (usedDisk is not null && !all && admission != EmptyAdmission.Manual)
+            return AwaitsLeader;
         if (usedDisk is not null)
         {
             return all

@@ -26,7 +26,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
         await Task.WhenAll(_hosts[2].KillAsync(), _hosts[3].KillAsync());
         await File.WriteAllTextAsync(_hosts.Own(3, "node-3/db/identity"), "damaged");
         Start(3);
-        await _hosts.PrintsAsync(3, "s3d recover");
+        await _hosts.UntilAsync(() => LogOf(3).Contains("stop all nodes and run 's3d recover"), "the advice");
         Assert.False(Directory.Exists(_hosts.Own(3, "node-3/db/quarantine")));
         Start(2);
         await ReplacedAsync(3);
@@ -41,6 +41,8 @@ public sealed class ReplicaRepairSpecs : IDisposable
         _load.Dispose();
         _hosts.Dispose();
     }
+
+    private string LogOf(int host) => File.ReadAllText(_hosts.PathOf($"{host}.log"));
 
     private void Start(int host)
         => _hosts.Start(host, [_hosts.Data(host), host == 1 ? "--advertise" : "--join", _hosts.Address(1)]);
@@ -75,7 +77,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
         await _hosts.UntilAsync(
             () => File.Exists(_hosts.Own(host, $"node-{host}/db/quarantine/1/identity")), $"the quarantine of host {host}");
         await WholeAsync();
-        Assert.DoesNotContain("--new-replica", _hosts[host].Tail);
+        Assert.DoesNotContain("--new-replica", LogOf(host));
     }
 
     private async Task WholeAsync()
