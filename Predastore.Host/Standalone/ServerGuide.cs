@@ -48,7 +48,6 @@ internal sealed class ServerGuide(NodeOptions node, RootKey root, bool isRootGiv
             => $"node {node.Node} of a cluster; hosts: {hosts}, erasure coding: {rs.Data}+{rs.Parity}",
         { IsAlone: false } => "three nodes of the built-in cluster",
         { Rs.Parity: 0 } => "no redundancy, so losing the disk loses the data",
-        { Rs: var rs } when node.DiskOfDb is null => $"erasure coding {rs.Data}+{rs.Parity}; the metadata has one drive",
         { Rs.Parity: var parity } when node.Db is { Entry.CopiesOnDisks: false }
             => $"objects survive the loss of {Disks(parity)}, but losing the metadata drive stops the store until it is restored",
         { Rs.Parity: var parity } => $"while the store is healthy, objects and metadata survive the loss of {Disks(parity)}",
