@@ -47,7 +47,7 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
                 && cluster.Files.HasLogged(1, "replica of node 3 differs from the majority"));
             Assert.Contains("replaces its replica", await admin.AdminAsync("recovery", "resume"), StringComparison.Ordinal);
             await UntilMetricAsync(cluster, 1);
-            Assert.True((await s3.SendAsync(HttpMethod.Delete, "data", "deleted")).IsOk);
+            await cluster.Client(1).DeleteObjectAsync("data", "deleted");
 
             // A restart also ends the sessions, whose reads could keep the garbage too.
             await cluster.KillAsync(1, 2);
