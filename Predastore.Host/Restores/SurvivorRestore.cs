@@ -2,6 +2,7 @@ using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft;
 using Predastore.Host.Config;
 using Predastore.Shards;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Restores;
 
@@ -20,11 +21,13 @@ internal static class SurvivorRestore
             using Survivors survivors = Survivors.Read(sources, Path.Combine(scratch.FullName, "replica"));
             ReplicaRemains best = survivors.Best;
             string[] journal = best.JournalDamage is null ? [] : ["Its journal is damaged."];
+            IEnumerable<string> forgotten = target.Disks.Values.Where(disk => best.Losses.Count == 0 && IsOlder(best, disk))
+                .Take(1).Select(disk => $"It lacks changes that {disk} records. After a rollback, they may predate that time.");
             return new RecoverySource(
                 name, string.Join(", ", sources), best.Last, best.NewestMs,
                 (restorer, cancel) => RunAsync(restorer, target, sources, cancel))
             {
-                Losses = [.. journal, .. best.Losses.Select(survivors.WithOwnPaths)],
+                Losses = [.. journal, .. forgotten, .. best.Losses.Select(survivors.WithOwnPaths)],
                 IsPartial = best.Losses.Count > 0,
                 SoundIncarnation = best.SoundVoters.Contains(target.Node) ? best.Id.Incarnation : 0,
             };
@@ -60,6 +63,19 @@ internal static class SurvivorRestore
         throw new StartupException(
             $"the cluster can start, but {loss}. The damaged files were kept, and 's3d recover' can still "
             + "use another source", ExitCode.Failed);
+    }
+
+    private static bool IsOlder(ReplicaRemains replica, string disk)
+    {
+        try
+        {
+            return replica.IsOlderThan(new FileDisk(), disk);
+        }
+        catch (IOException)
+        {
+            // A disk that cannot be read is no evidence.
+            return false;
+        }
     }
 
     private static IEnumerable<string> Describe(ReplicaRemains best)

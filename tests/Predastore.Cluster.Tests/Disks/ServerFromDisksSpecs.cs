@@ -2,6 +2,7 @@ using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
 using Predastore.Cluster.Tests.Server;
+using Predastore.Testing.Disk;
 using Xunit;
 
 namespace Predastore.Cluster.Tests.Disks;
@@ -56,6 +57,22 @@ public sealed class ServerFromDisksSpecs : IDisposable
         await PutAndStopAsync();
         Array.ForEach(Copies, copy => Directory.Delete(copy, recursive: true));
         await ExpectAsync(0, "(?s)Restoring from the metadata replica in .* 6 verified");
+    }
+
+    [Fact]
+    public async Task Recover_should_prefer_the_copy_to_a_replica_that_was_rolled_back()
+    {
+        await StartAsync();
+        await _server.Process.TerminateAsync();
+        TemporaryFolder.Copy(Db, _server["older"]);
+        await StartAsync();
+        await PutAndStopAsync();
+        Directory.Delete(Db, recursive: true);
+        Directory.Move(_server["older"], Db);
+
+        Assert.Matches(
+            "(?s)replica: .*It lacks changes that .*Recommended: [0-9a-f]{16}.* 6 verified",
+            await _server.RunAsync(["recover", Data, "--yes"]));
     }
 
     [Fact]
