@@ -154,9 +154,15 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
         }).WithReplicas();
 
     // The newest host is preferred, because a running one needs a restart to get a replica.
-    private ClusterDefinition WithReplicas() => Members
-        .Where(member => member is { HasReplica: false, IsLeaving: false, IsReplicaRemoved: false, Location.IsFromFile: false })
-        .Reverse().Take(ReplicaPlacement.CountFor(Members.Count(member => !member.IsLeaving))
-            - Members.Count(member => member.HasReplica || member.IsReplicaRemoved))
-        .Aggregate(this, (definition, member) => definition.With(member with { HasReplica = true }));
+    private ClusterDefinition WithReplicas()
+    {
+        int present = Members.Count(member => member.HasReplica || member.IsReplicaRemoved);
+        ClusterMember[] added = [.. Members
+            .Where(one => one is { HasReplica: false, IsLeaving: false, IsReplicaRemoved: false, Location.IsFromFile: false })
+            .Reverse().Take(ReplicaPlacement.CountFor(Members.Count(member => !member.IsLeaving)) - present)];
+
+        // Cluster files may have fewer replicas than is usual, and an even number tolerates no more failures.
+        return added.SkipLast(Import is not null && int.IsEvenInteger(present + added.Length) ? 1 : 0)
+            .Aggregate(this, (definition, member) => definition.With(member with { HasReplica = true }));
+    }
 }

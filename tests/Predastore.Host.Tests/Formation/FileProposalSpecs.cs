@@ -153,6 +153,15 @@ public sealed class FileProposalSpecs
     }
 
     [Fact]
+    public void Joined_hosts_should_keep_the_number_of_replicas_odd()
+    {
+        ClusterDefinition one = Joined("[cluster]\nport = 6660\n" + Node(1) + Disk(2, 2));
+
+        Assert.Equal([true, false, false], one.Members.Select(member => member.HasReplica));
+        Assert.Equal([true, false, true, true], one.Add(TestMembers.Host("k")).Members.Select(member => member.HasReplica));
+    }
+
+    [Fact]
     public void Only_a_restart_should_outlast_an_unreadable_file()
     {
         using var restart = new CancellationTokenSource();
@@ -180,7 +189,7 @@ public sealed class FileProposalSpecs
         MemberState state = MemberState.TryDecode(
             Golden("member-level-5", new MemberState(7, definition) { Secrets = secrets.Encrypt(key) }.Encode()))!;
 
-        Assert.True(definition.IsSameAs(state.Definition));
+        Assert.Equal(Encoding.UTF8.GetString(definition.Encode()), Encoding.UTF8.GetString(state.Definition.Encode()));
         Assert.Equal(secrets.Seed, ClusterSecrets.Decrypt(state.Secrets, key)!.Seed);
         Assert.Equal(secrets.Accounts, ClusterSecrets.Decrypt(state.Secrets, key)!.Accounts);
         Assert.True(server.IsSameAs(ClusterDefinition.Decode(Golden("definition-level-5", server.Encode()))));
