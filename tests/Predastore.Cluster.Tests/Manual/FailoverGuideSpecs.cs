@@ -50,7 +50,7 @@ public sealed partial class FailoverGuideSpecs(ITestOutputHelper output)
     {
         foreach ((string name, Site site) in new[] { ("main", main), ("dr", dr) })
         {
-            page.Replacements[$"https://{name}.example.com:8443"] = site.Address;
+            page.Replacements[$"https://{name}.example.com:9000"] = site.Address;
             File.Copy(site.Cluster.Files.CaFile, Path.Combine(page.Shell.Folder, $"{name}-ca.pem"));
         }
 

@@ -23,6 +23,10 @@ public sealed partial class QuotedCommandSpecs : IDisposable
     [InlineData("Predastore.Http/Console/Page", "*", 3)]
     [InlineData("config/monitoring", "*", 5)]
     [InlineData("deploy/helm", "*", 2)]
+    [InlineData("docs/guides", "*.md", 100)]
+    [InlineData("docs", "compatibility.md", 10)]
+    [InlineData("docs", "metrics.md", 10)]
+    [InlineData("docs", "release-notes.md", 10)]
     public void Quoted_commands_should_parse(string directory, string pattern, int atLeast)
     {
         RootCommand root = CommandLine.Create(_runner.Context);
