@@ -93,6 +93,6 @@ public sealed partial class QuotedCommandSpecs : IDisposable
     [GeneratedRegex("""(?:(?<quote>['`])|[\s("])s3d (?<line>(?:\{+[^{}\n]*\}+|\.\.\.|\.(?=\w)|[^'`"\\\n.,;()|<>#])+)""")]
     private static partial Regex Quotation();
 
-    [GeneratedRegex(@"\$?\{+[^{}]*\}+|%[ds]|\.\.\.")]
+    [GeneratedRegex(@"\$?\{+[^{}]*\}+|\$[A-Z]+|%[ds]|\.\.\.")]
     private static partial Regex Placeholder();
 }
