@@ -42,9 +42,9 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
         List<string> warnings = Repair();
         var keys = new StoreKeys(Home);
         string[] masters = keys.Masters(named, isNew), ours = NotForeign();
-        if (!File.Exists(keys.MasterFile))
+        if (!masters.Contains(keys.MasterFile))
         {
-            warnings.AddRange(ours.Select(MasterIn).Where(File.Exists).Except(named)
+            warnings.AddRange(ours.Select(MasterIn).Where(File.Exists).Except(named).Except(Targets(named))
                 .Select(file => $"{file} lets anyone who steals that disk decrypt the data; delete it"));
         }
 
@@ -166,6 +166,9 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
             ?? directories.Select(ClusterOf).OfType<Guid>().GroupBy(id => id).MaxBy(same => same.Count())?.Key;
         return [.. directories.Where(own => (ClusterOf(own) ?? cluster) == cluster)];
     }
+
+    private static IEnumerable<string> Targets(IEnumerable<string> files)
+        => files.Select(file => File.ResolveLinkTarget(file, returnFinalTarget: true)?.FullName ?? file);
 
     private static bool HasSpare(string own)
         => File.Exists(StoreFiles.SpareOf(MasterIn(own))) || File.Exists(StoreFiles.SpareOf(RootIn(own)));

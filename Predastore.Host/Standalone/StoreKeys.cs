@@ -85,7 +85,18 @@ internal sealed class StoreKeys(string home)
     }
 
     private string[] FilesOf(IReadOnlyList<string> named)
-        => [.. named.Concat(named.Count == 0 || File.Exists(MasterFile) ? [MasterFile] : []).Distinct()];
+        => [.. named.Concat(named.Count == 0 || AddsTo(named) ? [MasterFile] : []).Distinct()];
+
+    // Any directory may become the home, also one with a leftover copy of the named keys. A node refuses duplicate keys.
+    private bool AddsTo(IReadOnlyList<string> named)
+    {
+        bool adds = File.Exists(MasterFile);
+        StoreFiles.Try(() => adds = adds && (KeysIn(MasterFile) is not [_, ..] own
+            || KeyCopyRules.Except(own, [.. named.SelectMany(KeysIn)]) is not []));
+        return adds;
+
+        static byte[][] KeysIn(string file) => KeyCopyRules.Split(StoreFiles.Read(file));
+    }
 
     // Kubernetes opens all files of a volume to a group at each start, and the user id may be another one by then.
     private static void MakePrivate(string file)

@@ -158,6 +158,18 @@ public sealed class RedundantKeysSpecs : IDisposable
         Assert.StartsWith(_temp["d2/_predastore/master.key"], Assert.Single(keys.Warnings));
     }
 
+    [Fact]
+    public void Leftover_copy_in_the_home_should_not_be_loaded_twice()
+    {
+        Create(1, hasSpares: true);
+        File.Copy(Master, _temp["safe.key"]);
+
+        PreparedKeys keys = Keys(_temp["safe.key"]).Prepare(isNew: false, null);
+
+        Assert.Equal([_temp["safe.key"]], keys.MasterFiles);
+        Assert.StartsWith(Master, Assert.Single(keys.Warnings));
+    }
+
     [Theory]
     [InlineData(9, true)]
     [InlineData(-9, false)]
