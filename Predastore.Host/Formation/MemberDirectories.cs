@@ -22,9 +22,6 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
 
     private Guid? _cluster;
 
-    /// <summary>True if a directory has a member file, intact or not.</summary>
-    public bool HasMemberFile => directories.Select(MemberFileOf).Any(File.Exists);
-
     /// <summary>The cluster whose data a directory holds; null if none holds any.</summary>
     public Guid? DataOf => directories.Select(OwnOf).Select(StoreFolders.ClusterOf).FirstOrDefault(id => id is not null);
 
@@ -33,8 +30,6 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
     public static string OwnOf(string directory) => Path.Combine(directory, NodeOptions.StoreFolder);
 
     public static string DiskOf(string directory) => Path.Combine(OwnOf(directory), "disk");
-
-    public static string DirectoryOfDisk(string disk) => Path.GetDirectoryName(Path.GetDirectoryName(disk))!;
 
     public static string NodeOf(string directory, uint node) => Path.Combine(OwnOf(directory), NodeName(node));
 

@@ -27,9 +27,6 @@ internal static partial class StoreFolders
 
     private const string Own = NodeOptions.StoreFolder, DiskName = "disk";
 
-    /// <summary>True if the node has accepted the disk of a <c>_predastore</c>.</summary>
-    public static bool HasDisk(string own) => File.Exists(Path.Combine(own, DiskName, IdentityFile.Name));
-
     /// <summary>False for a new disk, which has neither the note nor a member file yet.</summary>
     public static bool IsSetUp(string own)
         => File.Exists(Path.Combine(own, StoreNote.FileName)) || File.Exists(Path.Combine(own, MemberFileName));
