@@ -94,9 +94,12 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
         var next = new Ring(members.Select(
             disk => new Shards.Placement.RingMember(disk.StorageId, disk.Node, disk.Host, disk.Zone, disk.Weight)));
         Geometry code = schemeOf(now, next);
+
+        // An upload needs one disk more than the parity. A disk that is added to a full store must let uploads succeed again.
+        bool fits = members.Count - now.LowDisks.Count > code.M && CodeCheck.WhyNot(now with { Ring = next }, code, true) is null;
         await ChangeAsync(
             rows => rows.Rings[0].Epoch == epoch ? members : throw new StorageChangeException(true, "the ring has just changed"),
-            cancel, CodeCheck.WhyNot(now with { Ring = next }, code, true) is null ? code : null).ConfigureAwait(false);
+            cancel, fits ? code : null).ConfigureAwait(false);
     }
 
     /// <summary>Says that the absence of a node moves no shard until a time; null ends that.</summary>

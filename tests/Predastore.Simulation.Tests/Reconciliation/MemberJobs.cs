@@ -90,7 +90,7 @@ internal sealed class MemberJobs(MemberWorld world, ReconcilerBug bug)
         if (!Reconciler.MayQuarantine(host.View()!, nodes.Values.Select(node => node.Replica).OfType<ReplicaView>())
             && bug != ReconcilerBug.QuarantineWithoutQuorum)
         {
-            world.Note("quarantine refused", host.Node);
+            world.Seen.Add("quarantine refused");
             return;
         }
 

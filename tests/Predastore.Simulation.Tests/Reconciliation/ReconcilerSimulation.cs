@@ -58,7 +58,7 @@ internal sealed class ReconcilerSimulation
         }
         catch (Exception found) when (found is InvariantException or InvalidOperationException)
         {
-            throw new InvariantException($"{found.Message}\n{string.Join('\n', World.Trace.TakeLast(40))}");
+            throw new InvariantException($"{found.Message}\n{string.Join('\n', World.Trace.TakeLast(100))}");
         }
     }
 
