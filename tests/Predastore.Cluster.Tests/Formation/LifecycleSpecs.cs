@@ -96,6 +96,7 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
             await HealthyAsync(1, 2, 3, 4);
             Assert.True(_rack.Drives.HasJournal(DriveHosts.Ssd));
         });
+        await RebalancedAsync();
         await StepAsync("a dead metadata drive", 4, LoseDriveAsync);
         await StepAsync("a rolled-back host", 4, async () =>
         {
@@ -154,6 +155,7 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
     private async Task RecoverAsync()
     {
         await HealthyAsync(2, 3, 4);
+        await RebalancedAsync();
         await Task.WhenAll(_rack.WipeAsync(3), _rack.WipeAsync(4));
         await Hosts[2].TerminateAsync();
         output.WriteLine(await _rack.RunAsync(["recover", .. _rack.Target(2), "--yes"]));
@@ -166,6 +168,7 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
         await HealthyAsync(2, 3, 4);
         await StepAsync("the recovery", 4, () => Task.CompletedTask);
 
+        await RebalancedAsync();
         await Hosts[2].KillAsync();
         await Hosts.StatusAsync(3, status => status.Raft is { Leader: not null, VotersReachable: 2 });
         await _load.CheckAsync("with only the rebuilt hosts");
@@ -192,13 +195,16 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
         await _load.CheckAsync($"{_clock.Elapsed.TotalSeconds:0} s, {name}");
     }
 
-    /// <summary>Waits until exactly these hosts serve with all their disks and voters, and nothing is being moved.</summary>
+    // Older objects have the new redundancy only afterwards.
+    private Task<ClusterStatus> RebalancedAsync() => Hosts.StatusAsync(2, status => status.Maintenance.Work.Count == 0);
+
+    /// <summary>Waits until exactly these hosts serve with all their disks and voters. Rebalancing may continue.</summary>
     private async Task<ClusterStatus> HealthyAsync(params int[] hosts)
     {
         int voters = Math.Min(3, hosts.Length), disks = hosts.Sum(host => _rack.Disks[host].Length);
         await Task.WhenAll(hosts.Select(Hosts.ServesAsync));
         return await Hosts.StatusAsync(hosts[0], status
-            => status is { Health: "ok" or "warning", Maintenance: { Work.Count: 0, HealBacklog: 0 } }
+            => status is { Health: "ok" or "warning", Maintenance.HealBacklog: 0 }
             && (status.Nodes.Count, status.Raft.Voters, status.Raft.VotersReachable) == (hosts.Length, voters, voters)
             && status.Storages.Count(disk => disk is { State: "ok", Unused: false }) == disks);
     }
