@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
@@ -16,6 +17,9 @@ namespace Predastore.Actors.Nodes;
 public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> mounts)
 {
     private const int NoteBytesMax = 16 << 10;
+
+    // The node directory of 's3d server' is on a data disk, so the files vanish with that disk.
+    private readonly ConcurrentDictionary<(uint Id, string Folder), (Guid Uuid, FolderPlace Place)> _noted = [];
 
     /// <summary>Why a folder is the mount point of a disk that is not mounted, and what to do; null if nothing says so.</summary>
     /// <param name="storageId">The entry that names the folder.</param>
@@ -66,8 +70,10 @@ public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> 
     internal bool IsMountedAgain(uint storageId, string folder, IEnumerable<string> others)
     {
         MountTable table = mounts();
+        if (!others.Any() || Path.GetDirectoryName(nodeFolder) != Path.GetDirectoryName(folder))
+            others = others.Append(nodeFolder!);
         return NoteOf(storageId, folder) is var (_, before) && before.MountPoint != "/" && table.PlaceOf(folder) == before
-            && others.Append(nodeFolder!).All(other => table.PlaceOf(other)?.MountPoint != before.MountPoint);
+            && others.All(other => table.PlaceOf(other)?.MountPoint != before.MountPoint);
     }
 
     /// <summary>True if a folder has neither an index nor segments.</summary>
@@ -78,8 +84,10 @@ public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> 
     /// <exception cref="IOException">The note cannot be written.</exception>
     internal void Note(DiskIdentity identity, string folder)
     {
-        if (nodeFolder is null || mounts().PlaceOf(folder) is not { } place
-            || NoteOf(identity.Number, folder) == (identity.DiskUuid, place))
+        if (nodeFolder is null || mounts().PlaceOf(folder) is not { } place)
+            return;
+        _noted[(identity.Number, folder)] = (identity.DiskUuid, place);
+        if (ReadNote(identity.Number, folder) == (identity.DiskUuid, place))
             return;
         string note = $"{folder}\n{identity.DiskUuid}\n{place.MountPoint}\n{place.Inner}\n";
         disk.ReplaceFile(PathOf(identity.Number), Encoding.UTF8.GetBytes(note));
@@ -92,8 +100,11 @@ public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> 
     private bool IsAnother(string folder, Guid uuid)
         => IdentityFile.WhyGone(disk, folder, found => found.DiskUuid == uuid) is not null;
 
-    // A note about another folder says nothing about this one.
     private (Guid Uuid, FolderPlace Place)? NoteOf(uint storageId, string folder)
+        => _noted.TryGetValue((storageId, folder), out (Guid, FolderPlace) noted) ? noted : ReadNote(storageId, folder);
+
+    // A note about another folder says nothing about this one.
+    private (Guid Uuid, FolderPlace Place)? ReadNote(uint storageId, string folder)
     {
         try
         {

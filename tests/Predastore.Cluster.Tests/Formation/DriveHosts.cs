@@ -1,6 +1,7 @@
 using Predastore.Cluster.Tests.Hardware;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Cluster.Tests.Formation;
 
@@ -14,6 +15,7 @@ internal sealed class DriveHosts : IDisposable
     {
         Drives = new Drives(Directory.CreateDirectory(Hosts.PathOf("mnt")).FullName, "ext4", Ssd);
         Hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
+        File.WriteAllText(Hosts.Variables["S3D_HOCON"] = Hosts.PathOf("tuning.conf"), "predastore.count-interval = 3s");
     }
 
     public ServerHosts Hosts { get; } = new();
@@ -73,13 +75,18 @@ internal sealed class DriveHosts : IDisposable
         return result.Output.Trim();
     }
 
-    /// <summary>Copies the drives of a frozen host, like the snapshot of a virtual machine.</summary>
+    /// <summary>Copies the drives of a frozen host, like a VM snapshot, and waits until boot counts show the copy's age.</summary>
     public async Task SnapshotAsync(int host)
     {
         Hosts[host].Freeze();
         foreach (string drive in Disks[host].Select(Drives.PathOf))
             await NetworkNamespace.RunAsync(Drives.Enter, $"cp -a {drive} {drive}.snapshot");
+        string replica = Drives.Find(Disks[host][0], "db").Single();
+        ulong copied = Boots();
         Hosts[host].Thaw();
+        await Hosts.UntilAsync(() => Boots() >= copied + 2, "a recorded boot count");
+
+        ulong Boots() => IdentityFile.TryRead(new FileDisk(), replica)!.Boots;
     }
 
     public async Task RollBackAsync(int host)

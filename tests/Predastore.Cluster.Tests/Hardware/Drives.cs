@@ -46,8 +46,11 @@ internal sealed class Drives : IDisposable
         => Directory.Exists($"/proc/{_holder.Id}/root{PathOf(drive)}/_predastore/{name}");
 
     /// <summary>True if a drive holds a metadata replica or one of its mirrors.</summary>
-    public bool HasJournal(int drive) => Directory.EnumerateDirectories(
-        $"/proc/{_holder.Id}/root{PathOf(drive)}", "journal", SearchOption.AllDirectories).Any();
+    public bool HasJournal(int drive) => Find(drive, "journal").Any();
+
+    /// <summary>The directories with a name on a drive, as this process reaches them.</summary>
+    public IEnumerable<string> Find(int drive, string name)
+        => Directory.EnumerateDirectories($"/proc/{_holder.Id}/root{PathOf(drive)}", name, SearchOption.AllDirectories);
 
     public Task BeginAsync(int drive, DriveFault fault) => RunAsync("begin", $"{drive}", $"{fault}");
 
