@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Predastore.Host.Formation;
-using Predastore.Host.Standalone;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Predastore.Host.Standalone;
+using Predastore.Host.Deployment.Server;
 
 namespace Predastore.Host.Commands;
 

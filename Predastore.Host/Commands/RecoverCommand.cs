@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Predastore.Host.Config;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Restores;
 using Predastore.Host.Setup;
-using Predastore.Host.Standalone;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;

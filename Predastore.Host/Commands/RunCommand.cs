@@ -1,7 +1,8 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.ClusterFiles;
+using Predastore.Host.Deployment.Members;
 using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
-using Predastore.Host.Standalone;
+using Predastore.Host.Deployment.Members;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
-using Predastore.Host.Standalone;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Joining;
+using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Terminal;
 using Predastore.Shards;
 

@@ -1,7 +1,8 @@
 using Predastore.Actors.Backups;
 using Predastore.Host.Config;
+using Predastore.Host.Deployment.ClusterFiles;
+using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Files;
-using Predastore.Host.Formation;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Restores;

@@ -4,10 +4,11 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft.Core;
 using Predastore.Host.Config;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Files;
-using Predastore.Host.Formation;
 using Predastore.Host.Setup;
-using Predastore.Host.Standalone;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Restores;

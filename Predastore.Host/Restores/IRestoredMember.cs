@@ -1,5 +1,5 @@
 using Predastore.Actors.Backups;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Definition;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Restores;

@@ -1,6 +1,8 @@
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
-using Predastore.Host.Standalone;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Terminal;
 using Predastore.Shards;
 using Predastore.Shards.Crypto;

@@ -1,7 +1,9 @@
 using Predastore.Actors.Backups;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
-using Predastore.Host.Standalone;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Deployment.Members;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Restores;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
-using Predastore.Host.Standalone;
+using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands.Admin;

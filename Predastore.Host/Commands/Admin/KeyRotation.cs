@@ -1,8 +1,7 @@
 using System.Security.Cryptography;
 using Predastore.Host.Config;
+using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Files;
-using Predastore.Host.Formation;
-using Predastore.Host.Standalone;
 using Predastore.Http.Admin.MasterKeys;
 using Predastore.Http.Admin.SharedSettings;
 using Predastore.Shards.Crypto;

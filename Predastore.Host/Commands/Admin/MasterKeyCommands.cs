@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.MasterKeys;

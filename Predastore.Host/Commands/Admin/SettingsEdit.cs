@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Keys;
 using Predastore.Http.Admin.SharedSettings;
 
 namespace Predastore.Host.Commands.Admin;

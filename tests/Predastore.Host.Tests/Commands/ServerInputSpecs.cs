@@ -1,9 +1,10 @@
 using System.Text;
 using CsCheck;
 using Predastore.Host.Config;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Nats;
 using Predastore.Host.Setup;
-using Predastore.Host.Standalone;
 using Predastore.Shards;
 using Predastore.Testing;
 

@@ -1,5 +1,9 @@
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Joining;
+using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Deployment.Members;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Operate;
 using Predastore.Shards.Placement;
 using Predastore.Shards.Striping;

@@ -1,5 +1,7 @@
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Joining;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Tests.Formation;

@@ -1,6 +1,10 @@
 using System.Text;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.ClusterFiles;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Joining;
+using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Deployment.Members;
 using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Formation;

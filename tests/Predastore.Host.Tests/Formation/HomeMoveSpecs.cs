@@ -1,5 +1,5 @@
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Directories;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
 

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
+using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Files;
-using Predastore.Host.Formation;
-using Predastore.Host.Standalone;
 using Predastore.Http.Admin.MasterKeys;
 using Predastore.Shards.Crypto;
 

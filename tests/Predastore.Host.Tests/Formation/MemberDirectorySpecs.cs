@@ -1,7 +1,9 @@
 using System.Text;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Restores;
 using Predastore.Testing.Disk;
 

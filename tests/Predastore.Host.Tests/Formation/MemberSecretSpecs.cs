@@ -1,7 +1,10 @@
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Joining;
+using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Deployment.Members;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.SharedSettings;
 using Predastore.Shards.Transport;

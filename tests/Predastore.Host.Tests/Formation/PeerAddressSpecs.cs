@@ -1,6 +1,7 @@
 using System.Net;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Joining;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Tests.Config;
 
 namespace Predastore.Host.Tests.Formation;

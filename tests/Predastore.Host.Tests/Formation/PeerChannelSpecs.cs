@@ -2,7 +2,10 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Joining;
+using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Deployment.Server;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Tests.Formation;

@@ -1,5 +1,5 @@
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Tests.Commands;
 
 namespace Predastore.Host.Tests.Formation;

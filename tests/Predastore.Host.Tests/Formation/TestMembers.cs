@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Joining;
 
 namespace Predastore.Host.Tests.Formation;
 

@@ -1,6 +1,8 @@
 using System.Text;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Joining;
+using Predastore.Host.Deployment.Server;
 using static Predastore.Testing.ByteFuzz;
 
 namespace Predastore.Host.Tests.Fuzz;

@@ -1,5 +1,5 @@
 using Predastore.Host.Config;
-using Predastore.Host.Standalone;
+using Predastore.Host.Deployment.Server;
 
 namespace Predastore.Host.Tests.Standalone;
 

@@ -1,4 +1,5 @@
-using Predastore.Host.Standalone;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Server;
 using Predastore.Http.Minio.Volume;
 using Predastore.Shards.Disk;
 

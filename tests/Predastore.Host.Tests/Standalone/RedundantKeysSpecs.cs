@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Predastore.Host.Config;
-using Predastore.Host.Formation;
-using Predastore.Host.Standalone;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Keys;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 

@@ -1,0 +1,68 @@
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
+using Predastore.Host.Config;
+using Predastore.Host.Deployment.Members;
+using Predastore.Host.Files;
+
+namespace Predastore.Host.Deployment.ClusterFiles;
+
+/// <summary>Reads a cluster file again when it changes. The node's own settings stay as they were when it started.</summary>
+internal sealed partial class FileReload
+{
+    private readonly LocalMember _member;
+    private readonly FileInput _input;
+    private readonly ILogger _log;
+    private readonly FileWatch _watch;
+
+    public FileReload(LocalMember member, FileInput input, ILogger log)
+    {
+        (_member, _input, _log) = (member, input, log);
+        _watch = new FileWatch("the cluster file", [input.File.Source], Read, input.Written.IsDevelopment).FromUnknown();
+    }
+
+    public Job Job => _watch.Job;
+
+    private void Read()
+    {
+        try
+        {
+            (ClusterFile before, ClusterFile file) = (_input.File, ClusterFile.Load(_input.File.Source));
+            if (!file.Nodes.Contains(_member.Node))
+                throw new StartupException($"{file.Source} no longer lists node {_member.Node}");
+            _input.Take(file);
+            _member.Redefine(_input.Proposal.Announce);
+            _member.Publish();
+            if (_watch.HasSeenChange || !file.SharedDigest().AsSpan().SequenceEqual(before.SharedDigest()))
+                LogRead(_log, string.Join(", ", file.Nodes));
+            if (NeedsStart(before, file))
+                LogNeedsStart(_log, _member.Node);
+        }
+        catch (Exception error) when (error is ClusterFileException or StartupException or IOException)
+        {
+            LogRefused(_log, error.Message);
+        }
+    }
+
+    // Where this node, its replica and its disks are, and who may use it.
+    private bool NeedsStart(ClusterFile before, ClusterFile now)
+    {
+        uint node = _member.Node;
+        return before.ControlOf(node) != now.ControlOf(node) || before.DataOf(node) != now.DataOf(node)
+            || before.DbOf(node)?.Path != now.DbOf(node)?.Path
+            || (before.StoragesOf(node) is [] && now.StoragesOf(node) is not [])
+            || CurrentFile.DisksOf(before, _input.Written).Except(CurrentFile.DisksOf(now, _input.Written)).Any()
+            || !ClusterFileKeys.Accounts(before).AsSpan().SequenceEqual(ClusterFileKeys.Accounts(now));
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message =
+        "The node reloaded the cluster file, which now lists these nodes: {Nodes}. Its own settings change only at a restart")]
+    private static partial void LogRead(ILogger log, string nodes);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The cluster file has different accounts, "
+        + "or a different address or disks for node {Node}: restart the node to apply them")]
+    private static partial void LogNeedsStart(ILogger log, uint node);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The cluster file changed, but the node cannot use it: {Reason}. "
+        + "The node keeps its current configuration, but would fail to restart: correct the file")]
+    private static partial void LogRefused(ILogger log, string reason);
+}

@@ -1,0 +1,16 @@
+using Predastore.Host.Deployment.Members;
+using Predastore.Host.Setup;
+
+namespace Predastore.Host.Deployment.Definition;
+
+/// <summary>The ports on which a member listens for the other ones.</summary>
+internal sealed record PeerPorts(int Control, int Membership, int Data)
+{
+    public static readonly PeerPorts Default = Of(ClusterText.ControlPort, ClusterText.DataPort);
+
+    /// <summary>The membership port follows the control port.</summary>
+    public static PeerPorts Of(int control, int data) => new(control, control + 1, data);
+
+    /// <summary>A definition omits the default ports.</summary>
+    public PeerPorts? UnlessDefault() => this == Default ? null : this;
+}

@@ -1,0 +1,61 @@
+using Predastore.Host.Files;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Host.Deployment.Directories;
+
+/// <summary>
+/// Reads and writes <c>store</c>, <c>master.key</c> and <c>root.key</c>. They have no checksum, because operators and older
+/// programs handle them. So each has a spare beside it: <c>NAME.spare</c>, a <see cref="ChecksummedFile"/>.
+/// </summary>
+internal static class StoreFiles
+{
+    public static string SpareOf(string file) => file + ".spare";
+
+    /// <summary>The content of the spare of a file; null if it is missing or damaged.</summary>
+    public static byte[]? ReadSpare(string file) => ChecksummedFile.TryRead(new FileDisk(), SpareOf(file));
+
+    /// <summary>Deletes the spare if the content is empty.</summary>
+    public static void WriteSpare(string file, byte[] content)
+    {
+        if (content.Length > 0)
+            Write(SpareOf(file), ChecksummedFile.Encode(content));
+        else if (File.Exists(SpareOf(file)))
+            File.Delete(SpareOf(file));
+    }
+
+    /// <summary>Empty if the file is missing, or the disk cannot return it.</summary>
+    public static byte[] Read(string file)
+    {
+        try
+        {
+            return File.Exists(file) ? File.ReadAllBytes(file) : [];
+        }
+        catch (IOException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>Replaces a file, unless it has the content already.</summary>
+    public static void Write(string file, byte[] content)
+    {
+        if (!IsLink(file) && !Read(file).AsSpan().SequenceEqual(content))
+            PrivateFile.Replace(file, content);
+    }
+
+    /// <summary>A link leads to a place that the operator has chosen, and a key must stay there.</summary>
+    public static bool IsLink(string file) => new FileInfo(file).LinkTarget is not null;
+
+    /// <summary>Runs a step that a failing disk must not turn into an error, because the node reports that disk.</summary>
+    public static void Try(Action step)
+    {
+        try
+        {
+            step();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The other directories have the files too, and the start reports a key that is missing.
+        }
+    }
+}

@@ -1,0 +1,204 @@
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
+using Predastore.Host.Config;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Files;
+using Predastore.Shards.Crypto;
+using static Predastore.Host.Deployment.Keys.KeyCopyRules;
+
+namespace Predastore.Host.Deployment.Keys;
+
+/// <summary>The keys with which a node starts. <c>Root</c> is null for a member that takes it from the other hosts.</summary>
+internal sealed record PreparedKeys(string[] MasterFiles, RootKey? Root, IReadOnlyList<string> Warnings);
+
+/// <summary>
+/// Keeps the <see cref="StoreFiles"/> and their spares in each directory, so that any disk may be lost and any file damaged. It
+/// skips a directory that fails or is another store's, and writes no key to a disk that may not be mounted.
+/// </summary>
+/// <param name="directories">Each <c>_predastore</c>, the home first. The node reads the files of the home.</param>
+/// <param name="named">Master key files that the operator has named. Their keys are not copied.</param>
+/// <param name="note">The layout of a single server; null if the directories need no note.</param>
+internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnlyList<string> named, StoreNote? note = null)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2), ReadyPoll = TimeSpan.FromMilliseconds(100);
+
+    // Read once: later damage to the file must not reach its spares.
+    private byte[]? _rootKey;
+
+    private string Home => directories[0];
+
+    private byte[][] Elsewhere => KeysOf(
+        named.Append(MasterIn(Home)),
+        file => file != MasterIn(Home) || StoreFiles.IsLink(file) ? StoreFiles.Read(file) : null);
+
+    /// <summary>Repairs the files before a start, creates those of a new store, and copies them.</summary>
+    /// <param name="isNew">True if no data depends on a key yet.</param>
+    /// <param name="root">The root key of the environment.</param>
+    /// <param name="generatesRoot">Whether a missing root key is generated. By default, only a store with a note does so.</param>
+    /// <exception cref="StartupException">The master key is missing, or the root key is invalid.</exception>
+    public PreparedKeys Prepare(bool isNew, RootKey? root, bool? generatesRoot = null)
+    {
+        PrivateFile.CreateFolder(Home);
+        List<string> warnings = Repair();
+        var keys = new StoreKeys(Home);
+        string[] masters = keys.Masters(named, isNew), ours = NotForeign();
+        if (!masters.Contains(keys.MasterFile))
+        {
+            warnings.AddRange(ours.Select(MasterIn).Where(File.Exists).Except(named).Except(Targets(named))
+                .Select(file => $"{file} lets anyone who steals that disk decrypt the data; delete it"));
+        }
+
+        if (root is null && (keys.HasRoot || (generatesRoot ?? note is not null)))
+        {
+            if (!isNew && !keys.HasRoot)
+                warnings.Add($"{RootKey.User} is no longer set, so a new root key replaces the old one");
+            root = keys.Root();
+        }
+
+        if (isNew && !File.Exists(NoteIn(Home)))
+            note?.Write(NoteIn(Home));
+        string[] mounted = [.. ours.Where(own => isNew || own == Home || ClusterOf(own) is not null)];
+        Each(mounted, PrivateFile.CreateFolder);
+        warnings.AddRange(Copy(ours, mounted, Spared(ours), isRunning: false));
+        Each(mounted, own =>
+        {
+            if (note is not null && StoreNote.TryDecode(StoreFiles.Read(NoteIn(own))) is null)
+                StoreFiles.Write(NoteIn(own), note.Encode());
+        });
+        return new PreparedKeys(masters, root, warnings);
+    }
+
+    /// <summary>Gives the home the keys that it lacks, and returns a warning for each damaged file.</summary>
+    public List<string> Repair()
+    {
+        string[] ours = NotForeign();
+        return Copy(ours, [Home], Spared(ours), isRunning: false);
+    }
+
+    public Job JobOf(ClusterNode node) => new("spare copies of key files", JobEffects.None, Interval, round => Task.Run(
+        () =>
+        {
+            if (node is { IsReady: true, Reports.LastSeen: { } seen })
+                Maintain(seen.ClusterId, seen.Region, node.Masters.Keys.Needed, seen.FeatureLevel >= Feature.SpareFiles);
+            else
+                round.Pause = ReadyPoll;
+        },
+        round.Cancel).WaitAsync(round.Cancel))
+    { FirstPause = TimeSpan.Zero };
+
+    /// <summary>One round of the job: fills new disks, copies added keys, and spares what the metadata has confirmed.</summary>
+    public void Maintain(Guid cluster, string region, IReadOnlySet<ulong> needed, bool writesSpares)
+    {
+        // A home that holds only metadata has no disk.
+        string[] accepted = [.. directories.Where(
+            own => ClusterOf(own) is { } id ? id == cluster : own == Home && StoreFolders.IsSetUp(own))];
+        byte[][] confirmed = [.. KeysOf(accepted.Select(MasterIn), StoreFiles.Read).Concat(Spared(accepted))
+            .Where(key => needed.Contains(IdOf(key))).OrderBy(IdOf)];
+        Copy(accepted, accepted, confirmed, isRunning: true);
+        byte[] layout = note is null ? [] : (note with { Region = region }).Encode();
+        Each(accepted, own =>
+        {
+            if (note is not null)
+                StoreFiles.Write(NoteIn(own), layout);
+            if (!writesSpares || needed.Count == 0)
+                return;
+            StoreFiles.WriteSpare(MasterIn(own), Join(Except(confirmed, Elsewhere)));
+            _rootKey ??= StoreFiles.IsLink(RootIn(own)) ? [] : StoreFiles.Read(RootIn(own));
+            StoreFiles.WriteSpare(RootIn(own), _rootKey);
+            StoreFiles.WriteSpare(NoteIn(own), layout);
+        });
+    }
+
+    private List<string> Copy(string[] sources, string[] targets, byte[][] confirmed, bool isRunning)
+    {
+        List<string> repaired = [];
+        byte[][] elsewhere = Elsewhere;
+        Merge(MasterIn, (file, own, all) =>
+        {
+            byte[][] has = Split(own.Bytes), keys = [.. Masters(own, all, confirmed, elsewhere).Take(MasterKeys.KeysMax)];
+            bool lacks = Except(confirmed, [.. has, .. elsewhere]) is not [];
+
+            // A file whose keys cannot all be carried over may hold the only copy of a retired key.
+            bool isUnusable = has is [] && new FileInfo(file) is { Exists: true, Length: >= MasterKey.SizeBytes };
+            if (keys.Length > 0 && (isUnusable || (keys.Length == MasterKeys.KeysMax && Except(has, keys) is not [])))
+                File.Move(file, $"{file}.damaged-{Guid.NewGuid():N}");
+            return (Join(keys), lacks && file == MasterIn(Home));
+        });
+        byte[]? spare = null;
+        Each(sources, own => spare ??= StoreFiles.ReadSpare(RootIn(own)));
+        Merge(RootIn, (_, own, all) =>
+        {
+            byte[] root = Root(own, all, spare);
+            return (root, IsDamagedRoot(own.Bytes, root));
+        });
+        return repaired;
+
+        void Merge(Func<string, string> fileIn, Func<string, KeyCopy, KeyCopy[], (byte[] Bytes, bool IsRepair)> rule)
+        {
+            Dictionary<string, KeyCopy> copies = [];
+            Each(sources.Select(fileIn), file =>
+            {
+                if (!StoreFiles.IsLink(file))
+                    copies[file] = new KeyCopy(StoreFiles.Read(file), File.GetLastWriteTimeUtc(file));
+            });
+            if (isRunning && copies.GetValueOrDefault(fileIn(Home)) is { Bytes: [] } && !IsHomeNew(sources))
+                return; // The operator is moving, rewriting or revoking the key.
+            Each(targets.Select(fileIn).Where(copies.ContainsKey), file =>
+            {
+                (byte[] bytes, bool isRepair) = rule(file, copies[file], [.. copies.Values]);
+                if (bytes is [] || bytes.AsSpan().SequenceEqual(copies[file].Bytes))
+                    return;
+                PrivateFile.Replace(file, bytes);
+                if (isRepair)
+                    repaired.Add($"{file} was damaged or missing, and has been repaired from a copy; check that disk");
+
+                // A copy must not look like an edit.
+                File.SetLastWriteTimeUtc(file, copies.Values.Select(copy => copy.Time).Append(DateTime.UnixEpoch).Max());
+            });
+        }
+    }
+
+    private bool IsHomeNew(string[] all) => !StoreFolders.IsSetUp(Home) || (!HasSpare(Home) && all.Any(HasSpare));
+
+    private string[] NotForeign()
+    {
+        Guid? cluster = ClusterOf(Home)
+            ?? directories.Select(ClusterOf).OfType<Guid>().GroupBy(id => id).MaxBy(same => same.Count())?.Key;
+        return [.. directories.Where(own => (ClusterOf(own) ?? cluster) == cluster)];
+    }
+
+    private static IEnumerable<string> Targets(IEnumerable<string> files)
+        => files.Select(file => File.ResolveLinkTarget(file, returnFinalTarget: true)?.FullName ?? file);
+
+    private static bool HasSpare(string own)
+        => File.Exists(StoreFiles.SpareOf(MasterIn(own))) || File.Exists(StoreFiles.SpareOf(RootIn(own)));
+
+    private static Guid? ClusterOf(string own)
+    {
+        Guid? cluster = null;
+        StoreFiles.Try(() => cluster = StoreFolders.ClusterOf(own));
+        return cluster;
+    }
+
+    private static byte[][] Spared(string[] owns) => KeysOf(owns.Select(MasterIn), StoreFiles.ReadSpare);
+
+    private static byte[][] KeysOf(IEnumerable<string> files, Func<string, byte[]?> read)
+    {
+        List<byte[]> keys = [];
+        Each(files, file => keys.AddRange(Split(read(file) ?? [])));
+        return [.. keys];
+    }
+
+    private static void Each(IEnumerable<string> paths, Action<string> step)
+    {
+        foreach (string path in paths)
+            StoreFiles.Try(() => step(path));
+    }
+
+    private static string MasterIn(string own) => Path.Combine(own, StoreKeys.MasterName);
+
+    private static string RootIn(string own) => Path.Combine(own, StoreKeys.RootName);
+
+    private static string NoteIn(string own) => Path.Combine(own, StoreNote.FileName);
+}

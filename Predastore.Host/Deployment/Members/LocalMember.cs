@@ -1,0 +1,195 @@
+using Predastore.Host.Config;
+using Predastore.Host.Deployment.ClusterFiles;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Joining;
+using Predastore.Host.Deployment.Keys;
+
+namespace Predastore.Host.Deployment.Members;
+
+/// <summary>
+/// This host's copy of the definition: it saves each change, and exchanges it with the other members. Thread-safe.
+/// </summary>
+internal sealed class LocalMember(
+    MemberDirectories directories, MemberState state, ClusterSecrets secrets, IReadOnlyList<string> keyFiles)
+{
+    private readonly Lock _lock = new(), _saving = new();
+    private volatile MemberState _state = state;
+    private volatile ClusterSecrets _secrets = secrets;
+    private volatile ClusterAuthority[]? _authorities;
+
+    /// <summary>Raised under a lock, so that handlers see the definitions in order.</summary>
+    public event Action<ClusterDefinition>? Changed;
+
+    /// <summary>
+    /// True while the definition is only derived from a store or a cluster file. Nothing is saved until it is imported.
+    /// </summary>
+    public bool IsProvisional { get; set; }
+
+    /// <summary>Null unless the node runs from a cluster file.</summary>
+    public FileInput? File { get; init; }
+
+    /// <summary>The definition, with what this host's cluster file adds to it.</summary>
+    public ClusterDefinition View => File?.View(Definition) ?? Definition;
+
+    /// <summary>True if the cluster has removed this node, or has given its number to another host.</summary>
+    public bool IsRemoved => View.Find(Node) is not { } own || (File is not null && !own.Location.IsFromFile);
+
+    public MemberState State => _state;
+
+    public ClusterSecrets Secrets => _secrets;
+
+    public ClusterDefinition Definition => _state.Definition;
+
+    public uint Node => _state.Node;
+
+    public MemberDirectories Directories => directories;
+
+    public IReadOnlyList<string> KeyFiles => keyFiles;
+
+    /// <summary>What members prove to each other.</summary>
+    public Scram Credential => Scram.OfRandom(Scram.MemberUser, Authority.Derive($"member {Definition.Id}"));
+
+    /// <summary>That of the current master key.</summary>
+    public ClusterAuthority Authority => Authorities[0];
+
+    /// <summary>During a rotation, nodes trust the CAs of all their master keys.</summary>
+    public IReadOnlyList<ClusterAuthority> Authorities
+        => _authorities ??= ClusterAuthority.AllOf(_state, _secrets, MemberKeys.Read(keyFiles));
+
+    public IEnumerable<HostPort> Peers
+        => Definition.Members.Where(member => member.Node != Node).Select(member => member.Location.Contact);
+
+    /// <exception cref="StartupException">The cluster has removed this node.</exception>
+    public ClusterMember Self => _state.Self;
+
+    public void Change(Func<MemberState, MemberState> change)
+    {
+        lock (_lock)
+        {
+            MemberState next = change(_state);
+            if (next == _state || next.Encode().AsSpan().SequenceEqual(_state.Encode()))
+                return;
+            _state = next with { Serial = next.Serial + 1 };
+            Changed?.Invoke(next.Definition);
+        }
+
+        Save();
+    }
+
+    public void Redefine(Func<ClusterDefinition, ClusterDefinition> change)
+        => Change(known => known with { Definition = change(known.Definition) });
+
+    /// <summary>Tells the node that its cluster file has changed.</summary>
+    public void Publish()
+    {
+        lock (_lock)
+            Changed?.Invoke(Definition);
+    }
+
+    /// <summary>No node has the key of a cluster file's CA, so nodes with and without a file trust each other's CAs.</summary>
+    public string? OtherCas(TimeProvider time) => (Definition.Import?.Joins, File) switch
+    {
+        (null, _) => null,
+        (_, null) => Definition.Members.Any(member => member.Location.IsFromFile) ? Definition.ImportedCa : null,
+        _ => string.Join('\n', Authorities.Select(authority => authority.CertificatePem(time))),
+    };
+
+    /// <summary>Lays the members over a file that has the settings.</summary>
+    public ClusterFile WithMembers(ClusterFile settings)
+        => File is not null && IsProvisional ? settings : GeneratedClusterFile.WithMembers(settings, View);
+
+    /// <summary>Takes the cluster's definition in the place of a provisional one.</summary>
+    public void Adopt(ClusterDefinition stored) => Change(known =>
+    {
+        if (!IsProvisional && known.Definition.Id == stored.Id)
+            return known;
+        if (File is not null)
+            (_secrets, _authorities) = (ClusterSecrets.Of(stored), null);
+        IsProvisional = false;
+        return known with
+        {
+            Definition = File?.Proposal.Announce(stored) ?? stored,
+            Secrets = _secrets.Encrypt(MemberKeys.Read(keyFiles)),
+            FollowedRecovery = stored.Recovery,
+        };
+    });
+
+    /// <summary>Merges the definition of another member.</summary>
+    public void Learn(ClusterDefinition theirs)
+    {
+        if (IsProvisional && File is { } file && theirs.Version > 0 && DefinitionImport.Describes(theirs, file.Proposal.Listed))
+            Adopt(theirs);
+        Redefine(known => File?.Proposal.Announce(known.Merge(theirs)) ?? known.Merge(theirs));
+    }
+
+    /// <summary>Merges the definitions of the members that have responded, and returns their reports.</summary>
+    public MemberReport[] Learn(IEnumerable<PeerResponse> responses)
+    {
+        MemberReport[] reports =
+            [.. responses.Select(response => response.Report).OfType<MemberReport>().DistinctBy(one => one.Node)];
+        foreach (MemberReport report in reports)
+            Learn(report.Definition);
+        if (File is null && FileAccounts.Common(reports) is { } accounts && !FileAccounts.AreSame(accounts, _secrets.Accounts)
+            && MemberKeys.Read(keyFiles) is var keys && ClusterSecrets.Decrypt(_state.Secrets, keys) is not null)
+            Change(known => known with { Secrets = (_secrets = _secrets with { Accounts = accounts }).Encrypt(keys) });
+        return reports;
+    }
+
+    /// <summary>Also repairs damaged copies, and fills a replaced disk.</summary>
+    public void Save()
+    {
+        // A disk that hangs must not collect threads. The next round of the job saves what is skipped here.
+        if (IsProvisional || !_saving.TryEnter(TimeSpan.FromSeconds(1)))
+            return;
+        try
+        {
+            MemberState now = _state;
+            if (File is { } file)
+                StoreFiles.Try(() => FileMemberState.Write(file.Written.NodeFolder, now));
+            else
+                directories.Update(now, GeneratedClusterFile.TextOf(now, Authority));
+        }
+        finally
+        {
+            _saving.Exit();
+        }
+    }
+
+    /// <summary>True if they have changed. Key files that lack the current key change nothing.</summary>
+    public bool ReloadAuthorities()
+    {
+        ClusterAuthority[] found = ClusterAuthority.AllOf(_state, _secrets, MemberKeys.Read(keyFiles));
+        if (found is not [var current, ..] || current.KeyId != _state.MasterKey
+            || found.Select(one => one.KeyId).SequenceEqual(Authorities.Select(one => one.KeyId)))
+            return false;
+        _authorities = found;
+        return true;
+    }
+
+    /// <summary>Encrypts the secrets again if the root key or the master keys have changed.</summary>
+    public void Reencrypt(RootKey? root, byte[] masterKeys)
+    {
+        byte[][] keys = [.. masterKeys.Chunk(Shards.Crypto.MasterKey.SizeBytes)];
+        if (AdmissionRules.AreSame(root, _secrets.Root) && keys.Length == _state.Secrets.Count
+            && keys.All(key => ClusterSecrets.Decrypt(_state.Secrets, key) is not null))
+            return;
+        Change(known => known with { Secrets = (_secrets = _secrets with { Root = root }).Encrypt(masterKeys) });
+    }
+
+    /// <summary>A key file that is being rewritten, or is damaged, must not become the only key to the secrets.</summary>
+    public void ReencryptIfIntact(RootKey? root, ulong currentKey)
+    {
+        byte[] keys = MemberKeys.Read(keyFiles);
+        if (MemberKeys.IdsIn(keys).Contains(currentKey))
+            Reencrypt(root, keys);
+    }
+
+    /// <summary>Sends the definition to the members and to more hosts, and merges theirs. This needs no quorum.</summary>
+    public async Task<MemberReport[]> GossipAsync(IEnumerable<HostPort> more, CancellationToken cancel)
+    {
+        var client = new PeerClient(Credential);
+        return Learn(await Task.WhenAll(
+            Peers.Union(more).Select(host => client.AskAsync(host, new PeerRequest(Definition: Definition), cancel))));
+    }
+}

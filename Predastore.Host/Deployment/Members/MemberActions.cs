@@ -1,0 +1,94 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Joining;
+using Predastore.Host.Deployment.Keys;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.MasterKeys;
+using Predastore.Http.Admin.SharedSettings;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Host.Deployment.Members;
+
+/// <summary>The admin actions that reach every member: the shared settings, and the master key files.</summary>
+internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNode node, MemberGossip gossip)
+{
+    private readonly DefinitionStore _store = new(node.Store, member);
+
+    public IEnumerable<AdminAction> All =>
+    [
+        SettingsActions.Show.By(ShowAsync),
+        SettingsActions.Set.By(SetAsync),
+        SettingsActions.ConfirmSaved.By(ConfirmSavedAsync),
+        MasterKeyActions.Distribute.By(DistributeAsync),
+    ];
+
+    /// <summary>This member's part of an action that any member runs.</summary>
+    public PeerResponse Respond(PeerRequest request)
+    {
+        if (request.Keys is { } keys)
+            return new PeerResponse { Keys = new KeyReceiver(member, run.Location, node).Respond(keys) };
+        gossip.Respond(request.Definition);
+        ClusterDefinition definition = member.Definition;
+        return new PeerResponse
+        {
+            Settings = new NodeSettingsState(
+                member.Node, definition.Settings.Revision, [.. run.Own?.Overridden(definition.Settings) ?? []], run.Own?.File,
+                run.Applied(definition).NeedsRestart),
+        };
+    }
+
+    private async Task<SettingsDocument> ShowAsync(CancellationToken cancel)
+    {
+        await _store.RefreshAsync(cancel);
+        return await DocumentOfAsync(member.Definition, cancel);
+    }
+
+    private async Task<SettingsDocument> SetAsync(SettingsChange change, CancellationToken cancel)
+    {
+        return await DocumentOfAsync(await _store.ChangeAsync(known => known with { Settings = Apply(known) }, cancel), cancel);
+
+        SharedSettings Apply(ClusterDefinition known)
+        {
+            SharedSettings next = known.Settings.Apply(change, member.Authority, known.Region, node.Masters.Keys.Current);
+            return next.Parse(known.Region).S3.DiskReserve is null || node.Store.FeatureLevel >= Feature.DiskReserve
+                ? next
+                : throw new AdminException(AdminFault.Refused, $"disk_reserve needs feature level {Feature.DiskReserve}. Run "
+                    + "'s3d admin upgrade finish' first, or set S3D_DISK_RESERVE on the upgraded hosts.");
+        }
+    }
+
+    // The question also tells the members the definition.
+    private async Task<SettingsDocument> DocumentOfAsync(ClusterDefinition definition, CancellationToken cancel)
+    {
+        bool asks = node.Store.FeatureLevel >= Feature.OneDefinition;
+        NodeSettingsState[] nodes = await AskAllAsync(
+            new PeerRequest(Definition: definition) { AsksSettings = asks },
+            (number, response) => response.Settings ?? new NodeSettingsState(number, null, []), cancel);
+        return new SettingsDocument(definition.Settings.Toml, definition.Settings.Revision, asks ? nodes : null);
+    }
+
+    private async Task<SavedKeys> ConfirmSavedAsync(SavedKeys keys, CancellationToken cancel)
+    {
+        MasterKeys masters = node.Masters.Keys;
+        if (masters.Needed.Append(masters.Current.Id).Select(MasterKey.NameOf).Except(keys.Keys).FirstOrDefault() is { } missing)
+            throw new AdminException(
+                AdminFault.Refused, $"The copy lacks master key {missing}. Copy the key file of a host again.");
+        string[] saved = [.. masters.All.Select(key => MasterKey.NameOf(key.Id)).Intersect(keys.Keys)];
+        return new SavedKeys((await _store.ChangeAsync(known => known with { SavedKeys = saved }, cancel)).SavedKeys);
+    }
+
+    private async Task<KeyHolders> DistributeAsync(KeyDistribution keys, CancellationToken cancel)
+    {
+        if (node.Store.FeatureLevel < Feature.KeyDistribution)
+            throw new AdminException(AdminFault.Refused, "The upgrade is not finished. Run 's3d admin upgrade finish' first.");
+        return new KeyHolders(await AskAllAsync(
+            new PeerRequest { Keys = keys },
+            (number, response) => response.Keys?.Node == number ? response.Keys : new KeyHolder(number, null, []), cancel));
+    }
+
+    private Task<T[]> AskAllAsync<T>(PeerRequest request, Func<uint, PeerResponse, T> read, CancellationToken cancel)
+        => Task.WhenAll(member.View.Members.Select(async other => read(other.Node, await (other.Node == member.Node
+            ? Task.Run(() => Respond(request), cancel).WaitAsync(cancel)
+            : gossip.AskAsync(other, request, cancel)))));
+}

@@ -1,0 +1,75 @@
+using Predastore.Actors.Hosting;
+using Predastore.Host.Config;
+using Predastore.Host.Files;
+using Predastore.Host.Nodes;
+using Predastore.Host.Terminal;
+
+namespace Predastore.Host.Deployment.Members;
+
+/// <summary>One run of the nodes of this process.</summary>
+/// <param name="Nodes">They start and restart together.</param>
+/// <param name="Guide">Says how to go on, once they are ready. It gets the rewind setting in words.</param>
+internal sealed record StartPlan(IReadOnlyList<Membership> Nodes, Action<TextWriter, string> Guide);
+
+/// <summary>The life of every process that runs nodes: plan a start, check it, run it, and plan again after a restart.</summary>
+internal static class MemberLoop
+{
+    /// <exception cref="StartupException">A node cannot start.</exception>
+    public static async Task<ExitCode> RunAsync(
+        CommandContext context, Func<StartAttempt, Task<StartPlan>> plan, CancellationToken cancel)
+    {
+        // A terminal that is closed takes no more lines, and the stop goes on all the same.
+        context = context with { Out = new LastingWriter(context.Out), Error = new LastingWriter(context.Error) };
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, context.Stop);
+        using var signals = new StopSignals(
+            stop, reload: () => context.Out.WriteLine("SIGHUP is ignored, because a node reloads its files automatically"));
+        for (StartAttempt? attempt = null; ;)
+        {
+            using var restart = CancellationTokenSource.CreateLinkedTokenSource(stop.Token);
+            attempt = new StartAttempt(restart, context.Error, attempt);
+            try
+            {
+                ExitCode code = await RunOnceAsync(context, await plan(attempt), attempt, Restarts);
+                if (!Restarts())
+                    return code;
+            }
+            catch (OperationCanceledException) when (restart.IsCancellationRequested)
+            {
+                if (!Restarts())
+                    return ExitCode.Ok;
+            }
+            catch (Exception error) when (error is StartupException or ClusterFileException && attempt.HasNewSettings)
+            {
+                attempt.RejectSettings(error.Message);
+            }
+
+            bool Restarts() => restart.IsCancellationRequested && !stop.IsCancellationRequested;
+        }
+    }
+
+    private static async Task<ExitCode> RunOnceAsync(
+        CommandContext context, StartPlan plan, StartAttempt attempt, Func<bool> restarts)
+    {
+        NodeOptions[] nodes = [.. plan.Nodes.Select(node => node.Options)];
+        if (OpenFiles.Check(nodes, OpenFiles.Limit()) is { } few)
+            attempt.Warn([few]);
+        using var locks = new FolderLocks();
+        foreach (NodeOptions node in nodes)
+            await Preflight.CheckAsync(node, locks, attempt.Cancel);
+        foreach (Membership node in plan.Nodes)
+            node.FollowRecovery(warning => attempt.Warn([warning]));
+        attempt.Warn(nodes.SelectMany(NodeFiles.WarningsOf));
+        try
+        {
+            foreach (Membership node in plan.Nodes)
+                await node.ListenAsync(attempt.Cancel);
+            attempt.Warn(await Preflight.FindUnknownNamesAsync(nodes, ListenAddress.ResolveAsync, attempt.Cancel));
+            return await NodeGroup.RunAsync(context, nodes, rewind => plan.Guide(context.Out, rewind), restarts, attempt.Cancel);
+        }
+        finally
+        {
+            foreach (Membership node in plan.Nodes)
+                await node.ClosePortAsync();
+        }
+    }
+}

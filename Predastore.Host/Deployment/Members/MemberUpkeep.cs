@@ -1,0 +1,135 @@
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Raft.Core;
+using Predastore.Host.Config;
+using Predastore.Host.Deployment.ClusterFiles;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Joining;
+using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Deployment.Server;
+using Predastore.Http.Admin;
+using Predastore.Shards.Crypto;
+using Predastore.Shards.Transport;
+
+namespace Predastore.Host.Deployment.Members;
+
+/// <summary>The jobs that keep a member in touch with the others, and restart it when that is needed.</summary>
+internal sealed partial class MemberUpkeep(
+    LocalMember member, MemberRun run, MemberNode node, MemberGossip gossip, ClusterFlags flags, TimeProvider time)
+{
+    private static readonly TimeSpan RootPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RenewAfter = TimeSpan.FromDays(30);
+
+    private readonly OwnAddress _address = new(flags, run.Options.Door.Address.Host);
+    private readonly RestartTurn _turn = new(member.Node, time);
+    private long _gossiped = time.GetTimestamp();
+    private ulong _gossipedVersion;
+    private string? _otherCas = "";
+
+    public IEnumerable<Job> Jobs()
+    {
+        yield return new(member.Definition.IsAlone ? "watch of the settings" : "watch of the other hosts", JobEffects.None,
+            run.Pause, WatchAsync);
+        if (member is { File: null, Definition.IsAlone: false })
+            yield return new MissedRotation(member, node, RestartAsync).Job;
+        yield return new("joining the cluster", JobEffects.None, TimeSpan.FromMilliseconds(500), JoinAsync)
+        {
+            Tolerates = error => error is StoreException or AdminException,
+        };
+        if (member.File is { } file)
+            yield return new FileReload(member, file, node.Log).Job;
+        else if (node.Trust is { } trust)
+            yield return new("renewal of the node certificate", JobEffects.None, run.Pause, _ => Renew(trust));
+    }
+
+    private bool Leads => node.Node.Replica?.Role == RaftRole.Leader;
+
+    /// <summary>True for a certificate that is a month old, or that a wrong clock has dated ahead.</summary>
+    public static bool IsDue(ClusterTrust trust, TimeProvider time)
+    {
+        TimeSpan age = time.GetUtcNow() - new DateTimeOffset(trust.Certificate.NotBefore);
+        return age < TimeSpan.Zero || age > RenewAfter;
+    }
+
+    public static string SaveKeyAdvice(IEnumerable<string> keyFiles)
+        => $"the master key is not saved elsewhere, and no backup can be restored without it: copy {keyFiles.First()} "
+            + "to a safe place, and run 's3d admin master-key confirm-saved --file COPY'";
+
+    public IEnumerable<string> Warnings()
+    {
+        foreach (string warning in member is { IsProvisional: false, File: { } file } ? file.Proposal.Warnings(member.View) : [])
+            yield return warning;
+        if (Leads && member.Definition is { IsAlone: false, Import: null }
+            && !member.Definition.SavedKeys.Contains(MasterKey.NameOf(node.Node.Masters.Keys.Current.Id)))
+            yield return SaveKeyAdvice(member.KeyFiles);
+        if (run.Applied(member.Definition).Warning is { } ignored)
+            yield return ignored;
+        if (run.RestartReason(member) is { } reason)
+            yield return $"it restarts to apply {reason} once all hosts are ready and no disk is healing; or restart it yourself";
+        else if (run.Rejected is { } rejected && rejected.Revision == member.Definition.Settings.Revision)
+            yield return $"it runs with the previous settings, because it cannot start with the new ones: {rejected.Reason}";
+        if (member.State.IsJoining)
+            yield return "it is still joining the cluster, which needs no command; 's3d status --verbose' shows the job";
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "This node restarts to apply {Reason}")]
+    public static partial void LogRestart(ILogger log, string reason);
+
+    private Task Renew(ClusterTrust trust)
+    {
+        if (member.ReloadAuthorities() || IsDue(trust, time))
+            trust.Renew(ClusterAuthority.Issue(member.Node, member.Authorities, time));
+        if (member.OtherCas(time) is var others && others != _otherCas)
+            trust.AlsoTrust(_otherCas = others);
+        return Task.CompletedTask;
+    }
+
+    private async Task JoinAsync(JobRound round)
+    {
+        if (member.State.IsJoining && node.Node.IsReady && await node.JoinAsync(round.Cancel))
+            member.Change(state => state with { IsJoining = false, IsAdditional = false, ReplacesDisks = false });
+        round.IsLast = !member.State.IsJoining;
+    }
+
+    private async Task WatchAsync(JobRound round)
+    {
+        // Where every host has a cluster file, the operator or Helm stops a removed node.
+        if (member is { IsProvisional: true } or { Definition.HasMembershipPorts: false, IsRemoved: true })
+            return;
+        if (member.IsRemoved)
+            await RestartAsync("its removal from the cluster");
+        else if (member is { File: null, Definition.IsAlone: false }
+            && await _address.FollowAsync(run.Location.Host, member.Peers, round.Cancel) is var host && host != run.Location.Host)
+            await RestartAsync($"its new address {host}");
+        else if (!node.Node.IsReady || run.RestartReason(member) is not null || member.Definition.Version != _gossipedVersion
+            || time.GetElapsedTime(_gossiped) > RootPause)
+            await GossipAsync(round.Cancel);
+        else
+            await gossip.ExchangeAsync(member.Definition.Members.Where(IsAbsent), [], round.Cancel);
+
+        // It may be running with an old definition, and refuse this node.
+        bool IsAbsent(ClusterMember other) => !node.Node.Topology.View.IsAlive(other.Node);
+    }
+
+    private async Task GossipAsync(CancellationToken cancel)
+    {
+        // Decided first, so that the others have heard of the same change when they respond.
+        string? reason = run.RestartReason(member);
+        _gossipedVersion = member.Definition.Version;
+        MemberReport[] others = await gossip.ExchangeAsync(member.Definition.Members, flags.Contacts, cancel);
+        _gossiped = time.GetTimestamp();
+        if (!run.OwnsRoot && MemberReport.CommonRoot(others) is { } root)
+            member.ReencryptIfIntact(root, node.Node.Masters.Keys.Current.Id);
+        IEnumerable<uint> healing = node.Node.Reports.LastSeen?.Storages.Values
+            .Where(disk => disk.State == StorageState.StorageHealing).Select(disk => disk.Node) ?? [];
+        if (_turn.HasCome(member.Definition, others, healing, run.LacksReplica(member)) && reason is not null)
+            await RestartAsync(reason);
+    }
+
+    private Task RestartAsync(string reason)
+    {
+        LogRestart(node.Log, reason);
+        return run.Restart.CancelAsync();
+    }
+}

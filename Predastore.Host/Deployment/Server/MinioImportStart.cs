@@ -1,0 +1,63 @@
+using Predastore.Host.Config;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Http.Migration.Volume;
+using Predastore.Http.Minio.Volume;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Host.Deployment.Server;
+
+/// <summary>Reads <c>--import-minio</c>, and checks the volume before a new store writes its first file.</summary>
+internal static class MinioImportStart
+{
+    public const string Flag = "--import-minio", Variable = "S3D_IMPORT_MINIO";
+
+    /// <summary>The absolute path of the volume; null if no import was requested.</summary>
+    public static string? DirectoryOf(string? flag, ServerVariables variables) => (flag ?? variables.Find(Variable)?.Text) switch
+    {
+        null => null,
+        "" => throw new StartupException($"{Flag} is empty; specify the data directory of MinIO", ExitCode.Usage),
+        var path => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)),
+    };
+
+    /// <summary>Null if the server has nothing to do with a MinIO volume.</summary>
+    /// <exception cref="StartupException">The volume cannot be imported into these directories.</exception>
+    public static VolumeImportOptions? Prepare(
+        ServerSettings settings, bool isNewStore, StoreNote note, TextWriter output, CancellationToken cancel)
+    {
+        if (settings.MinioDirectory is not { } directory)
+            return settings.Folders.FirstOrDefault(MinioVolume.IsIn) is { } shared ? new(new MinioVolume(shared), null) : null;
+        string below = directory + Path.DirectorySeparatorChar;
+        if (settings.Folders.FirstOrDefault(folder => folder.StartsWith(below, StringComparison.Ordinal)) is { } inner)
+        {
+            throw new StartupException(
+                $"{inner} would be a bucket of MinIO; specify {directory} itself, or a directory outside of it", ExitCode.Usage);
+        }
+
+        var volume = new MinioVolume(directory);
+        VolumeSurvey? passed = null;
+        try
+        {
+            // For an existing store, only its metadata knows whether the import has begun.
+            if (isNewStore)
+                Check(cancel);
+            return new VolumeImportOptions(volume, Check);
+        }
+        catch (MinioVolumeException error)
+        {
+            throw new StartupException($"{Flag}: {error.Message}");
+        }
+
+        VolumeSurvey Check(CancellationToken stop)
+        {
+            if (passed is not null)
+                return passed;
+            if (MinioVolume.IsIn(directory))
+                output.WriteLine($"checking the metadata of all objects in {directory}");
+            var survey = VolumeSurvey.Take(volume, stop);
+            survey.RequireImportable();
+            long bytes = ImportSpace.BytesPerDisk(note, survey.Bytes, survey.SmallBytes, survey.Versions);
+            ImportSpace.Require(settings.Folders, bytes, new SpaceLedger(new FileDisk(), settings.DiskReserve).Measure);
+            return passed = survey;
+        }
+    }
+}

@@ -1,0 +1,69 @@
+using System.Net.Sockets;
+using Predastore.Host.Config;
+using Predastore.Http.Policies;
+using Predastore.Http.Protocol;
+
+namespace Predastore.Host.Deployment.Server;
+
+/// <summary>Reads addresses, folders and buckets as the users of MinIO write them.</summary>
+internal static class ServerWords
+{
+    /// <summary>The most disks of one store.</summary>
+    public const int FoldersMax = 256;
+
+    /// <summary>Stands for all addresses of this machine.</summary>
+    public static string Everywhere => Socket.OSSupportsIPv6 ? "::" : "0.0.0.0";
+
+    /// <summary>Reads <c>:9000</c>, <c>HOST:9000</c>, <c>[::1]:9000</c> or <c>9000</c>.</summary>
+    /// <exception cref="StartupException">It is none of these.</exception>
+    public static HostPort Address(Given given) => ListenText.TryParse(given.Text, Everywhere)
+        ?? throw given.Wrong($"\"{given.Text}\" is not an address; write it like :9000 or 127.0.0.1:9000");
+
+    /// <summary>The absolute paths that some words name. <c>/disk{1...4}</c> names four.</summary>
+    /// <exception cref="StartupException">They cannot be the disks of one machine.</exception>
+    public static IReadOnlyList<string> Folders(IEnumerable<string> words)
+    {
+        string[] folders = [.. words.SelectMany(Expand).Take(FoldersMax + 1).Select(Folder)];
+        if (folders.Length is 0 or > FoldersMax)
+            throw Wrong(
+                folders.Length == 0 ? "specify a data directory: s3d server DIR" : $"specify at most {FoldersMax} directories");
+        return Setup.ClusterPlan.ReadDisks(folders);
+    }
+
+    /// <summary>Reads <c>NAME</c>, or <c>NAME:ACCESS</c> with the words of <c>mc anonymous set</c>.</summary>
+    /// <returns>The name, and the policy that gives the access; null for none.</returns>
+    /// <exception cref="StartupException">It names no bucket.</exception>
+    public static (string Name, string? Policy) Bucket(string word, Given given)
+    {
+        string[] parts = word.Split(':', 2);
+        if (!ResourceName.IsValidBucket(parts[0]))
+            throw given.Wrong($"\"{parts[0]}\" is not a bucket name; use 3 to 63 lower-case letters, digits, '-' and '.'");
+        return (parts[0], parts.ElementAtOrDefault(1) switch
+        {
+            null or "none" or "private" => null,
+            "download" => AnonymousPolicy.Of(parts[0], downloads: true, uploads: false),
+            "upload" => AnonymousPolicy.Of(parts[0], downloads: false, uploads: true),
+            "public" => AnonymousPolicy.Of(parts[0], downloads: true, uploads: true),
+            var other => throw given.Wrong($"\"{other}\" is not an access level; write download, upload, public or none"),
+        });
+    }
+
+    /// <inheritdoc cref="RangeText.Expand"/>
+    public static IEnumerable<string> Expand(string word) => RangeText.Expand(word);
+
+    private static string Folder(string word) => word switch
+    {
+        _ when string.IsNullOrWhiteSpace(word) || word.Any(char.IsControl)
+            => throw Wrong("a directory name is empty or contains a control character"),
+        _ when LocalPaths.WhyUnexpanded(word, ".") is { } why => throw Wrong($"directory {why}"),
+        ['#', ..] when !Directory.Exists(word)
+            => throw Wrong($"directory {word} looks like a comment; put comments on a line of their own, or write ./{word}"),
+        ['-', ..] => throw Wrong($"'s3d server' has no flag {word} (s3d server --help lists the flags)"),
+        _ when word.Contains("://", StringComparison.Ordinal)
+            => throw Wrong(
+                $"{word} is a URL; specify a local directory"),
+        _ => Path.GetFullPath(word),
+    };
+
+    private static StartupException Wrong(string message) => new(message, ExitCode.Usage);
+}
