@@ -45,8 +45,9 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
         string[] masters = keys.Masters(named, isNew), ours = NotForeign();
         if (!masters.Contains(keys.MasterFile))
         {
-            warnings.AddRange(ours.Select(MasterIn).Where(File.Exists).Except(named).Except(Targets(named))
-                .Select(file => $"{file} lets anyone who steals that disk decrypt the data; delete it"));
+            warnings.AddRange(ours.Select(MasterIn).Where(File.Exists).Except(named)
+                .Select(file => $"{file} lets anyone who steals that disk decrypt the data; delete it, "
+                    + "unless --encryption-key-file leads to that same file"));
         }
 
         if (root is null && (keys.HasRoot || (generatesRoot ?? note is not null)))
@@ -167,9 +168,6 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
             ?? directories.Select(ClusterOf).OfType<Guid>().GroupBy(id => id).MaxBy(same => same.Count())?.Key;
         return [.. directories.Where(own => (ClusterOf(own) ?? cluster) == cluster)];
     }
-
-    private static IEnumerable<string> Targets(IEnumerable<string> files)
-        => files.Select(file => File.ResolveLinkTarget(file, returnFinalTarget: true)?.FullName ?? file);
 
     private static bool HasSpare(string own)
         => File.Exists(StoreFiles.SpareOf(MasterIn(own))) || File.Exists(StoreFiles.SpareOf(RootIn(own)));
