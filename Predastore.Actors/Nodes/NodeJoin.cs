@@ -24,6 +24,7 @@ internal sealed class NodeJoin(ClusterNodeSettings settings, Registrar registrar
         try
         {
             await registrar.RegisterAsync(replica, identity, cancel).ConfigureAwait(false);
+            replica.IsVerified = true;
         }
         catch (NodeRefusedException older) when (settings.RepairsReplica)
         {

@@ -229,6 +229,7 @@ internal sealed class NodeReplica : IDisposable
             LastIndex = replica.LastIndex,
             Members = replica.Members.ToWire(),
             Readable = replica.Readable && !IsOutOfService,
+            Unverified = !Raft.IsVerified,
             Full = !_space.HasRoom,
             BytesTotal = space.TotalBytes,
             BytesFree = space.FreeBytes,

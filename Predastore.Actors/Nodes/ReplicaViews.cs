@@ -11,6 +11,7 @@ public static class ReplicaViews
         => new(new ReplicaId(node, report.Incarnation), ConditionOf(report.Role), report.Term, Membership.From(report.Members))
         {
             LastIndex = report.LastIndex,
+            IsUnverified = report.Unverified,
             Matches = report.Matches.ToDictionary(match => ReplicaId.From(match.Replica), match => match.Index),
         };
 

@@ -71,6 +71,9 @@ public sealed class RaftReplica : IAsyncDisposable
     /// <summary>Names this start of the program, 16 B: two starts with one boot count are two copies of a folder.</summary>
     public byte[] Nonce { get; } = RandomNumberGenerator.GetBytes(16);
 
+    /// <summary>True once the group has accepted the boot count of this start.</summary>
+    public bool IsVerified { get; set; }
+
     /// <summary>What the node has learned about the way in which an empty replica joins.</summary>
     internal EmptyAdmission Admission { get; set; }
 

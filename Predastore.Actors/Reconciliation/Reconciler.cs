@@ -57,6 +57,6 @@ public static class Reconciler
         return leader.Members.Voters.Count(Confirms) >= leader.Members.Quorum;
 
         bool Confirms(ReplicaId voter) => heard.Any(view => view.Id == voter && view.Works && view.Term == leader.Term
-            && view.Members.Voters.SequenceEqual(leader.Members.Voters));
+            && !view.IsUnverified && view.Members.Voters.SequenceEqual(leader.Members.Voters));
     }
 }

@@ -38,5 +38,8 @@ public sealed record ReplicaView(ReplicaId Id, ReplicaCondition Condition, ulong
     /// <summary>On the leader, the last log index that each member is known to hold.</summary>
     public IReadOnlyDictionary<ReplicaId, ulong> Matches { get; init; } = new Dictionary<ReplicaId, ulong>();
 
+    /// <summary>True until the group has accepted its boot count. It may still turn out to be rolled back.</summary>
+    public bool IsUnverified { get; init; }
+
     public bool Works => Condition is ReplicaCondition.Following or ReplicaCondition.Leading;
 }

@@ -89,6 +89,7 @@ public sealed class ReconcilerSpecs
         Assert.True(Reconciler.MayQuarantine(View(3), [View(1), View(2)]));
         Assert.False(Reconciler.MayQuarantine(View(3), [View(1), View(3)]));
         Assert.False(Reconciler.MayQuarantine(View(3), [View(1), View(2) with { Term = 8 }]));
+        Assert.False(Reconciler.MayQuarantine(View(3), [View(1), View(2) with { IsUnverified = true }]));
         Assert.False(Reconciler.MayQuarantine(View(3), [View(1), View(2) with { Id = new(2, 2) }]));
         Assert.False(Reconciler.MayQuarantine(View(3) with { RestoredMs = 1 }, [View(1), View(2)]));
     }

@@ -84,6 +84,11 @@ internal sealed class MemberHost(uint node, Random random)
             RaftRole.Follower => ReplicaCondition.Following,
             _ => ReplicaCondition.Campaigning,
         };
-        return new ReplicaView(raft.Id, condition, raft.Term, members) { LastIndex = raft.Log.LastIndex, Matches = raft.Matches };
+        return new ReplicaView(raft.Id, condition, raft.Term, members)
+        {
+            LastIndex = raft.Log.LastIndex,
+            Matches = raft.Matches,
+            IsUnverified = Fault == ReplicaFault.RolledBack,
+        };
     }
 }
