@@ -41,7 +41,10 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
             ClusterNode node = await ClusterNode.StartAsync(Settings(options, trust, data) with { Meters = meters }, loggers, cancellation);
             try
             {
-                return await RunningNode.OpenDoorAsync(options, node, trust, meters, loggers, cancellation);
+                // A repair may ask for a restart by now, and a web server that is cancelled while it starts logs a failure.
+                using var limit = new CancellationTokenSource();
+                using CancellationTokenRegistration late = cancellation.Register(() => limit.CancelAfter(NodeGroup.StopTimeout));
+                return await RunningNode.OpenDoorAsync(options, node, trust, meters, loggers, limit.Token);
             }
             catch
             {
