@@ -75,7 +75,7 @@ internal sealed class DriveHosts : IDisposable
         return result.Output.Trim();
     }
 
-    /// <summary>Copies the drives of a frozen host, like a VM snapshot, and waits until boot counts show the copy's age.</summary>
+    /// <summary>Takes a snapshot of a frozen host. Returns once a later boot count is recorded.</summary>
     public async Task SnapshotAsync(int host)
     {
         Hosts[host].Freeze();
