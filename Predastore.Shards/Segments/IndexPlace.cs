@@ -7,13 +7,14 @@ namespace Predastore.Shards.Segments;
 /// Says where the index of a disk is, and moves it if the operator wants it elsewhere. An outdated index must never be opened,
 /// because it lacks shards, and only a rebuild finds them all. So an index outside the disk's folder gets a name that is used
 /// once, and the file <c>index.place</c> on the disk has its path as one line. An index in the disk's own folder goes before that
-/// one, because a program that does not know the file may have made it.
+/// one, because a program that does not know the file may have made it. A copy of the disk has that file too, so
+/// <c>INDEX.owner</c> names the folder that uses an index.
 /// </summary>
 public static class IndexPlace
 {
     public const string NoteName = "index.place";
 
-    private const string Prefix = "index-";
+    private const string Prefix = "index-", OwnerSuffix = ".owner";
     private const int NoteBytesMax = 16 << 10;
 
     /// <summary>Returns the folder of the index. If the index was lost, that folder does not exist.</summary>
@@ -25,7 +26,7 @@ public static class IndexPlace
     public static string Settle(IDisk disk, IOrderedKvFactory kv, string folder, string? wanted)
     {
         string inner = Path.Combine(folder, SegmentStore.IndexFolder), note = Path.Combine(folder, NoteName);
-        string? noted = Read(disk, note);
+        string? noted = Read(disk, note) is { } named && !HasOtherOwner(disk, named, folder) ? named : null;
         string? now = IsIndex(inner) ? inner : noted is not null && IsIndex(noted) && !IsAbandoned(noted) ? noted : null;
 
         // Do not create this folder. Its file system may not be mounted, and a rebuild of the index takes hours.
@@ -40,9 +41,13 @@ public static class IndexPlace
         if (target != inner && target != noted)
             disk.ReplaceFile(note, Encoding.UTF8.GetBytes($"{target}\n"));
         if (target != inner)
+        {
+            NoteOwner(disk, target, folder);
             kv.Delete(inner);
+        }
+
         if (noted is not null && noted != target)
-            DeleteOld(kv, noted);
+            DeleteOld(disk, kv, noted);
         if (target == inner && disk.Exists(note))
         {
             disk.DeleteFile(note);
@@ -76,6 +81,35 @@ public static class IndexPlace
         }
     }
 
+    // A disk that has only moved keeps its index. If nobody can tell, a rebuild is safe.
+    private static bool HasOtherOwner(IDisk disk, string index, string folder) => OwnerOf(disk, index) is { } owner
+        && owner != folder && DiskThread.AnswerOr(true, () => Read(disk, Path.Combine(owner, NoteName)) == index);
+
+    private static string? OwnerOf(IDisk disk, string index)
+    {
+        try
+        {
+            return Encoding.UTF8.GetString(disk.ReadFile(index + OwnerSuffix, NoteBytesMax));
+        }
+        catch (Exception error) when (error is IOException or InvalidDataException)
+        {
+            return null;
+        }
+    }
+
+    private static void NoteOwner(IDisk disk, string index, string folder)
+    {
+        try
+        {
+            if (OwnerOf(disk, index) != folder)
+                disk.ReplaceFile(index + OwnerSuffix, Encoding.UTF8.GetBytes(folder));
+        }
+        catch (DiskFullException)
+        {
+            // The disk must open all the same, and the next start tries again.
+        }
+    }
+
     private static bool Opens(IDisk disk, string file)
     {
         try
@@ -89,11 +123,12 @@ public static class IndexPlace
         }
     }
 
-    private static void DeleteOld(IOrderedKvFactory kv, string index)
+    private static void DeleteOld(IDisk disk, IOrderedKvFactory kv, string index)
     {
         try
         {
             kv.Delete(index);
+            disk.DeleteFile(index + OwnerSuffix);
         }
         catch (IOException)
         {

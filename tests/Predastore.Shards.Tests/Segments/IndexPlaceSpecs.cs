@@ -30,6 +30,22 @@ public sealed class IndexPlaceSpecs : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    public async Task Index_should_follow_a_moved_disk_but_not_a_copy(bool samePath)
+    {
+        await AddShardAsync(Make("a"));
+        string index = Indexes("a")[0], note = Path.Combine(Folder, IndexPlace.NoteName);
+        File.Copy(note, Path.Combine(Make("copy"), IndexPlace.NoteName));
+
+        Assert.False(Directory.Exists(IndexPlace.Settle(_disk, _kv, Make("copy"), samePath ? Make("a") : null)));
+        Assert.False(await AddShardAsync(Make("a")));
+
+        File.Move(note, Path.Combine(Make("moved"), IndexPlace.NoteName));
+        Assert.Equal(index, IndexPlace.Settle(_disk, _kv, Make("moved"), Make("a")));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     public async Task Index_that_was_away_while_the_disk_took_shards_should_not_be_used_again(bool samePath)
     {
         await AddShardAsync(Make("a"));
