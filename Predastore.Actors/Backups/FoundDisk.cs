@@ -1,4 +1,6 @@
 using Google.Protobuf;
+using Predastore.Actors.Maintenance;
+using Predastore.Actors.Maintenance.Wire;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
@@ -41,6 +43,12 @@ public sealed record FoundDisk(uint StorageId, string Directory, DiskIdentity? I
         AssignEmptyDirectories(directories, found);
         return [.. found.Values.OrderBy(one => one.StorageId)];
     }
+
+    /// <summary>True if a disk records changes that the metadata lacks, also if that has run on since a rollback.</summary>
+    public static bool IsAheadOf(IDisk disk, string directory, QueryResult metadata)
+        => IdentityIn(disk, directory) is { } identity
+            && new CursorFile<DiskCheckpoint>(disk, directory, DiskCheckpoints.FileName).Read() is { Origin: not 0 } seen
+            && DiskCheckpoints.Compare(seen, identity, metadata) == MetadataAge.Older;
 
     /// <summary>Null if the identity file is missing or damaged.</summary>
     internal static DiskIdentity? IdentityIn(IDisk disk, string directory)

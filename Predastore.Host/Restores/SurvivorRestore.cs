@@ -1,3 +1,4 @@
+using Predastore.Actors.Backups;
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft;
 using Predastore.Host.Config;
@@ -69,7 +70,7 @@ internal static class SurvivorRestore
     {
         try
         {
-            return replica.IsOlderThan(new FileDisk(), disk);
+            return FoundDisk.IsAheadOf(new FileDisk(), disk, replica.ClusterRows());
         }
         catch (IOException)
         {

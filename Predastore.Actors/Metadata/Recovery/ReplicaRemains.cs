@@ -1,5 +1,3 @@
-using Predastore.Actors.Maintenance;
-using Predastore.Actors.Maintenance.Wire;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Raft;
@@ -108,11 +106,8 @@ public sealed class ReplicaRemains : IDisposable
         }
     }
 
-    /// <summary>True if a data disk records changes that it lacks, also if it has run on since a rollback.</summary>
-    public bool IsOlderThan(IDisk disk, string diskDirectory)
-        => IdentityFile.TryRead(disk, diskDirectory) is { } identity
-            && new CursorFile<DiskCheckpoint>(disk, diskDirectory, DiskCheckpoints.FileName).Read() is { Origin: not 0 } seen
-            && DiskCheckpoints.Compare(seen, identity, _store.Answer(new Query { GetCluster = new() })) == MetadataAge.Older;
+    /// <summary>The rows of the cluster itself.</summary>
+    public QueryResult ClusterRows() => _store.Answer(new Query { GetCluster = new() });
 
     /// <summary>Its rows, with every entry of its log.</summary>
     public ISnapshotSource TakeState() => new SnapshotSource(_store.View(), static () => { }, static _ => { });
