@@ -16,7 +16,8 @@ internal sealed record HomeChoice(string? Current, string Wanted, string? Proble
         bool isSole = state.Definition.Members.Count == 1;
         FoundDirectory? current = found.All.Where(one => one.Works && one.HasNode(state.Node)).MaxBy(one => (
             isSole && one.HasReplica, one.Path == state.ConfirmedHome, one.Path == member.Location.Home, one.HasReplica));
-        string? problem = found.Metadata is { } named ? MountRules.WhyUnusable(named, found.IsNew ? null : member) : null;
+        bool isNew = found.IsNew && member.Mounts is null;
+        string? problem = found.Metadata is { } named ? MountRules.WhyUnusable(named, isNew ? null : member) : null;
         FoundDirectory? wanted = (found.Metadata, problem, current) switch
         {
             (not null, null, _) => found.Metadata,

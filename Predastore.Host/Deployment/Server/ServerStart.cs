@@ -47,6 +47,8 @@ internal sealed class ServerStart(
     {
         // 1. Read the directories. A host that is no member yet joins its cluster, or is a single server.
         HostDirectories found = await FindAsync(settings, attempt.Cancel);
+        if (_last is not null && found.IsNew && givenFlags.Contacts is [])
+            throw new StartupException("the directories of this node are empty or unreadable now; mount its disks");
         bool isAlone = !givenFlags.NamesCluster && (found.State?.Definition.IsAlone ?? true);
         ClusterFlags flags = isAlone ? givenFlags.ForSingleServer() : givenFlags.WithCredentials(settings, context.Environment);
         var node = new ServerNode(settings, flags, context);

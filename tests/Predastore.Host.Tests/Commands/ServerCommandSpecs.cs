@@ -20,7 +20,7 @@ public sealed class ServerCommandSpecs : IDisposable
     [InlineData("minio/new --import-minio minio", "", "would be a bucket of MinIO")]
     [InlineData("other", "", "contains PG_VERSION")]
     [InlineData("new new", "", "twice")]
-    [InlineData("new --peer-port 7000", "", "opens no ports")]
+    [InlineData("new --peer-port=7000", "", "opens no ports")]
     [InlineData("new", "S3D_PEER_PORT=65535", "from 1 to 65534")]
     [InlineData("http://a/d", "", "only host")]
     [InlineData("--metadata-dir ssd", "", "--join HOST for a witness")]
