@@ -38,10 +38,15 @@ internal sealed class MetadataSwap(string? directory, IEnumerable<string> disks)
     /// <param name="create">Creates the new metadata at a path; null to leave the node without any.</param>
     /// <param name="now">The time in the names of the set-aside directories.</param>
     /// <param name="onSetAside">Called for each directory to which old metadata was moved.</param>
-    public void Run(Action<string>? create, DateTimeOffset now, Action<string> onSetAside)
+    /// <param name="beforeUse">Writes what no node may start without. Neither the old nor the new metadata is in place.</param>
+    public void Run(Action<string>? create, DateTimeOffset now, Action<string> onSetAside, Action? beforeUse = null)
     {
         if (directory is null)
+        {
+            beforeUse?.Invoke();
             return;
+        }
+
         string staging = Path.Combine(directory, Staging), partial = Path.Combine(directory, Prefix + "partial");
         string name = FormattableString.Invariant($"{Prefix}{now.UtcDateTime:yyyyMMdd'T'HHmmss}Z");
 
@@ -61,6 +66,7 @@ internal sealed class MetadataSwap(string? directory, IEnumerable<string> disks)
         MoveContent(directory, partial);
         if (Directory.Exists(partial))
             onSetAside(Rename(partial, Path.Combine(directory, name)));
+        beforeUse?.Invoke();
         MoveContent(staging, directory);
         _disk.DeleteDirectory(staging);
     }

@@ -58,7 +58,12 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
             output.WriteLine("Only the metadata is restored. Objects that were deleted, overwritten or re-encoded "
                 + "('s3d admin erasure set') after the backup will be listed, but most of them cannot be read. "
                 + "Those that were still in the rewind history can.");
-            output.WriteLine($"The nodes need the master key {string.Join(" and ", rows.MasterKeys().Distinct())}.");
+        }
+
+        if (!input.IsCurrent && rows.MasterKeys().Distinct().ToArray() is [_, ..] keys)
+        {
+            output.WriteLine($"The nodes need the master key {string.Join(" and ", keys)}. If a rotation has retired it since, "
+                + "it is in use again: start every host with a key file that has the old and the new key, and rotate again.");
         }
 
         if (target is { Cluster: { } file, Server: null } && !input.IsCurrent
@@ -176,6 +181,8 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
             "Once you are sure that you will not restore newer metadata, run 's3d admin recovery release-shards'. "
                 + "It lets the cluster delete the shards that this metadata does not refer to.",
         ];
+        if (!input.IsCurrent)
+            output.WriteLine("Start with a COPY of any key file that is saved or used elsewhere: a rotation rewrites the file.");
         output.WriteLine("Next steps:");
         foreach ((int at, string step) in steps.Index())
             output.WriteLine($"{at + 1}. {step}");

@@ -104,8 +104,11 @@ internal sealed class Restorer(CommandContext context, bool accepted)
             hasHistoryData = CoversAllShards(target, input, shards) && !shards.Lost.History(rows).Any();
             foreach (string former in target.FormerReplicas)
                 new MetadataSwap(former, []).Run(null, context.Time.GetUtcNow(), report.PrintSetAside);
-            target.Swap.Run(target.Node == input.Founder ? Seed : null, context.Time.GetUtcNow(), report.PrintSetAside);
-            target.Finish(rows, input.IsCurrent, voter, context.Time.GetUtcNow());
+
+            // A new group that could start without its RecoveryMark would serve beside the old one.
+            target.Swap.Run(
+                target.Node == input.Founder ? Seed : null, context.Time.GetUtcNow(), report.PrintSetAside,
+                () => target.Finish(rows, input.IsCurrent, voter, context.Time.GetUtcNow()));
         }
         catch (Exception error) when (error is IOException or InvalidDataException or StoreException or StartupException)
         {

@@ -8,6 +8,18 @@ namespace Predastore.Host.Tests.Backups;
 public sealed class MetadataSwapSpecs
 {
     [Fact]
+    public void New_metadata_should_not_be_in_place_if_the_member_file_cannot_be_written()
+    {
+        using var root = new TempFolder();
+        var swap = new MetadataSwap(root.Path, []);
+
+        Assert.Throws<IOException>(() => swap.Run(
+            path => Directory.CreateDirectory(Path.Combine(path, "journal")), default, _ => { }, () => throw new IOException()));
+
+        Assert.Empty(swap.Occupied);
+    }
+
+    [Fact]
     public void Interrupted_swap_should_end_with_the_old_metadata_in_one_place()
     {
         using var root = new TemporaryFolder();
