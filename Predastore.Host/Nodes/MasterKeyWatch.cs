@@ -15,6 +15,7 @@ internal sealed partial class MasterKeyWatch
     private readonly MasterKeys _keys;
     private readonly ILogger _log;
     private readonly FileWatch _watch;
+    private volatile string[] _warnings = [];
 
     /// <param name="files">What to look at.</param>
     /// <param name="keys">What was read from them, and gets what is new.</param>
@@ -28,6 +29,9 @@ internal sealed partial class MasterKeyWatch
 
     public Job Job => _watch.Job;
 
+    /// <summary>For the status, while the files lack a key that is needed.</summary>
+    public IEnumerable<string> Warnings() => _warnings;
+
     /// <summary>Looks once at the files.</summary>
     internal void Look() => _watch.Look();
 
@@ -36,6 +40,7 @@ internal sealed partial class MasterKeyWatch
     private void Renew()
     {
         MasterKeys? read = null;
+        _warnings = [];
         try
         {
             read = MasterKeys.Load(_files);
@@ -46,6 +51,8 @@ internal sealed partial class MasterKeyWatch
         }
         catch (MasterKeyException error)
         {
+            if (read is not null)
+                _warnings = [$"it would fail to restart, because {error.Message}: put that key back into {_files[0]}"];
             read?.Dispose();
             // The reason would advise a new key, and that opens nothing.
             if (_files.FirstOrDefault(file => !Path.Exists(file)) is { } gone)

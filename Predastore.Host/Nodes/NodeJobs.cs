@@ -23,7 +23,9 @@ internal static class NodeJobs
         if (options.Tls is { } tls && trust is not null)
             yield return new CertificateWatch(tls, trust, log, options.IsDevelopment).Job;
 
-        yield return new MasterKeyWatch(options.MasterKeyFiles, node.Masters.Keys, log, options.IsDevelopment).Job;
+        var keys = new MasterKeyWatch(options.MasterKeyFiles, node.Masters.Keys, log, options.IsDevelopment);
+        node.Reports.AddWarnings(keys.Warnings);
+        yield return keys.Job;
         if (options.StoreJob is { } storeJob)
             yield return storeJob(node);
 

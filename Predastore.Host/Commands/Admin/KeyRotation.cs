@@ -106,8 +106,14 @@ internal sealed class KeyRotation(AdminCalls calls, string file, byte[][] hostKe
         await RepeatAsync(
             new KeyOrder(KeyStep.Remove, _saved[1..]), node => !node.Stored.Intersect(old).Any(), "removed the old key");
         list = await calls.RunAsync(MasterKeyActions.List);
+        foreach (string external in _nodes.SelectMany(node => node.ExternalFiles ?? []).Distinct())
+        {
+            calls.Progress.WriteLine($"Old keys of {external} are now in {external}{MasterKeyFiles.RetiredSuffix}ID on its "
+                + "hosts. If another store uses that key file too, append them to it again. Otherwise delete them.");
+        }
+
         string others = list.Keys.Count > 1 ? $" {list.Message}" : "";
-        return list with { Message = $"The old key is removed from all hosts. {keep}{others}" };
+        return list with { Message = $"The old key is removed from the key files of all hosts. {keep}{others}" };
 
         static bool IsRewrapped(MasterKeyList keys) => keys.Keys.All(key => key.State != MasterKeyStates.Former);
     }

@@ -10,7 +10,7 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Host.Deployment.Keys;
 
 /// <summary>A node's side of a master key rotation: it carries out a <see cref="KeyOrder"/>, and reports its keys.</summary>
-internal sealed class KeyReceiver(LocalMember member, MemberLocation location, ClusterNode node)
+internal sealed class KeyReceiver(LocalMember member, MemberRun run, ClusterNode node)
 {
     // The nodes of one process share their key file.
     private static readonly Lock Editing = new();
@@ -21,8 +21,12 @@ internal sealed class KeyReceiver(LocalMember member, MemberLocation location, C
 
     private MasterKeys Masters => node.Masters.Keys;
 
-    private MasterKeyFiles Files => new(member.KeyFiles, location.IsFromFile ? [] :
-        [.. location.Directories.Values.Append(location.Home).Select(one => FileIn(one, StoreKeys.MasterName))]);
+    // A fenced directory may hold the disk of another store.
+    private MasterKeyFiles Files => new(member.KeyFiles, run.Location.IsFromFile ? [] :
+    [
+        .. run.Location.Directories.Where(disk => !run.Options.FencedDisks.ContainsKey(disk.Key)).Select(disk => disk.Value)
+            .Append(run.Location.Home).Select(one => FileIn(one, StoreKeys.MasterName)),
+    ]);
 
     /// <summary>Null while the node cannot take part.</summary>
     public KeyHolder? Respond(KeyDistribution request)
@@ -75,7 +79,7 @@ internal sealed class KeyReceiver(LocalMember member, MemberLocation location, C
 
     private KeyHolder Report(bool accepted) => new(
         member.Node, MasterKey.NameOf(Masters.Current.Id), [.. Files.Stored.Select(MasterKey.NameOf)],
-        Exchange.Value.ExportSubjectPublicKeyInfo(), IsSettled(), accepted);
+        Exchange.Value.ExportSubjectPublicKeyInfo(), IsSettled(), accepted, ExternalFiles: [.. Files.External]);
 
     private bool HasLoaded(byte[] keys) => MemberKeys.IdsIn(keys).ToHashSet().SetEquals(Masters.All.Select(key => key.Id));
 
@@ -84,9 +88,9 @@ internal sealed class KeyReceiver(LocalMember member, MemberLocation location, C
     {
         byte[] keys = MemberKeys.Read(member.KeyFiles);
         string current = MasterKey.NameOf(Masters.Current.Id);
-        MemberState? saved = location.IsFromFile
+        MemberState? saved = run.Location.IsFromFile
             ? member.State
-            : MemberState.TryDecode(StoreFiles.Read(FileIn(location.Home, StoreFolders.MemberFileName)));
+            : MemberState.TryDecode(StoreFiles.Read(FileIn(run.Location.Home, StoreFolders.MemberFileName)));
         return HasLoaded(keys) && saved?.MasterKey == current && member.Authority.KeyId == current
             && member.Authorities.Select(one => one.KeyId).ToHashSet().SetEquals(MemberKeys.IdsIn(keys).Select(MasterKey.NameOf))
             && KeyCopyRules.Split(keys).All(key => ClusterSecrets.Decrypt(saved.Secrets, key) is not null);

@@ -13,7 +13,13 @@ namespace Predastore.Host.Deployment.Keys;
 /// <param name="copies">Those in its data directories, which <see cref="RedundantKeys"/> fills.</param>
 internal sealed class MasterKeyFiles(IReadOnlyList<string> files, IReadOnlyList<string> copies)
 {
-    /// <summary>The IDs of all keys that are on this host.</summary>
+    /// <summary>Follows the name of a key file, and precedes the ID of the key that was moved out of it.</summary>
+    public const string RetiredSuffix = ".retired-";
+
+    /// <summary>The files outside the data directories. Another store may use them too, or they are a saved copy.</summary>
+    public IEnumerable<string> External => files.Select(TargetOf).Except(copies);
+
+    /// <summary>The IDs of all keys in the files, their copies and their spares.</summary>
     public IEnumerable<ulong> Stored => files.Union(copies).SelectMany(file => KeysIn(file))
         .Concat(copies.SelectMany(copy => KeysIn(copy, isSpare: true))).Select(IdOf).Distinct();
 
@@ -44,12 +50,23 @@ internal sealed class MasterKeyFiles(IReadOnlyList<string> files, IReadOnlyList<
             if (kept.Length == has.Length)
                 continue;
             if (kept.Length > 0)
+            {
+                foreach (byte[] key in copies.Contains(TargetOf(file)) ? [] : Except(has, kept))
+                    PrivateFile.Replace(TargetOf(file) + RetiredSuffix + MasterKey.NameOf(IdOf(key)), key);
                 Write(file, kept);
+            }
             else if (files.Contains(file))
-                throw new MasterKeyException($"{file} has only old keys; delete it, and restart the node without that file");
+                throw new MasterKeyException($"{file} has only old keys; move it away, and restart the node without that file");
             else
                 File.Delete(file);
         }
+    }
+
+    private static string TargetOf(string file)
+    {
+        string target = file;
+        StoreFiles.Try(() => target = File.ResolveLinkTarget(file, returnFinalTarget: true)?.FullName ?? file);
+        return target;
     }
 
     private static byte[][] KeysIn(string file, bool isSpare = false)
@@ -65,7 +82,7 @@ internal sealed class MasterKeyFiles(IReadOnlyList<string> files, IReadOnlyList<
             throw new MasterKeyException($"{file} cannot be read; check that disk");
         try
         {
-            string target = File.ResolveLinkTarget(file, returnFinalTarget: true)?.FullName ?? file;
+            string target = TargetOf(file);
             if (new FileInfo(target).IsReadOnly)
                 throw new IOException("it is read-only");
             PrivateFile.Replace(target, Join(keys));

@@ -27,7 +27,7 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
     public PeerResponse Respond(PeerRequest request)
     {
         if (request.Keys is { } keys)
-            return new PeerResponse { Keys = new KeyReceiver(member, run.Location, node).Respond(keys) };
+            return new PeerResponse { Keys = new KeyReceiver(member, run, node).Respond(keys) };
         gossip.Respond(request.Definition);
         ClusterDefinition definition = member.Definition;
         return new PeerResponse

@@ -22,6 +22,7 @@ public sealed record KeyHolders(IReadOnlyList<KeyHolder> Nodes);
 /// <param name="IsSettled">True if its keys in memory, its certificate and its encrypted secrets match its key files.</param>
 /// <param name="Accepted">True if it has carried out the change in its envelope.</param>
 /// <param name="Problem">Why it has refused that change.</param>
+/// <param name="ExternalFiles">Its key files outside its data directories. A removed key is set aside next to them.</param>
 public sealed record KeyHolder(
     uint Node, string? Current, IReadOnlyList<string> Stored, ReadOnlyMemory<byte> PublicKey = default, bool IsSettled = false,
-    bool Accepted = false, string? Problem = null);
+    bool Accepted = false, string? Problem = null, IReadOnlyList<string>? ExternalFiles = null);

@@ -58,6 +58,7 @@ public sealed class KeyOrderSpecs : IDisposable
         files.Remove([_old]);
 
         Assert.Equal([.. unsaved, .. _next], File.ReadAllBytes(_temp["safe"]));
+        Assert.Equal(_old, File.ReadAllBytes(Assert.Single(Directory.GetFiles(_temp.Path, "safe.retired-*"))));
         Assert.False(File.Exists(_temp["copy"]));
         Assert.Throws<MasterKeyException>(() => files.Remove([unsaved, _next]));
     }
