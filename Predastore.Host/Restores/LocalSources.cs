@@ -26,8 +26,9 @@ internal sealed class LocalSources(RestoreTarget target, TextWriter output)
         foreach (StoredCopy[] history in copies.Histories)
             Add(history[0].Name, () => CopyRestore.Examine(target, history, output, cancel));
         foreach (IGrouping<string, string> aside in target.SetAside
-            .GroupBy(path => path[path.LastIndexOf(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)..])
-            .OrderByDescending(group => group.Key, StringComparer.Ordinal).Take(SetAsideMax))
+            .GroupBy(path => path[path.LastIndexOf(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)..]
+                .Split(Path.DirectorySeparatorChar)[0])
+            .OrderByDescending(group => group.Max(Directory.GetLastWriteTimeUtc)).Take(SetAsideMax))
             Add(aside.Key, () => SurvivorRestore.Examine(aside.Key, target, [.. aside]));
         return sources;
 

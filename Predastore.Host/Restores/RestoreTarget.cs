@@ -61,10 +61,11 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
     public IEnumerable<string> Replicas => _disks.Values.Select(MirrorSettings.CopyOn).Prepend(MetadataDirectory)
         .OfType<string>().Concat(FormerReplicas).Where(HoldsReplica);
 
-    /// <summary>The replicas and mirrors that were set aside.</summary>
-    public IEnumerable<string> SetAside => Directories.Concat(FormerReplicas).SelectMany(
-        directory => DiskThread.AnswerOr([], () => Directory.GetDirectories(directory, $"*{MirrorSettings.SetAsidePrefix}*")))
-        .Where(HoldsReplica);
+    /// <summary>The replicas and mirrors that were set aside, also with a whole node directory when the metadata moved.</summary>
+    public IEnumerable<string> SetAside => _disks.Values.Prepend(_nodeFolder).Select(Path.GetDirectoryName).OfType<string>()
+        .Distinct().SelectMany(own => SetAsideIn(own, $"{MemberDirectories.NodeName(Node)}."))
+        .Select(moved => Path.Combine(moved, MemberDirectories.DbName))
+        .Concat(Directories.Concat(FormerReplicas).SelectMany(directory => SetAsideIn(directory, "*"))).Where(HoldsReplica);
 
     /// <summary>True if it has neither metadata nor a disk.</summary>
     public bool IsEmpty => !Replicas.Any() && !_disks.Values.Any(disk => File.Exists(Path.Combine(disk, IdentityFile.Name)));
@@ -181,6 +182,9 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
     }
 
     public void Dispose() => Masters?.Dispose();
+
+    private static string[] SetAsideIn(string directory, string start)
+        => DiskThread.AnswerOr([], () => Directory.GetDirectories(directory, $"{start}{MirrorSettings.SetAsidePrefix}*"));
 
     private static bool HoldsReplica(string directory)
         => DiskThread.AnswerOr(false, () => ReplicaRemains.IsAt(new FileDisk(), directory));

@@ -71,6 +71,17 @@ public sealed class MemberDirectorySpecs : IDisposable
     }
 
     [Fact]
+    public void Recovery_should_find_the_replica_that_a_move_has_set_aside()
+    {
+        string replica = Path.Combine($"{MemberDirectories.NodeOf(_paths[0], 3)}.set-aside-1f", "db");
+        Directory.CreateDirectory(Path.Combine(replica, "journal"));
+
+        using RestoreTarget target = Open(FileWith("-"));
+
+        Assert.Equal([replica], target.SetAside);
+    }
+
+    [Fact]
     public void Client_should_find_the_server_of_a_generated_file_and_leave_the_AWS_variables_to_the_backup()
     {
         Dictionary<string, string> variables = new() { ["AWS_ENDPOINT_URL"] = "https://backups", ["AWS_ACCESS_KEY_ID"] = "b" };
