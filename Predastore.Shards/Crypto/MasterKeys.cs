@@ -35,10 +35,19 @@ public sealed class MasterKeys : IDisposable
     /// <exception cref="MasterKeyException">A file is refused.</exception>
     public static MasterKeys Load(params IReadOnlyList<string> paths)
     {
+        if (paths.Distinct().Count() != paths.Count)
+            throw new MasterKeyException("The same master key is given twice: specify each key file once.");
         List<MasterKey> keys = [];
         try
         {
-            foreach (string path in paths) keys.AddRange(MasterKeyFile.ReadAll(path));
+            foreach (string path in paths)
+            {
+                // The files that rotations save overlap with each other, and with the file of the node.
+                ILookup<bool, MasterKey> byKnown = MasterKeyFile.ReadAll(path).ToLookup(key => keys.Exists(k => k.Id == key.Id));
+                keys.AddRange(byKnown[false]);
+                foreach (MasterKey known in byKnown[true]) known.Dispose();
+            }
+
             return new MasterKeys(keys);
         }
         catch

@@ -30,7 +30,7 @@ internal static class SettingsCommands
         return new(SettingsActions.Set)
         {
             Description = $"{SettingsActions.Set.Description} A change of file paths, Vault, NATS or the backup target or "
-                + "retention needs --data-dir or --encryption-key-file.",
+                + "retention needs --data-dir or --encryption-key-file. On a single server or with a cluster file, all do.",
             Options = [file, empty, proof.Directory, proof.KeyFiles],
             Read = result =>
             {

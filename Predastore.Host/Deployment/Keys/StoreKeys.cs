@@ -88,7 +88,7 @@ internal sealed class StoreKeys(string home)
     private string[] FilesOf(IReadOnlyList<string> named)
         => [.. named.Concat(named.Count == 0 || AddsTo(named) ? [MasterFile] : []).Distinct()];
 
-    // Any directory may become the home, also one with a leftover copy of the named keys. A node refuses duplicate keys.
+    // Any directory may become the home, also one with a leftover copy of the named keys.
     private bool AddsTo(IReadOnlyList<string> named)
     {
         bool adds = File.Exists(MasterFile);

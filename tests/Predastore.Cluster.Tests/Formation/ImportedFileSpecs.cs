@@ -74,7 +74,7 @@ public sealed class ImportedFileSpecs(ITestOutputHelper output) : ClusterSpecs(o
         foreach (string file in (string[])[Files.ConfigFile, Files.OwnConfigFile(2)])
             await File.WriteAllTextAsync(file, (await File.ReadAllTextAsync(file)).Replace(SecondSecret, "another-secret"));
         await File.WriteAllTextAsync(Files["shared.toml"], "[s3]\nslow_request_ms = 60000\n");
-        await admin.AdminAsync("settings", "set", "--file", Files["shared.toml"]);
+        await admin.AdminAsync("settings", "set", "--file", Files["shared.toml"], "--encryption-key-file", Files.KeyFile);
         await hosts.PrintsAsync(3, "This node restarts");
         await StatusAsync(status => Serves(status, disks: 4) && !Warns(status, "restarts") && !Warns(status, "differ"));
         await hosts.ServesAsync(3);

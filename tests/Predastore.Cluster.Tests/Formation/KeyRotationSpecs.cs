@@ -64,6 +64,7 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
         await _hosts.ReadyAsync(1);
         await RefusedAsync("has other files", [.. Schedule, "--repository", _hosts.Data(2)]);
         Assert.Contains("+ [backup] every = \"6h\"", await RunAsync([.. Schedule, .. repository, "--every", "6h"]));
+        await RefusedAsync("needs access to a host", ["backup", "schedule", .. repository, "--every", "30d"]);
 
         File.SetUnixFileMode(_hosts.Own(1, "master.key"), UnixFileMode.UserRead);
         await RefusedAsync("read-only", Rotate);

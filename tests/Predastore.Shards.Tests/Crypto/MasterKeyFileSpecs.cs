@@ -110,7 +110,8 @@ public sealed class MasterKeyFileSpecs : IDisposable
         string a = Path.Combine(_folder, "a"), b = Path.Combine(_folder, "b");
         MasterKeyFile.Create(a);
         MasterKeyFile.Create(b);
-        using MasterKeys keys = MasterKeys.Load(a, b);
+        File.Copy(a, a + ".copy");
+        using MasterKeys keys = MasterKeys.Load(a, b, a + ".copy");
         using MasterKey first = MasterKeyFile.Read(a);
         Assert.Equal(first.Fingerprint(Guid.Empty), keys.Current.Fingerprint(Guid.Empty));
         Assert.Throws<MasterKeyException>(() => MasterKeys.Load(a, a));
