@@ -22,8 +22,7 @@ public static class ReplicaPlacement
         // A file with three replicas has four during a move, and still wants three.
         int usual = wanted.HasPlacedReplicas
             ? (Assigned(wanted, observed) - 1) | 1
-            : CountFor(wanted.Nodes.Count(node => !node.IsLeaving))
-                - wanted.Nodes.Count(node => node is { IsReplicaRemoved: true, IsLeaving: false });
+            : Math.Max(Recommended(wanted), Math.Min(3, candidates.Count(node => node.HasReplica)));
         int count = Math.Min(candidates.Count, Math.Max(Math.Max(usual, 1), candidates.Count(IsPinned)));
 
         // Hosts get their zones one restart at a time, and half of the labels would move replicas for nothing.
@@ -45,8 +44,10 @@ public static class ReplicaPlacement
 
         return chosen;
 
-        bool IsPinned(WantedNode node)
-            => node.HasReplica && (node.IsWitness || wanted.HasPlacedReplicas) && !IsDead(node.Node, observed);
+        bool IsPinned(WantedNode node) => node.HasReplica && !IsDead(node.Node, observed)
+            && (node.IsWitness || (wanted.HasPlacedReplicas && (!node.IsStandIn || IsOneOfTwoVoters(node.Node))));
+
+        bool IsOneOfTwoVoters(uint node) => observed.Members.Voters.Length <= 2 && observed.IsVoter(node);
     }
 
     /// <summary>The nodes with a replica. A witness keeps its own even after it was replaced, and then does not count.</summary>
@@ -60,6 +61,10 @@ public static class ReplicaPlacement
     // After a restore, a host that is down may have the newest metadata.
     internal static bool IsDead(uint node, ObservedCluster observed)
         => observed.Dead.Contains(node) && !observed.InMaintenance.Contains(node) && !observed.Holds.PausesDeletions;
+
+    // A replica that the operator has removed is not made up for on another node.
+    private static int Recommended(WantedCluster wanted) => CountFor(wanted.Nodes.Count(node => !node.IsLeaving))
+        - wanted.Nodes.Count(node => node is { IsReplicaRemoved: true, IsLeaving: false });
 
     private static Fitness FitnessOf(WantedNode node, ObservedCluster observed)
     {

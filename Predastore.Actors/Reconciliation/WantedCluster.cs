@@ -35,6 +35,9 @@ public sealed record WantedNode(uint Node, bool HasReplica, IReadOnlyList<RingMe
     /// <summary>True if the operator has removed its replica, so that only a command brings it back.</summary>
     public bool IsReplicaRemoved { get; init; }
 
+    /// <summary>True if no cluster file places a replica on it, so that it has one only in place of another node.</summary>
+    public bool IsStandIn { get; init; }
+
     /// <summary>The disks to remove once they are drained.</summary>
     public IReadOnlyList<uint> LeavingDisks { get; init; } = [];
 
