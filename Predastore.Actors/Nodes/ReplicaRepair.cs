@@ -101,8 +101,9 @@ internal sealed partial class ReplicaRepair(
         }
         else if (survey.Rows.Cluster.FeatureLevel >= Feature.Reconciler && survey.IsOf(Raft.Settings.UsedDisk?.ClusterId))
         {
-            // On a full drive the new replica needs the space of the old one.
-            Trim(survey);
+            // On a full drive the new replica needs the space of the old one. Else it stays until the disks have been compared.
+            if (!Raft.Settings.HasRoom())
+                Trim(survey);
             Raft.Admission = EmptyAdmission.Confirmed;
         }
         else
@@ -205,7 +206,7 @@ internal sealed partial class ReplicaRepair(
                 if (!settings.NewReplica && replica.Drive.WhyUnmounted() is { } unmounted)
                     throw new IOException(unmounted);
                 Trim(survey);
-                return replica.Replacement.Request(fault.Kind == ReplicaFaultKind.RolledBack);
+                return replica.Replacement.Request(fault.Kind == ReplicaFaultKind.RolledBack, replica.Status.IsSoleVoter);
             }, cancel).ConfigureAwait(false);
             Explain(fault.Reason, $"The node creates a new replica, and keeps the old one in {kept}");
         }

@@ -10,7 +10,7 @@ namespace Predastore.Actors.Raft.Repair;
 /// <code>
 /// offset size  field
 ///      0    4  number of the quarantine entry, big-endian
-///      4    1  1 if the host was rolled back
+///      4    1  bit 0: the host was rolled back; bit 1: move to set-aside-INCARNATION instead, which is never trimmed
 ///      5    8  incarnation in the directory, big-endian; 0 if it was unreadable
 ///     13    4  CRC32C
 /// </code>
@@ -20,6 +20,8 @@ namespace Predastore.Actors.Raft.Repair;
 /// <param name="dataDisks">The directories of the node's disks.</param>
 internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<string> dataDisks)
 {
+    private const int RolledBack = 1, KeptForGood = 2;
+
     private string RequestPath => Path.Combine(folder, Quarantine.DirectoryName, "replace");
 
     // A data disk that fails or hangs is left out. If it returns, its mirror belongs to a replica that the group has dropped.
@@ -27,17 +29,19 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
         => dataDisks.Select(MirrorSettings.CopyOn).Where(mirror => DiskThread.AnswerOr(false, () => disk.Exists(mirror)));
 
     /// <summary>Makes the next start begin with an empty replica. Returns the directory that will keep the old one.</summary>
-    public string Request(bool isRolledBack)
+    public string Request(bool isRolledBack, bool mayHaveOwnWrites = false)
     {
         var own = new Quarantine(disk, folder);
         int number = Mirrors.Select(mirror => DiskThread.AnswerOr(0, () => new Quarantine(disk, mirror).NextNumber))
             .Append(own.NextNumber).Max();
-        byte[] request = [0, 0, 0, 0, isRolledBack ? (byte)1 : (byte)0, .. new byte[sizeof(ulong)]];
+        int flags = (isRolledBack ? RolledBack : 0) | (mayHaveOwnWrites ? KeptForGood : 0);
+        byte[] request = [0, 0, 0, 0, (byte)flags, .. new byte[sizeof(ulong)]];
         BinaryPrimitives.WriteUInt64BigEndian(request.AsSpan(5), ReadIncarnation() ?? 0);
         BinaryPrimitives.WriteInt32BigEndian(request, number);
-        disk.CreateDurableDirectory(own.PathOf(number));
+        disk.CreateDurableDirectory(Path.GetDirectoryName(RequestPath)!);
+        disk.CreateDurableDirectory(TargetIn(folder, request));
         disk.ReplaceFile(RequestPath, ChecksummedFile.Encode(request));
-        return own.PathOf(number);
+        return TargetIn(folder, request);
     }
 
     /// <summary>Carries out a request, if there is one. Returns true if it was for a rolled-back host.</summary>
@@ -48,15 +52,14 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
 
         // The drive may have been away since, and hold a later replica by now.
         bool applies = ReadIncarnation() is not { } found || found == BinaryPrimitives.ReadUInt64BigEndian(request.AsSpan(5));
-        bool isRolledBack = applies && request[4] == 1;
+        bool isRolledBack = applies && (request[4] & RolledBack) != 0;
         foreach (string directory in isRolledBack ? dataDisks : [])
             DiskThread.AnswerOr(false, () => MarkOlder(directory));
         if (applies)
         {
-            int number = BinaryPrimitives.ReadInt32BigEndian(request);
             foreach (string mirror in Mirrors)
-                IgnoreDriveFault(() => Move(mirror, number));
-            Move(folder, number);
+                IgnoreDriveFault(() => Move(mirror, request));
+            Move(folder, request);
         }
 
         disk.DeleteFile(RequestPath);
@@ -85,13 +88,17 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
 
     private ulong? ReadIncarnation() => DiskThread.AnswerOr(null, () => IdentityFile.TryRead(disk, folder)?.Incarnation);
 
-    private void Move(string directory, int number)
+    private string TargetIn(string directory, byte[] request) => (request[4] & KeptForGood) != 0
+        ? Path.Combine(directory, MirrorSettings.SetAsidePrefix + Convert.ToHexStringLower(request, 5, sizeof(ulong)))
+        : new Quarantine(disk, directory).PathOf(BinaryPrimitives.ReadInt32BigEndian(request));
+
+    private void Move(string directory, byte[] request)
     {
         // The stamp goes last: without it, the rest of a mirror would count as a complete replica.
         string[] paths = [.. CopyFiles.Entries(disk, directory).Append(CopyStamp.FileName)
             .Select(name => Path.Combine(directory, name)).Where(disk.Exists)];
         if (paths.Length > 0)
-            Quarantine.Move(disk, paths, new Quarantine(disk, directory).PathOf(number));
+            Quarantine.Move(disk, paths, TargetIn(directory, request));
     }
 
     // A disk went back with its host, even if its own boot count does not show it. The cluster heals a disk with a low count.

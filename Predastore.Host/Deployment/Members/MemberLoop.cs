@@ -64,7 +64,11 @@ internal static class MemberLoop
             foreach (Membership node in plan.Nodes)
                 await node.ListenAsync(attempt.Cancel);
             attempt.Warn(await Preflight.FindUnknownNamesAsync(nodes, ListenAddress.ResolveAsync, attempt.Cancel));
-            return await NodeGroup.RunAsync(context, nodes, rewind => plan.Guide(context.Out, rewind), restarts, attempt.Cancel);
+            return await NodeGroup.RunAsync(context, nodes, rewind =>
+            {
+                attempt.WasReady = true;
+                plan.Guide(context.Out, rewind);
+            }, restarts, attempt.Cancel);
         }
         finally
         {

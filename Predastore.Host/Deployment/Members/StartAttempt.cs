@@ -1,3 +1,4 @@
+using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 
 namespace Predastore.Host.Deployment.Members;
@@ -17,6 +18,13 @@ internal sealed class StartAttempt(CancellationTokenSource restart, TextWriter e
 
     /// <summary>True if this round tries shared settings with which the node has never been ready.</summary>
     public bool HasNewSettings => _newRevision is not null;
+
+    /// <summary>True once the nodes have been ready, in this round or an earlier one.</summary>
+    public bool WasReady { get; set; } = previous is { WasReady: true };
+
+    /// <summary>A flag that accepts a loss is meant for one start, and must not cover a later loss in the same process.</summary>
+    public NodeFlags WithoutSpent(NodeFlags flags)
+        => WasReady ? flags with { NewReplica = false, NewDisks = [], AcceptsOlderMetadata = false } : flags;
 
     /// <summary>The newest shared settings, or the last working ones if an earlier round has failed with the newest.</summary>
     public (SharedSettings Settings, RejectedSettings? Rejected) SettingsOf(LocalMember member)

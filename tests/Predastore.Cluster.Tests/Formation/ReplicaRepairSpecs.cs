@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Predastore.Cluster.Tests.Growing;
 using Predastore.Testing.Disk;
 using Xunit.Abstractions;
@@ -21,7 +22,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
         Start(1);
         await _hosts.ServesAsync(1);
         await WriteAndCheckAsync(1, "as soon as the rolled-back founder is ready");
-        await ReplacedAsync(1);
+        await ReplacedAsync(1, "/set-aside-");
 
         await Task.WhenAll(_hosts[2].KillAsync(), _hosts[3].KillAsync());
         await File.WriteAllTextAsync(_hosts.Own(3, "node-3/db/identity"), "damaged");
@@ -29,7 +30,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
         await _hosts.UntilAsync(() => LogOf(3).Contains("stop all nodes and run 's3d recover"), "the advice");
         Assert.False(Directory.Exists(_hosts.Own(3, "node-3/db/quarantine")));
         Start(2);
-        await ReplacedAsync(3);
+        await ReplacedAsync(3, "/quarantine/1");
 
         // Only the two new replicas vote now, and reads need the shards that the founder had lost.
         await _hosts[2].KillAsync();
@@ -72,12 +73,14 @@ public sealed class ReplicaRepairSpecs : IDisposable
         await _load.CheckAsync(when);
     }
 
-    private async Task ReplacedAsync(int host)
+    private async Task ReplacedAsync(int host, string place)
     {
-        await _hosts.UntilAsync(
-            () => File.Exists(_hosts.Own(host, $"node-{host}/db/quarantine/1/identity")), $"the quarantine of host {host}");
+        await _hosts.UntilAsync(() => File.Exists($"{Kept()}/identity"), $"host {host} sets its replica aside");
+        Assert.Contains(place, Kept());
         await WholeAsync();
         Assert.DoesNotContain("--new-replica", LogOf(host));
+
+        string Kept() => Regex.Match(LogOf(host), @"keeps the old one in (\S+)").Groups[1].Value;
     }
 
     private async Task WholeAsync()
