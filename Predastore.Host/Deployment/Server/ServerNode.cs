@@ -91,8 +91,12 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
             return;
         var variables = EnvironmentFile.Load(context.Environment);
         ServerDoors.RequireFilesOf(before, run.Options, settings, variables);
+
+        // The shared schedule changes without a restart. In a cluster file, an old retention would override it and prune backups.
+        string shared = new SettingTables().ReplaceIn(run.Settings.Toml, "backup");
+        ClusterFile file = run.Options.Cluster with { Backup = OwnFile.Parse(run.Options.Cluster.Region).Backup };
         new LastStart(MemberDirectories.OwnOf(run.Location.Home)).Write(
-            TablesOver(run.Settings), run.Options, settings.Flags.Node, variables);
+            TablesOver(run.Settings with { Toml = shared }), run.Options with { Cluster = file }, settings.Flags.Node, variables);
     }
 
     public IEnumerable<string> WarningsOf(LocalMember member)
