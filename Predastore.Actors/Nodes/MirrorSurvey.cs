@@ -35,4 +35,18 @@ internal sealed class MirrorSurvey(RaftStatus own, IReadOnlyList<NodeReport?> ot
             return new VoteFloor(_voters.Select(voter => voter.Term).DefaultIfEmpty().Max(), term, index);
         }
     }
+
+    /// <summary>
+    /// Leaves out the silent nodes that no configuration names, once a leader has responded. Without one, the missing copy may
+    /// have added them.
+    /// </summary>
+    public static MirrorSurvey Of(RaftStatus own, IEnumerable<uint> asked, IReadOnlyList<NodeReport?> reports)
+    {
+        ReplicaReport[] heard = [.. reports.Select(report => report?.Replica).OfType<ReplicaReport>()];
+        bool hasLeader = heard.Any(replica => replica.Role == ReplicaRoles.Leader && replica.Term >= own.Term);
+        HashSet<uint> members = [.. heard.SelectMany(replica => Membership.From(replica.Members).All)
+            .Concat(own.Members.All).Select(member => member.Node)];
+        return new(own, [.. asked.Zip(reports)
+            .Where(one => !hasLeader || one.Second is not null || members.Contains(one.First)).Select(one => one.Second)]);
+    }
 }

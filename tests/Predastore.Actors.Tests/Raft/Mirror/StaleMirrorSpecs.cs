@@ -58,6 +58,10 @@ public sealed class StaleMirrorSpecs
         Assert.Null(new MirrorSurvey(Own, [failed, failed]).Floor);
         Assert.Equal(new VoteFloor(3, 3, 9), new MirrorSurvey(Own, [follower, failed]).Floor);
         Assert.Equal(new VoteFloor(4, 4, 8), new MirrorSurvey(Own, [follower, unsure]).Floor);
+
+        // Node 9 has a replica, but is no member.
+        Assert.NotNull(MirrorSurvey.Of(Own, [1, 3, 9], [Report("leader", 9, 9), follower, null]).Floor);
+        Assert.Null(MirrorSurvey.Of(Own, [1, 3, 9], [follower, follower, null]).Floor);
     }
 
     [Theory]
