@@ -17,7 +17,8 @@ internal static class StorageCommands
         List().Create(context),
         Change(StorageActions.Add).Create(context),
         Change(StorageActions.Drain).Create(context),
-        Change(StorageActions.Remove).Create(context),
+        Change(StorageActions.Remove, "A removed drive may still hold metadata. Keep it mounted until its node has restarted "
+            + "without it.").Create(context),
         Replace().Create(context),
         Change(StorageActions.Renew).Create(context),
         Scrub().Create(context),
@@ -29,14 +30,19 @@ internal static class StorageCommands
         Show = ShowList,
     };
 
-    private static AdminVerb<StorageIds, StorageList> Change(AdminContract<StorageIds, StorageList> action)
+    private static AdminVerb<StorageIds, StorageList> Change(AdminContract<StorageIds, StorageList> action, string? note = null)
     {
         Option<uint[]> ids = Ids(required: true);
         return new(action)
         {
             Options = [ids],
             Read = result => new StorageIds { Ids = result.GetValue(ids) ?? [] },
-            Show = ShowList,
+            Show = (console, list) =>
+            {
+                ShowList(console, list);
+                if (note is not null)
+                    console.WriteLine(note);
+            },
         };
     }
 

@@ -32,6 +32,9 @@ internal sealed class DirectorySetup(
     /// <summary>What the start has found wrong with the directories, for the status.</summary>
     public required IReadOnlyList<string> Problems { get; init; }
 
+    /// <summary>The data directory that holds the metadata, unless the operator has chosen it for that.</summary>
+    public string? DataHome { get; init; }
+
     /// <summary>True while the node expects to start again.</summary>
     public bool IsPending => _isPending;
 
@@ -40,7 +43,7 @@ internal sealed class DirectorySetup(
 
     public Job Attach(MemberNode node, IMembership membership)
     {
-        node.Node.Reports.AddWarnings(() => Problems.Append(_refusal).OfType<string>());
+        node.Node.Reports.AddWarnings(() => Problems.Append(_refusal).Append(RemovedHome()).OfType<string>());
         return new Job("setup of the directories", JobEffects.None, StartPause, round => RoundAsync(node, membership, round))
         {
             Tolerates = error => error is StoreException,
@@ -86,6 +89,13 @@ internal sealed class DirectorySetup(
         else
             _isPending = false;
     }
+
+    // It does not move by itself, because operators have removed a disk in order to reserve its drive for the metadata.
+    private string? RemovedHome() => DataHome is not null && member.Definition.Find(member.Node) is { HasReplica: true } self
+        && self.Disks.All(id => self.Location.Directories.GetValueOrDefault(id) != DataHome)
+        ? $"the removed disk in {DataHome} still holds its metadata, so keep that drive mounted, and restart the node without "
+            + "the directory; to leave the metadata there, name it with --metadata-dir"
+        : null;
 
     private ClusterDefinition Change(ClusterDefinition known)
     {

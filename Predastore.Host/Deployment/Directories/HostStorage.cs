@@ -133,6 +133,7 @@ internal sealed class HostStorage
             member, [.. Disks.Additional.Select(one => (one, LayoutOf(_flags, one)))], isUseless ? null : mounts, deferredFlag)
         {
             Problems = Problems,
+            DataHome = HasMetadataDrive || Home == _flags.MetadataDirectory ? null : Home,
         };
     }
 
