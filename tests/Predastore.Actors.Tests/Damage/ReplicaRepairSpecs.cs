@@ -79,7 +79,7 @@ public sealed class ReplicaRepairSpecs
         Array.ForEach(all, nodes.FlipState);
         nodes.HideCopiesOnDisks();
         await nodes.LaunchAsync();
-        await nodes.UntilAsync("advice", () => all.All(db => nodes.HasLogged($"--from {nodes[db]} "))
+        await nodes.UntilAsync("advice", () => nodes.HasLogged("run 's3d recover'")
             && Enumerable.Range(1, 3).All(node => nodes[node].Reports.Own().Replica.Reason.Contains("s3d recover")));
         Assert.All(all, db => Assert.NotEmpty(
             Directory.GetDirectories(nodes[$"{db}/quarantine"], "state-*", SearchOption.AllDirectories)));

@@ -61,10 +61,17 @@ public sealed class IdentitySpecs : IDisposable
         for (uint next = 2; next <= level; next++)
             _bench.Execute(new Command { RaiseLevel = new() { Level = next, Version = "test", Origin = next == 3 ? 7u : 0 } });
         _bench.Execute(SafetyHolds.Place(SafetyHolds.ShardsName, HoldRows.Restored));
-        Assert.Equal(expected, Register(1, "original 1", empty: false).Code);
+        Assert.Equal(expected, Return(1));
 
         _bench.Execute(SafetyHolds.Release(SafetyHolds.ShardsName));
-        Assert.Equal(ResultCode.ResultRefused, Register(2, "original 2", empty: false).Code);
+        Assert.Equal(ResultCode.ResultRefused, Return(2));
+
+        ResultCode Return(uint id)
+        {
+            Command command = Bench.Register(id, $"original {id}", empty: false);
+            (command.RegisterStorage.LevelMin, command.RegisterStorage.LevelMax) = (FeatureLevels.Min, FeatureLevels.Max);
+            return _bench.Execute(command).Code;
+        }
     }
 
     [Fact]
