@@ -44,8 +44,10 @@ public sealed record UpgradeCheck(uint Level, uint Goal, IReadOnlyList<UpgradeNo
         var byNode = reports.ToDictionary(report => report.Node);
         HashSet<uint> members = [.. Members(rows, reports)];
 
-        // Every node that runs has a write session. One that has ended is closed after a minute.
-        IEnumerable<uint> writers = rows.Sessions.Where(session => !session.Closed).Select(session => session.Node);
+        // Every node that runs has a write session. One that has ended is closed after a minute. A definition lists all
+        // nodes, so any other session is that of a removed one.
+        IEnumerable<uint> writers = rows.Sessions.Where(session => !session.Closed && level < Feature.OneDefinition)
+            .Select(session => session.Node);
         return new UpgradeCheck(level, goal, [.. configured.Union(members).Union(writers).Order().Select(Judge)]);
 
         UpgradeNode Judge(uint node)
@@ -54,7 +56,7 @@ public sealed record UpgradeCheck(uint Level, uint Goal, IReadOnlyList<UpgradeNo
             {
                 return new UpgradeNode(node, "", 0, 0, configured.Contains(node)
                     ? "does not respond: start it, or, if it is permanently lost, "
-                        + "remove it from the cluster and from the cluster file"
+                        + $"run 's3d admin node remove --node {node}', and delete it from any cluster file"
                     : $"is not in the cluster file of node {asked}, and " + (members.Contains(node)
                         ? "belongs to the cluster: use one cluster file on all nodes, "
                             + "or remove its metadata replica and its disks"

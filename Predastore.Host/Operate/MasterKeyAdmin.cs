@@ -46,7 +46,7 @@ internal sealed class MasterKeyAdmin(ClusterNode node)
                 + "it reloads the file within 20 seconds"),
             .. cluster.Nodes.Where(other => !answering.Contains(other.Node)).Select(other =>
                 $"node {other.Node} does not respond: "
-                + "start it, or, if it is permanently lost, remove it from the cluster and from the cluster file"),
+                + $"start it, or, if it is permanently lost, run 's3d admin node remove --node {other.Node}'"),
         ];
         if (hindrances.Length > 0)
             throw new AdminException(AdminFault.Refused, $"Master key {key} cannot be used yet: {string.Join("; ", hindrances)}.");
