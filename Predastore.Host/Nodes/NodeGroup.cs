@@ -112,7 +112,11 @@ internal static class NodeGroup
         }
         catch (TimeoutException)
         {
-            context.Error.WriteLine($"s3d: the nodes did not stop within {limit.TotalSeconds:0} s; exiting");
+            // Locks belong to the process, so a restart within it could move files that the old nodes still use.
+            string message = $"the nodes did not stop within {limit.TotalSeconds:0} s; exiting";
+            if (notice is null)
+                throw new IOException($"{message}. Check the drives, and start s3d again");
+            context.Error.WriteLine($"s3d: {message}");
         }
     }
 
