@@ -31,7 +31,7 @@ internal sealed class BackupMonitor : IDisposable
     public BackupMonitor(NodeOptions options, ClusterNode node, NodeMeters meters, ILogger log, TimeProvider time)
     {
         (_node, _time, _meter, _started) = (node, time, meters.Create("Backups"), time.GetUtcNow());
-        _table = () => options.Membership is { } member ? member.Backup : options.Cluster.Backup;
+        _table = () => options.Membership!.Backup;
         _create = table => new ScheduledBackup(options.Cluster, table, node, log, time);
         _meter.CreateObservableGauge(
             "predastore.backup.age", () => _table() is null ? [new(0)] : Age(time.GetUtcNow()), "s",

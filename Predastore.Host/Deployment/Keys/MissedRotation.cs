@@ -48,7 +48,7 @@ internal sealed partial class MissedRotation(LocalMember member, MemberNode node
 
     private Task<PeerResponse[]> AskAsync(ClusterAuthority authority, CancellationToken cancel)
     {
-        var client = new PeerClient(Scram.OfRandom(Scram.MemberUser, authority.Derive($"member {member.Definition.Id}")));
+        var client = new PeerClient(member.CredentialOf(authority));
         return Task.WhenAll(member.Peers.Select(host => client.AskAsync(host, new PeerRequest(), cancel)));
     }
 }

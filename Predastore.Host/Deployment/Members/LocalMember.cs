@@ -48,7 +48,7 @@ internal sealed class LocalMember(
     public IReadOnlyList<string> KeyFiles => keyFiles;
 
     /// <summary>What members prove to each other.</summary>
-    public Scram Credential => Scram.OfRandom(Scram.MemberUser, Authority.Derive($"member {Definition.Id}"));
+    public Scram Credential => CredentialOf(Authority);
 
     /// <summary>That of the current master key.</summary>
     public ClusterAuthority Authority => Authorities[0];
@@ -62,6 +62,9 @@ internal sealed class LocalMember(
 
     /// <exception cref="StartupException">The cluster has removed this node.</exception>
     public ClusterMember Self => _state.Self;
+
+    public Scram CredentialOf(ClusterAuthority authority)
+        => Scram.OfRandom(Scram.MemberUser, authority.Derive($"member {Definition.Id}"));
 
     public void Change(Func<MemberState, MemberState> change)
     {

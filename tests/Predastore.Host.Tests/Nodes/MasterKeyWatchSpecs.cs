@@ -34,6 +34,7 @@ public sealed class MasterKeyWatchSpecs : IDisposable
         watch.Look();
         watch.Look();
         Assert.Equal(2, keys.All.Count);
+        Assert.Contains(MasterKey.NameOf(old), Assert.Single(watch.Warnings()), StringComparison.Ordinal);
         Put(file, [1, 2, 3]);
         watch.Look();
         watch.Look();
