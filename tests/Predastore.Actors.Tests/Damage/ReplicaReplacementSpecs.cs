@@ -59,6 +59,23 @@ public sealed class ReplicaReplacementSpecs
         Assert.True(disk.Exists("/db/journal/1"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Full_drive_should_keep_only_a_replica_that_may_have_writes_of_its_own(bool mayHaveOwnWrites)
+    {
+        MemoryDisk disk = Filled();
+        var replacement = new ReplicaReplacement(disk, "/db", ["/disk"]);
+        string kept = replacement.Request(isRolledBack: true, mayHaveOwnWrites);
+        replacement.Finish();
+        disk.ReplaceFile("/ballast", new byte[990_000]);
+        disk.CapacityBytes = 1_000_000;
+
+        replacement.Trim();
+
+        Assert.Equal(mayHaveOwnWrites, disk.Exists($"{kept}/journal/1"));
+    }
+
     [Fact]
     public void Refused_replica_should_stay_refused_however_often_it_starts()
     {
