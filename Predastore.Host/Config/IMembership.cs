@@ -18,14 +18,8 @@ public interface IMembership
     /// <summary>The CAs that the node trusts besides that of its own certificate, as PEM; null for none.</summary>
     string? OtherCas { get; }
 
-    /// <summary>False until the feature level lets the metadata hold the definition.</summary>
-    bool HasDefinition { get; }
-
-    /// <summary>Null unless <see cref="HasDefinition"/>.</summary>
+    /// <summary>Null until the feature level lets the metadata hold the definition.</summary>
     IDefinedCluster? Defined { get; }
-
-    /// <summary>The cluster file that a backup stores; empty for a single server, and while every host has its own.</summary>
-    byte[] ExportClusterFile();
 
     /// <summary>Issues a node certificate; null for a single server.</summary>
     ClusterTrust? IssueCertificate();

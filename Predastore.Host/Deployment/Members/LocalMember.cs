@@ -19,7 +19,7 @@ internal sealed class LocalMember(
     private volatile ClusterAuthority[]? _authorities;
 
     /// <summary>Raised under a lock, so that handlers see the definitions in order.</summary>
-    public event Action<ClusterDefinition>? Changed;
+    public event Action? Changed;
 
     /// <summary>
     /// True while the definition is only derived from a store or a cluster file. Nothing is saved until it is imported.
@@ -74,7 +74,7 @@ internal sealed class LocalMember(
             if (next == _state || next.Encode().AsSpan().SequenceEqual(_state.Encode()))
                 return;
             _state = next with { Serial = next.Serial + 1 };
-            Changed?.Invoke(next.Definition);
+            Changed?.Invoke();
         }
 
         Save();
@@ -87,7 +87,7 @@ internal sealed class LocalMember(
     public void Publish()
     {
         lock (_lock)
-            Changed?.Invoke(Definition);
+            Changed?.Invoke();
     }
 
     /// <summary>No node has the key of a cluster file's CA, so nodes with and without a file trust each other's CAs.</summary>

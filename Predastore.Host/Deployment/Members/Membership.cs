@@ -30,7 +30,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
         _ => !_admissions.IsForming && HasDefinition,
     };
 
-    public bool HasDefinition => _node is not null && Store.IsAvailable;
+    private bool HasDefinition => _node is not null && Store.IsAvailable;
 
     public IDefinedCluster? Defined
         => HasDefinition ? new DefinedCluster(member, Store, Gossip, _node!.Node.Store.FeatureLevel >= Feature.Reconciler) : null;
@@ -53,7 +53,8 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
 
     private DefinitionStore Store => new(_node!.Node.Store, member);
 
-    public byte[] ExportClusterFile()
+    // Empty for a single server, and while every host has its own file.
+    private byte[] ExportClusterFile()
         => member.Definition.HasMembershipPorts ? GeneratedClusterFile.TextOf(member.State, member.Authority) : [];
 
     public ClusterTrust? IssueCertificate()
@@ -90,7 +91,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
         Job[] setup = run.Setup is null ? [] : [run.Setup.Attach(node, this)];
         return [sync.Job, .. recovery, .. joins, .. setup, .. upkeep.Jobs(), .. raise];
 
-        void Apply(ClusterDefinition definition)
+        void Apply()
         {
             if (member.WithMembers(member.File?.File ?? run.Options.Cluster) is var now && now.Nodes.Contains(member.Node))
                 node.Apply(now);
