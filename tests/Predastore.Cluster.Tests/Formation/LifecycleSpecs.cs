@@ -168,6 +168,8 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
         await HealthyAsync(2, 3, 4);
         await StepAsync("the recovery", 4, () => Task.CompletedTask);
 
+        // The store serves without this, but it does not rebalance.
+        await AdminAsync("recovery", "resume");
         await RebalancedAsync();
         await Hosts[2].KillAsync();
         await Hosts.StatusAsync(3, status => status.Raft is { Leader: not null, VotersReachable: 2 });

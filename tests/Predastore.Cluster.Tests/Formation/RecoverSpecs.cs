@@ -75,8 +75,8 @@ public sealed class RecoverSpecs : IDisposable
         foreach (int node in _all)
         {
             Assert.Contains("for a test copy", await RecoverAsync(node + 4, exit: 6, [.. backup, "--node", $"{node}"]));
-            await RecoverAsync(
-                node + 4, 0, [.. backup, "--node", $"{node}", "--hosts", $"{_hosts.Address(5)},{_hosts.Address(6)}"]);
+            Assert.Matches("(?s)If a rotation has retired it.*a COPY of any key file", await RecoverAsync(
+                node + 4, 0, [.. backup, "--node", $"{node}", "--hosts", $"{_hosts.Address(5)},{_hosts.Address(6)}"]));
             _hosts.Start(node + 4, [_hosts.Data(node + 4), .. backup[2..]]);
         }
 
