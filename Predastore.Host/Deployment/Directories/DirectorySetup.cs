@@ -41,9 +41,11 @@ internal sealed class DirectorySetup(
     /// <summary>The feature level that this run has seen.</summary>
     public uint? Level { get; private set; }
 
+    public IEnumerable<string> Warnings() => Problems.Append(_refusal).Append(RemovedHome()).OfType<string>();
+
     public Job Attach(MemberNode node, IMembership membership)
     {
-        node.Node.Reports.AddWarnings(() => Problems.Append(_refusal).Append(RemovedHome()).OfType<string>());
+        node.Node.Reports.AddWarnings(Warnings);
         return new Job("setup of the directories", JobEffects.None, StartPause, round => RoundAsync(node, membership, round))
         {
             Tolerates = error => error is StoreException,

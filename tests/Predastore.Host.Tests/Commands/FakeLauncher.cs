@@ -33,6 +33,8 @@ internal sealed class FakeNode(NodeOptions options) : IRunningNode
 
     public bool Stopped { get; private set; }
 
+    public Task Stopping { get; set; } = Task.CompletedTask;
+
     public Task Completion => _completion.Task;
 
     public void Fail(Exception exception) => _completion.SetException(exception);
@@ -40,6 +42,6 @@ internal sealed class FakeNode(NodeOptions options) : IRunningNode
     public ValueTask DisposeAsync()
     {
         Stopped = true;
-        return ValueTask.CompletedTask;
+        return new ValueTask(Stopping);
     }
 }

@@ -2,6 +2,8 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Joining;
+using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Deployment.Members;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Tests.Formation;
@@ -126,6 +128,18 @@ public sealed class DirectoryRuleSpecs
             Directories = [.. all.Select(one => one.Path)],
             Places = all.ToDictionary(one => one.Path, one => one.Place!),
         }, null, default);
+    }
+
+    [Fact]
+    public void Removed_disk_that_holds_the_metadata_should_get_a_warning()
+    {
+        var member = new LocalMember(new([]), _state, ClusterSecrets.Create(), []) { IsProvisional = true };
+        var setup = new DirectorySetup(member, [], null, null) { Problems = [], DataHome = First };
+        Assert.Empty(setup.Warnings());
+
+        member.Redefine(known => known.With(_state.Self with { Disks = [2] }));
+
+        Assert.Contains($"{First} still holds its metadata", Assert.Single(setup.Warnings()));
     }
 
     private static FoundDirectory Drive(string path) => new(path) { Exists = true, ParentExists = true, Place = new(path, "/") };
