@@ -28,7 +28,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
         StorageActions.Scrub.By(ScrubAsync),
     ];
 
-    public async Task<StorageList> ListAsync(CancellationToken cancel)
+    private async Task<StorageList> ListAsync(CancellationToken cancel)
     {
         QueryResult rows = await node.Maintenance.Storages.RowsAsync(cancel);
         uint[] nodes = [.. rows.Storages.Select(storage => storage.Node).Concat(File.Storages.Select(storage => storage.Node)).Distinct()];
@@ -36,21 +36,21 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
         return Show(rows, [.. reports.OfType<NodeReport>().SelectMany(report => report.Storages).Select(storage => storage.Id)]);
     }
 
-    public async Task<StorageList> AddAsync(StorageIds ids, CancellationToken cancel)
+    private async Task<StorageList> AddAsync(StorageIds ids, CancellationToken cancel)
     {
         await SetLeavingAsync(ids.Ids, false, cancel);
         await node.Maintenance.Storages.AddAsync([.. ids.Ids.Select(Member)], cancel);
         return await ListAsync(cancel);
     }
 
-    public async Task<StorageList> DrainAsync(StorageIds ids, CancellationToken cancel)
+    private async Task<StorageList> DrainAsync(StorageIds ids, CancellationToken cancel)
     {
         foreach (uint id in ids.Ids)
             await node.Maintenance.Storages.DrainAsync(id, cancel);
         return await ListAsync(cancel);
     }
 
-    public async Task<StorageList> RemoveAsync(StorageIds ids, CancellationToken cancel)
+    private async Task<StorageList> RemoveAsync(StorageIds ids, CancellationToken cancel)
     {
         try
         {

@@ -42,6 +42,7 @@ internal sealed class DefinedCluster(LocalMember member, DefinitionStore store, 
         AcceptsFewer = one.AcceptsFewer,
         // A new [[db]] entry or a recovery may have given it a replica since.
         IsReplicaRemoved = one.IsReplicaRemoved && (!one.HasReplica || IsJoinedWitness(one)),
+        IsStandIn = one.Location is not { IsFromFile: true, Db: not null },
         LeavingDisks = one.LeavingDisks ?? [],
     };
 

@@ -58,6 +58,21 @@ public sealed class ReconcilerSpecs
     }
 
     [Fact]
+    public void Replica_that_was_removed_from_a_larger_cluster_should_cost_no_other_vote()
+    {
+        var leaving = new WantedNode(5, false, []) { IsLeaving = true, AcceptsFewer = true };
+        WantedCluster wanted = new([.. Wanted.With(4, node => node with { IsReplicaRemoved = true }).Nodes, leaving]);
+        Assert.Equal(["removing node 5, which is no longer needed"], Changes(wanted, Healthy));
+    }
+
+    [Fact]
+    public void Interrupted_move_should_leave_the_replicas_of_the_file()
+    {
+        WantedCluster wanted = Wanted.With(4, node => node with { HasReplica = true, IsStandIn = true });
+        Assert.Equal(["releasing the metadata replica of node 4"], Changes(wanted with { HasPlacedReplicas = true }, Healthy));
+    }
+
+    [Fact]
     public void Omitted_node_should_keep_its_disk_and_its_vote()
         => Assert.Empty(Changes(new([.. Wanted.Nodes.Where(node => node.Node != 3)]) { HasPlacedReplicas = true }, Healthy));
 

@@ -19,7 +19,8 @@ internal sealed class MemberEvents(MemberWorld world, MemberJobs jobs, int zones
         string zone = zones == 0 ? "" : $"zone-{world.Random.Next(zones)}";
         RingMember[] disks = isWitness ? [] : [new() { StorageId = host.Node, Node = host.Node, Zone = zone, Weight = 1 }];
         world.Hosts.Add(host);
-        world.Wanted = world.Wanted with { Nodes = [.. world.Wanted.Nodes, new(host.Node, hasReplica || isWitness, disks)] };
+        var member = new WantedNode(host.Node, hasReplica || isWitness, disks) { IsStandIn = !hasReplica };
+        world.Wanted = world.Wanted with { Nodes = [.. world.Wanted.Nodes, member] };
         if (!isWitness)
             world.Disks[host.Node] = new ObservedDisk(host.Node, host.Node, StorageState.StorageNormal, 0);
         return host;
