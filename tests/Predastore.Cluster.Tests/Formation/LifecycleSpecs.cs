@@ -42,9 +42,9 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
     [InlineData("file")]
     public async Task Cluster_of_the_last_release_should_outlive_its_hardware(string kind)
     {
-        RequireDrives();
         string? old = UpgradeSpecs.OldProgram;
-        Skip.If(string.IsNullOrEmpty(old), "no older program is there: scripts/test.sh builds one if the clone has its commit");
+        Skip.If(!Chaos.ChaosOptions.IsLong || string.IsNullOrEmpty(old), "it takes minutes, and an older program");
+        RequireDrives();
         (_rack.Disks[1], _rack.HasList) = ([1, 2], kind == "formed");
         if (kind == "file")
             await _rack.SetUpFileAsync(old);
