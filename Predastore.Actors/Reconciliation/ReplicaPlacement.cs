@@ -19,9 +19,11 @@ public static class ReplicaPlacement
         if (!wanted.MovesReplicas)
             return candidates.FindAll(node => node.HasReplica);
 
-        // A file with three replicas has four during a move, and still wants three.
+        // A file with three replicas has four during a move, and still wants three. So it does when a leaving witness has
+        // lost its vote before a successor was assigned.
+        int listed = wanted.Nodes.Count(node => node is { HasReplica: true, IsReplicaRemoved: false });
         int usual = wanted.HasPlacedReplicas
-            ? (Assigned(wanted, observed) - 1) | 1
+            ? (Math.Max(Assigned(wanted, observed), Math.Min(3, listed)) - 1) | 1
             : Math.Max(Recommended(wanted), Math.Min(3, candidates.Count(node => node.HasReplica)));
         int count = Math.Min(candidates.Count, Math.Max(Math.Max(usual, 1), candidates.Count(IsPinned)));
 

@@ -48,7 +48,10 @@ internal sealed class ReplicaSteps(WantedCluster wanted, ObservedCluster observe
         bool isLeaving = node is { IsLeaving: true }, acceptsFewer = wanted.Nodes.Any(one => one.IsLeaving && one.AcceptsFewer);
         int remaining = Members.Voters.Count(other => other != voter && (observed.Works(other) || !observed.Works(voter)));
         bool hasSuccessor = _chosen.Any(one => !observed.IsVoter(one.Node) && ReplicaPlacement.IsAvailable(one.Node, observed));
-        bool cannotWait = isLeaving && (!wanted.MovesReplicas || (node!.AcceptsFewer && !hasSuccessor));
+
+        // Consent to fewer than five voters is no consent to fewer than three.
+        int voters = Members.Voters.Length;
+        bool cannotWait = isLeaving && (!wanted.MovesReplicas || (node!.AcceptsFewer && !hasSuccessor && voters > 3));
         if (remaining < _chosen.Count && !cannotWait)
         {
             uint[] awaited = [.. _chosen.Select(one => one.Node).Where(one => !observed.HasWorkingVoter(one))];
@@ -59,7 +62,6 @@ internal sealed class ReplicaSteps(WantedCluster wanted, ObservedCluster observe
         }
 
         // Only the operator may accept fewer than three voters. For a leaving node, Raft's refusal says how.
-        int voters = Members.Voters.Length;
         if (voters == 3 && !acceptsFewer && !isLeaving)
             return null;
         bool acceptsLess = voters % 2 == 1 && (acceptsFewer || (voters > 3 && wanted.MovesReplicas));

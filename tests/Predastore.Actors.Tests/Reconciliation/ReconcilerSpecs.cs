@@ -87,6 +87,22 @@ public sealed class ReconcilerSpecs
     }
 
     [Fact]
+    public void Third_voter_should_wait_for_a_successor_that_is_down_despite_the_override()
+    {
+        WantedCluster wanted = Wanted.With(3, node => node with { IsLeaving = true, AcceptsFewer = true });
+        ObservedCluster down = Healthy with { Nodes = Healthy.Nodes.Where(node => node.Key != 4).ToDictionary() };
+        Assert.Equal(["draining the disks of node 3"], Changes(wanted, down));
+    }
+
+    [Fact]
+    public void Leaving_witness_without_a_vote_should_get_a_successor_first()
+    {
+        WantedCluster wanted = Wanted.With(3, node => node with { IsLeaving = true, Disks = [] });
+        ObservedCluster two = Healthy with { Leader = View(1) with { Members = new(Voters.Voters.Take(2), []) } };
+        Assert.Equal("assigning a metadata replica to node 4", Changes(wanted with { HasPlacedReplicas = true }, two)[0]);
+    }
+
+    [Fact]
     public void Diverged_leader_should_fill_no_replica()
     {
         var empty = new ReplicaView(new(3, 2), ReplicaCondition.Waiting, 0, Membership.Empty);

@@ -92,7 +92,7 @@ internal sealed class MemberEvents(MemberWorld world, MemberJobs jobs, int zones
         foreach (MemberHost host in world.Hosts)
         {
             if (host.Raft is { Log.Membership.Voters.Length: >= 3 } raft && raft.Commit == raft.Log.LastIndex)
-                host.Snapshot = host.Files! with { Journal = [.. host.Files.Journal] };
+                host.Snapshot = host.Files! with { Journal = [.. host.Files.Journal], OutdatedAt = raft.Commit + 5 };
         }
     }
 

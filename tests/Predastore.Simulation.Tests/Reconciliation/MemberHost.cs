@@ -18,7 +18,11 @@ internal enum ReplicaFault
 }
 
 /// <summary>The directory of a replica.</summary>
-internal sealed record ReplicaFiles(ReplicaId Id, Membership Initial, List<JournalEvent> Journal);
+internal sealed record ReplicaFiles(ReplicaId Id, Membership Initial, List<JournalEvent> Journal)
+{
+    /// <summary>For a snapshot: the log index that records a later boot count of its replica.</summary>
+    public ulong OutdatedAt { get; init; }
+}
 
 /// <summary>A host: a real Raft node over a journal in memory.</summary>
 internal sealed class MemberHost(uint node, Random random)

@@ -103,6 +103,10 @@ internal sealed class MemberWorld(Random random)
         MemberHost to = this[message.To.Node];
         if (from.Side != to.Side || (!IsCalm && random.Next(50) == 0))
             return;
+
+        // As in ReplicaLoop, a replica ignores a sender whose boot count is below the one that it has applied.
+        if (from.Fault == ReplicaFault.RolledBack && to.Raft?.Commit >= from.Files?.OutdatedAt)
+            return;
         to.Raft?.Step(message);
         Flush(to);
     }

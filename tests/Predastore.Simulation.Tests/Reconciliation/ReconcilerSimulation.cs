@@ -8,7 +8,8 @@ namespace Predastore.Simulation.Tests.Reconciliation;
 /// <summary>One seed: two minutes of faults and changes. Then the cluster must match its definition.</summary>
 internal sealed class ReconcilerSimulation
 {
-    private const int TroubleTicks = 1200, QuietTicks = 320, CalmTicksMax = 2500;
+    // The longest crash and the wait before a repair pass without a step.
+    private const int TroubleTicks = 1200, QuietTicks = 380, CalmTicksMax = 2500;
 
     private readonly MemberJobs _jobs;
     private readonly MemberEvents _events;
