@@ -29,7 +29,11 @@ internal sealed class ClusterSteps(CurrentFile current, ClusterNode node)
 
     public static RingMember RingMemberOf(ClusterFile file, StorageEntry disk) => new()
     {
-        StorageId = disk.Id, Node = disk.Node, Host = file.HostOf(disk.Node), Zone = disk.Zone ?? "", Weight = (uint)disk.Weight,
+        StorageId = disk.Id,
+        Node = disk.Node,
+        Host = file.HostOf(disk.Node),
+        Zone = disk.Zone ?? "",
+        Weight = (uint)disk.Weight,
     };
 
     /// <summary>Tells the leader what is wanted of a node. Unless <see cref="IsAutomatic"/>, nothing is stored.</summary>

@@ -185,7 +185,10 @@ public sealed class FileProposalSpecs
         ClusterSecrets secrets = ClusterSecrets.Of(definition) with { Accounts = FileAccounts.Of(Parse(Three)) };
         definition = definition.With(definition.Find(2)! with
         {
-            IsLeaving = true, AcceptsFewer = true, IsReplicaRemoved = true, LeavingDisks = [9],
+            IsLeaving = true,
+            AcceptsFewer = true,
+            IsReplicaRemoved = true,
+            LeavingDisks = [9],
         });
         ClusterDefinition server = TestMembers.Cluster("127.0.0.1") with { IsAlone = true, IsSchemeChosen = true };
         server = server.With(server.Members[0] with { Enrollment = "" });
