@@ -60,8 +60,7 @@ public sealed class NodeRemovalSpecs(ITestOutputHelper output) : IDisposable
         await _hosts.SettledAsync(1, nodes: 4);
         await _hosts.AdminAsync(2, "disk", "drain", "--id", "1");
         await BeginAsync("disk", "remove", "--id", "1");
-        await _hosts.UntilAsync(
-            () => Enumerable.Range(2, 3).Any(host => _hosts[host].Tail.Contains("removing the empty disk 1")), "the removal");
+        await _hosts.StatusAsync(2, status => status.Storages.Count(disk => disk.State != "removed") == 3);
         await load.CheckAsync("without the first disk");
     }
 
