@@ -1,3 +1,4 @@
+using Predastore.Actors.Raft;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.ClusterFiles;
 using Predastore.Host.Deployment.Definition;
@@ -40,12 +41,14 @@ internal sealed record MemberRun(
             : _applied = AppliedSettings.Of(this, definition);
 
     /// <summary>What a restart would apply; null for nothing.</summary>
-    public string? RestartReason(LocalMember member) => member.Definition switch
+    public string? RestartReason(LocalMember member, RaftStatus? replica) => member.Definition switch
     {
         _ when member.IsProvisional => null,
         var newest when Applied(newest).NeedsRestart => "the new settings",
         _ when LacksReplica(member) => "its new metadata replica",
-        _ when Options.Db is not null
+
+        // A delayed step may have added a released replica to the group, whose quorum may now need it.
+        _ when Options.Db is not null && replica is not { Phase: RaftPhase.Running, Outside: false }
             && member.View.Find(member.Node) is { HasReplica: false, IsLeaving: false, IsReplicaRemoved: false }
             => "the move of its metadata replica",
         _ when !OwnsRoot && !AdmissionRules.AreSame(Root, member.Secrets.Root) => "the new root credentials",

@@ -43,6 +43,8 @@ internal sealed partial class MemberUpkeep(
             yield return new("renewal of the node certificate", JobEffects.None, run.Pause, _ => Renew(trust));
     }
 
+    private string? RestartReason => run.RestartReason(member, node.Node.Replica);
+
     private bool Leads => node.Node.Replica?.Role == RaftRole.Leader;
 
     /// <summary>True for a certificate that is a month old, or that a wrong clock has dated ahead.</summary>
@@ -65,7 +67,7 @@ internal sealed partial class MemberUpkeep(
             yield return SaveKeyAdvice(member.KeyFiles);
         if (run.Applied(member.Definition).Warning is { } ignored)
             yield return ignored;
-        if (run.RestartReason(member) is { } reason)
+        if (RestartReason is { } reason)
             yield return $"it restarts to apply {reason} once all hosts are ready and no disk is healing; or restart it yourself";
         else if (run.Rejected is { } rejected && rejected.Revision == member.Definition.Settings.Revision)
             yield return $"it runs with the previous settings, because it cannot start with the new ones: {rejected.Reason}";
@@ -102,7 +104,7 @@ internal sealed partial class MemberUpkeep(
         else if (member is { File: null, Definition.IsAlone: false }
             && await _address.FollowAsync(run.Location.Host, member.Peers, round.Cancel) is var host && host != run.Location.Host)
             await RestartAsync($"its new address {host}");
-        else if (!node.Node.IsReady || run.RestartReason(member) is not null || member.Definition.Version != _gossipedVersion
+        else if (!node.Node.IsReady || RestartReason is not null || member.Definition.Version != _gossipedVersion
             || time.GetElapsedTime(_gossiped) > RootPause)
             await GossipAsync(round.Cancel);
         else
@@ -115,7 +117,7 @@ internal sealed partial class MemberUpkeep(
     private async Task GossipAsync(CancellationToken cancel)
     {
         // Decided first, so that the others have heard of the same change when they respond.
-        string? reason = run.RestartReason(member);
+        string? reason = RestartReason;
         _gossipedVersion = member.Definition.Version;
         MemberReport[] others = await gossip.ExchangeAsync(member.Definition.Members, flags.Contacts, cancel);
         _gossiped = time.GetTimestamp();

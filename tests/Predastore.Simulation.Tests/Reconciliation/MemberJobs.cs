@@ -30,7 +30,7 @@ internal sealed class MemberJobs(MemberWorld world, ReconcilerBug bug)
         WantedNode? member = world.Wanted.Find(host.Node);
         if (leader is not null && member is null)
             host.Stop();
-        else if (leader is not null && member!.HasReplica != host.RunsReplica)
+        else if (leader is not null && member!.HasReplica != host.RunsReplica && !IsInGroup(host, leader))
             world.Start(host);
         else if (leader is not null && host.Fault == ReplicaFault.RolledBack)
             host.Fail(ReplicaFault.Damaged);
@@ -46,6 +46,9 @@ internal sealed class MemberJobs(MemberWorld world, ReconcilerBug bug)
     /// <summary>What a leader would see at this moment.</summary>
     public ObservedCluster Observe(MemberHost leader)
         => Observed(leader, world.Hosts.Where(leader.Reaches).ToDictionary(host => host.Node, Report));
+
+    private static bool IsInGroup(MemberHost host, RaftNode leader)
+        => host.Raft is { } own && own.Log.Membership.Contains(own.Id) && leader.Log.Membership.Contains(own.Id);
 
     private static ObservedNode Report(MemberHost host) => new(host.View(), []);
 
