@@ -5,7 +5,7 @@ using Predastore.Actors.Raft.Core;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Members;
 using Predastore.Host.Restores;
-using Predastore.Host.Tests.Formation;
+using Predastore.Host.Tests.Deployment;
 using Membership = Predastore.Actors.Raft.Core.Membership;
 
 namespace Predastore.Host.Tests.Backups;

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Deployment;
 
 internal static class TestMembers
 {

@@ -2,7 +2,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Tests.Commands;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Deployment.Definition;
 
 /// <summary>What the commands for settings, schedules and rotations print and refuse.</summary>
 public sealed class SettingsChangeSpecs

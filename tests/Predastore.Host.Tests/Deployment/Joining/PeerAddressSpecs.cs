@@ -4,7 +4,7 @@ using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Server;
 using Predastore.Host.Tests.Config;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Deployment.Joining;
 
 public sealed class PeerAddressSpecs
 {

@@ -6,7 +6,7 @@ using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Members;
 using Predastore.Shards.Disk;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Deployment.Directories;
 
 /// <summary>What a start makes of its directories. Host a has disks 1 and 2, each on a drive of its own.</summary>
 public sealed class DirectoryRuleSpecs

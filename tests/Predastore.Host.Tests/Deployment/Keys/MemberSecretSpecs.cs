@@ -10,7 +10,7 @@ using Predastore.Http.Admin.SharedSettings;
 using Predastore.Shards.Transport;
 using Predastore.Testing;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Deployment.Keys;
 
 public sealed class MemberSecretSpecs
 {

@@ -3,7 +3,7 @@ using Predastore.Host.Deployment.Directories;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Deployment.Directories;
 
 /// <summary>The only replica of a store moves to a directory that still has an older one.</summary>
 public sealed class HomeMoveSpecs : IDisposable

@@ -1,6 +1,6 @@
 using Predastore.Host.Config;
 
-namespace Predastore.Host.Tests.Standalone;
+namespace Predastore.Host.Tests.Deployment.ClusterFiles;
 
 /// <summary>The settings that <c>s3d grow --server</c> gives to the cluster.</summary>
 public sealed class SettingsHandoverSpecs : IDisposable

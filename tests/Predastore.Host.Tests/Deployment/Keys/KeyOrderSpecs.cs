@@ -4,7 +4,7 @@ using Predastore.Host.Files;
 using Predastore.Http.Admin.MasterKeys;
 using Predastore.Shards.Crypto;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Deployment.Keys;
 
 /// <summary>The envelopes of a master key rotation, and what they do to key files.</summary>
 public sealed class KeyOrderSpecs : IDisposable

@@ -1,7 +1,7 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Members;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Deployment.Members;
 
 public sealed class StartAttemptSpecs
 {

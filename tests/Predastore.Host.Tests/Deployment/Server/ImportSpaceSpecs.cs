@@ -3,7 +3,7 @@ using Predastore.Host.Deployment.Server;
 using Predastore.Http.Minio.Volume;
 using Predastore.Shards.Disk;
 
-namespace Predastore.Host.Tests.Standalone;
+namespace Predastore.Host.Tests.Deployment.Server;
 
 public sealed class ImportSpaceSpecs
 {

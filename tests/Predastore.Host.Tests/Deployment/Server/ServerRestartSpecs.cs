@@ -4,7 +4,7 @@ using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Server;
 using Predastore.Host.Tests.Commands;
 
-namespace Predastore.Host.Tests.Standalone;
+namespace Predastore.Host.Tests.Deployment.Server;
 
 /// <summary>What one run of a single server must not pass on to the next. No node runs.</summary>
 public sealed class ServerRestartSpecs : IDisposable

@@ -2,7 +2,7 @@ using Predastore.Host.Operate;
 using Predastore.Shards.Placement;
 using Predastore.Shards.Striping;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Operate;
 
 public sealed class SchemeGrowthSpecs
 {

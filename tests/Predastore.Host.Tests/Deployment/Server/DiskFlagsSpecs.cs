@@ -1,7 +1,7 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Server;
 
-namespace Predastore.Host.Tests.Standalone;
+namespace Predastore.Host.Tests.Deployment.Server;
 
 public sealed class DiskFlagsSpecs
 {

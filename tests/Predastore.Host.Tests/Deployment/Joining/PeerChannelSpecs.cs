@@ -8,7 +8,7 @@ using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Server;
 using Predastore.Shards.Transport;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Deployment.Joining;
 
 /// <summary>Only a host with the right credential, and with a direct TLS connection, gets a request through.</summary>
 public sealed class PeerChannelSpecs : IPeerService

@@ -5,7 +5,7 @@ using Predastore.Host.Deployment.Keys;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 
-namespace Predastore.Host.Tests.Standalone;
+namespace Predastore.Host.Tests.Deployment.Keys;
 
 /// <summary>Damage to the note or a key is repaired, and what the operator does to the keys is not undone.</summary>
 public sealed class RedundantKeysSpecs : IDisposable

@@ -7,7 +7,7 @@ using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Members;
 using Predastore.Testing;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Deployment.ClusterFiles;
 
 /// <summary>Cluster files as inputs of the definition.</summary>
 public sealed class FileProposalSpecs

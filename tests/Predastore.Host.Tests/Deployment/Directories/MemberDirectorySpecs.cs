@@ -7,7 +7,7 @@ using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Restores;
 using Predastore.Testing.Disk;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Deployment.Directories;
 
 public sealed class MemberDirectorySpecs : IDisposable
 {

@@ -7,9 +7,9 @@ using Predastore.Host.Deployment.Server;
 using Predastore.Host.Operate;
 using Predastore.Shards.Placement;
 using Predastore.Shards.Striping;
-using static Predastore.Host.Tests.Formation.TestMembers;
+using static Predastore.Host.Tests.Deployment.TestMembers;
 
-namespace Predastore.Host.Tests.Formation;
+namespace Predastore.Host.Tests.Deployment.Definition;
 
 public sealed class DefinitionSpecs
 {

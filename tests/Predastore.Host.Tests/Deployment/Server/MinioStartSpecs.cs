@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Predastore.Host.Config;
 
-namespace Predastore.Host.Tests.Standalone;
+namespace Predastore.Host.Tests.Deployment.Server;
 
 /// <summary>Command lines and variables that were written for MinIO.</summary>
 public sealed class MinioStartSpecs : IDisposable

@@ -3,7 +3,7 @@ using Predastore.Host.Tests.Commands;
 using Predastore.Shards.Transport;
 using Predastore.Testing;
 
-namespace Predastore.Host.Tests.Standalone;
+namespace Predastore.Host.Tests.Deployment;
 
 /// <summary>Runs command lines with a fake node. In their words, @ stands for a temporary directory.</summary>
 internal sealed class ServerRunner : IDisposable
