@@ -22,7 +22,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // It sends an event, and changes nothing.
         "events/test",
 
-        // It changes key files, and no metadata. The rotation has the row of master-key/use.
+        // KeyRotationSpecs looks for its rows.
         "master-key/distribute",
 
         // ServerGrowthSpecs looks for their rows.

@@ -21,6 +21,8 @@ internal sealed class KeyReceiver(LocalMember member, MemberRun run, ClusterNode
 
     private MasterKeys Masters => node.Masters.Keys;
 
+    private ulong[] Loaded => [.. Masters.All.Select(key => key.Id)];
+
     // A fenced directory may hold the disk of another store.
     private MasterKeyFiles Files => new(member.KeyFiles, run.Location.IsFromFile ? [] :
     [
@@ -36,8 +38,11 @@ internal sealed class KeyReceiver(LocalMember member, MemberRun run, ClusterNode
         try
         {
             KeyEnvelope? envelope = request.Envelopes?.FirstOrDefault(one => one?.Node == member.Node);
-            return Report(envelope is not null && KeyOrder.Open(envelope, Exchange.Value, Masters.Current) is { } order
-                && TryCarryOut(order));
+            ulong[] before = Loaded;
+            return envelope is not null && KeyOrder.Open(envelope, Exchange.Value, Masters.Current) is { } order
+                && TryCarryOut(order)
+                ? Report(accepted: true) with { Changes = ChangesSince(before) }
+                : Report(accepted: false);
         }
         catch (Exception error) when (error is MasterKeyException or IOException or UnauthorizedAccessException)
         {
@@ -81,7 +86,13 @@ internal sealed class KeyReceiver(LocalMember member, MemberRun run, ClusterNode
         member.Node, MasterKey.NameOf(Masters.Current.Id), [.. Files.Stored.Select(MasterKey.NameOf)],
         Exchange.Value.ExportSubjectPublicKeyInfo(), IsSettled(), accepted, ExternalFiles: [.. Files.External]);
 
-    private bool HasLoaded(byte[] keys) => MemberKeys.IdsIn(keys).ToHashSet().SetEquals(Masters.All.Select(key => key.Id));
+    private string[] ChangesSince(ulong[] before) =>
+    [
+        .. Loaded.Except(before).Select(id => $"added master key {MasterKey.NameOf(id)}"),
+        .. before.Except(Loaded).Select(id => $"removed master key {MasterKey.NameOf(id)}"),
+    ];
+
+    private bool HasLoaded(byte[] keys) => MemberKeys.IdsIn(keys).ToHashSet().SetEquals(Loaded);
 
     // The member's jobs follow the key files. After a crash, it must start with any one of these keys, and be trusted.
     private bool IsSettled()

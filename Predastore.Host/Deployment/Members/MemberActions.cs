@@ -90,9 +90,19 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
     {
         if (node.Store.FeatureLevel < Feature.KeyDistribution)
             throw new AdminException(AdminFault.Refused, "The upgrade is not finished. Run 's3d admin upgrade finish' first.");
-        return new KeyHolders(await AskAllAsync(
+        KeyHolder[] holders = await AskAllAsync(
             new PeerRequest { Keys = keys },
-            (number, response) => response.Keys?.Node == number ? response.Keys : new KeyHolder(number, null, []), cancel));
+            (number, response) => response.Keys?.Node == number ? response.Keys : new KeyHolder(number, null, []), cancel);
+
+        // A rotation repeats this action while it waits, so only what has changed gets an audit row.
+        IEnumerable<string> changes =
+            from holder in holders
+            from change in holder.Changes ?? []
+            group holder.Node by change into nodes
+            select $"{nodes.Key} on node {string.Join(',', nodes)}";
+        foreach (string change in changes)
+            await AdminAudit.WriteAsync(node.Store, change, cancel);
+        return new KeyHolders(holders);
     }
 
     private Task<T[]> AskAllAsync<T>(PeerRequest request, Func<uint, PeerResponse, T> read, CancellationToken cancel)

@@ -23,6 +23,8 @@ public sealed record KeyHolders(IReadOnlyList<KeyHolder> Nodes);
 /// <param name="Accepted">True if it has carried out the change in its envelope.</param>
 /// <param name="Problem">Why it has refused that change.</param>
 /// <param name="ExternalFiles">Its key files outside its data directories. A removed key is set aside next to them.</param>
+/// <param name="Changes">The keys that this request has added or removed, in the words of the audit trail.</param>
 public sealed record KeyHolder(
     uint Node, string? Current, IReadOnlyList<string> Stored, ReadOnlyMemory<byte> PublicKey = default, bool IsSettled = false,
-    bool Accepted = false, string? Problem = null, IReadOnlyList<string>? ExternalFiles = null);
+    bool Accepted = false, string? Problem = null, IReadOnlyList<string>? ExternalFiles = null,
+    IReadOnlyList<string>? Changes = null);

@@ -73,6 +73,9 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
         Assert.Contains("retired", await RunAsync([.. Rotate, "--keep-old-key"]));
         await RunAsync(Rotate);
         await RefusedAsync("already complete", Rotate);
+        string audit = await RunAsync(["audit", "--json"]);
+        Assert.Equal(2, audit.AsSpan().Count("master-key/distribute"));
+        Assert.All(["added", "removed"], verb => Assert.Matches($"{verb} master key [0-9a-f]{{16}} on node 1", audit));
         await _hosts.RunAsync(["admin", "backup", "verify", .. repository, "--encryption-key-file", Saved]);
         Assert.Contains("No backups are scheduled", await RunAsync([.. Schedule, "--off"]));
 
