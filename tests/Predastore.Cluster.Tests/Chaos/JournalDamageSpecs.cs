@@ -126,7 +126,7 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
     private static string Log(ClusterFolder files, int node) =>
         Directory.GetFiles(Path.Combine(files.DbFolder(node), "journal"), "*.log").Order(StringComparer.Ordinal).Last();
 
-    private static void Damage(ClusterFolder files, int node, string damage)
+    internal static void Damage(ClusterFolder files, int node, string damage)
     {
         string path = Log(files, node);
         byte[] log = File.ReadAllBytes(path);

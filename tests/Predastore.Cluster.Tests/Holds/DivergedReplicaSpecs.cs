@@ -46,8 +46,8 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
                 && status.Nodes.Any(node => node.Jobs?.Any(job => job is { Name: "rewind expiry", State: "paused" }) == true)
                 && cluster.Files.HasLogged(1, "replica of node 3 differs from the majority"));
             Assert.Contains("replaces its replica", await admin.AdminAsync("recovery", "resume"), StringComparison.Ordinal);
-            await UntilMetricAsync(cluster, 1);
-            await cluster.Client(1).DeleteObjectAsync("data", "deleted");
+            await UntilMetricAsync(cluster, 1, nodes: 2);
+            await cluster.Client(1, config => config.MaxErrorRetry = 0).DeleteObjectAsync("data", "deleted");
 
             // A restart also ends the sessions, whose reads could keep the garbage too.
             await cluster.KillAsync(1, 2);
@@ -62,7 +62,8 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
             cluster.StartNode(3);
             await UntilAsync(cluster, "the end of the pause",
                 status => status is { FeatureLevel: not null, Raft.DivergedNodes: null, Maintenance.GarbageBacklog: 0 });
-            await UntilMetricAsync(cluster, 0);
+            await cluster.WaitReadyAsync();
+            await UntilMetricAsync(cluster, 0, nodes: 3);
         });
     }
 
@@ -105,10 +106,10 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
     private static Task UntilAsync(S3Cluster cluster, string what, Func<ClusterStatus, bool> holds)
         => S3Cluster.WaitUntilAsync(async () => await cluster.TryStatusAsync() is { } status && holds(status), Limit, what);
 
-    private static async Task UntilMetricAsync(S3Cluster cluster, int value)
+    private static async Task UntilMetricAsync(S3Cluster cluster, int value, int nodes)
     {
         using var http = new HttpClient();
-        foreach (Uri page in MetricsAddress.Pages(ClusterFile.Load(cluster.Files.ConfigFile), _ => null).Take(2))
+        foreach (Uri page in MetricsAddress.Pages(ClusterFile.Load(cluster.Files.ConfigFile), _ => null).Take(nodes))
         {
             await S3Cluster.WaitUntilAsync(
                 async () => Regex.IsMatch(
