@@ -49,6 +49,7 @@ public sealed class DirectoryChangeSpecs : IDisposable
     {
         _hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
         StartBoth("d1");
+        await _hosts.FormedAsync(1, 2);
         await WriteAndCheckAsync("two hosts");
         await Task.WhenAll(_hosts[1].KillAsync(), _hosts[2].KillAsync());
 

@@ -68,7 +68,7 @@ public sealed class ImportedFileSpecs(ITestOutputHelper output) : ClusterSpecs(o
         using AmazonS3Client client = OneServer.ClientOf(hosts.Url(3), SecondKey, SecondSecret);
         using var reader = new StreamReader((await client.GetObjectAsync("kept", "key")).ResponseStream);
         Assert.Equal("content", await reader.ReadToEndAsync());
-        Assert.Contains("plain HTTP, unlike", hosts[3].Tail);
+        Assert.Contains("plain HTTP, unlike", hosts.Printed(3));
 
         // A restart within the process reads the file again, so this also revokes the key.
         foreach (string file in (string[])[Files.ConfigFile, Files.OwnConfigFile(2)])

@@ -22,9 +22,10 @@ public sealed class RecoverSpecs : IDisposable
         await FormAsync(1, 2, 3);
         foreach (int host in (int[])[1, 2])
         {
-            _hosts[host].Freeze();
-            TemporaryFolder.Copy(_hosts.Data(host), _hosts.PathOf($"snapshot{host}"));
-            _hosts[host].Thaw();
+            await _hosts.SnapshotAsync(host, _hosts.PathOf($"snapshot{host}"));
+
+            // A slow snapshot of the leader causes an election.
+            await _hosts.SettledAsync(3, nodes: 3);
             await _hosts.Client(3).PutBucketAsync($"after-{host}");
         }
 
@@ -98,7 +99,7 @@ public sealed class RecoverSpecs : IDisposable
     {
         _hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
         Start(_all = hosts);
-        await _hosts.ReadyAsync(hosts);
+        await _hosts.FormedAsync(hosts);
         await WriteAndCheckAsync(hosts[^1]);
     }
 

@@ -27,7 +27,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
         await Task.WhenAll(_hosts[2].KillAsync(), _hosts[3].KillAsync());
         await File.WriteAllTextAsync(_hosts.Own(3, "node-3/db/identity"), "damaged");
         Start(3);
-        await _hosts.UntilAsync(() => LogOf(3).Contains("stop all nodes and run 's3d recover"), "the advice");
+        await _hosts.UntilAsync(() => _hosts.LogOf(3).Contains("stop all nodes and run 's3d recover"), "the advice");
         Assert.False(Directory.Exists(_hosts.Own(3, "node-3/db/quarantine")));
         Start(2);
         await ReplacedAsync(3, "/quarantine/1");
@@ -43,8 +43,6 @@ public sealed class ReplicaRepairSpecs : IDisposable
         _hosts.Dispose();
     }
 
-    private string LogOf(int host) => File.ReadAllText(_hosts.PathOf($"{host}.log"));
-
     private void Start(int host)
         => _hosts.Start(host, [_hosts.Data(host), host == 1 ? "--advertise" : "--join", _hosts.Address(1)]);
 
@@ -56,9 +54,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
         _hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
         Start(1);
         await _hosts.ReadyAsync(1);
-        _hosts[1].Freeze();
-        TemporaryFolder.Copy(_hosts.Data(1), _hosts.PathOf("snapshot"));
-        _hosts[1].Thaw();
+        await _hosts.SnapshotAsync(1, _hosts.PathOf("snapshot"));
         Start(2);
         await _hosts.UntilAsync(() => File.Exists(_hosts.Own(2, "member")), "host 2 becomes node 2");
         Start(3);
@@ -78,9 +74,9 @@ public sealed class ReplicaRepairSpecs : IDisposable
         await _hosts.UntilAsync(() => File.Exists($"{Kept()}/identity"), $"host {host} sets its replica aside");
         Assert.Contains(place, Kept());
         await WholeAsync();
-        Assert.DoesNotContain("--new-replica", LogOf(host));
+        Assert.DoesNotContain("--new-replica", _hosts.LogOf(host));
 
-        string Kept() => Regex.Match(LogOf(host), @"keeps the old one in (\S+)").Groups[1].Value;
+        string Kept() => Regex.Match(_hosts.LogOf(host), @"keeps the old one in (\S+)").Groups[1].Value;
     }
 
     private async Task WholeAsync()

@@ -23,6 +23,7 @@ internal sealed class ServerHosts : IDisposable
     private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<int, S3dProcess> _processes = [];
+    private readonly Dictionary<int, int> _logStarts = [];
 
     public LogCheck Logs { get; } = new();
 
@@ -52,6 +53,12 @@ internal sealed class ServerHosts : IDisposable
 
     public string[] Line(params int[] hosts) => [.. hosts.Select(host => $"http://{Address(host)}{Data(host)}")];
 
+    /// <summary>The output of all processes of a host.</summary>
+    public string LogOf(int host) => PathOf($"{host}.log") is var file && File.Exists(file) ? File.ReadAllText(file) : "";
+
+    /// <summary>The output of its last process. On a slow machine, warnings push a line out of the tail.</summary>
+    public string Printed(int host) => LogOf(host)[_logStarts[host]..];
+
     public AmazonS3Client Client(int host) => OneServer.ClientOf(Url(host), password: Variables["S3D_ROOT_PASSWORD"]);
 
     /// <param name="host">Its number in the test.</param>
@@ -70,6 +77,7 @@ internal sealed class ServerHosts : IDisposable
         int host, string[] line, string? program, IReadOnlyList<string>? prefix, Dictionary<string, string>? variables = null)
     {
         _processes.GetValueOrDefault(host)?.Dispose();
+        _logStarts[host] = LogOf(host).Length;
         _processes[host] = S3dProcess.Start(Logs, line, PathOf($"{host}.log"), variables ?? Variables, program, prefix);
     }
 
@@ -94,6 +102,29 @@ internal sealed class ServerHosts : IDisposable
         }
     }
 
+    /// <summary>Copies the directory of a running host at one instant, like the snapshot of a virtual machine.</summary>
+    public async Task SnapshotAsync(int host, string target)
+    {
+        // The threads stop some time after the signal, and finish their system calls first.
+        this[host].Freeze();
+        await UntilAsync(() => Directory.GetDirectories($"/proc/{this[host].Pid}/task").All(HasStopped), $"host {host} stops");
+        TemporaryFolder.Copy(Data(host), target);
+        this[host].Thaw();
+
+        static bool HasStopped(string thread)
+        {
+            try
+            {
+                return File.ReadAllText($"{thread}/status").Contains("State:\tT");
+            }
+            catch (IOException)
+            {
+                // The thread has just ended.
+                return true;
+            }
+        }
+    }
+
     public async Task WipeAsync(int host)
     {
         await this[host].KillAsync();
@@ -105,7 +136,8 @@ internal sealed class ServerHosts : IDisposable
 
     public async Task PrintsAsync(int host, string text)
     {
-        await UntilAsync(() => this[host].HasExited || this[host].Tail.Contains(text), text);
+        if (!Printed(host).Contains(text))
+            await UntilAsync(() => this[host].HasExited || this[host].Tail.Contains(text), text);
         Assert.False(this[host].HasExited, Tails);
     }
 
@@ -140,6 +172,15 @@ internal sealed class ServerHosts : IDisposable
             "remote", "set", "--name", "dr", "--address", Url(target), "--plain-http",
             "--key-id", Regex.Match(key, @"LINK-\w+").Value, "--secret-file", PathOf("secret"), .. setOptions,
         ]);
+    }
+
+    /// <summary>A new cluster serves before it has raised its feature level, and never raises it after a restart.</summary>
+    public async Task FormedAsync(params int[] hosts)
+    {
+        await ReadyAsync(hosts);
+        foreach (int host in hosts)
+            await StatusAsync(host, status => status.FeatureLevel == Actors.Metadata.FeatureLevels.Max);
+        await SettledAsync(hosts[0], hosts.Length);
     }
 
     /// <summary>Waits until the cluster is healthy, has so many nodes, and has nothing left to do.</summary>
