@@ -53,6 +53,9 @@ public sealed record ClusterFile
     /// <summary>True for a cluster that <c>s3d server</c> formed: it has no certificate files, and nobody edits its file.</summary>
     public bool IsGenerated { get; init; }
 
+    /// <summary>True if the node was started with this file, and false if <c>s3d server</c> has derived it.</summary>
+    public bool IsFromFile => !IsAlone && !IsGenerated;
+
     public required TransportChoice Transport { get; init; }
 
     /// <summary>The port for sealed fragments without a second encryption; null for none.</summary>

@@ -97,7 +97,7 @@ public static class NodeOptionsResolver
             ControlBind = HostAddress.BindFor(control.Host, file.Cluster.Bind),
             Data = data,
             DataBind = HostAddress.BindFor(data.Host, file.Cluster.Bind),
-            Tls = file.IsAlone || file.IsGenerated ? null : Tls(file, flags, node),
+            Tls = file.IsFromFile ? Tls(file, flags, node) : null,
             Certificate = file.S3.Certificate is { } own ? new CertificateFiles(OfNode(own.Cert)!, OfNode(own.Key)!) : null,
             Nats = file.Nats?.WithPaths(OfNode),
             MasterKeyFiles = keys,

@@ -36,7 +36,7 @@ internal sealed class CurrentFile(NodeOptions options, ClusterNode node)
     public void TakeMembers(ClusterFile file)
     {
         node.Take(AddressesOf(file));
-        if (options.Tls is not null && DisksOf(file, options).Except(DisksOf(_now, options)).Any())
+        if (options.Cluster.IsFromFile && DisksOf(file, options).Except(DisksOf(_now, options)).Any())
             node.DiskChanges.Take(DisksOf(file, options));
         _now = file;
     }

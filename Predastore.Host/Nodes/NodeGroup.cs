@@ -61,7 +61,7 @@ internal static class NodeGroup
         finally
         {
             // The cause must be the last line. But a stop may take long, so then it is also printed first.
-            Task stopping = StopAsync(context, running, restarts() ? null : notice);
+            Task stopping = StopAsync(context, running, notice, restarts());
             if (cause is not null
                 && await Task.WhenAny(stopping, Task.Delay(QuickStop, context.Time, CancellationToken.None)) != stopping)
                 context.Error.WriteLine(cause);
@@ -101,10 +101,11 @@ internal static class NodeGroup
         }
     }
 
-    private static async Task StopAsync(CommandContext context, List<IRunningNode> running, ServiceNotice? notice)
+    private static async Task StopAsync(CommandContext context, List<IRunningNode> running, ServiceNotice notice, bool restarts)
     {
         TimeSpan limit = StopTimeout + running.Select(node => node.Options.StopGrace).DefaultIfEmpty().Max();
-        notice?.Stopping(limit);
+        if (!restarts)
+            notice.Stopping(limit);
         Task all = Task.WhenAll(running.Select(node => node.DisposeAsync().AsTask()));
         try
         {
@@ -114,7 +115,7 @@ internal static class NodeGroup
         {
             // Locks belong to the process, so a restart within it could move files that the old nodes still use.
             string message = $"the nodes did not stop within {limit.TotalSeconds:0} s; exiting";
-            if (notice is null)
+            if (restarts)
                 throw new IOException($"{message}. Check the drives, and start s3d again");
             context.Error.WriteLine($"s3d: {message}");
         }

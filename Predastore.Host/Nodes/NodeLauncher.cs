@@ -29,10 +29,11 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
         RuntimeTuning.FitThreads(options.Storages.Count);
         MemoryWatch.Start();
         ILoggerFactory loggers = NodeLogging.Create(options);
+        IMembership membership = options.Membership!;
         ClusterTrust? trust = options.Tls is { } tls
             ? ClusterTrust.LoadFiles(tls.CaFile, tls.CertFile, tls.KeyFile)
-            : options.Membership?.IssueCertificate();
-        trust?.AlsoTrust(options.Membership?.OtherCas);
+            : membership.IssueCertificate();
+        trust?.AlsoTrust(membership.OtherCas);
         trust?.Members = options.Cluster.Nodes.ToHashSet();
         try
         {
@@ -125,7 +126,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
             DiskOfReplica = options.DiskOfDb,
             RestoreOptions = RestoreOptions.Of(options),
             NewReplica = options.NewReplica,
-            Repair = trust is null ? null : RepairOf(options),
+            Repair = trust is null ? null : RepairOf(options, options.Membership!),
             AcceptsOlderMetadata = options.AcceptsOlderMetadata,
             NewDisks = options.NewDisks,
             FencedDisks = options.FencedDisks,
@@ -144,14 +145,13 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
         };
     }
 
-    private ReplicaRepairSettings? RepairOf(NodeOptions options) => options.Membership is not { } membership
-        ? null
-        : new(membership.RestartAsync, _backoffs.GetOrAdd(options.Node, _ => new RepairBackoff(TimeProvider.System)))
+    private ReplicaRepairSettings RepairOf(NodeOptions options, IMembership membership)
+        => new(membership.RestartAsync, _backoffs.GetOrAdd(options.Node, _ => new RepairBackoff(TimeProvider.System)))
         {
             ShouldVote = () => membership.ShouldVote,
-            // A cluster file, which comes with certificate files, fixes the path of the replica.
-            CanMove = options.Tls is null && options.Storages.Any(storage => storage.Folder != options.DiskOfDb),
-            MayHaveUnknownPeers = options.Tls is null || !options.IsDevelopment,
+            // A cluster file fixes the path of the replica.
+            CanMove = !options.Cluster.IsFromFile && options.Storages.Any(storage => storage.Folder != options.DiskOfDb),
+            MayHaveUnknownPeers = !options.Cluster.IsFromFile || !options.IsDevelopment,
         };
 
     private InProcessHub Hub()

@@ -8,7 +8,7 @@ internal static class RestoreOptions
 {
     public static string Of(NodeOptions node)
     {
-        bool hasFile = node.Tls is not null;
+        bool hasFile = node.Cluster.IsFromFile;
         IEnumerable<string> keys = node.MasterKeyFiles.Where(file => hasFile || Parent(file) != Parent(node.NodeFolder))
             .SelectMany(file => new[] { "--encryption-key-file", file });
         return string.Join(' ', (hasFile ? OfFile(node) : OfServer(node)).Concat(keys).Select(ShellText.Word));

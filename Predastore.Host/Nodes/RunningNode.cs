@@ -92,7 +92,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         {
             // A job that has waited for the health check writes to these buckets at once.
             bool ready = HasJoined && !LacksRewind && _import.IsPrepared
-                && (_buckets.IsDone || Options.Cluster is { IsAlone: false, IsGenerated: false });
+                && (_buckets.IsDone || Options.Cluster.IsFromFile);
             if (ready)
                 _hasBeenReady = true;
             return ready;

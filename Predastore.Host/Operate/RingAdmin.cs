@@ -126,7 +126,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
         Config.StorageEntry entry = File.Storages.FirstOrDefault(storage => storage.Id == id)
             ?? throw new AdminException(AdminFault.NotFound,
                 $"Node {node.Node} does not know disk {id}. 's3d admin disk list' shows the disk IDs."
-                + (File.IsGenerated || File.IsAlone ? "" : " A new disk must be listed in the cluster file of every node."));
+                + (File.IsFromFile ? " A new disk must be listed in the cluster file of every node." : ""));
         return ClusterSteps.RingMemberOf(File, entry);
     }
 

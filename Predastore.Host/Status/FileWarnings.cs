@@ -15,7 +15,7 @@ internal static class FileWarnings
     public static IEnumerable<string> Of(ClusterFile file, StatusInputs inputs)
     {
         string[] lines = [.. Keys(inputs)];
-        if (lines.Length > 0 && (file.IsGenerated || file.IsAlone))
+        if (lines.Length > 0 && !file.IsFromFile)
             lines = ["A change of hosts, disks or the erasure coding scheme has not reached all nodes and the ring yet."];
         foreach (string line in lines.Take(LinesMax))
             yield return line;
