@@ -63,8 +63,8 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
 
     /// <summary>The replicas and mirrors that were set aside, also with a whole node directory when the metadata moved.</summary>
     public IEnumerable<string> SetAside => _disks.Values.Prepend(_nodeFolder).Select(Path.GetDirectoryName).OfType<string>()
-        .Distinct().SelectMany(own => SetAsideIn(own, $"{MemberDirectories.NodeName(Node)}."))
-        .Select(moved => Path.Combine(moved, MemberDirectories.DbName))
+        .Distinct().SelectMany(own => SetAsideIn(own, $"{StorePaths.NodeName(Node)}."))
+        .Select(moved => Path.Combine(moved, StorePaths.DbName))
         .Concat(Directories.Concat(FormerReplicas).SelectMany(directory => SetAsideIn(directory, "*"))).Where(HoldsReplica);
 
     /// <summary>True if it has neither metadata nor a disk.</summary>
@@ -99,7 +99,7 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
     }
 
     /// <summary>Lets a node without a replica get the metadata, because it may have the last copy.</summary>
-    public void AllowNewReplica() => MetadataDirectory ??= Path.Combine(_nodeFolder!, MemberDirectories.DbName);
+    public void AllowNewReplica() => MetadataDirectory ??= Path.Combine(_nodeFolder!, StorePaths.DbName);
 
     /// <summary>True if the other hosts give up their replicas by themselves, once they hear of this restore.</summary>
     public bool OthersFollow(BackupRows rows, bool isCurrent)

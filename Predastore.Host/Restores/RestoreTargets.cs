@@ -40,7 +40,7 @@ internal static class RestoreTargets
 
         var member = new ServerMember(present ?? state, directories, keys);
         return new RestoreTarget(node, replace) { Member = member, Founder = file.Dbs.Min(db => db.Node) }
-            .Load(file, MemberDirectories.NodeOf(directories[0], node), () => LoadKeys(keys, []));
+            .Load(file, StorePaths.NodeOf(directories[0], node), () => LoadKeys(keys, []));
     }
 
     /// <summary>A single server.</summary>
@@ -91,8 +91,8 @@ internal static class RestoreTargets
         {
             Member = new ServerMember(state, own, keys),
             Founder = file.Dbs.Min(db => db.Node),
-            FormerReplicas = [.. own.Skip(1).Select(one => MemberDirectories.DbOf(one, state.Node)).Where(Directory.Exists)],
-        }.Load(file, MemberDirectories.NodeOf(home, state.Node), () => LoadKeys(keys, [.. own.Select(MemberDirectories.OwnOf)]));
+            FormerReplicas = [.. own.Skip(1).Select(one => StorePaths.DbOf(one, state.Node)).Where(Directory.Exists)],
+        }.Load(file, StorePaths.NodeOf(home, state.Node), () => LoadKeys(keys, [.. own.Select(StorePaths.OwnOf)]));
     }
 
     /// <summary>A member of a backup, on directories without a member file.</summary>
@@ -109,7 +109,7 @@ internal static class RestoreTargets
             Founder = file.Dbs.Min(db => db.Node),
             ServerLine = LineOf(
                 at.Directories.Values.Select(ShellText.Word), at.Directories.Values.Contains(at.Home) ? null : at.Home, flags),
-        }.Load(file, MemberDirectories.NodeOf(at.Home, state.Node), () => LoadKeys(keys, []));
+        }.Load(file, StorePaths.NodeOf(at.Home, state.Node), () => LoadKeys(keys, []));
     }
 
     private static string[] DirectoriesOf(MemberState state)

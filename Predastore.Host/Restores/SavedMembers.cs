@@ -86,11 +86,11 @@ internal static class SavedMembers
         if (before.IsFromFile)
             return before with { Host = file.HostOf(node) };
         Dictionary<uint, string> directories = file.StoragesOf(node)
-            .ToDictionary(disk => disk.Id, disk => DirectoryOf(disk.Path, MemberDirectories.DiskOf));
+            .ToDictionary(disk => disk.Id, disk => DirectoryOf(disk.Path, StorePaths.DiskOf));
 
         // The replica need not be on a data disk: it may have a drive of its own, or its disk was removed.
         string home = file.DbOf(node) is { } db
-            ? DirectoryOf(db.Path, directory => MemberDirectories.DbOf(directory, node))
+            ? DirectoryOf(db.Path, directory => StorePaths.DbOf(directory, node))
             : directories.Values.FirstOrDefault(one => one == before.Home) ?? directories.Values.First();
         return before with
         {

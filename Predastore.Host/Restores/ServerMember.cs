@@ -22,7 +22,7 @@ internal sealed class ServerMember(MemberState known, IReadOnlyList<string> dire
 
     public ClusterTrust LoadTrust(TimeProvider time)
     {
-        string[] files = [.. keyFiles, .. directories.Select(one => new StoreKeys(MemberDirectories.OwnOf(one)).MasterFile)];
+        string[] files = [.. keyFiles, .. directories.Select(StoreKeys.MasterFileOf)];
         ClusterSecrets secrets = ClusterSecrets.Decrypt(known.Secrets, MemberKeys.Read(files)) ?? throw new StartupException(
             "the master key of this cluster is missing; specify it with --encryption-key-file", ExitCode.Usage);
         var member = new LocalMember(new MemberDirectories([]), known, secrets, files);

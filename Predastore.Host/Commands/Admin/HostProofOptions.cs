@@ -30,7 +30,7 @@ internal sealed class HostProofOptions
         IEnumerable<string> directories = result.GetValue(Directory) is { } word ? ServerWords.Folders([word]) : [];
         string[] files =
         [
-            .. directories.Select(one => Path.Combine(one, NodeOptions.StoreFolder, StoreKeys.MasterName))
+            .. directories.Select(StoreKeys.MasterFileOf)
                 .Concat(result.GetValue(KeyFiles) ?? []).Append(context.Environment(NodeOptionsResolver.KeyFileVariable))
                 .OfType<string>(),
         ];

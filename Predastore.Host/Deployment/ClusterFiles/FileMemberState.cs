@@ -9,7 +9,7 @@ namespace Predastore.Host.Deployment.ClusterFiles;
 /// </summary>
 internal static class FileMemberState
 {
-    public static string PathIn(string nodeFolder) => Path.Combine(nodeFolder, StoreFolders.MemberFileName);
+    public static string PathIn(string nodeFolder) => Path.Combine(nodeFolder, StorePaths.MemberFileName);
 
     /// <summary>Null if the file is missing or damaged.</summary>
     public static MemberState? Read(string nodeFolder)

@@ -71,7 +71,7 @@ internal static class GeneratedClusterFile
         let at = member.Location
         select new DbEntry(
             member.Node, at.Control with { Host = definition.HostOf(member) },
-            at.Db ?? Path.Combine(at.IsFromFile ? "" : MemberDirectories.NodeOf(at.Home, member.Node), ClusterText.DbPath),
+            at.Db ?? Path.Combine(at.IsFromFile ? "" : StorePaths.NodeOf(at.Home, member.Node), ClusterText.DbPath),
             member.Disks.Any(at.Directories.ContainsKey) ? null : at.PortsInUse.Data, 1);
 
     private static IEnumerable<StorageEntry> StoragesOf(ClusterDefinition definition, int? clusterPort) =>
@@ -82,7 +82,7 @@ internal static class GeneratedClusterFile
         let layout = at.Layouts?.GetValueOrDefault(id) ?? new DiskLayout()
         orderby id
         select new StorageEntry(
-            id, member.Node, address, layout.Path ?? MemberDirectories.DiskOf(at.Directories[id]), layout.Weight, layout.Zone, 1)
+            id, member.Node, address, layout.Path ?? StorePaths.DiskOf(at.Directories[id]), layout.Weight, layout.Zone, 1)
         {
             IndexPath = layout.IndexPath,
             ControlPort = member.HasReplica || at.Control.Port == clusterPort ? null : at.Control.Port,

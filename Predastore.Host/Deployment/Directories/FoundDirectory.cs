@@ -83,12 +83,12 @@ internal sealed record FoundDirectory(string Path)
         ];
     }
 
-    public bool HasNode(uint node) => Entries.Contains(MemberDirectories.NodeName(node));
+    public bool HasNode(uint node) => Entries.Contains(StorePaths.NodeName(node));
 
     private static FoundDirectory Read(string path, bool probes, Action<string> require)
     {
         var found = new FoundDirectory(path);
-        string own = MemberDirectories.OwnOf(path);
+        string own = StorePaths.OwnOf(path);
         try
         {
             // This looks into the directory, which starts an automatic mount.
@@ -152,7 +152,7 @@ internal sealed record FoundDirectory(string Path)
 
     private FoundDirectory WithContent(string own)
     {
-        string disk = MemberDirectories.DiskOf(Path), note = Combine(own, StoreNote.FileName);
+        string disk = StorePaths.DiskOf(Path), note = Combine(own, StoreNote.FileName);
         (DiskIdentity? identity, byte[]? spare) = (StoreFolders.IdentityOf(disk), StoreFiles.ReadSpare(note));
         IReadOnlyList<string> entries = new FileDisk().List(own);
         return this with
@@ -164,7 +164,7 @@ internal sealed record FoundDirectory(string Path)
             IsNoteChecked = spare is not null,
             Entries = entries,
             HasReplica = entries.Any(name => !name.Contains('.', StringComparison.Ordinal)
-                && HasIdentity(Combine(own, name, MemberDirectories.DbName))),
+                && HasIdentity(Combine(own, name, StorePaths.DbName))),
             HasMirrorStamp = MirrorSettings.IsOn([disk]),
             HasMirror = HasIdentity(MirrorSettings.CopyOn(disk)),
         };

@@ -65,9 +65,9 @@ internal sealed class HomeMove(IDisk disk, uint node)
 
         (string Home, string Id)[] Find(string kind) =>
         [
-            .. directories.Where(one => disk.Exists(MemberDirectories.OwnOf(one))).SelectMany(one => disk
-                .List(MemberDirectories.OwnOf(one)).Select(name => name.Split(kind))
-                .Where(parts => parts.Length == 2 && parts[0] == MemberDirectories.NodeName(node))
+            .. directories.Where(one => disk.Exists(StorePaths.OwnOf(one))).SelectMany(one => disk
+                .List(StorePaths.OwnOf(one)).Select(name => name.Split(kind))
+                .Where(parts => parts.Length == 2 && parts[0] == StorePaths.NodeName(node))
                 .Select(parts => (one, parts[1]))),
         ];
     }
@@ -75,7 +75,7 @@ internal sealed class HomeMove(IDisk disk, uint node)
     // Tells the target of a move from an older node directory.
     private static string MarkOf(string nodeDirectory, string id) => Path.Combine(nodeDirectory, Moved + id);
 
-    private string NodeIn(string home) => MemberDirectories.NodeOf(home, node);
+    private string NodeIn(string home) => StorePaths.NodeOf(home, node);
 
     private void Install(string incoming, string target, string id)
     {

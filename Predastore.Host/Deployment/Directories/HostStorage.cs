@@ -30,8 +30,8 @@ internal sealed class HostStorage
         string[] working = [.. found.All.Where(one => one.Works).Select(one => one.Path)];
         foreach (string directory in working)
         {
-            FolderLocks.RequireFree(MemberDirectories.DbOf(directory, state.Node));
-            FolderLocks.RequireFree(MemberDirectories.DiskOf(directory));
+            FolderLocks.RequireFree(StorePaths.DbOf(directory, state.Node));
+            FolderLocks.RequireFree(StorePaths.DiskOf(directory));
         }
 
         if (new HomeMove(_disk, state.Node).Resume(working))
@@ -78,25 +78,25 @@ internal sealed class HostStorage
     /// <summary>Null if the flags leave the disk at its defaults.</summary>
     public static DiskLayout? LayoutOf(DiskFlags flags, string directory) => flags.LayoutFlag is null ? null : new(
         flags.WeightOf(directory), flags.Zone ?? "",
-        flags.IndexDirectory is { } index ? MemberDirectories.IndexesOf(index) : null);
+        flags.IndexDirectory is { } index ? StorePaths.IndexesOf(index) : null);
 
     /// <summary>True if the other hosts must fill an empty replica, because neither the home nor a mirror has one.</summary>
     public bool NeedsNewReplica(MemberState state) => state.Self.HasReplica && state.Definition.Members.Count > 1
-        && !File.Exists(Path.Combine(MemberDirectories.DbOf(Home, state.Node), IdentityFile.Name))
-        && !MirrorSettings.IsOn(Disks.InUse.Select(MemberDirectories.DiskOf));
+        && !File.Exists(Path.Combine(StorePaths.DbOf(Home, state.Node), IdentityFile.Name))
+        && !MirrorSettings.IsOn(Disks.InUse.Select(StorePaths.DiskOf));
 
     /// <summary>Brings the node directory to the wanted home. Returns true if it has moved.</summary>
     /// <exception cref="IOException">A drive has failed meanwhile. The next start goes on.</exception>
     public bool Arrange(TextWriter output)
     {
         bool hasMoved = NeedsMove && TryMove(output);
-        string db = MemberDirectories.DbOf(Home, _state.Node);
+        string db = StorePaths.DbOf(Home, _state.Node);
         if (Disks.InUse.Contains(Home))
-            CopyPlaces.MakeOwn(_disk, db, MemberDirectories.DiskOf(Home));
+            CopyPlaces.MakeOwn(_disk, db, StorePaths.DiskOf(Home));
         foreach (string old in _found.Disks.Where(one => one.Works).Select(one => one.Path).Intersect(Own.Skip(1)))
-            CopyPlaces.MakeMirror(_disk, MemberDirectories.DbOf(old, _state.Node), MemberDirectories.DiskOf(old), db);
+            CopyPlaces.MakeMirror(_disk, StorePaths.DbOf(old, _state.Node), StorePaths.DiskOf(old), db);
         if (_flags.IndexDirectory is { } index)
-            _disk.CreateDurableDirectory(MemberDirectories.IndexesOf(index));
+            _disk.CreateDurableDirectory(StorePaths.IndexesOf(index));
         return hasMoved;
     }
 
@@ -139,11 +139,11 @@ internal sealed class HostStorage
 
     private DiskAssignment DisksOf(ClusterMember member) => new(
         _found, member, _state.ReplacesDisks ? member.Disks : _settings.Flags.Node.NewDisks,
-        omitted => DiskThread.AnswerOr(null, () => StoreFolders.IdentityOf(MemberDirectories.DiskOf(omitted))?.Number));
+        omitted => DiskThread.AnswerOr(null, () => StoreFolders.IdentityOf(StorePaths.DiskOf(omitted))?.Number));
 
     private bool TryMove(TextWriter output)
     {
-        (string from, string to) = (MemberDirectories.OwnOf(Home), MemberDirectories.OwnOf(_choice.Wanted));
+        (string from, string to) = (StorePaths.OwnOf(Home), StorePaths.OwnOf(_choice.Wanted));
         output.WriteLine($"moving the metadata from {Home} to {_choice.Wanted}");
 
         // The old home may be the only directory with a new key, or with a link to a key.

@@ -3,21 +3,13 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Files;
 using Predastore.Shards.Disk;
+using static Predastore.Host.Deployment.Directories.StorePaths;
 
 namespace Predastore.Host.Deployment.Directories;
 
-/// <summary>
-/// The directories of a member. They have the layout of <see cref="StoreFolders"/>, and these files:
-/// <code>
-/// DIR/_predastore/enrollment    a random ID, until the host is admitted
-/// DIR/_predastore/member        the MemberState
-/// DIR/_predastore/cluster.toml  the same as a cluster file, for backups and restores
-/// </code>
-/// </summary>
+/// <summary>Reads and writes the member files in the directories of one host.</summary>
 internal sealed class MemberDirectories(IReadOnlyList<string> directories)
 {
-    public const string DbName = "db";
-
     private const int EnrollmentBytes = 32;
 
     private Guid? _cluster;
@@ -26,20 +18,6 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
     public Guid? DataOf => directories.Select(OwnOf).Select(StoreFolders.ClusterOf).FirstOrDefault(id => id is not null);
 
     private string EnrollmentFile => Path.Combine(OwnOf(directories[0]), "enrollment");
-
-    public static string OwnOf(string directory) => Path.Combine(directory, NodeOptions.StoreFolder);
-
-    public static string DiskOf(string directory) => Path.Combine(OwnOf(directory), "disk");
-
-    public static string NodeOf(string directory, uint node) => Path.Combine(OwnOf(directory), NodeName(node));
-
-    public static string NodeName(uint node) => $"node-{node}";
-
-    public static string DbOf(string directory, uint node) => Path.Combine(NodeOf(directory, node), DbName);
-
-    public static string IndexesOf(string directory) => Path.Combine(OwnOf(directory), "indexes");
-
-    public static string ClusterFileOf(string directory) => Path.Combine(OwnOf(directory), "cluster.toml");
 
     /// <summary>The newest intact member file; null if there is none.</summary>
     /// <exception cref="StartupException">The directories belong to different nodes.</exception>
@@ -113,6 +91,4 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
         if (directories.Where(one => ownerOf(one) is not null).DistinctBy(ownerOf).ToArray() is [var first, var second, ..])
             throw new StartupException($"{first} and {second} belong to different nodes; mount this host's own disks");
     }
-
-    private static string MemberFileOf(string directory) => Path.Combine(OwnOf(directory), StoreFolders.MemberFileName);
 }

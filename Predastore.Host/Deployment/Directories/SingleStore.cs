@@ -15,7 +15,7 @@ internal sealed record SingleStore(string Home, IReadOnlyDictionary<uint, string
 
     public string NoteFile => Path.Combine(Home, StoreNote.FileName);
 
-    public string Db => MemberDirectories.DbOf(Path.GetDirectoryName(Home)!, 1);
+    public string Db => StorePaths.DbOf(Path.GetDirectoryName(Home)!, 1);
 
     /// <summary>Each <c>_predastore</c>, the home first.</summary>
     public IReadOnlyList<string> All => [.. Disks.Values.Select(disk => Path.GetDirectoryName(disk)!).Prepend(Home).Distinct()];
@@ -56,8 +56,8 @@ internal sealed record SingleStore(string Home, IReadOnlyDictionary<uint, string
         var home = HomeChoice.Of(found, state, disks);
         ClusterDefinition definition = state.Definition;
         return new SingleStore(
-            MemberDirectories.OwnOf(home.Current ?? home.Wanted),
-            disks.Directories.ToDictionary(disk => disk.Key, disk => MemberDirectories.DiskOf(disk.Value)),
+            StorePaths.OwnOf(home.Current ?? home.Wanted),
+            disks.Directories.ToDictionary(disk => disk.Key, disk => StorePaths.DiskOf(disk.Value)),
             found is { Note: null, State: null } ? null
                 : new(disks.Directories.Count, definition.Data, definition.Parity, definition.Region),
             found.LacksMetadata)

@@ -8,32 +8,17 @@ using Predastore.Shards.Segments;
 
 namespace Predastore.Host.Deployment.Directories;
 
-/// <summary>
-/// The folders of <c>s3d server</c>. The home is a data directory, or a metadata directory without a disk.
-/// <code>
-/// DIR/_predastore/disk           the shards of this disk; its identity has the storage id
-/// DIR/_predastore/node-1/db      the metadata; in the home only
-/// DIR/_predastore/disk/metadata  a copy of it, or the stamp that names the copies; in all other folders
-/// DIR/_predastore/store          the StoreNote
-/// DIR/_predastore/master.key     unless it is kept elsewhere
-/// DIR/_predastore/root.key       unless variables give the key
-/// DIR/_predastore/*.spare        checksummed copies of these three
-/// DIR/_predastore/last-start.toml  see LastStart; in the home only
-/// </code>
-/// </summary>
+/// <summary>Tells what a directory of <c>s3d server</c> holds, and whether a store may use it.</summary>
 internal static partial class StoreFolders
 {
-    /// <summary>Marks the directories of a cluster member, and from feature level 5 those of a single server.</summary>
-    public const string MemberFileName = "member";
-
-    private const string Own = NodeOptions.StoreFolder, DiskName = "disk";
+    private const string Own = NodeOptions.StoreFolder;
 
     /// <summary>False for a new disk, which has neither the note nor a member file yet.</summary>
     public static bool IsSetUp(string own)
-        => File.Exists(Path.Combine(own, StoreNote.FileName)) || File.Exists(Path.Combine(own, MemberFileName));
+        => File.Exists(Path.Combine(own, StoreNote.FileName)) || File.Exists(Path.Combine(own, StorePaths.MemberFileName));
 
     /// <summary>The cluster that the disk of a <c>_predastore</c> belongs to, or null.</summary>
-    public static Guid? ClusterOf(string own) => IdentityOf(Path.Combine(own, DiskName))?.ClusterId;
+    public static Guid? ClusterOf(string own) => IdentityOf(Path.Combine(own, StorePaths.DiskName))?.ClusterId;
 
     // The node itself reports a disk that it cannot read, and goes on without it.
     public static DiskIdentity? IdentityOf(string disk)

@@ -83,7 +83,7 @@ internal static class StoreInput
             throw new StartupException("specify a data directory, or add --join HOST for a witness", ExitCode.Usage);
         if (found.FindWith(StoreNote.FileName) is not { } damaged)
             return null;
-        string file = Path.Combine(MemberDirectories.OwnOf(damaged.Path), StoreNote.FileName);
+        string file = Path.Combine(StorePaths.OwnOf(damaged.Path), StoreNote.FileName);
         return StoreNote.Parse(File.ReadAllText(file), file);
     }
 }

@@ -26,11 +26,11 @@ internal sealed class Application(ServerSettings settings, ClusterFlags flags, S
     {
         if (found.State is { Definition.IsAlone: false })
             return false;
-        FoundDirectory? damaged = found.State is null ? found.FindWith(StoreFolders.MemberFileName) : null;
+        FoundDirectory? damaged = found.State is null ? found.FindWith(StorePaths.MemberFileName) : null;
         if (flags.Contacts is [])
         {
             if (damaged is not null && (flags.Advertise is not null || found.Note is null))
-                throw Wrong($"the file member in {MemberDirectories.OwnOf(damaged.Path)} is damaged; rejoin with --join HOST");
+                throw Wrong($"the file member in {StorePaths.OwnOf(damaged.Path)} is damaged; rejoin with --join HOST");
             if (flags.Advertise is not null && (found.Disks.Count == 0 || found is { State: null, Note: null }))
                 throw Wrong("these directories hold no complete store; mount the disks. If this host is new or was wiped, "
                     + $"{RejoinAdvice(settings)}. To create a single server, start once without --advertise");
@@ -85,7 +85,7 @@ internal sealed class Application(ServerSettings settings, ClusterFlags flags, S
         if (host == flags.Join?.Host)
             throw Wrong($"--join {host} is this host; name a member, or give this host its own --advertise");
         foreach (string directory in settings.Folders)
-            FolderLocks.RequireFree(MemberDirectories.DiskOf(directory));
+            FolderLocks.RequireFree(StorePaths.DiskOf(directory));
         attempt.Warn(settings.WarningsOf(options));
         var own = new MemberDirectories(settings.AllDirectories);
         DiskFlags disks = settings.Disks;

@@ -86,7 +86,7 @@ internal sealed class Enrollment(
         Applicant[] empty = [self, .. responses.Select(response => response.Empty).OfType<Applicant>()];
         if (!empty.Select(applicant => applicant.Host).SequenceEqual(self.Hosts))
             return false;
-        var keys = new StoreKeys(MemberDirectories.OwnOf(settings.AllDirectories[0]));
+        var keys = new StoreKeys(StorePaths.OwnOf(settings.AllDirectories[0]));
         string[] files = keys.Masters(settings.MasterKeyFiles, isNew: true);
         Files.NodeFiles.CheckMasterKeys(files);
         string region = StoreNote.For(1, settings.Region).Region;

@@ -27,7 +27,7 @@ internal sealed class KeyReceiver(LocalMember member, MemberRun run, ClusterNode
     private MasterKeyFiles Files => new(member.KeyFiles, run.Location.IsFromFile ? [] :
     [
         .. run.Location.Directories.Where(disk => !run.Options.FencedDisks.ContainsKey(disk.Key)).Select(disk => disk.Value)
-            .Append(run.Location.Home).Select(one => FileIn(one, StoreKeys.MasterName)),
+            .Append(run.Location.Home).Select(StoreKeys.MasterFileOf),
     ]);
 
     /// <summary>Null while the node cannot take part.</summary>
@@ -53,8 +53,6 @@ internal sealed class KeyReceiver(LocalMember member, MemberRun run, ClusterNode
             Editing.Exit();
         }
     }
-
-    private static string FileIn(string directory, string name) => Path.Combine(MemberDirectories.OwnOf(directory), name);
 
     private bool TryCarryOut(KeyOrder order)
     {
@@ -99,9 +97,7 @@ internal sealed class KeyReceiver(LocalMember member, MemberRun run, ClusterNode
     {
         byte[] keys = MemberKeys.Read(member.KeyFiles);
         string current = MasterKey.NameOf(Masters.Current.Id);
-        MemberState? saved = run.Location.IsFromFile
-            ? member.State
-            : MemberState.TryDecode(StoreFiles.Read(FileIn(run.Location.Home, StoreFolders.MemberFileName)));
+        MemberState? saved = run.Location.IsFromFile ? member.State : MemberDirectories.StateIn(run.Location.Home);
         return HasLoaded(keys) && saved?.MasterKey == current && member.Authority.KeyId == current
             && member.Authorities.Select(one => one.KeyId).ToHashSet().SetEquals(MemberKeys.IdsIn(keys).Select(MasterKey.NameOf))
             && KeyCopyRules.Split(keys).All(key => ClusterSecrets.Decrypt(saved.Secrets, key) is not null);

@@ -29,8 +29,7 @@ internal static class MemberKeys
         MemberState state = new MemberDirectories(directories).Read() ?? throw new StartupException(
             $"{directories[0]} is not a data directory of a cluster member; to let hosts join a single server, "
             + "restart it with --advertise and the address at which they reach it", ExitCode.Usage);
-        byte[] keys = Read(
-            directories.Select(MemberDirectories.OwnOf).Select(own => new StoreKeys(own).MasterFile).Concat(keyFiles));
+        byte[] keys = Read(directories.Select(StoreKeys.MasterFileOf).Concat(keyFiles));
         ClusterSecrets secrets = ClusterSecrets.Decrypt(state.Secrets, keys) ?? throw new StartupException(
             $"the master key of {directories[0]} is missing or wrong; specify it with --encryption-key-file");
         return (state, ClusterAuthority.AllOf(state, secrets, keys)[0]);
@@ -40,8 +39,7 @@ internal static class MemberKeys
     /// <exception cref="StartupException">The key file has other keys.</exception>
     public static void Install(byte[] keys, ServerSettings settings)
     {
-        var own = new StoreKeys(MemberDirectories.OwnOf(settings.AllDirectories[0]));
-        string[] files = [.. settings.MasterKeyFiles.DefaultIfEmpty(own.MasterFile)];
+        string[] files = [.. settings.MasterKeyFiles.DefaultIfEmpty(StoreKeys.MasterFileOf(settings.AllDirectories[0]))];
         if (!Path.Exists(files[0]))
             PrivateFile.WriteNew(files[0], keys);
         else if (!IdsIn(Read(files)).Intersect(IdsIn(keys)).Any())

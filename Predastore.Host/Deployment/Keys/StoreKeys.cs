@@ -23,6 +23,9 @@ internal sealed class StoreKeys(string home)
 
     private string RootFile => Path.Combine(home, RootName);
 
+    /// <summary>The master key file in a directory of the command line.</summary>
+    public static string MasterFileOf(string directory) => Path.Combine(StorePaths.OwnOf(directory), MasterName);
+
     /// <summary>The master key files of the store. Only a new store gets a new key.</summary>
     /// <param name="named">Files in other places.</param>
     /// <param name="isNew">True if no data depends on a key yet.</param>

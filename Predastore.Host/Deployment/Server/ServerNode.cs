@@ -20,7 +20,7 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
     /// <exception cref="StartupException">A node could not start with them.</exception>
     public async Task<(NodeOptions Node, SharedSettings Shared)> CheckAsync(SharedSettings below, CancellationToken cancel)
     {
-        string home = MemberDirectories.OwnOf(settings.AllDirectories[0]), region = StoreNote.For(1, settings.Region).Region;
+        string home = StorePaths.OwnOf(settings.AllDirectories[0]), region = StoreNote.For(1, settings.Region).Region;
         NodeFlags own = settings.Flags.Node with { BasePath = home, EncryptionKeyFiles = [home], NewDisks = [] };
         ClusterFile file = ServerDoors.With(HostSettings.Over(below, OwnFile.Parse(region)), settings, StoreNote.Account);
         NodeOptions node = ServerDoors.WithDoors(NodeOptionsResolver.Resolve(file, own, context.Environment)[0], settings);
@@ -55,7 +55,7 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
         NodeFlags own = settings.Flags.Node with
         {
             Node = definition.IsAlone ? null : member.Node,
-            BasePath = MemberDirectories.OwnOf(storage.Home),
+            BasePath = StorePaths.OwnOf(storage.Home),
             EncryptionKeyFiles = member.KeyFiles,
             NewReplica = settings.Flags.Node.NewReplica || storage.NeedsNewReplica(member.State),
             NewDisks = [.. settings.Flags.Node.NewDisks.Union(member.State.ReplacesDisks ? member.Self.Disks : [])],
@@ -71,7 +71,7 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
         };
         options = definition.IsAlone ? options with { FindBuckets = FindBuckets } : options with
         {
-            Cluster = options.Cluster with { Source = MemberDirectories.ClusterFileOf(storage.Home) },
+            Cluster = options.Cluster with { Source = StorePaths.ClusterFileOf(storage.Home) },
             StopGrace = resolved.StopGrace,
         };
         return new MemberRun(options, location, root, ownRoot is not null, shared, rejected, attempt.Restart)
@@ -95,7 +95,7 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
         // The shared schedule changes without a restart. In a cluster file, an old retention would override it and prune backups.
         string shared = new SettingTables().ReplaceIn(run.Settings.Toml, "backup");
         ClusterFile file = run.Options.Cluster with { Backup = OwnFile.Parse(run.Options.Cluster.Region).Backup };
-        new LastStart(MemberDirectories.OwnOf(run.Location.Home)).Write(
+        new LastStart(StorePaths.OwnOf(run.Location.Home)).Write(
             TablesOver(run.Settings with { Toml = shared }), run.Options with { Cluster = file }, settings.Flags.Node, variables);
     }
 

@@ -64,7 +64,7 @@ internal sealed class ServerStart(
         // 2. Decide how to use each directory, and check what can refuse a new store.
         string? deferred = DeferredFlag(found, state, isProvisional: saved is null, settings);
         var storage = new HostStorage(found, state, settings, deferred is null ? settings.Disks : DiskFlags.None);
-        var lastStart = new LastStart(MemberDirectories.OwnOf(storage.Home));
+        var lastStart = new LastStart(StorePaths.OwnOf(storage.Home));
         if (found.IsNew)
             await node.CheckAsync(SharedSettings.None, attempt.Cancel);
         if (state.Definition.IsAlone && !isAlone)
@@ -77,7 +77,7 @@ internal sealed class ServerStart(
         if (storage.Arrange(context.Out))
             state = state with { ConfirmedHome = storage.Home };
         StoreNote? note = isAlone ? (saved is null ? found.Note : null) ?? StoreInput.NoteOf(state.Definition) : null;
-        var copies = new RedundantKeys([.. storage.Own.Select(MemberDirectories.OwnOf)], settings.MasterKeyFiles, note);
+        var copies = new RedundantKeys([.. storage.Own.Select(StorePaths.OwnOf)], settings.MasterKeyFiles, note);
         PreparedKeys keys = copies.Prepare(found.IsNew, settings.Root);
 
         // 4. Become the member, and tell the other hosts where it runs.

@@ -48,7 +48,7 @@ public sealed class HomeMoveSpecs : IDisposable
     public void Interrupted_move_should_not_take_an_older_replica_for_its_target()
     {
         Create();
-        Directory.Move(MemberDirectories.NodeOf(Homes[0], 1), MemberDirectories.NodeOf(Homes[0], 1) + ".moved-1f");
+        Directory.Move(StorePaths.NodeOf(Homes[0], 1), StorePaths.NodeOf(Homes[0], 1) + ".moved-1f");
 
         Assert.Contains("interrupted", Assert.Throws<StartupException>(() => new HomeMove(_disk, 1).Resume(Homes)).Message);
         Assert.Equal(["current", "older"], AllJournals());
@@ -57,7 +57,7 @@ public sealed class HomeMoveSpecs : IDisposable
     public void Dispose() => _temp.Dispose();
 
     private static string? JournalIn(string home)
-        => Path.Combine(MemberDirectories.DbOf(home, 1), "log") is var file && File.Exists(file) ? File.ReadAllText(file) : null;
+        => Path.Combine(StorePaths.DbOf(home, 1), "log") is var file && File.Exists(file) ? File.ReadAllText(file) : null;
 
     private IEnumerable<string> AllJournals()
         => Directory.GetFiles(_temp.Path, "log", SearchOption.AllDirectories).Select(File.ReadAllText).Order();
@@ -67,7 +67,7 @@ public sealed class HomeMoveSpecs : IDisposable
         foreach ((string home, string text) in Homes.Zip(["current", "older"]))
         {
             new FileDisk().DeleteDirectory(home);
-            File.WriteAllText(Path.Combine(Directory.CreateDirectory(MemberDirectories.DbOf(home, 1)).FullName, "log"), text);
+            File.WriteAllText(Path.Combine(Directory.CreateDirectory(StorePaths.DbOf(home, 1)).FullName, "log"), text);
         }
     }
 

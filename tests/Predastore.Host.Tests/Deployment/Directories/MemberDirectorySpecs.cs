@@ -26,7 +26,7 @@ public sealed class MemberDirectorySpecs : IDisposable
     [Fact]
     public void Home_that_was_unmounted_for_one_start_should_be_used_again()
     {
-        Array.ForEach(_paths, path => Directory.CreateDirectory(MemberDirectories.NodeOf(path, 3)));
+        Array.ForEach(_paths, path => Directory.CreateDirectory(StorePaths.NodeOf(path, 3)));
         MemberLocation moved = _state.Definition.Find(3)!.Location with { Home = _paths[1] };
         MemberState state = _state with { Definition = _state.Definition.Relocate(3, moved), ConfirmedHome = _paths[0] };
 
@@ -66,14 +66,14 @@ public sealed class MemberDirectorySpecs : IDisposable
 
         using RestoreTarget target = Open(FileWith("-", state));
 
-        Assert.Equal(MemberDirectories.DbOf(_paths[0], 3), target.MetadataDirectory);
-        Assert.Equal([MemberDirectories.DiskOf(_paths[1])], target.Disks.Values);
+        Assert.Equal(StorePaths.DbOf(_paths[0], 3), target.MetadataDirectory);
+        Assert.Equal([StorePaths.DiskOf(_paths[1])], target.Disks.Values);
     }
 
     [Fact]
     public void Recovery_should_find_the_replica_that_a_move_has_set_aside()
     {
-        string replica = Path.Combine($"{MemberDirectories.NodeOf(_paths[0], 3)}.set-aside-1f", "db");
+        string replica = Path.Combine($"{StorePaths.NodeOf(_paths[0], 3)}.set-aside-1f", "db");
         Directory.CreateDirectory(Path.Combine(replica, "journal"));
 
         using RestoreTarget target = Open(FileWith("-"));

@@ -33,7 +33,7 @@ public sealed class ServerRestartSpecs : IDisposable
         new MemberDirectories([Data]).Create(state with { Definition = state.Definition with { Settings = shared } });
 
         Assert.NotNull((await _server.StartAsync("server @/data")).Cluster.Backup);
-        Assert.DoesNotContain(new LastStart(MemberDirectories.OwnOf(Data)).Read()!.Entries, entry => entry.Table == "backup");
+        Assert.DoesNotContain(new LastStart(StorePaths.OwnOf(Data)).Read()!.Entries, entry => entry.Table == "backup");
     }
 
     public void Dispose() => _server.Dispose();
