@@ -36,7 +36,7 @@ internal sealed class HostProofOptions
         ];
         if (copy is not null && files.Where(File.Exists).Select(Path.GetFullPath).Contains(Path.GetFullPath(copy)))
             throw new StartupException($"{copy} is the key file itself; save the copy to a new file", ExitCode.Usage);
-        return KeyCopyRules.Split(MemberKeys.Read(files)) is [_, ..] keys ? keys : throw new StartupException(
+        return RawKeys.Split(MemberKeys.Read(files)) is [_, ..] keys ? keys : throw new StartupException(
             files is [var first, ..]
                 ? $"cannot read a master key from {first}; run the command as its owner, or specify --encryption-key-file FILE"
                 : "this command needs the master key as proof of host access; add --data-dir DIR or --encryption-key-file FILE",

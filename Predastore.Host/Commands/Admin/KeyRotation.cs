@@ -29,7 +29,7 @@ internal sealed class KeyRotation(AdminCalls calls, string file, byte[][] hostKe
         bool resumes = Path.Exists(file);
         try
         {
-            _saved = resumes ? KeyCopyRules.Split(await File.ReadAllBytesAsync(file, calls.Cancel)) : [];
+            _saved = resumes ? RawKeys.Split(await File.ReadAllBytesAsync(file, calls.Cancel)) : [];
             await (resumes ? CheckSavedAsync() : SaveAsync());
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
@@ -54,7 +54,7 @@ internal sealed class KeyRotation(AdminCalls calls, string file, byte[][] hostKe
         }
     }
 
-    private static string NameOf(byte[] key) => MasterKey.NameOf(KeyCopyRules.IdOf(key));
+    private static string NameOf(byte[] key) => MasterKey.NameOf(RawKeys.IdOf(key));
 
     private static StartupException Refused(string message) => new(message, ExitCode.Refused);
 
@@ -69,7 +69,7 @@ internal sealed class KeyRotation(AdminCalls calls, string file, byte[][] hostKe
             throw Refused($"the previous rotation still needs master key {former.Id}, so nothing was changed; try again later");
         IEnumerable<byte[]> old = hostKeys.OrderBy(key => !list.Keys.Any(known => known.Id == NameOf(key)));
         _saved = [RandomNumberGenerator.GetBytes(MasterKey.SizeBytes), .. old.Take(MasterKeys.KeysMax - 1)];
-        PrivateFile.WriteNew(file, KeyCopyRules.Join(_saved));
+        PrivateFile.WriteNew(file, RawKeys.Join(_saved));
     }
 
     // A script that reuses the name of an earlier file must not believe that it has rotated the key.

@@ -47,9 +47,8 @@ internal static class JoinRequest
     {
         if (FileMemberState.Read(nodeFolder) is not { Secrets.Count: > 0 } state)
             return null;
-        byte[] keys = MemberKeys.Read(keyFiles);
-        return ClusterSecrets.Decrypt(state.Secrets, keys) is { } secrets
-            ? (state, ClusterAuthority.AllOf(state, secrets, keys)[0])
+        return ClusterAuthority.CurrentOf(state, MemberKeys.Read(keyFiles)) is { } authority
+            ? (state, authority)
             : throw new StartupException($"{keyFiles[0]} is not the master key of this cluster; correct --encryption-key-file");
     }
 }

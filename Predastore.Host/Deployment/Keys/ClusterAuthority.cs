@@ -41,6 +41,10 @@ internal sealed class ClusterAuthority
             .OrderBy(authority => authority.KeyId != state.MasterKey),
     ];
 
+    /// <summary>The current one of a member; null if none of the master keys decrypts its secrets.</summary>
+    public static ClusterAuthority? CurrentOf(MemberState state, byte[] masterKeys)
+        => ClusterSecrets.Decrypt(state.Secrets, masterKeys) is { } secrets ? AllOf(state, secrets, masterKeys)[0] : null;
+
     /// <summary>
     /// Issues a node certificate with the first CA, and trusts all. Their certificates are signed anew, so none ever expires.
     /// </summary>

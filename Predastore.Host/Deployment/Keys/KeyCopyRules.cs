@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using Predastore.Host.Config;
-using Predastore.Shards.Crypto;
+using static Predastore.Host.Deployment.Keys.RawKeys;
 
 namespace Predastore.Host.Deployment.Keys;
 
@@ -69,24 +69,6 @@ internal static partial class KeyCopyRules
             ? file.Zip(sound).Count(pair => pair.First != pair.Second) == 1
             : sound.AsSpan().StartsWith(file));
     }
-
-    /// <summary>The keys of a master key file; none if it has an impossible length, or is text.</summary>
-    public static byte[][] Split(byte[] file) => file.Length == MasterKey.SizeBytes
-        || (file.Length % MasterKey.SizeBytes == 0 && file.AsSpan().ContainsAnyExceptInRange((byte)'\t', (byte)'~'))
-            ? [.. file.Chunk(MasterKey.SizeBytes)]
-            : [];
-
-    public static byte[] Join(IEnumerable<byte[]> keys) => [.. keys.SelectMany(key => key)];
-
-    public static byte[][] Except(IEnumerable<byte[]> keys, byte[][] others) => [.. keys.ExceptBy(others.Select(Hex), Hex)];
-
-    public static ulong IdOf(byte[] bytes)
-    {
-        using var key = new MasterKey(bytes);
-        return key.Id;
-    }
-
-    private static string Hex(byte[] key) => Convert.ToHexString(key);
 
     private static bool Resemble(byte[] one, byte[] other)
         => one.Zip(other).Count(pair => pair.First == pair.Second) >= SameBytesMin;

@@ -30,7 +30,7 @@ internal sealed record KeyOrder(KeyStep Step, byte[][] Keys)
         using ECDiffieHellman own = NewExchange();
         using var current = new MasterKey(currentKey);
         byte[] sender = own.ExportSubjectPublicKeyInfo(), tag = new byte[TagBytes];
-        byte[] text = [(byte)Step, .. KeyCopyRules.Join(Keys)];
+        byte[] text = [(byte)Step, .. RawKeys.Join(Keys)];
         using AesGcm cipher = CipherOf(own, receiver.PublicKey.Span, current, [.. sender, .. receiver.PublicKey.Span]);
 
         // Each cipher key encrypts one message, so the nonce may be fixed.
@@ -48,7 +48,7 @@ internal sealed record KeyOrder(KeyStep Step, byte[][] Keys)
             using AesGcm cipher = CipherOf(own, sender, current, [.. sender, .. own.ExportSubjectPublicKeyInfo()]);
             cipher.Decrypt(new byte[NonceBytes], text, envelope.Ciphertext.Span[..TagBytes], text);
             return text is [var step and >= (byte)KeyStep.Check and <= (byte)KeyStep.Remove, .. var keys]
-                ? new KeyOrder((KeyStep)step, KeyCopyRules.Split(keys))
+                ? new KeyOrder((KeyStep)step, RawKeys.Split(keys))
                 : null;
         }
         catch (Exception error) when (error is CryptographicException or ArgumentException or NotSupportedException)

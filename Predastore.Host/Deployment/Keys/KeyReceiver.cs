@@ -56,7 +56,7 @@ internal sealed class KeyReceiver(LocalMember member, MemberRun run, ClusterNode
 
     private bool TryCarryOut(KeyOrder order)
     {
-        HashSet<ulong> ids = [.. order.Keys.Select(KeyCopyRules.IdOf)];
+        HashSet<ulong> ids = [.. order.Keys.Select(RawKeys.IdOf)];
         switch (order.Step)
         {
             case KeyStep.Check:
@@ -100,6 +100,6 @@ internal sealed class KeyReceiver(LocalMember member, MemberRun run, ClusterNode
         MemberState? saved = run.Location.IsFromFile ? member.State : MemberDirectories.StateIn(run.Location.Home);
         return HasLoaded(keys) && saved?.MasterKey == current && member.Authority.KeyId == current
             && member.Authorities.Select(one => one.KeyId).ToHashSet().SetEquals(MemberKeys.IdsIn(keys).Select(MasterKey.NameOf))
-            && KeyCopyRules.Split(keys).All(key => ClusterSecrets.Decrypt(saved.Secrets, key) is not null);
+            && RawKeys.Split(keys).All(key => ClusterSecrets.Decrypt(saved.Secrets, key) is not null);
     }
 }

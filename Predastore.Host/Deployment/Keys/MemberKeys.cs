@@ -11,13 +11,9 @@ namespace Predastore.Host.Deployment.Keys;
 internal static class MemberKeys
 {
     public static byte[] Read(IEnumerable<string> files)
-        => [.. files.SelectMany(file => KeysIn(StoreFiles.Read(file))).DistinctBy(Convert.ToHexString).SelectMany(key => key)];
+        => RawKeys.Join(files.SelectMany(file => KeysIn(StoreFiles.Read(file))).DistinctBy(RawKeys.Hex));
 
-    public static IEnumerable<ulong> IdsIn(byte[] keys) => KeysIn(keys).Select(bytes =>
-    {
-        using var key = new MasterKey(bytes);
-        return key.Id;
-    });
+    public static IEnumerable<ulong> IdsIn(byte[] keys) => KeysIn(keys).Select(RawKeys.IdOf);
 
     /// <summary>Reads the state and the authority of a member, which may be running.</summary>
     /// <exception cref="StartupException">The directories are not those of a member, or the master key is missing.</exception>
@@ -30,9 +26,9 @@ internal static class MemberKeys
             $"{directories[0]} is not a data directory of a cluster member; to let hosts join a single server, "
             + "restart it with --advertise and the address at which they reach it", ExitCode.Usage);
         byte[] keys = Read(directories.Select(StoreKeys.MasterFileOf).Concat(keyFiles));
-        ClusterSecrets secrets = ClusterSecrets.Decrypt(state.Secrets, keys) ?? throw new StartupException(
+        ClusterAuthority authority = ClusterAuthority.CurrentOf(state, keys) ?? throw new StartupException(
             $"the master key of {directories[0]} is missing or wrong; specify it with --encryption-key-file");
-        return (state, ClusterAuthority.AllOf(state, secrets, keys)[0]);
+        return (state, authority);
     }
 
     /// <summary>Stores the keys that the cluster has sent, unless this host already has them.</summary>

@@ -6,6 +6,7 @@ using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Files;
 using Predastore.Shards.Crypto;
 using static Predastore.Host.Deployment.Keys.KeyCopyRules;
+using static Predastore.Host.Deployment.Keys.RawKeys;
 
 namespace Predastore.Host.Deployment.Keys;
 
@@ -34,10 +35,9 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
 
     /// <summary>Repairs the files before a start, creates those of a new store, and copies them.</summary>
     /// <param name="isNew">True if no data depends on a key yet.</param>
-    /// <param name="root">The root key of the environment.</param>
-    /// <param name="generatesRoot">Whether a missing root key is generated. By default, only a store with a note does so.</param>
+    /// <param name="root">The root key of the environment. Without one, only a store with a note generates its own.</param>
     /// <exception cref="StartupException">The master key is missing, or the root key is invalid.</exception>
-    public PreparedKeys Prepare(bool isNew, RootKey? root, bool? generatesRoot = null)
+    public PreparedKeys Prepare(bool isNew, RootKey? root)
     {
         PrivateFile.CreateFolder(Home);
         List<string> warnings = Repair();
@@ -50,7 +50,7 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
                     + "unless --encryption-key-file leads to that same file"));
         }
 
-        if (root is null && (keys.HasRoot || (generatesRoot ?? note is not null)))
+        if (root is null && (keys.HasRoot || note is not null))
         {
             if (!isNew && !keys.HasRoot)
                 warnings.Add($"{RootKey.User} is no longer set, so a new root key replaces the old one");

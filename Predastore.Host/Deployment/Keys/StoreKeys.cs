@@ -96,10 +96,10 @@ internal sealed class StoreKeys(string home)
     {
         bool adds = File.Exists(MasterFile);
         StoreFiles.Try(() => adds = adds && (KeysIn(MasterFile) is not [_, ..] own
-            || KeyCopyRules.Except(own, [.. named.SelectMany(KeysIn)]) is not []));
+            || RawKeys.Except(own, [.. named.SelectMany(KeysIn)]) is not []));
         return adds;
 
-        static byte[][] KeysIn(string file) => KeyCopyRules.Split(StoreFiles.Read(file));
+        static byte[][] KeysIn(string file) => RawKeys.Split(StoreFiles.Read(file));
     }
 
     // Kubernetes opens all files of a volume to a group at each start, and the user id may be another one by then.

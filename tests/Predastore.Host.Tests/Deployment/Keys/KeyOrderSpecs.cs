@@ -53,8 +53,8 @@ public sealed class KeyOrderSpecs : IDisposable
         File.CreateSymbolicLink(_temp["link"], _temp["safe"]);
         var files = new MasterKeyFiles([_temp["link"]], [_temp["copy"], _temp["dead/master.key"]]);
 
-        files.Add([_next], KeyCopyRules.IdOf(_old));
-        files.Add([_next], KeyCopyRules.IdOf(_old));
+        files.Add([_next], RawKeys.IdOf(_old));
+        files.Add([_next], RawKeys.IdOf(_old));
         files.Remove([_old]);
 
         Assert.Equal([.. unsaved, .. _next], File.ReadAllBytes(_temp["safe"]));

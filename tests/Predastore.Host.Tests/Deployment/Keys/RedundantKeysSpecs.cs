@@ -238,11 +238,11 @@ public sealed class RedundantKeysSpecs : IDisposable
         var found = SingleStore.Look(_directories);
         var keys = new RedundantKeys(found.All, named, found.Note);
         keys.Prepare(isNew: false, null);
-        keys.Maintain(_cluster, "us-east-1", new HashSet<ulong> { KeyCopyRules.IdOf(needed ?? _key) }, needed is not null);
+        keys.Maintain(_cluster, "us-east-1", new HashSet<ulong> { RawKeys.IdOf(needed ?? _key) }, needed is not null);
     }
 
     private void Maintain(byte[] needed)
-        => Keys().Maintain(_cluster, "us-east-1", new HashSet<ulong> { KeyCopyRules.IdOf(needed) }, writesSpares: true);
+        => Keys().Maintain(_cluster, "us-east-1", new HashSet<ulong> { RawKeys.IdOf(needed) }, writesSpares: true);
 
     private RedundantKeys Keys(params string[] named) => new(
         [.. _directories.Select(one => Path.Combine(one, "_predastore"))], named, StoreNote.For(_directories.Length, null));
