@@ -54,6 +54,10 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public FileImport? Import { get; init; }
 
+    /// <summary>True until the hosts of a list have stored their first definition.</summary>
+    [JsonIgnore]
+    public bool IsForming => Version == 0 && Members.Count > 1;
+
     /// <summary>False for a single server, and for a cluster with cluster files until the operator asks for joins.</summary>
     [JsonIgnore]
     public bool HasMembershipPorts => !IsAlone && Import is not { Joins: null };

@@ -17,9 +17,6 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
     public const string Formed = "the root password admits no host once a cluster has formed; "
         + "add --token with a token of 's3d token DIR' on a member host";
 
-    /// <summary>True until the hosts of a list have stored their first definition.</summary>
-    public bool IsForming => member.Definition is { Version: 0, Members.Count: > 1 };
-
     /// <param name="user">The SCRAM user that the applicant has proved.</param>
     /// <param name="applicant">The host.</param>
     /// <param name="node">Null while this node starts.</param>
@@ -32,7 +29,7 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
                 throw new StartupException(member.File is null
                     ? AdmissionRules.OtherRoot
                     : $"it has the access keys of its cluster file; unset {RootKey.User} and {RootKey.Password}");
-            if (IsForming)
+            if (member.Definition.IsForming)
                 return AdmitFounder(user, applicant);
             if (user == Scram.RootUser)
                 throw new StartupException(Formed);

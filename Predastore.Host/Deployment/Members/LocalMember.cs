@@ -7,9 +7,7 @@ using Predastore.Host.Deployment.Keys;
 
 namespace Predastore.Host.Deployment.Members;
 
-/// <summary>
-/// This host's copy of the definition: it saves each change, and exchanges it with the other members. Thread-safe.
-/// </summary>
+/// <summary>This host's copy of the definition: it merges those of other members, and saves each change. Thread-safe.</summary>
 internal sealed class LocalMember(
     MemberDirectories directories, MemberState state, ClusterSecrets secrets, IReadOnlyList<string> keyFiles)
 {
@@ -186,13 +184,5 @@ internal sealed class LocalMember(
         byte[] keys = MemberKeys.Read(keyFiles);
         if (MemberKeys.IdsIn(keys).Contains(currentKey))
             Reencrypt(root, keys);
-    }
-
-    /// <summary>Sends the definition to the members and to more hosts, and merges theirs. This needs no quorum.</summary>
-    public async Task<MemberReport[]> GossipAsync(IEnumerable<HostPort> more, CancellationToken cancel)
-    {
-        var client = new PeerClient(Credential);
-        return Learn(await Task.WhenAll(
-            Peers.Union(more).Select(host => client.AskAsync(host, new PeerRequest(Definition: Definition), cancel))));
     }
 }

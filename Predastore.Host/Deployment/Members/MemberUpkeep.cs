@@ -19,13 +19,11 @@ internal sealed partial class MemberUpkeep(
     LocalMember member, MemberRun run, MemberNode node, MemberGossip gossip, ClusterFlags flags, TimeProvider time)
 {
     private static readonly TimeSpan RootPause = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan RenewAfter = TimeSpan.FromDays(30);
 
     private readonly OwnAddress _address = new(flags, run.Options.Door.Address.Host);
     private readonly RestartTurn _turn = new(member.Node, time);
     private long _gossiped = time.GetTimestamp();
     private ulong _gossipedVersion;
-    private string? _otherCas = "";
 
     public IEnumerable<Job> Jobs()
     {
@@ -40,19 +38,12 @@ internal sealed partial class MemberUpkeep(
         if (member.File is { } file)
             yield return new FileReload(member, file, node.Log).Job;
         else if (node.Trust is { } trust)
-            yield return new("renewal of the node certificate", JobEffects.None, run.Pause, _ => Renew(trust));
+            yield return new CertificateRenewal(member, trust, run.Pause, time).Job;
     }
 
     private string? RestartReason => run.RestartReason(member, node.Node.Replica);
 
     private bool Leads => node.Node.Replica?.Role == RaftRole.Leader;
-
-    /// <summary>True for a certificate that is a month old, or that a wrong clock has dated ahead.</summary>
-    public static bool IsDue(ClusterTrust trust, TimeProvider time)
-    {
-        TimeSpan age = time.GetUtcNow() - new DateTimeOffset(trust.Certificate.NotBefore);
-        return age < TimeSpan.Zero || age > RenewAfter;
-    }
 
     public static string SaveKeyAdvice(IEnumerable<string> keyFiles)
         => $"the master key is not saved elsewhere, and no backup can be restored without it: copy {keyFiles.First()} "
@@ -77,15 +68,6 @@ internal sealed partial class MemberUpkeep(
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "This node restarts to apply {Reason}")]
     public static partial void LogRestart(ILogger log, string reason);
-
-    private Task Renew(ClusterTrust trust)
-    {
-        if (member.ReloadAuthorities() || IsDue(trust, time))
-            trust.Renew(ClusterAuthority.Issue(member.Node, member.Authorities, time));
-        if (member.OtherCas(time) is var others && others != _otherCas)
-            trust.AlsoTrust(_otherCas = others);
-        return Task.CompletedTask;
-    }
 
     private async Task JoinAsync(JobRound round)
     {

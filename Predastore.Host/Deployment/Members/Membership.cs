@@ -11,14 +11,12 @@ using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Deployment.Members;
 
-/// <summary>Connects one run of a node with its membership port and its admin actions.</summary>
-internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags flags, TimeProvider time)
-    : IMembership, IPeerService
+/// <summary>Connects one run of a node with its definition, its membership port and the jobs of a member.</summary>
+internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags flags, TimeProvider time) : IMembership
 {
-    private readonly Admissions _admissions = new(member, run.Root, time);
+    private readonly MembershipPort _port = new(member, run, flags, time);
     private readonly bool _isNewStore = member is { IsProvisional: true, Definition.IsAlone: true, Directories.DataOf: null };
     private volatile MemberNode? _node;
-    private PeerListener? _listener;
 
     /// <summary>The node, with this membership.</summary>
     public NodeOptions Options => run.Options with { Membership = this };
@@ -27,29 +25,24 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
     {
         { IsAlone: true } => !(_isNewStore && member.IsProvisional && HasDefinition),
         { Import: not null } or { Members.Count: 1 } => true,
-        _ => !_admissions.IsForming && HasDefinition,
+        _ => !member.Definition.IsForming && HasDefinition,
     };
 
     private bool HasDefinition => _node is not null && Store.IsAvailable;
 
-    public IDefinedCluster? Defined
-        => HasDefinition ? new DefinedCluster(member, Store, Gossip, _node!.Node.Store.FeatureLevel >= Feature.Reconciler) : null;
-
-    public MemberGossip Gossip => new(member, run, () => _node?.Node);
+    public IDefinedCluster? Defined => HasDefinition
+        ? new DefinedCluster(member, Store, _port.Gossip, _node!.Node.Store.FeatureLevel >= Feature.Reconciler)
+        : null;
 
     public bool ShouldVote
         => member.Definition.Find(member.Node) is { HasReplica: true, IsLeaving: false, IsReplicaRemoved: false };
 
     public string? OtherCas => member.OtherCas(time);
 
-    public ClusterAuthority Authority => member.Authority;
-
     public BackupTable? Backup => run.Applied(member.Definition).Backup;
 
-    public IEnumerable<AdminAction> Actions => Shared.All.Append(
+    public IEnumerable<AdminAction> Actions => _port.Actions.All.Append(
         BackupActions.ClusterFile.By((_, output, cancel) => output.WriteAsync(ExportClusterFile(), cancel).AsTask()));
-
-    private MemberActions Shared => new(member, run, _node!.Node, Gossip);
 
     private DefinitionStore Store => new(_node!.Node.Store, member);
 
@@ -63,33 +56,38 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
     /// <summary>Opens the membership port before the node starts, because the hosts of a new cluster need it.</summary>
     /// <exception cref="StartupException">The port cannot be bound.</exception>
     public Task ListenAsync(CancellationToken cancel)
-        => member is { File: null, Definition.IsAlone: false } ? OpenPortAsync(cancel) : Task.CompletedTask;
+        => member is { File: null, Definition.IsAlone: false } ? _port.OpenAsync(cancel) : Task.CompletedTask;
 
     /// <inheritdoc cref="RecoveryWatch.BeforeStart"/>
     public void FollowRecovery(Action<string> warn) => RecoveryWatch.BeforeStart(member, run.Options, time.GetUtcNow(), warn);
 
-    public ValueTask ClosePortAsync() => _listener?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask ClosePortAsync() => _port.CloseAsync();
 
     public IReadOnlyList<Job> Attach(MemberNode node)
     {
         _node = node;
+        _port.Attach(node.Node);
         member.Changed += Apply;
         member.Publish();
         if (member.File is not null)
-            Gossip.ServeDataPort(this);
+            _port.Gossip.ServeDataPort(_port);
         var sync = new DefinitionSync(member, run, node.Node, time) { IsAwaited = _isNewStore };
-        var upkeep = new MemberUpkeep(member, run, node, Gossip, flags, time);
+        var upkeep = new MemberUpkeep(member, run, node, _port.Gossip, flags, time);
         node.Node.Reports.AddWarnings(upkeep.Warnings);
 
-        Job[] recovery = member.Definition.IsAlone ? [] : [new RecoveryWatch(member, node.Node, Gossip, RestartAsync).Job];
+        List<Job> jobs = [sync.Job];
+        if (!member.Definition.IsAlone)
+            jobs.Add(new RecoveryWatch(member, node.Node, _port.Gossip, RestartAsync).Job);
+        if (member.File is not null)
+            jobs.Add(new JoinOffer(member, run, node, _port.OpenAsync, time).Job);
+        if (run.Setup is { } setup)
+            jobs.Add(setup.Attach(node, this));
+        jobs.AddRange(upkeep.Jobs());
 
         // The nodes that created the cluster raise its level, but all of them may have crashed before that.
-        Job[] raise = !member.IsProvisional && _admissions.IsForming
-            ? [node.Node.Levels.RaiseNewCluster() with { Name = "completion of the formation" }]
-            : [];
-        Job[] joins = member.File is null ? [] : [new JoinOffer(member, run, node, OpenPortAsync, time).Job];
-        Job[] setup = run.Setup is null ? [] : [run.Setup.Attach(node, this)];
-        return [sync.Job, .. recovery, .. joins, .. setup, .. upkeep.Jobs(), .. raise];
+        if (!member.IsProvisional && member.Definition.IsForming)
+            jobs.Add(node.Node.Levels.RaiseNewCluster() with { Name = "completion of the formation" });
+        return jobs;
 
         void Apply()
         {
@@ -104,27 +102,4 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
             MemberUpkeep.LogRestart(node.Log, reason);
         return run.Restart.CancelAsync();
     }
-
-    public (Scram? Credential, string Refusal) CredentialOf(string user) => user switch
-    {
-        _ when !member.Definition.HasMembershipPorts => (null, "it does not accept joins yet; run 's3d token' on it"),
-        Scram.MemberUser => (member.Credential, ""),
-        Scram.RootUser when !_admissions.IsForming => (null, Admissions.Formed),
-        _ when JoinToken.OfId(user, member.Authority, member.Definition.Id) is { } token => (token.Credential(), ""),
-        _ => flags.CredentialOf(user),
-    };
-
-    public async Task<PeerResponse> RespondAsync(string user, PeerRequest request, CancellationToken cancel)
-    {
-        if (user != Scram.MemberUser)
-            return request.Applicant is { } applicant
-                ? await _admissions.AdmitAsync(user, applicant, _node?.Node, cancel)
-                : new PeerResponse("the request names no host");
-        if (_node is not null && request is { Keys: not null } or { AsksSettings: true })
-            return Shared.Respond(request);
-        return new PeerResponse(Report: Gossip.Respond(request.Definition));
-    }
-
-    private async Task OpenPortAsync(CancellationToken cancel) => _listener ??=
-        await PeerListener.StartAsync(run.Location.Contact with { Host = run.Options.ControlBind }, this, cancel);
 }

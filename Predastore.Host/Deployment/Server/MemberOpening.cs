@@ -47,16 +47,25 @@ internal sealed class MemberOpening(ServerSettings settings, ClusterFlags flags,
         });
         member.Save();
         if ((host, location.Ports) != (before.Host, before.Ports))
-            await member.GossipAsync(flags.Contacts, cancel);
+            await GossipAsync(member, flags.Contacts, cancel);
         return location;
+    }
+
+    // Sends the definition to the members and to more hosts, and merges theirs. This needs no quorum.
+    private static async Task<MemberReport[]> GossipAsync(
+        LocalMember member, IEnumerable<HostPort> more, CancellationToken cancel)
+    {
+        var client = new PeerClient(member.Credential);
+        var request = new PeerRequest(Definition: member.Definition);
+        return member.Learn(await Task.WhenAll(member.Peers.Union(more).Select(host => client.AskAsync(host, request, cancel))));
     }
 
     private async Task<string> FindHostAsync(LocalMember member, CancellationToken cancel)
     {
         HostPort before = member.Self.Location.Contact;
-        MemberReport[] reports = await member.GossipAsync([before, .. flags.Contacts], cancel);
+        MemberReport[] reports = await GossipAsync(member, [before, .. flags.Contacts], cancel);
         if (member.Self.Location.Contact != before)
-            reports = await member.GossipAsync([before = member.Self.Location.Contact], cancel);
+            reports = await GossipAsync(member, [before = member.Self.Location.Contact], cancel);
         if (reports.Any(report => report.Node == member.Node))
             throw new StartupException(
                 $"node {member.Node} is already running at {before.Host}; a new host needs empty directories");

@@ -41,7 +41,7 @@ public sealed class MemberSecretSpecs
         Assert.False(peer.TryValidatePeer(own.Certificate, 1, out _, out _));
 
         time.Advance(TimeSpan.FromDays(10));
-        Assert.Equal((true, false), (MemberUpkeep.IsDue(own, time), MemberUpkeep.IsDue(peer, time)));
+        Assert.Equal((true, false), (CertificateRenewal.IsDue(own, time), CertificateRenewal.IsDue(peer, time)));
         own.Renew(ClusterAuthority.Issue(1, [_authority], time));
         Assert.True(peer.TryValidatePeer(own.Certificate, 1, out _, out string reason), reason);
         Assert.True(own.TryValidatePeer(peer.Certificate, 2, out _, out reason), reason);
