@@ -65,8 +65,7 @@ internal static class RestoreTargets
                 + "specify the same directories, with an empty directory for a lost disk");
         }
 
-        var choice = HomeChoice.Of(found, state, disks);
-        string home = choice.Current ?? choice.Wanted;
+        string home = HomeChoice.Of(found, state, disks).BeforeMove;
         List<FoundDirectory> usable = [];
         foreach (FoundDirectory one in found.All)
         {
@@ -99,8 +98,7 @@ internal static class RestoreTargets
     public static RestoreTarget OfEmptyHost(MemberState state, NodeFlags flags, Func<string, string?> environment)
     {
         (string[] directories, string[] keys) = (DirectoriesOf(state), NamedKeys(flags, environment));
-        if (HostDirectories.Read(directories, null).All.Select(one => MountRules.WhyUnusable(one, null))
-            .FirstOrDefault(why => why is not null) is { } problem)
+        if (HostDirectories.Read(directories, null).WhyUnusable(null) is { } problem)
             throw new StartupException(problem);
         (ClusterFile file, MemberLocation at) = (FileOf(state.Definition), state.Self.Location);
         return new RestoreTarget(state.Node, replaces: true)

@@ -22,7 +22,7 @@ internal static class FileAccounts
     /// <summary>The keys that a host accepts. Its own root key counts only once no node has a file.</summary>
     public static IReadOnlyList<AuthEntry> InForce(IReadOnlyList<AuthEntry>? accounts, ClusterDefinition definition, RootKey root)
     {
-        if (accounts is null || definition.Members.Any(member => member.Location.IsFromFile))
+        if (accounts is null || definition.HasFileNodes)
             return accounts ?? [StoreNote.AuthOf(root)];
         AuthEntry admin = accounts.First(auth => auth.IsAdmin);
         return [.. accounts.Where(auth => auth == admin || auth.AccessKeyId != root.Id)

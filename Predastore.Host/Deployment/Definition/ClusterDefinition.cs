@@ -54,6 +54,14 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public FileImport? Import { get; init; }
 
+    /// <summary>True for a cluster that never had a cluster file. Only it has a stored definition at feature level 4.</summary>
+    [JsonIgnore]
+    public bool IsServerCluster => !IsAlone && Import is null;
+
+    /// <summary>True while a member runs from a cluster file.</summary>
+    [JsonIgnore]
+    public bool HasFileNodes => Members.Any(member => member.Location.IsFromFile);
+
     /// <summary>True until the hosts of a list have stored their first definition.</summary>
     [JsonIgnore]
     public bool IsForming => Version == 0 && Members.Count > 1;

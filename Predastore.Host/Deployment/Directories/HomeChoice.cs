@@ -9,6 +9,9 @@ namespace Predastore.Host.Deployment.Directories;
 /// <param name="Problem">Why that is not the directory of <c>--metadata-dir</c>.</param>
 internal sealed record HomeChoice(string? Current, string Wanted, string? Problem)
 {
+    /// <summary>The home until a start has moved it.</summary>
+    public string BeforeMove => Current ?? Wanted;
+
     /// <exception cref="StartupException">No directory works.</exception>
     public static HomeChoice Of(HostDirectories found, MemberState state, DiskAssignment disks)
     {
@@ -26,8 +29,7 @@ internal sealed record HomeChoice(string? Current, string Wanted, string? Proble
             _ => DataHome(found, member, disks) ?? current,
         };
         return wanted is not null ? new HomeChoice(current?.Path, wanted.Path, problem) : throw new StartupException(
-            found.All.Select(one => MountRules.WhyUnusable(one, member)).FirstOrDefault(why => why is not null)
-            ?? "none of these directories is a disk of this node; specify its data directories");
+            found.WhyUnusable(member) ?? "none of these directories is a disk of this node; specify its data directories");
     }
 
     // A new drive is refilled from the mirrors. Any other replica goes to a disk that is surely mounted.

@@ -53,6 +53,10 @@ internal sealed record HostDirectories(IReadOnlyList<FoundDirectory> Data, Found
         FoundDirectory? Now(FoundDirectory? before) => Array.Find(now, one => one.Path == before?.Path) ?? before;
     }
 
+    /// <summary>The first objection of the <see cref="MountRules"/>; null if all directories are usable.</summary>
+    public string? WhyUnusable(ClusterMember? member)
+        => All.Select(one => MountRules.WhyUnusable(one, member)).FirstOrDefault(why => why is not null);
+
     /// <summary>The first directory whose <c>_predastore</c> has a file, intact or not.</summary>
     public FoundDirectory? FindWith(string file) => All.FirstOrDefault(one => one.Entries.Contains(file));
 

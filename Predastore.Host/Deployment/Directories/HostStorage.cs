@@ -41,7 +41,7 @@ internal sealed class HostStorage
         if (state.Definition.Members.Count == 1)
             StoreInput.RequireComplete(found, state, Disks, settings);
         _choice = HomeChoice.Of(found, state, Disks);
-        Home = _choice.Current ?? _choice.Wanted;
+        Home = _choice.BeforeMove;
         if (_choice.Problem is { } problem)
             Report("--metadata-dir", problem, $"the metadata is in {Home}");
         _index = flags.IndexDirectory is { } index ? HostDirectories.Read([], index).Metadata : null;

@@ -56,7 +56,7 @@ internal sealed record SingleStore(string Home, IReadOnlyDictionary<uint, string
         var home = HomeChoice.Of(found, state, disks);
         ClusterDefinition definition = state.Definition;
         return new SingleStore(
-            StorePaths.OwnOf(home.Current ?? home.Wanted),
+            StorePaths.OwnOf(home.BeforeMove),
             disks.Directories.ToDictionary(disk => disk.Key, disk => StorePaths.DiskOf(disk.Value)),
             found is { Note: null, State: null } ? null
                 : new(disks.Directories.Count, definition.Data, definition.Parity, definition.Region),

@@ -39,7 +39,7 @@ internal sealed class Application(ServerSettings settings, ClusterFlags flags, S
 
         if (damaged is null && (found.State is not null || found.FindWith(StoreNote.FileName) is not null))
             throw Wrong("these directories hold a single server; run it with --advertise, and let the other hosts --join it");
-        if (found.All.Select(one => MountRules.WhyUnusable(one, null)).FirstOrDefault(why => why is not null) is { } problem)
+        if (found.WhyUnusable(null) is { } problem)
             throw new StartupException(problem);
         if (flags is { Join: not null, Token: null, Secret: null })
             throw Wrong(

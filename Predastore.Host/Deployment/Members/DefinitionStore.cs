@@ -17,7 +17,7 @@ internal sealed class DefinitionStore(IObjectStore store, LocalMember member)
     private const int AttemptsMax = 10;
 
     public bool IsAvailable => store.FeatureLevel
-        >= (member.Definition is { IsAlone: false, Import: null } ? Feature.ClusterDefinition : Feature.OneDefinition);
+        >= (member.Definition.IsServerCluster ? Feature.ClusterDefinition : Feature.OneDefinition);
 
     /// <summary>Merges the stored definition into this host's copy, and returns it. A provisional one is imported.</summary>
     public async Task<ClusterDefinition?> RefreshAsync(CancellationToken cancel)
@@ -32,7 +32,7 @@ internal sealed class DefinitionStore(IObjectStore store, LocalMember member)
                 || (member.File is { } file && DefinitionImport.Describes(stored, file.Proposal.Listed))))
             {
                 member.Adopt(stored);
-                member.Redefine(known => member.File?.Proposal.Announce(stored.Merge(known)) ?? stored.Merge(known));
+                member.Redefine(known => member.Announce(stored.Merge(known)));
             }
 
             if (!member.IsProvisional)

@@ -27,6 +27,9 @@ internal sealed class LocalMember(
     /// <summary>Null unless the node runs from a cluster file.</summary>
     public FileInput? File { get; init; }
 
+    /// <summary>True for a node of <c>s3d server</c> whose peer ports are open.</summary>
+    public bool IsClusteredServer => File is null && !Definition.IsAlone;
+
     /// <summary>The definition, with what this host's cluster file adds to it.</summary>
     public ClusterDefinition View => File?.View(Definition) ?? Definition;
 
@@ -92,13 +95,16 @@ internal sealed class LocalMember(
     public string? OtherCas(TimeProvider time) => (Definition.Import?.Joins, File) switch
     {
         (null, _) => null,
-        (_, null) => Definition.Members.Any(member => member.Location.IsFromFile) ? Definition.ImportedCa : null,
+        (_, null) => Definition.HasFileNodes ? Definition.ImportedCa : null,
         _ => string.Join('\n', Authorities.Select(authority => authority.CertificatePem(time))),
     };
 
     /// <summary>Lays the members over a file that has the settings.</summary>
     public ClusterFile WithMembers(ClusterFile settings)
         => File is not null && IsProvisional ? settings : GeneratedClusterFile.WithMembers(settings, View);
+
+    /// <summary>Adds what this host's cluster file says of its own addresses and new disks, if it has such a file.</summary>
+    public ClusterDefinition Announce(ClusterDefinition definition) => File?.Proposal.Announce(definition) ?? definition;
 
     /// <summary>Takes the cluster's definition in the place of a provisional one.</summary>
     public void Adopt(ClusterDefinition stored) => Change(known =>
@@ -110,7 +116,7 @@ internal sealed class LocalMember(
         IsProvisional = false;
         return known with
         {
-            Definition = File?.Proposal.Announce(stored) ?? stored,
+            Definition = Announce(stored),
             Secrets = _secrets.Encrypt(MemberKeys.Read(keyFiles)),
             FollowedRecovery = stored.Recovery,
         };
@@ -121,7 +127,7 @@ internal sealed class LocalMember(
     {
         if (IsProvisional && File is { } file && theirs.Version > 0 && DefinitionImport.Describes(theirs, file.Proposal.Listed))
             Adopt(theirs);
-        Redefine(known => File?.Proposal.Announce(known.Merge(theirs)) ?? known.Merge(theirs));
+        Redefine(known => Announce(known.Merge(theirs)));
     }
 
     /// <summary>Merges the definitions of the members that have responded, and returns their reports.</summary>

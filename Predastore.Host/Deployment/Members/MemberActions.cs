@@ -53,7 +53,7 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
             SharedSettings next = known.Settings.Apply(change, member.Authority, known.Region, node.Masters.Keys.Current);
 
             // Their settings have always needed access to a host. Only formed clusters have let the root key change some.
-            if (change.Proof is null && next != known.Settings && known is not { IsAlone: false, Import: null })
+            if (change.Proof is null && next != known.Settings && !known.IsServerCluster)
             {
                 throw new AdminException(AdminFault.Refused, "A change of the settings of this store needs access to a host. "
                     + "Run the command on a host, and add --data-dir DIR or --encryption-key-file FILE.");

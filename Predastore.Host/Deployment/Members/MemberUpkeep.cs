@@ -29,7 +29,7 @@ internal sealed partial class MemberUpkeep(
     {
         yield return new(member.Definition.IsAlone ? "watch of the settings" : "watch of the other hosts", JobEffects.None,
             run.Pause, WatchAsync);
-        if (member is { File: null, Definition.IsAlone: false })
+        if (member.IsClusteredServer)
             yield return new MissedRotation(member, node, RestartAsync).Job;
         yield return new("joining the cluster", JobEffects.None, TimeSpan.FromMilliseconds(500), JoinAsync)
         {
@@ -53,7 +53,7 @@ internal sealed partial class MemberUpkeep(
     {
         foreach (string warning in member is { IsProvisional: false, File: { } file } ? file.Proposal.Warnings(member.View) : [])
             yield return warning;
-        if (Leads && member.Definition is { IsAlone: false, Import: null }
+        if (Leads && member.Definition.IsServerCluster
             && !member.Definition.SavedKeys.Contains(MasterKey.NameOf(node.Node.Masters.Keys.Current.Id)))
             yield return SaveKeyAdvice(member.KeyFiles);
         if (run.Applied(member.Definition).Warning is { } ignored)
@@ -83,7 +83,7 @@ internal sealed partial class MemberUpkeep(
             return;
         if (member.IsRemoved)
             await RestartAsync("its removal from the cluster");
-        else if (member is { File: null, Definition.IsAlone: false }
+        else if (member.IsClusteredServer
             && await _address.FollowAsync(run.Location.Host, member.Peers, round.Cancel) is var host && host != run.Location.Host)
             await RestartAsync($"its new address {host}");
         else if (!node.Node.IsReady || RestartReason is not null || member.Definition.Version != _gossipedVersion

@@ -56,7 +56,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
     /// <summary>Opens the membership port before the node starts, because the hosts of a new cluster need it.</summary>
     /// <exception cref="StartupException">The port cannot be bound.</exception>
     public Task ListenAsync(CancellationToken cancel)
-        => member is { File: null, Definition.IsAlone: false } ? _port.OpenAsync(cancel) : Task.CompletedTask;
+        => member.IsClusteredServer ? _port.OpenAsync(cancel) : Task.CompletedTask;
 
     /// <inheritdoc cref="RecoveryWatch.BeforeStart"/>
     public void FollowRecovery(Action<string> warn) => RecoveryWatch.BeforeStart(member, run.Options, time.GetUtcNow(), warn);

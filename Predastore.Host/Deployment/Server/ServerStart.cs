@@ -130,14 +130,17 @@ internal sealed class ServerStart(
             : await address.FindNamedAsync(cancel) ?? await address.FindTowardsAsync(givenFlags.Contacts, cancel));
     }
 
+    // True if a member file has something that is only written at the level of these flags.
+    private static bool ShowsLevel(MemberState state, FoundDirectory? metadataDrive) => !state.Definition.IsServerCluster
+        || state.Definition.Members.Any(one => one is not { Mounts: null, Location: { Layouts: null, Ports: null } })
+        || state.Self.Location.Home == metadataDrive?.Path;
+
     // Only the metadata has the feature level. Unless the directories show it, the node first runs without the flag to read it.
     private string? DeferredFlag(HostDirectories found, MemberState state, bool isProvisional, ServerSettings settings)
     {
         string? flag = settings.Disks.UsedFlag ?? (givenFlags.Ports.Apply(null, settings) is null ? null : "a peer port");
-        bool hasLevel = found.IsNew || (found.Metadata is { HasReplica: true } home && !found.Data.Contains(home))
-            || (!isProvisional && (state.Definition is { IsAlone: true } or { Import: not null }
-                || state.Definition.Members.Any(one => one is not { Mounts: null, Location: { Layouts: null, Ports: null } })
-                || (state.Self.Location.Home == found.Metadata?.Path && !found.Data.Contains(found.Metadata))));
+        FoundDirectory? drive = found.Metadata is { } named && !found.Data.Contains(named) ? named : null;
+        bool hasLevel = found.IsNew || drive is { HasReplica: true } || (!isProvisional && ShowsLevel(state, drive));
         if (flag is null || hasLevel || _last?.Setup.Level >= Feature.OneDefinition)
             return null;
         return _last?.Setup.Level is null ? flag : throw new StartupException(
