@@ -76,7 +76,7 @@ internal static class ClusterFileParser
         TomlSection? s3 = root.OptionalTable("s3"), metrics = root.OptionalTable("metrics");
         TomlSection? vault = root.OptionalTable("vault"), nats = root.OptionalTable("nats"), backup = root.OptionalTable("backup");
         root.Done();
-        if (Array.Find(["bind", "port", "plain_port", "console_port"], key => s3?.Has(key) == true) is { } address)
+        if (Array.Find(SettingTables.AddressKeys, key => s3?.Has(key) == true) is { } address)
             throw s3!.Error(address, $"'s3d server' does not read {address} from the file; use --address and --console-address");
         return store with
         {

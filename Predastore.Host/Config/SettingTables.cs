@@ -7,6 +7,9 @@ namespace Predastore.Host.Config;
 /// </summary>
 internal sealed class SettingTables
 {
+    /// <summary>The keys of <c>[s3]</c> that say where a host listens. Hosts do not share them.</summary>
+    public static readonly string[] AddressKeys = ["bind", "port", "plain_port", "console_port"];
+
     private readonly OrderedDictionary<string, OrderedDictionary<string, object>> _tables = [];
 
     public bool IsEmpty => _tables.Count == 0;

@@ -60,6 +60,5 @@ internal sealed class FileMember(ClusterFile file, uint node, NodeFlags flags, F
         return trust;
     }
 
-    private bool Describes(ClusterDefinition definition)
-        => DefinitionImport.Describes(definition, FileMembers.DefinitionOf(file, "").Members);
+    private bool Describes(ClusterDefinition definition) => DefinitionImport.Describes(definition, FileMembers.Of(file));
 }

@@ -9,8 +9,6 @@ namespace Predastore.Host.Deployment.ClusterFiles;
 /// </summary>
 internal static class FileMemberState
 {
-    public static string PathIn(string nodeFolder) => Path.Combine(nodeFolder, StorePaths.MemberFileName);
-
     /// <summary>Null if the file is missing or damaged.</summary>
     public static MemberState? Read(string nodeFolder)
     {
@@ -27,4 +25,6 @@ internal static class FileMemberState
         if (Read(nodeFolder) is { Definition.HasMembershipPorts: false })
             File.Delete(PathIn(nodeFolder));
     }
+
+    private static string PathIn(string nodeFolder) => Path.Combine(nodeFolder, StorePaths.MemberFileName);
 }

@@ -10,7 +10,7 @@ internal static class SettingsHandover
     private static readonly string[] Logs = ["access_log", "audit_log"];
 
     // The plan sets these for all hosts.
-    private static readonly string[] PlanKeys = ["bind", "port", "plain_port", "console_port", "domains"];
+    private static readonly string[] PlanKeys = [.. SettingTables.AddressKeys, "domains"];
 
     /// <param name="plan">A plan whose first host is the server.</param>
     /// <param name="recorded">The tables of the <see cref="LastStart"/>; null if there are none.</param>

@@ -37,7 +37,7 @@ internal static class HostSettings
     public static SettingTables TablesOf(string text, string source)
     {
         var tables = SettingTables.Parse(text, source, Tables);
-        foreach (string key in (string[])["bind", "port", "plain_port", "console_port"])
+        foreach (string key in SettingTables.AddressKeys)
             tables["s3", key] = null;
         foreach ((string table, string key) in LastStart.FileKeys.Append(("backup", "repository")))
         {

@@ -31,7 +31,7 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
     {
         var tables = SettingTables.Parse(file.Toml, file.Source);
         LastStart.AddFlags(tables, node, flags);
-        foreach (string key in (string[])["bind", "port", "plain_port", "console_port"])
+        foreach (string key in SettingTables.AddressKeys)
             tables["s3", key] = null;
         if (node.Metrics.Listen?.Host is { } metrics && HostAddress.IsWildcard(metrics))
             tables["metrics", "bind"] = metrics;

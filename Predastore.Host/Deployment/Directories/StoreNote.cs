@@ -19,13 +19,15 @@ internal sealed record StoreNote(int Disks, int Data, int Parity, string Region)
     /// <summary>The account of the root key.</summary>
     public const string Account = "123456789012";
 
+    public const string DefaultRegion = "us-east-1";
+
     private const string Magic = "predastore-store", Format = "1";
 
     /// <summary>For a new store.</summary>
     public static StoreNote For(int disks, string? region)
     {
         ClusterLayout layout = ClusterLayout.For(hosts: 1, disks);
-        return new StoreNote(disks, layout.Data, layout.Parity, region ?? "us-east-1");
+        return new StoreNote(disks, layout.Data, layout.Parity, region ?? DefaultRegion);
     }
 
     /// <exception cref="StartupException">The text is not that of a note.</exception>

@@ -55,10 +55,9 @@ internal sealed class Enrollment(
     public Task<PeerResponse> RespondAsync(string user, PeerRequest request, CancellationToken cancel) => Task.FromResult(
         WhyNotFound(request.Applicant) is { } problem ? new PeerResponse(problem) : new PeerResponse(Empty: self));
 
-    private static string NewId() => Guid.NewGuid().ToString("N");
-
-    private static void Store(IReadOnlyList<string> directories, MemberState state, ClusterSecrets secrets, byte[] masterKeys)
-        => new MemberDirectories(directories).Create(state with { Secrets = secrets.Encrypt(masterKeys), IsJoining = true });
+    private void Store(MemberState state, ClusterSecrets secrets, byte[] masterKeys)
+        => new MemberDirectories(settings.AllDirectories)
+            .Create(state with { Secrets = secrets.Encrypt(masterKeys), IsJoining = true });
 
     private string? WhyNotFound(Applicant? other) => other switch
     {
@@ -79,7 +78,7 @@ internal sealed class Enrollment(
             if (welcome.State is { IsAdditional: false, Definition.Version: > 0 })
                 context.Error.WriteLine($"s3d: this host takes the place of node {welcome.State.Node}, which had its address");
             MemberKeys.Install(welcome.MasterKeys, settings);
-            Store(settings.AllDirectories, welcome.State, welcome.Secrets, welcome.MasterKeys);
+            Store(welcome.State, welcome.Secrets, welcome.MasterKeys);
             return true;
         }
 
@@ -89,9 +88,9 @@ internal sealed class Enrollment(
         var keys = new StoreKeys(StorePaths.OwnOf(settings.AllDirectories[0]));
         string[] files = keys.Masters(settings.MasterKeyFiles, isNew: true);
         Files.NodeFiles.CheckMasterKeys(files);
-        string region = StoreNote.For(1, settings.Region).Region;
-        ClusterDefinition definition = AdmissionRules.Found(NewId(), empty, region, shared);
-        Store(settings.AllDirectories, new MemberState(1, definition), ClusterSecrets.Create(), MemberKeys.Read(files));
+        string region = settings.Region ?? StoreNote.DefaultRegion;
+        ClusterDefinition definition = AdmissionRules.Found(Guid.NewGuid().ToString("N"), empty, region, shared);
+        Store(new MemberState(1, definition), ClusterSecrets.Create(), MemberKeys.Read(files));
         return true;
     }
 }

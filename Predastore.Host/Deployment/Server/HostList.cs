@@ -22,7 +22,7 @@ internal sealed partial record HostList(ILookup<string, string> Directories, boo
     {
         GroupCollection[] urls =
         [
-            .. words.SelectMany(ServerWords.Expand).Take(DisksMax + 1).Select(word => Url().Match(word) is { Success: true } url
+            .. words.SelectMany(RangeText.Expand).Take(DisksMax + 1).Select(word => Url().Match(word) is { Success: true } url
                 ? url.Groups
                 : throw Wrong($"{word} is not a URL like http://host1/data or http://[fd00::1]/data; "
                     + "write all directories of a cluster that way")),

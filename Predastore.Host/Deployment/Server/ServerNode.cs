@@ -20,7 +20,7 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
     /// <exception cref="StartupException">A node could not start with them.</exception>
     public async Task<(NodeOptions Node, SharedSettings Shared)> CheckAsync(SharedSettings below, CancellationToken cancel)
     {
-        string home = StorePaths.OwnOf(settings.AllDirectories[0]), region = StoreNote.For(1, settings.Region).Region;
+        string home = StorePaths.OwnOf(settings.AllDirectories[0]), region = settings.Region ?? StoreNote.DefaultRegion;
         NodeFlags own = settings.Flags.Node with { BasePath = home, EncryptionKeyFiles = [home], NewDisks = [] };
         ClusterFile file = ServerDoors.With(HostSettings.Over(below, OwnFile.Parse(region)), settings, StoreNote.Account);
         NodeOptions node = ServerDoors.WithDoors(NodeOptionsResolver.Resolve(file, own, context.Environment)[0], settings);

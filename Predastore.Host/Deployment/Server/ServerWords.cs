@@ -23,7 +23,7 @@ internal static class ServerWords
     /// <exception cref="StartupException">They cannot be the disks of one machine.</exception>
     public static IReadOnlyList<string> Folders(IEnumerable<string> words)
     {
-        string[] folders = [.. words.SelectMany(Expand).Take(FoldersMax + 1).Select(Folder)];
+        string[] folders = [.. words.SelectMany(RangeText.Expand).Take(FoldersMax + 1).Select(Folder)];
         if (folders.Length is 0 or > FoldersMax)
             throw Wrong(
                 folders.Length == 0 ? "specify a data directory: s3d server DIR" : $"specify at most {FoldersMax} directories");
@@ -47,9 +47,6 @@ internal static class ServerWords
             var other => throw given.Wrong($"\"{other}\" is not an access level; write download, upload, public or none"),
         });
     }
-
-    /// <inheritdoc cref="RangeText.Expand"/>
-    public static IEnumerable<string> Expand(string word) => RangeText.Expand(word);
 
     private static string Folder(string word) => word switch
     {
