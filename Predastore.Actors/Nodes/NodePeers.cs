@@ -68,34 +68,24 @@ internal sealed class NodePeers(uint self, IReadOnlyDictionary<uint, Peer> peers
         => (await Task.WhenAll(Others.Select(node => LoadOfAsync(node, cancel))).ConfigureAwait(false)).OfType<LoadReport>();
 
     /// <summary>Asks another node; returns null if it does not answer within <see cref="Timeout"/>. It may get the question several times.</summary>
-    public async Task<T?> AskAsync<T>(uint node, uint kind, byte[] question, MessageParser<T> parser, CancellationToken cancel)
-        where T : class, IMessage<T>
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Timeout);
-        try
+    public Task<T?> AskAsync<T>(uint node, uint kind, byte[] question, MessageParser<T> parser, CancellationToken cancel)
+        where T : class, IMessage<T> => PeerCall.TryAsync(async limit =>
         {
             while (topology.View.IsAlive(node))
             {
                 try
                 {
-                    return parser.ParseFrom(await SendAsync(node, kind, question, limit.Token).ConfigureAwait(false));
+                    return parser.ParseFrom(await SendAsync(node, kind, question, limit).ConfigureAwait(false));
                 }
                 catch (TransportException) when (peers.ContainsKey(node))
                 {
                     // After a restart of that node, a connection is dead, or the transport still pauses after a failed dial.
-                    await Task.Delay(Pause, limit.Token).ConfigureAwait(false);
+                    await Task.Delay(Pause, limit).ConfigureAwait(false);
                 }
             }
 
             return null;
-        }
-        catch (Exception error) when (error is IOException or ShardException or InvalidProtocolBufferException
-            || (error is OperationCanceledException && !cancel.IsCancellationRequested))
-        {
-            return null;
-        }
-    }
+        }, Timeout, cancel);
 
     /// <summary>Sends bytes and returns the answer. The caller bounds the time.</summary>
     public async Task<byte[]> SendAsync(uint node, uint kind, ReadOnlyMemory<byte> payload, CancellationToken cancel)

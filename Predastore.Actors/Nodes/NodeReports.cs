@@ -47,17 +47,12 @@ public sealed class NodeReports
     /// <summary>Sends a request about the cluster definition, even to a node that counts as dead; null for no response.</summary>
     public async Task<byte[]?> AskMemberAsync(uint node, byte[] request, CancellationToken cancel)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(NodePeers.Timeout);
-        try
-        {
-            return await _peers.SendAsync(node, QuestionKinds.Member, request, limit.Token).ConfigureAwait(false);
-        }
-        catch (Exception error) when (error is IOException or ShardException or OperationCanceledException)
-        {
+        byte[]? response = await PeerCall.TryAsync(
+            async limit => await _peers.SendAsync(node, QuestionKinds.Member, request, limit).ConfigureAwait(false),
+            NodePeers.Timeout, cancel).ConfigureAwait(false);
+        if (response is null)
             cancel.ThrowIfCancellationRequested();
-            return null;
-        }
+        return response;
     }
 
     /// <summary>Lets a part of this node put sentences into the status of the cluster.</summary>

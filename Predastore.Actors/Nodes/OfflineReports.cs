@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Predastore.Actors.Client;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
@@ -22,19 +21,8 @@ public static class OfflineReports
         }
     }
 
-    private static async Task<NodeReport?> AskAsync(ShardClient client, Peer peer, CancellationToken cancel)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Timeout);
-        try
-        {
-            return NodeReport.Parser.ParseFrom(
-                (await client.SendMessageAsync(peer, QuestionKinds.Report, default, limit.Token).ConfigureAwait(false)).Span);
-        }
-        catch (Exception error) when (error is IOException or ShardException or InvalidProtocolBufferException
-            || (error is OperationCanceledException && !cancel.IsCancellationRequested))
-        {
-            return null;
-        }
-    }
+    private static Task<NodeReport?> AskAsync(ShardClient client, Peer peer, CancellationToken cancel) => PeerCall.TryAsync(
+        async limit => NodeReport.Parser.ParseFrom(
+            (await client.SendMessageAsync(peer, QuestionKinds.Report, default, limit).ConfigureAwait(false)).Span),
+        Timeout, cancel);
 }

@@ -3,7 +3,6 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Reconciliation;
-using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Nodes;
 
@@ -35,21 +34,10 @@ internal sealed record ReplicaSurvey(IReadOnlyDictionary<uint, ReplicaReport> Re
                 .ConfigureAwait(false);
         return new ReplicaSurvey(reports, leader, reply?.Answer is { Cluster: not null } rows ? rows : null);
 
-        async Task<T?> TryAsync<T>(uint node, uint kind, byte[] question, MessageParser<T> parser)
-            where T : class, IMessage<T>
-        {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            limit.CancelAfter(NodePeers.Timeout);
-            try
-            {
-                return parser.ParseFrom(await send(node, kind, question, limit.Token).ConfigureAwait(false));
-            }
-            catch (Exception error) when (error is IOException or ShardException
-                || (error is OperationCanceledException && !cancel.IsCancellationRequested))
-            {
-                return null;
-            }
-        }
+        Task<T?> TryAsync<T>(uint node, uint kind, byte[] question, MessageParser<T> parser)
+            where T : class, IMessage<T> => PeerCall.TryAsync(
+                async limit => parser.ParseFrom(await send(node, kind, question, limit).ConfigureAwait(false)),
+                NodePeers.Timeout, cancel);
     }
 
     /// <summary>A restore begins a group with new replicas, so one that shares none with the leader is from before it.</summary>
