@@ -4,6 +4,7 @@ using Predastore.Testing;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary>Hosts that know each other only by IPv6 addresses, in several spellings, and by ports of their choice.</summary>
+[Collection(HostInterfaces.Name)]
 public sealed class Ipv6Specs
 {
     [SkippableFact]

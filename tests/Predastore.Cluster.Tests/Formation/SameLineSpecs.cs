@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary>Hosts in network namespaces, each with its own disks at the same paths, and with production timings.</summary>
+[Collection(HostInterfaces.Name)]
 public sealed class SameLineSpecs(ITestOutputHelper output) : IDisposable
 {
     private readonly ServerHosts _hosts = new();

@@ -12,8 +12,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =
     [
-        ".LifecycleSpecs", SharedCluster.Name, ".GoldenClusterSpecs", ".ServerSpecs", ".LastReleaseSpecs", ".SameLineSpecs",
-        ".StatusSpecs", ".ShortTourSpecs",
+        HostInterfaces.Name, ".LifecycleSpecs", SharedCluster.Name, ".GoldenClusterSpecs", ".LastReleaseSpecs", ".StatusSpecs",
     ];
 
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) => testCollections

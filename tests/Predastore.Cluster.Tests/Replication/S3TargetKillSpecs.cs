@@ -16,6 +16,7 @@ namespace Predastore.Cluster.Tests.Replication;
 /// Three real nodes replicate to a MinIO with versioning and to a Garage without, while clients write and the leader is killed.
 /// Each of the three stores has a network namespace. FOREIGN_KILLS is the number of kills.
 /// </summary>
+[Collection(HostInterfaces.Name)]
 public sealed class S3TargetKillSpecs(ITestOutputHelper output)
 {
     private static readonly int Kills = TestVariables.Number("FOREIGN_KILLS", 4);

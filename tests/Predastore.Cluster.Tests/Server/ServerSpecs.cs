@@ -12,6 +12,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Server;
 
 /// <summary><c>s3d server</c> as a process, with the programs of those who come from MinIO.</summary>
+[Collection(HostInterfaces.Name)]
 public sealed class ServerSpecs(ITestOutputHelper output) : IDisposable
 {
     private static readonly int[] Sizes = [10, 5_000, 140_000];

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.WebConsole;
 
 /// <summary>Chromium uses the console of <c>s3d server</c> to get data back, and to see whether it is safe.</summary>
+[Collection(HostInterfaces.Name)]
 public sealed partial class RewindTourSpecs(ITestOutputHelper output) : IDisposable
 {
     private readonly OneServer _server = new();

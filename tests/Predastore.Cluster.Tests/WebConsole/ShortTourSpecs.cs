@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.WebConsole;
 
 /// <summary>The part of <see cref="ConsoleTourSpecs"/> that every run has time for.</summary>
+[Collection(HostInterfaces.Name)]
 public sealed class ShortTourSpecs(ITestOutputHelper output)
 {
     [SkippableFact]

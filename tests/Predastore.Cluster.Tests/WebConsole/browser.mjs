@@ -25,6 +25,9 @@ context.setDefaultTimeout(Number(env.CONSOLE_WAIT_SECONDS ?? 90) * 1000);
 
 const faults = [];
 page.on('pageerror', error => faults.push(error.stack));
+// They explain a step that fails, but some steps expect them.
+const failedRequests = [];
+page.on('requestfailed', request => failedRequests.push(`${request.failure().errorText} ${new URL(request.url()).pathname}`));
 // Chromium's own report of broken XML has inline styles. The page never shows it.
 page.on('console', message => /(?<!inline style) violates .*Content Security Policy/.test(message.text()) && faults.push(message.text()));
 
@@ -109,10 +112,11 @@ export async function look(name) {
 export async function run(steps) {
   await page.goto(env.CONSOLE_URL);
   for (const [name, step] of Object.entries(steps)) {
+    failedRequests.length = 0;
     try {
       await step();
     } catch (error) {
-      faults.push(error.stack, ...await page.getByRole('alert').allInnerTexts());
+      faults.push(error.stack, ...await page.getByRole('alert').allInnerTexts(), ...failedRequests.slice(0, 3));
       await page.reload();
     }
     console.log([`${faults.length ? 'FAILED' : 'ok'}: ${name}`, ...faults].join('\n  '));

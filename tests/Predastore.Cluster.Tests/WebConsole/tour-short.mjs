@@ -1,5 +1,5 @@
 // The steps of the tour that every run of the tests has time for. They need only one node.
-import { click, dialog, escape, look, page, role, run, s3, see, visit } from './browser.mjs';
+import { click, dialog, escape, follow, look, page, role, run, s3, see, visit } from './browser.mjs';
 import access from './tour-access.mjs';
 import objects from './tour-objects.mjs';
 
@@ -37,5 +37,12 @@ await run({
     await see('1+0 shards, can lose 0 of 1 host', redundancy);
     await see(/Cannot lose a host\s*[1-9]\d* object/, redundancy);
     await look('redundancy');
+  },
+
+  async 'a page whose script did not arrive offers a reload'() {
+    await page.route('**/menu.js', route => route.abort(), { times: 1 });
+    await page.reload();
+    await follow('reload the page');
+    await role('heading', 'Buckets').waitFor();
   },
 });
