@@ -11,6 +11,9 @@ internal sealed class CurrentState : IDisposable
     /// <exception cref="StateClosedException">No state is open.</exception>
     public StateLease Lease => _lease ?? throw new StateClosedException();
 
+    /// <summary>The state that was closed last. Readers may still hold it.</summary>
+    public StateLease? Previous { get; set; }
+
     /// <inheritdoc cref="MetadataMachine.News"/>
     public MetadataNews? News => _lease?.Store.News;
 
@@ -64,9 +67,12 @@ internal sealed class CurrentState : IDisposable
     }
 
     /// <summary>The state closes once its last reader has returned it.</summary>
-    public void Dispose()
+    public void Close()
     {
-        _pinned?.Dispose();
-        Replace(null)?.Retire(static () => { });
+        StateLease? former = Replace(null);
+        Previous = former ?? Previous;
+        former?.Retire(static () => { });
     }
+
+    public void Dispose() => Close();
 }

@@ -20,9 +20,6 @@ public sealed class MetadataMachine : IStateMachine
     private readonly StateDirectories _states;
     private readonly CurrentState _current = new();
 
-    // The state that was in use before the last Open. Queries and snapshots may still hold it.
-    private StateLease? _previous;
-
     /// <summary>A machine that is not open yet.</summary>
     /// <param name="root">The replica's folder; created if missing.</param>
     /// <param name="disk">Its files.</param>
@@ -100,7 +97,7 @@ public sealed class MetadataMachine : IStateMachine
         foreach (string other in _states.Others(name))
             SetAside(other, $"the journal does not name {PathOf(other)}", wasInUse: false);
         bool isNew = false;
-        Damage = _previous?.Name == name ? _previous.Damage : null;
+        Damage = _current.Previous?.Name == name ? _current.Previous.Damage : null;
         try
         {
             if (Damage is null)
@@ -119,7 +116,7 @@ public sealed class MetadataMachine : IStateMachine
         }
 
         // An open database would go on writing and deleting files under its old path.
-        if (_previous is { IsClosed: false })
+        if (_current.Previous is { IsClosed: false })
             throw new KvException(KvFailure.Locked, $"{PathOf(name)} is damaged, and still being read: {Damage}");
 
         // The empty state of an earlier try has one table, with the schema version.
@@ -127,7 +124,7 @@ public sealed class MetadataMachine : IStateMachine
             Delete(name);
         else
             Damage = SetAside(name, Damage, wasInUse: true);
-        _previous = null;
+        _current.Previous = null;
         Use(Start(name));
     }
 
@@ -356,12 +353,7 @@ public sealed class MetadataMachine : IStateMachine
     }
 
     /// <inheritdoc/>
-    public void Close()
-    {
-        StateLease? old = _current.Replace(null);
-        _previous = old ?? _previous;
-        old?.Retire(static () => { });
-    }
+    public void Close() => _current.Close();
 
     private void Delete(string name) => _states.Delete(name);
 
