@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft.Core;
@@ -15,8 +14,9 @@ using Predastore.Shards.Transport;
 namespace Predastore.Host.Deployment.Members;
 
 /// <summary>The jobs that keep a member in touch with the others, and restart it when that is needed.</summary>
-internal sealed partial class MemberUpkeep(
-    LocalMember member, MemberRun run, MemberNode node, MemberGossip gossip, ClusterFlags flags, TimeProvider time)
+internal sealed class MemberUpkeep(
+    LocalMember member, MemberRun run, MemberNode node, MemberGossip gossip, ClusterFlags flags, Func<string, Task> restartAsync,
+    TimeProvider time)
 {
     private static readonly TimeSpan RootPause = TimeSpan.FromSeconds(30);
 
@@ -30,7 +30,7 @@ internal sealed partial class MemberUpkeep(
         yield return new(member.Definition.IsAlone ? "watch of the settings" : "watch of the other hosts", JobEffects.None,
             run.Pause, WatchAsync);
         if (member.IsClusteredServer)
-            yield return new MissedRotation(member, node, RestartAsync).Job;
+            yield return new MissedRotation(member, node, restartAsync).Job;
         yield return new("joining the cluster", JobEffects.None, TimeSpan.FromMilliseconds(500), JoinAsync)
         {
             Tolerates = error => error is StoreException or AdminException,
@@ -66,9 +66,6 @@ internal sealed partial class MemberUpkeep(
             yield return "it is still joining the cluster, which needs no command; 's3d status --verbose' shows the job";
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "This node restarts to apply {Reason}")]
-    public static partial void LogRestart(ILogger log, string reason);
-
     private async Task JoinAsync(JobRound round)
     {
         if (member.State.IsJoining && node.Node.IsReady && await node.JoinAsync(round.Cancel))
@@ -82,10 +79,10 @@ internal sealed partial class MemberUpkeep(
         if (member is { IsProvisional: true } or { Definition.HasMembershipPorts: false, IsRemoved: true })
             return;
         if (member.IsRemoved)
-            await RestartAsync("its removal from the cluster");
+            await restartAsync("its removal from the cluster");
         else if (member.IsClusteredServer
             && await _address.FollowAsync(run.Location.Host, member.Peers, round.Cancel) is var host && host != run.Location.Host)
-            await RestartAsync($"its new address {host}");
+            await restartAsync($"its new address {host}");
         else if (!node.Node.IsReady || RestartReason is not null || member.Definition.Version != _gossipedVersion
             || time.GetElapsedTime(_gossiped) > RootPause)
             await GossipAsync(round.Cancel);
@@ -108,12 +105,6 @@ internal sealed partial class MemberUpkeep(
         IEnumerable<uint> healing = node.Node.Reports.LastSeen?.Storages.Values
             .Where(disk => disk.State == StorageState.StorageHealing).Select(disk => disk.Node) ?? [];
         if (_turn.HasCome(member.Definition, others, healing, run.LacksReplica(member)) && reason is not null)
-            await RestartAsync(reason);
-    }
-
-    private Task RestartAsync(string reason)
-    {
-        LogRestart(node.Log, reason);
-        return run.Restart.CancelAsync();
+            await restartAsync(reason);
     }
 }

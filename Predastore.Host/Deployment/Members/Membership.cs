@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Host.Config;
@@ -12,7 +13,7 @@ using Predastore.Shards.Transport;
 namespace Predastore.Host.Deployment.Members;
 
 /// <summary>Connects one run of a node with its definition, its membership port and the jobs of a member.</summary>
-internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags flags, TimeProvider time) : IMembership
+internal sealed partial class Membership(LocalMember member, MemberRun run, ClusterFlags flags, TimeProvider time) : IMembership
 {
     private readonly MembershipPort _port = new(member, run, flags, time);
     private readonly bool _isNewStore = member is { IsProvisional: true, Definition.IsAlone: true, Directories.DataOf: null };
@@ -72,7 +73,7 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
         if (member.File is not null)
             _port.Gossip.ServeDataPort(_port);
         var sync = new DefinitionSync(member, run, node.Node, time) { IsAwaited = _isNewStore };
-        var upkeep = new MemberUpkeep(member, run, node, _port.Gossip, flags, time);
+        var upkeep = new MemberUpkeep(member, run, node, _port.Gossip, flags, RestartAsync, time);
         node.Node.Reports.AddWarnings(upkeep.Warnings);
 
         List<Job> jobs = [sync.Job];
@@ -99,7 +100,10 @@ internal sealed class Membership(LocalMember member, MemberRun run, ClusterFlags
     public Task RestartAsync(string reason)
     {
         if (_node is { } node)
-            MemberUpkeep.LogRestart(node.Log, reason);
+            LogRestart(node.Log, reason);
         return run.Restart.CancelAsync();
     }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "This node restarts to apply {Reason}")]
+    private static partial void LogRestart(ILogger log, string reason);
 }
