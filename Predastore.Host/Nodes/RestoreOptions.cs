@@ -7,12 +7,7 @@ namespace Predastore.Host.Nodes;
 internal static class RestoreOptions
 {
     public static string Of(NodeOptions node)
-    {
-        bool hasFile = node.Cluster.IsFromFile;
-        IEnumerable<string> keys = node.MasterKeyFiles.Where(file => hasFile || Parent(file) != Parent(node.NodeFolder))
-            .SelectMany(file => new[] { "--encryption-key-file", file });
-        return string.Join(' ', (hasFile ? OfFile(node) : OfServer(node)).Concat(keys).Select(ShellText.Word));
-    }
+        => node.Cluster.IsFromFile ? DirectoryArguments.Of(OfFile(node), null, node.MasterKeyFiles) : OfServer(node);
 
     private static string[] OfFile(NodeOptions node) =>
     [
@@ -20,11 +15,12 @@ internal static class RestoreOptions
         "--tls-ca", node.Tls!.CaFile, "--tls-cert", node.Tls.CertFile, "--tls-key", node.Tls.KeyFile,
     ];
 
-    private static string[] OfServer(NodeOptions node)
+    private static string OfServer(NodeOptions node)
     {
         string[] directories = [.. node.Storages.Select(storage => Parent(Parent(storage.Entry.Path)))];
         string home = Parent(Parent(node.NodeFolder));
-        return directories.Contains(home) ? directories : [.. directories, "--metadata-dir", home];
+        IEnumerable<string> keys = node.MasterKeyFiles.Where(file => Parent(file) != Parent(node.NodeFolder));
+        return DirectoryArguments.Of(directories, directories.Contains(home) ? null : home, keys);
     }
 
     private static string Parent(string path) => Path.GetDirectoryName(path)!;

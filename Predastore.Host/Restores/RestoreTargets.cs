@@ -49,7 +49,8 @@ internal static class RestoreTargets
     {
         var found = SingleStore.Look(ServerWords.Folders(words), metadata);
         StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, null);
-        return new RestoreTarget(1, replace) { Server = (found, note), ServerLine = LineOf(words, metadata, flags) }.Load(
+        string line = DirectoryArguments.After(words, metadata, flags.EncryptionKeyFiles);
+        return new RestoreTarget(1, replace) { Server = (found, note), ServerLine = line }.Load(
             found.ToCluster(note), Path.GetDirectoryName(found.Db)!, () => LoadKeys(NamedKeys(flags, environment), found.All));
     }
 
@@ -105,8 +106,8 @@ internal static class RestoreTargets
         {
             Member = new ServerMember(state, directories, keys),
             Founder = file.Dbs.Min(db => db.Node),
-            ServerLine = LineOf(
-                at.Directories.Values.Select(ShellText.Word), at.Directories.Values.Contains(at.Home) ? null : at.Home, flags),
+            ServerLine = DirectoryArguments.Of(
+                at.Directories.Values, at.Directories.Values.Contains(at.Home) ? null : at.Home, flags.EncryptionKeyFiles),
         }.Load(file, StorePaths.NodeOf(at.Home, state.Node), () => LoadKeys(keys, []));
     }
 
@@ -115,10 +116,6 @@ internal static class RestoreTargets
 
     private static ClusterFile FileOf(ClusterDefinition definition) => GeneratedClusterFile.WithMembers(
         SharedSettings.None.Parse(definition.Region) with { Source = "The cluster" }, definition);
-
-    private static string LineOf(IEnumerable<string> directories, string? metadata, NodeFlags flags) => string.Join(
-        ' ', directories.Concat(metadata is null ? [] : ["--metadata-dir", ShellText.Word(metadata)])
-            .Concat(flags.EncryptionKeyFiles.Select(file => $"--encryption-key-file {ShellText.Word(file)}")));
 
     private static string[] NamedKeys(NodeFlags flags, Func<string, string?> environment)
         => flags.EncryptionKeyFiles.Count > 0 || environment(NodeOptionsResolver.KeyFileVariable) is { Length: > 0 }

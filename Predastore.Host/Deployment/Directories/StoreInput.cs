@@ -60,9 +60,7 @@ internal static class StoreInput
 
         if (!found.LacksMetadata)
             return;
-        IEnumerable<string> keyFlags = settings.MasterKeyFiles.SelectMany(key => new[] { "--encryption-key-file", key });
-        string[] metadata = found.Metadata is { } named ? ["--metadata-dir", named.Path] : [];
-        string target = string.Join(' ', settings.Folders.Concat(metadata).Concat(keyFlags).Select(ShellText.Word));
+        string target = DirectoryArguments.Of(settings.Folders, found.Metadata?.Path, settings.MasterKeyFiles);
         throw new StartupException(found.Data.FirstOrDefault(one => one.HasReplica)?.Failure
             ?? "these directories contain objects, but none has the metadata"
             + (found.State is null ? "" : $", which was in {state.Self.Location.Home}")

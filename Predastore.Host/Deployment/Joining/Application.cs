@@ -15,8 +15,7 @@ internal sealed class Application(ServerSettings settings, ClusterFlags flags, S
     /// <summary>What a host that has lost its directories can always do.</summary>
     public static string RejoinAdvice(ServerSettings settings)
     {
-        string[] metadata = settings.Disks.MetadataDirectory is { } own ? ["--metadata-dir", own] : [];
-        string directories = string.Join(' ', settings.Folders.Concat(metadata).Select(ShellText.Word));
+        string directories = DirectoryArguments.Of(settings.Folders, settings.Disks.MetadataDirectory, []);
         return $"run 's3d server {directories} --join HOST' with a current member";
     }
 
