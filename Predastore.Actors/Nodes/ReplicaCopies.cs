@@ -116,7 +116,7 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
 
         // The other voters confirm a start with missing disks, so it needs no minimum of stamps.
         (int copies, int losses) = (1, mirror.Places);
-        if (status.Members.Voters is [var only] && only == status.Id)
+        if (status.IsSoleVoter)
             (copies, losses) = (CopiesOfSoleVoter(parity), parity);
         else if (status.Members.IsVoter(status.Id) && machine.ClusterFeatureLevel >= Feature.MirroredVoters)
             copies = await CopiesAmongVotersAsync(status, ring, cancel).ConfigureAwait(false);

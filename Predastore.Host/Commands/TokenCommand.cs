@@ -64,12 +64,6 @@ internal static class TokenCommand
         return command;
     }
 
-    public static Option<string[]> KeyFilesOption() => new("--encryption-key-file")
-    {
-        Description = "The master key file, if it is not stored with the data.",
-        HelpName = "FILE",
-    };
-
     /// <exception cref="StartupException">The directories are not those of a member.</exception>
     public static (MemberState State, ClusterAuthority Authority) Open(
         string[] directories, string[]? keyFiles, CommandContext context)
@@ -81,4 +75,10 @@ internal static class TokenCommand
             ? throw new StartupException("this host was removed from its cluster; run the command on a member host")
             : (state, authority);
     }
+
+    private static Option<string[]> KeyFilesOption() => new("--encryption-key-file")
+    {
+        Description = "The master key file, if it is not stored with the data.",
+        HelpName = "FILE",
+    };
 }

@@ -23,7 +23,7 @@ internal sealed record MemberState(uint Node, ClusterDefinition Definition)
     /// <summary>True until the node has added its replica and its disks to the cluster.</summary>
     public bool IsJoining { get; init; }
 
-    /// <summary>True while a joining host is an additional one, so that another erasure coding scheme may be possible.</summary>
+    /// <summary>True while a joining host is an additional one, and does not take the place of a member.</summary>
     public bool IsAdditional { get; init; }
 
     /// <summary>True while a joining host has lost the disks that it had before.</summary>
