@@ -8,7 +8,8 @@ namespace Predastore.Actors.Maintenance;
 /// <summary>
 /// Brings rows to the places and the code of the ring, in two walks. The first takes only rows that name a lost or leaving disk. The
 /// second takes all rows, once after each change of the ring: it moves shards to new disks and apart, and rewrites rows of another code.
-/// A disk that is briefly away starts neither of them.
+/// A disk that is briefly away starts neither of them. During a safety hold the old shards are not deleted and would fill the
+/// disks, so the second walk then takes only rows that have too many shards in one failure domain.
 /// </summary>
 internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, RewriteWork rewrite)
 {
@@ -27,23 +28,27 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, Re
         PlanRows plan = rows => Task.FromResult(rows.Select(row => Plan(row, rewrites)).OfType<RowTask>());
 
         PartitionWalk tidy = _tidies.GetOrAdd(partition, _ => new PartitionWalk(parts, "tidy", partition));
-        await tidy.AimAsync($"{cluster.Epoch}/{string.Join(',', disks[StorageCondition.Lost])}", 1, cancel).ConfigureAwait(false);
+        bool isHeld = cluster.Holds.PausesJobs;
+        string about = $"{cluster.Epoch}/{string.Join(',', disks[StorageCondition.Lost])}{(isHeld ? "/held" : "")}";
+        await tidy.AimAsync(about, 1, cancel).ConfigureAwait(false);
         if (await EmptyAsync(partition, cluster, disks, plan, cancel).ConfigureAwait(false))
             return true;
 
-        // The old shards would not be deleted now, so the disks would fill up.
-        if (cluster.Holds.PausesDeletions)
+        if (cluster.Holds.Divergence is not null || (isHeld && Redundancy.CrowdedRows(cluster) == 0))
+        {
+            parts.Progress.MovesLeft.TryRemove(partition, out _);
             return false;
+        }
 
         bool allHere = !disks[StorageCondition.Away].Any();
         if (allHere)
             tidy.RepeatIfLeft();
         // The heal queue has the rows that got fewer shards, or crowded ones, while hosts were away.
-        long recoded = rewrites ? Redundancy.OfOtherCodes(cluster).Rows - (long)cluster.Counters.HealRows : 0;
+        long recoded = rewrites && !isHeld ? Redundancy.OfOtherCodes(cluster).Rows - (long)cluster.Counters.HealRows : 0;
         bool isWhole = allHere && !disks[StorageCondition.Lost].Any();
         long crowded = isWhole ? Redundancy.CrowdedRows(cluster) - (long)cluster.Counters.HealRows : 0;
         tidy.RepeatIfStuck(Math.Max(0, recoded) + Math.Max(0, crowded), TimeSpan.Zero);
-        await tidy.RunAsync([], plan, cancel).ConfigureAwait(false);
+        await tidy.RunAsync([], isHeld ? PlanCrowdedAsync : plan, cancel).ConfigureAwait(false);
         parts.Progress.MovesLeft[partition] = recoded > 0 ? 0 : tidy.RowsLeft;
         return !tidy.HasEnded;
     }
@@ -78,6 +83,10 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, Re
 
         bool IsNamed(uint storageId) => cluster.Use.GetValueOrDefault(storageId) > 0;
     }
+
+    private Task<IEnumerable<RowTask>> PlanCrowdedAsync(IReadOnlyList<DataRow> rows) => Task.FromResult(rows
+        .Where(row => parts.Cluster.Require().Spread.IsCrowded(row.Placement))
+        .Select(row => Plan(row, rewrites: false)).OfType<RowTask>());
 
     private RowTask? Plan(DataRow row, bool rewrites)
     {

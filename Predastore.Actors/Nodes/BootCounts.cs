@@ -37,7 +37,7 @@ internal sealed class BootCounts(IDisk disk, NodeDisks disks, Registrar registra
 
     private async Task CountDiskAsync(uint storageId, CancellationToken cancel)
     {
-        if (disks.FolderOf(storageId) is not { } folder)
+        if (disks.FolderOf(storageId) is not { } folder || registrar.IsRemoved(storageId))
             return;
         DiskIdentity? counted = await DiskThread.Start(
             () => IdentityFile.TryRead(disk, folder) is { } identity && identity.Number == storageId

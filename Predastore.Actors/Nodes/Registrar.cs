@@ -75,6 +75,9 @@ internal sealed class Registrar(
         return result.Storage;
     }
 
+    public bool IsRemoved(uint storageId)
+        => objects.Cluster.Current?.Storages.GetValueOrDefault(storageId)?.State == StorageState.StorageRemoved;
+
     /// <summary>Null if no disk was ever registered under a storage id.</summary>
     public async Task<StorageRow?> FindDiskAsync(uint storageId, CancellationToken cancel)
         => (await ReadClusterAsync(cancel).ConfigureAwait(false)).Storages.FirstOrDefault(row => row.Id == storageId);

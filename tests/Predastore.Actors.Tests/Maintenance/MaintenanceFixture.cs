@@ -219,6 +219,12 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
     {
         for (uint level = 2; level <= FeatureLevels.Max; level++)
             Metadata.Apply(new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level } });
+        CountShapes();
+    }
+
+    /// <summary>Counts the shapes, if a change of the level or of the hosts requires it.</summary>
+    public void CountShapes()
+    {
         while (Refresh().Shapes is null)
             Assert.Equal(ResultCode.ResultOk, Metadata.Apply(new Command { FeatureLevel = 3, CountShapes = new() { Limit = 2 } }).Code);
     }
