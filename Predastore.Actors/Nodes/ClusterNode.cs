@@ -4,15 +4,12 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
-using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
-using Predastore.Actors.Stores;
 using Predastore.Actors.Topology;
 using Predastore.Shards.Crypto;
-using Predastore.Shards.Disk;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Actors.Nodes;

@@ -3,7 +3,6 @@ using Google.Protobuf;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
-using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Nodes;
 

@@ -1,5 +1,4 @@
 using Predastore.Host.Config;
-using Predastore.Shards;
 
 namespace Predastore.Host.Nodes;
 

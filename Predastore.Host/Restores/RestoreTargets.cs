@@ -4,7 +4,6 @@ using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Server;
 using Predastore.Host.Terminal;
-using Predastore.Shards;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Restores;

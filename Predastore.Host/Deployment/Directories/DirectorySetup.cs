@@ -1,4 +1,3 @@
-using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Host.Config;

@@ -1,7 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Server;
-using Predastore.Shards;
 
 namespace Predastore.Host.Deployment.Directories;
 

@@ -5,7 +5,6 @@ using Predastore.Host.Deployment.Members;
 using Predastore.Host.Deployment.Server;
 using Predastore.Host.Files;
 using Predastore.Host.Terminal;
-using Predastore.Shards;
 
 namespace Predastore.Host.Deployment.Joining;
 

@@ -9,7 +9,6 @@ using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Server;
 using Predastore.Http.Admin;
 using Predastore.Shards.Crypto;
-using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Deployment.Members;
 
