@@ -41,7 +41,7 @@ internal static class RunCommand
         StartPlan Plan(StartAttempt attempt)
         {
             running = FileStart.Load(config, running, flags.Node, attempt);
-            Membership[] nodes = FileStart.Plan(running, attempt.WithoutSpent(flags), attempt, context);
+            Membership[] nodes = FileStart.Plan(running, attempt.Adjust(flags), attempt, context);
             return new StartPlan(nodes, (output, rewind) =>
             {
                 if (rewind.Length > 0)

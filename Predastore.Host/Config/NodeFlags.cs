@@ -55,6 +55,9 @@ public sealed record NodeFlags
 
     public LogLevel? LogLevel { get; init; }
 
+    /// <inheritdoc cref="NodeOptions.ReservedPorts"/>
+    public Http.Server.ReservedPorts? ReservedPorts { get; init; }
+
     /// <summary>True if the command line says anything but <c>--base-path</c>, <c>--stop-grace</c>, <c>--metrics</c> and the flags of logs: then a cluster file is needed.</summary>
     public bool NeedFile =>
         Node is not null || Host is not null || Port is not null || TlsCa is not null || TlsCert is not null || TlsKey is not null

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
 using Predastore.Http.Migration.Volume;
+using Predastore.Http.Server;
 
 namespace Predastore.Host.Config;
 
@@ -72,6 +73,9 @@ public sealed record NodeOptions
 
     /// <summary>Every running node has one. It is null only while a start is being planned.</summary>
     public IMembership? Membership { get; init; }
+
+    /// <summary>Keeps the ports of clients open during a restart within the process.</summary>
+    public ReservedPorts? ReservedPorts { get; init; }
 
     /// <summary>Master key files: the first seals, all open.</summary>
     public required IReadOnlyList<string> MasterKeyFiles { get; init; }

@@ -105,6 +105,7 @@ public static class NodeOptionsResolver
             PlainReadsPort = file.PlainReadsPort,
             AllInProcess = allInProcess,
             NewReplica = flags.NewReplica,
+            ReservedPorts = flags.ReservedPorts,
             NewDisks = flags.NewDisks,
             AcceptsOlderMetadata = flags.AcceptsOlderMetadata,
             AllowsRewindOverride = flags.AllowsRewindOverride,

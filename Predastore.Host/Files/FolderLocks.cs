@@ -28,10 +28,19 @@ internal sealed partial class FolderLocks : IDisposable
     /// <exception cref="StartupException">Another process has one of them.</exception>
     public void Take(NodeOptions options)
     {
-        IEnumerable<string> folders = options.Storages.Select(storage => storage.Folder);
         if (options.Db is { } db)
-            folders = folders.Prepend(db.Folder);
-        Take(options.Node, folders);
+            Take(options.Node, [db.Folder]);
+        foreach (StorageOptions storage in options.Storages)
+        {
+            try
+            {
+                Lock(options.Node, storage.Folder);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // The node starts without a failing disk, and reports it. Its index has a lock of its own.
+            }
+        }
     }
 
     /// <inheritdoc cref="Take(NodeOptions)"/>
@@ -41,15 +50,7 @@ internal sealed partial class FolderLocks : IDisposable
         {
             try
             {
-                new FileDisk().CreateDurableDirectory(folder);
-                string file = Path.Combine(folder, FileName);
-                FileStream locked = TryLock(file, FileMode.OpenOrCreate) ?? throw Taken(node, folder, file);
-                _held.Add(new HeldLock(locked, () => TryLock(file, FileMode.Open), TimeProvider.System));
-                foreach (string database in Databases.Select(name => Path.Combine(folder, name, DatabaseLock)).Where(File.Exists))
-                {
-                    // Given back at once: the database takes it when it is opened.
-                    using FileStream free = TryLock(database, FileMode.Open) ?? throw Taken(node, folder, database);
-                }
+                Lock(node, folder);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
@@ -81,6 +82,19 @@ internal sealed partial class FolderLocks : IDisposable
     {
         foreach (HeldLock file in _held)
             file.Dispose();
+    }
+
+    private void Lock(uint node, string folder)
+    {
+        new FileDisk().CreateDurableDirectory(folder);
+        string file = Path.Combine(folder, FileName);
+        FileStream locked = TryLock(file, FileMode.OpenOrCreate) ?? throw Taken(node, folder, file);
+        _held.Add(new HeldLock(locked, () => TryLock(file, FileMode.Open), TimeProvider.System));
+        foreach (string database in Databases.Select(name => Path.Combine(folder, name, DatabaseLock)).Where(File.Exists))
+        {
+            // Given back at once: the database takes it when it is opened.
+            using FileStream free = TryLock(database, FileMode.Open) ?? throw Taken(node, folder, database);
+        }
     }
 
     // Locked as databases do it, which lets others read and copy the file.

@@ -102,7 +102,8 @@ internal static class Preflight
         await Check(options.Console, "the console", "--console-address", "[s3] console_port", "--host");
         await Check(options.Metrics.Listen, "metrics", "--metrics", "--metrics or [metrics] port", "[metrics] bind");
 
-        Task Check(HostPort? address, string what, string flag, string portKey, string hostKey) => address is null
+        Task Check(HostPort? address, string what, string flag, string portKey, string hostKey)
+            => address is null || options.ReservedPorts?.Has(address.Port) == true
             ? Task.CompletedTask
             : CheckPortAsync(address, SocketType.Stream, what, ofServer ? flag : portKey, ofServer ? flag : hostKey, cancel);
     }

@@ -142,6 +142,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                         ? () => PemText.Certificates(PemText.Read(ca), ca).ExportCertificatePems() + "\n"
                         : null,
                     IsAlone = options.Cluster.IsAlone,
+                    ReservedPorts = options.ReservedPorts,
                     PublicUrl = options.Cluster.S3.PublicUrl,
                     CorsOrigins = options.Cluster.S3.CorsOrigins,
                     AnyBucketRegion = options.Cluster.S3.AnyBucketRegion,

@@ -10,7 +10,7 @@ namespace Predastore.Http.Server;
 /// The sockets that a door listens on. A listening socket that is just closed resets the connections that nobody has accepted yet, and
 /// their clients lose a request. So new clients are turned away first, and the socket closes when those before them were accepted. Thread-safe.
 /// </summary>
-internal sealed class DoorSockets
+internal sealed class DoorSockets(ReservedPorts? reserved)
 {
     private const int Tcp = 6, NotSentLowWater = 25, TcpInfo = 11;
     private const int SocketLevel = 1, AttachFilter = 26;
@@ -24,28 +24,23 @@ internal sealed class DoorSockets
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _lock = new();
-    private readonly List<Socket> _sockets = [];
+    private readonly Dictionary<Socket, IPEndPoint> _sockets = [];
 
     /// <summary>Binds a socket for the server.</summary>
     public Socket Listen(EndPoint endpoint)
     {
-        Socket socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
-
-        // Accepted sockets inherit the option. Without it Linux keeps megabytes for each slow client, and once it has no more for TCP,
-        // packets of everybody are lost.
-        if (OperatingSystem.IsLinux())
-            socket.SetRawSocketOption(Tcp, NotSentLowWater, BitConverter.GetBytes(S3Limits.UnsentBytesMax));
+        Socket socket = reserved?.Take((IPEndPoint)endpoint) ?? Bind(endpoint);
         lock (_lock)
-            _sockets.Add(socket);
+            _sockets.Add(socket, (IPEndPoint)endpoint);
         return socket;
     }
 
-    /// <summary>Closes all of them. From then on a connection is refused; every connection that was made before is served.</summary>
+    /// <summary>Closes all of them. Earlier connections are served. Later ones are refused, or wait for a restart.</summary>
     public async Task CloseAsync()
     {
         Socket[] sockets;
         lock (_lock)
-            sockets = [.. _sockets];
+            sockets = [.. _sockets.Keys];
 
         // All are turned away, so all are counted: Any would stop at the first.
         int waiting = sockets.Count(TurnAway);
@@ -57,7 +52,21 @@ internal sealed class DoorSockets
         }
 
         foreach (Socket socket in sockets)
+        {
             socket.Dispose();
+            reserved?.Reserve(_sockets[socket], Bind);
+        }
+    }
+
+    private static Socket Bind(EndPoint endpoint)
+    {
+        Socket socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
+
+        // Accepted sockets inherit the option. Without it Linux keeps megabytes for each slow client, and once it has no more for
+        // TCP, packets of everybody are lost.
+        if (OperatingSystem.IsLinux())
+            socket.SetRawSocketOption(Tcp, NotSentLowWater, BitConverter.GetBytes(S3Limits.UnsentBytesMax));
+        return socket;
     }
 
     // Drops packets that begin a connection. Their senders repeat them after a second and are refused then. Whoever is in the middle of a

@@ -83,7 +83,7 @@ public sealed class S3Endpoint : IAsyncDisposable
 
         // Kestrel has registered its own pools, and the last ones count.
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>, BlockPools>();
-        var sockets = new DoorSockets();
+        var sockets = new DoorSockets(options.ReservedPorts);
         builder.Services.Configure<SocketTransportOptions>(transport =>
         {
             transport.CreateBoundListenSocket = sockets.Listen;

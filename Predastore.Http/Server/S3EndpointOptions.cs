@@ -46,6 +46,9 @@ public sealed record S3EndpointOptions : GateOptions
     /// <summary>True if no other node could serve the clients. A stop then does not wait for their next request.</summary>
     public bool IsAlone { get; init; }
 
+    /// <summary>Keeps the ports of clients open during a restart within the process.</summary>
+    public ReservedPorts? ReservedPorts { get; init; }
+
     /// <summary>Where the web console listens; null for none.</summary>
     public IPEndPoint? Console { get; init; }
 

@@ -3,6 +3,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Nodes;
 using Predastore.Host.Terminal;
+using Predastore.Http.Server;
 
 namespace Predastore.Host.Deployment.Members;
 
@@ -23,10 +24,12 @@ internal static class MemberLoop
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, context.Stop);
         using var signals = new StopSignals(
             stop, reload: () => context.Out.WriteLine("SIGHUP is ignored, because a node reloads its files automatically"));
-        for (StartAttempt? attempt = null; ;)
+        StartAttempt? attempt = null;
+        using var ports = new ReservedPorts(Restarts, context.Time);
+        while (true)
         {
             using var restart = CancellationTokenSource.CreateLinkedTokenSource(stop.Token);
-            attempt = new StartAttempt(restart, context.Error, attempt);
+            attempt = new StartAttempt(restart, context.Error, attempt) { Ports = ports };
             try
             {
                 ExitCode code = await RunOnceAsync(context, await plan(attempt), attempt, Restarts);
@@ -42,9 +45,9 @@ internal static class MemberLoop
             {
                 attempt.RejectSettings(error.Message);
             }
-
-            bool Restarts() => restart.IsCancellationRequested && !stop.IsCancellationRequested;
         }
+
+        bool Restarts() => attempt is { Restart.IsCancellationRequested: true } && !stop.IsCancellationRequested;
     }
 
     private static async Task<ExitCode> RunOnceAsync(

@@ -1,5 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
+using Predastore.Http.Server;
 
 namespace Predastore.Host.Deployment.Members;
 
@@ -9,6 +10,9 @@ internal sealed class StartAttempt(CancellationTokenSource restart, TextWriter e
     private readonly HashSet<string> _warned = previous?._warned ?? [];
     private readonly List<RejectedSettings> _rejected = previous?._rejected ?? [];
     private string? _newRevision;
+
+    /// <summary>The ports that the previous round has kept open for this one.</summary>
+    public ReservedPorts? Ports { get; init; }
 
     /// <summary>Ends this round, and begins the next.</summary>
     public CancellationTokenSource Restart => restart;
@@ -22,9 +26,12 @@ internal sealed class StartAttempt(CancellationTokenSource restart, TextWriter e
     /// <summary>True once the nodes have been ready, in this round or an earlier one.</summary>
     public bool WasReady { get; set; } = previous is { WasReady: true };
 
-    /// <summary>A flag that accepts a loss is meant for one start, and must not cover a later loss in the same process.</summary>
-    public NodeFlags WithoutSpent(NodeFlags flags)
-        => WasReady ? flags with { NewReplica = false, NewDisks = [], AcceptsOlderMetadata = false } : flags;
+    /// <summary>The flags of this round. One that accepts a loss is for one start, and must not cover a later loss.</summary>
+    public NodeFlags Adjust(NodeFlags flags)
+    {
+        flags = flags with { ReservedPorts = Ports };
+        return WasReady ? flags with { NewReplica = false, NewDisks = [], AcceptsOlderMetadata = false } : flags;
+    }
 
     /// <summary>The newest shared settings, or the last working ones if an earlier round has failed with the newest.</summary>
     public (SharedSettings Settings, RejectedSettings? Rejected) SettingsOf(LocalMember member)

@@ -26,7 +26,7 @@ internal sealed class ServerStart(
     public async Task<StartPlan> PlanAsync(StartAttempt attempt)
     {
         ServerSettings settings = _settings ??= await CompleteSettingsAsync(attempt);
-        settings = settings with { Flags = settings.Flags with { Node = attempt.WithoutSpent(settings.Flags.Node) } };
+        settings = settings with { Flags = settings.Flags with { Node = attempt.Adjust(settings.Flags.Node) } };
         try
         {
             (Membership[] nodes, RootKey root)

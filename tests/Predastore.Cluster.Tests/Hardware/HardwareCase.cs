@@ -31,6 +31,9 @@ internal sealed record HardwareCase(HardwareLayout Layout, DiskRole Role, DriveF
     /// <summary>True if the drive works, and only has no room.</summary>
     public bool IsFull => Fault is DriveFault.NoSpace or DriveFault.NoInodes;
 
+    /// <summary>True if the cluster must have all its voters again while the drive still fails.</summary>
+    public bool RepairsReplica => Layout.Hosts > 1 && Role != DiskRole.Data && !IsFull && Fault != DriveFault.Hang;
+
     /// <summary>To save time, followers are tested on the first file system only.</summary>
     public static IEnumerable<HardwareCase> On(IReadOnlyList<string> fileSystems) =>
         from layout in HardwareLayout.All

@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Microsoft.Extensions.Time.Testing;
+using Predastore.Http.Server;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Door;
@@ -129,6 +131,37 @@ public sealed class DoorClosingSpecs : IAsyncLifetime
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1));
 
         Assert.Equal(1, await _door.CloseAsync(limit.Token));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Connection_should_wait_for_a_restart_but_not_for_a_stop_or_for_ever(bool lastRestartHangs)
+    {
+        var time = new FakeTimeProvider();
+        bool restarts = true;
+        using var ports = new ReservedPorts(() => restarts, time);
+        var address = new IPEndPoint(IPAddress.Parse("127.0.0.2"), _door.Plain.Port);
+        using var limit = new CancellationTokenSource(Patience);
+        await using (WireDoor first = await StartAsync())
+            await first.CloseAsync(limit.Token);
+
+        using var client = new TcpClient();
+        await client.ConnectAsync(address, limit.Token);
+        Task<RawAnswer> waiting = AskAsync(client);
+        await using WireDoor second = await StartAsync();
+        Assert.Equal(200, (await waiting).Status);
+
+        client.Close();
+        restarts = lastRestartHangs;
+        await second.CloseAsync(limit.Token);
+        Assert.Equal(restarts, ports.Has(address.Port));
+        time.Advance(ReservedPorts.Limit);
+        SocketException refused = await Assert.ThrowsAsync<SocketException>(() => AskNewAsync(address));
+        Assert.Equal(SocketError.ConnectionRefused, refused.SocketErrorCode);
+
+        Task<WireDoor> StartAsync() => WireDoor.StartAsync(
+            change: options => options with { Endpoint = null, Console = null, Plain = address, ReservedPorts = ports });
     }
 
     private static async Task<RawAnswer> AskNewAsync(IPEndPoint door)

@@ -14,7 +14,7 @@ public sealed class StartAttemptSpecs
         var first = new StartAttempt(restart, TextWriter.Null, null) { WasReady = wasReady };
 
         NodeFlags flags = new StartAttempt(restart, TextWriter.Null, first)
-            .WithoutSpent(new NodeFlags { NewReplica = true, NewDisks = [7], AcceptsOlderMetadata = true });
+            .Adjust(new NodeFlags { NewReplica = true, NewDisks = [7], AcceptsOlderMetadata = true });
 
         Assert.Equal((!wasReady, !wasReady, !wasReady), (flags.NewReplica, flags.NewDisks is [7], flags.AcceptsOlderMetadata));
     }
