@@ -60,7 +60,9 @@ public sealed class ManualReplacementSpecs(ITestOutputHelper output)
             await cluster.KillAsync(Victim);
             Directory.Delete(db, recursive: true);
             Directory.Move(cluster.Files["image"], db);
-            await RefusedAsync(cluster, "its folder is a copy or a restored backup");
+
+            // The first message of the leader shows the rollback, and so does the boot count.
+            await RefusedAsync(cluster, "it is an older copy|its folder is a copy or a restored backup");
 
             async Task ServeAsync(string when, params int[] nodes)
             {
@@ -93,7 +95,7 @@ public sealed class ManualReplacementSpecs(ITestOutputHelper output)
     {
         CommandResult refused = await S3dProcess.RunAsync(cluster.Files.NodeArgs(Victim, cluster.Shape));
         Assert.NotEqual(0, refused.ExitCode);
-        Assert.Contains(reason, refused.OnlyError());
+        Assert.Matches(reason, refused.OnlyError());
     }
 
     private static Task UntilAsync(S3Cluster cluster, string what, Func<ClusterStatus, bool> holds) => S3Cluster.WaitUntilAsync(

@@ -56,6 +56,7 @@ public sealed class RecoveryRuleSpecs
         Assert.All([first.Merge(second), second.Merge(first)], merged
             => Assert.Equal((9UL, second.Recovery, true), (merged.Version, merged.Recovery, merged.Find(4)!.HasReplica)));
         Assert.Equal(first.Recovery, first.Remove(4).Merge(second).Recovery);
+        Assert.Equal(second.Recovery, first.Merge(second with { Version = 10 }).Recovery);
     }
 
     [Fact]

@@ -20,6 +20,7 @@ public sealed class SchemeGrowthSpecs
         Assert.Equal(new Geometry(1, 0), SchemeGrowth.Towards(new(2, 1), RingOf([1, 1]), new(1, 0)));
         Assert.Equal(new Geometry(2, 1), SchemeGrowth.Towards(new(2, 1), RingOf([1, 1, 1]), new(1, 0)));
         Assert.Equal(new Geometry(1, 1), SchemeGrowth.Towards(new(2, 1), RingOf([1, 1, 1]), new(1, 1)));
+        Assert.Equal(new Geometry(6, 2), SchemeGrowth.Towards(new(1, 1), RingOf([8, 8]), new(6, 2)));
     }
 
     private static Ring RingOf(int[] disks) => new(disks.SelectMany((count, host) => Enumerable.Repeat((uint)host + 1, count))

@@ -33,5 +33,22 @@ public sealed class CopyPlacesSpecs : IDisposable
         Assert.Equal(2, Directory.GetDirectories(own, "set-aside-*").Length);
     }
 
+    [Fact]
+    public void Copy_of_another_replica_should_neither_displace_this_one_nor_become_its_mirror()
+    {
+        string own = Path.Combine(_temp.Path, "db"), other = MirrorSettings.CopyOn(_temp.Path);
+        foreach ((string folder, ulong replica) in new[] { (own, 7ul), (other, 8ul) })
+        {
+            _disk.CreateDirectory(Path.Combine(folder, "journal"));
+            new CopyStamp(replica, 1, 1, [Own], [1]) { Self = Own }.Write(_disk, folder);
+        }
+
+        CopyPlaces.MakeOwn(_disk, own, _temp.Path);
+        CopyPlaces.MakeMirror(_disk, other, Path.Combine(_temp.Path, "disk"), own);
+
+        Assert.Equal(7ul, CopyStamp.Read(_disk, own)?.Replica);
+        Assert.Equal(8ul, CopyStamp.Read(_disk, other)?.Replica);
+    }
+
     public void Dispose() => _temp.Dispose();
 }

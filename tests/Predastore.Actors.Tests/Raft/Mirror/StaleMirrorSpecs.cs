@@ -62,6 +62,7 @@ public sealed class StaleMirrorSpecs
         // Node 9 has a replica, but is no member.
         Assert.NotNull(MirrorSurvey.Of(Own, [1, 3, 9], [Report("leader", 9, 9), follower, null]).Floor);
         Assert.Null(MirrorSurvey.Of(Own, [1, 3, 9], [follower, follower, null]).Floor);
+        Assert.Null(MirrorSurvey.Of(Own, [1, 3], [Report("leader", 9, 9), null]).Floor);
     }
 
     [Theory]
@@ -74,6 +75,17 @@ public sealed class StaleMirrorSpecs
         NodeReport leader = Report("leader", term, 9);
         leader.Replica.Matches.Add(new ReplicaMatch { Replica = Own.Id.ToWire(), Index = match });
         Assert.Equal(isStale, new MirrorSurvey(Own, [leader, null]).IsStale);
+    }
+
+    [Fact]
+    public void Abstaining_voter_should_not_campaign()
+    {
+        _group[2].Abstain();
+        for (int tick = 0; tick < 200; tick++)
+        {
+            _group[2].Tick();
+            Assert.Equal(RaftRole.Follower, _group[2].Role);
+        }
     }
 
     private static NodeReport Report(string role, ulong term, ulong index)

@@ -202,6 +202,24 @@ public sealed class FileProposalSpecs
         Assert.True(server.IsSameAs(ClusterDefinition.Decode(Golden("definition-level-5", server.Encode()))));
     }
 
+    [Fact]
+    public void File_should_take_neither_a_removed_disk_nor_that_of_another_node()
+    {
+        ClusterDefinition stored = Import(Three) with { Import = new FileImport(Guid.Empty, [], RemovedDisks: [7]) };
+
+        Assert.Equal([1u], Apply(stored, Node(1) + Disk(2, 1) + Disk(7, 1), 1).Find(1)!.Disks);
+    }
+
+    [Fact]
+    public void Joined_hosts_should_take_access_keys_only_once_all_files_agree()
+    {
+        AuthEntry[] accounts = FileAccounts.Of(Parse(Three));
+        var report = new MemberReport(1, Import(Three), true, false, null) { Accounts = accounts };
+
+        Assert.Equal(accounts, FileAccounts.Common([report with { Accounts = null }, report, report]));
+        Assert.Null(FileAccounts.Common([report, report with { Accounts = [accounts[0] with { SecretAccessKey = "new" }] }]));
+    }
+
     private static byte[] Golden(string name, byte[] fresh)
     {
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)

@@ -142,6 +142,27 @@ public sealed class DirectoryRuleSpecs
         Assert.Contains($"{First} still holds its metadata", Assert.Single(setup.Warnings()));
     }
 
+    [Fact]
+    public void Drive_that_is_a_clone_hangs_or_holds_another_disk_should_not_be_used()
+    {
+        Assert.Contains("copies of one disk", Assert.Throws<StartupException>(() => Assign(Home, Disk(Second, 1))).Message);
+        Assert.Equal([First], Assign(Home, new(Second) { Hangs = true, Failure = "it hangs" }).InUse);
+        Assert.Equal([First], Assign(Home, Disk(Second, 9)).InUse);
+        Assert.Equal([2u], new DiskAssignment(new([Home, Disk(Third, 9)], null), _state.Self, [2], _ => null).Omitted);
+        Assert.Throws<StartupException>(() => Assign(Home, Disk(Second, 2) with { Cluster = Guid.NewGuid() }));
+    }
+
+    [Fact]
+    public void Single_server_should_prefer_its_only_replica_to_its_recorded_home()
+    {
+        var found = new HostDirectories(
+            [Home with { HasReplica = false }, Disk(Second, 2) with { Entries = ["node-1"], HasReplica = true }], null);
+        MemberState sole = _state with { Definition = _state.Definition.Remove(2) };
+
+        Assert.Equal(Second, HomeChoice.Of(found, sole, Assign([.. found.Data])).Current);
+        Assert.Equal(First, Choose(found).Current);
+    }
+
     private static FoundDirectory Drive(string path) => new(path) { Exists = true, ParentExists = true, Place = new(path, "/") };
 
     private static FoundDirectory Bare(string path) => Drive(path) with { Place = new("/", path) };

@@ -54,6 +54,39 @@ public sealed class HomeMoveSpecs : IDisposable
         Assert.Equal(["current", "older"], AllJournals());
     }
 
+    [Fact]
+    public void Copy_should_stay_while_its_source_is_missing()
+    {
+        Create();
+        Directory.Move(StorePaths.NodeOf(Homes[0], 1), StorePaths.NodeOf(Homes[0], 1) + ".incoming-1f");
+
+        new HomeMove(_disk, 1).Resume(Homes[..1]);
+
+        Assert.Equal(["current", "older"], AllJournals());
+    }
+
+    [Fact]
+    public void Move_should_sync_every_changed_directory_before_it_deletes_the_source()
+    {
+        Create();
+        HashSet<string?> unsynced = [];
+        string?[]? atDeletion = null;
+        _disk.Fault = call =>
+        {
+            if (call.Kind is DiskCallKind.Write or DiskCallKind.Rename)
+                unsynced.Add(Path.GetDirectoryName(call.Path));
+            else if (call.Kind == DiskCallKind.SyncDirectory)
+                unsynced.Remove(call.Path);
+            else if (call.Kind == DiskCallKind.Delete && call.Path.StartsWith(Homes[0], StringComparison.Ordinal))
+                atDeletion ??= [.. unsynced];
+            return null;
+        };
+
+        Assert.Null(new HomeMove(_disk, 1).Run(Homes[0], Homes[1]));
+
+        Assert.Empty(atDeletion!);
+    }
+
     public void Dispose() => _temp.Dispose();
 
     private static string? JournalIn(string home)

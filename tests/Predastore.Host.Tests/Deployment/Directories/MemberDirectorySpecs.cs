@@ -67,7 +67,18 @@ public sealed class MemberDirectorySpecs : IDisposable
         using RestoreTarget target = Open(FileWith("-", state));
 
         Assert.Equal(StorePaths.DbOf(_paths[0], 3), target.MetadataDirectory);
+        Assert.Equal(_paths[0], SavedMembers.InFile(state, FileWith("-", state), 3).Self.Location.Home);
         Assert.Equal([StorePaths.DiskOf(_paths[1])], target.Disks.Values);
+    }
+
+    [Fact]
+    public void Recovery_from_a_backup_should_need_every_directory_and_every_new_address()
+    {
+        Assert.Contains("that many directories", Refusal([_paths[0]], []));
+        Assert.Contains("an address for each", Refusal(_paths, ["lab-a", "lab-b"]));
+
+        string Refusal(string[] directories, string[] hosts)
+            => Assert.Throws<StartupException>(() => SavedMembers.OnHost(_state, 3, directories, null, hosts)).Message;
     }
 
     [Fact]

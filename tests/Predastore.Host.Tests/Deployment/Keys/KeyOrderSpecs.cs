@@ -76,6 +76,35 @@ public sealed class KeyOrderSpecs : IDisposable
         Assert.Equal(keys.WrapBucketKey(bucket), keys.WrapBucketKey(read));
     }
 
+    // The public keys and the old master key must not suffice, and nodes of different versions must agree.
+    [Fact]
+    public void Envelope_should_be_encrypted_with_the_secret_of_the_exchange()
+    {
+        KeyEnvelope envelope = Seal(_old);
+        using var current = new MasterKey(_old);
+        using var sender = ECDiffieHellman.Create();
+        sender.ImportSubjectPublicKeyInfo(envelope.PublicKey.Span, out _);
+        byte[] salt = current.Mark(
+            [.. "predastore/1/key-envelope\0"u8, .. envelope.PublicKey.Span, .. _node.ExportSubjectPublicKeyInfo()]);
+        byte[] secret = _node.DeriveRawSecretAgreement(sender.PublicKey), text = new byte[33];
+        using var cipher = new AesGcm(HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, 32, salt), 16);
+
+        cipher.Decrypt(new byte[12], envelope.Ciphertext.Span[16..], envelope.Ciphertext.Span[..16], text);
+
+        Assert.Equal([2, .. _next], text);
+    }
+
+    [Fact]
+    public void Full_key_file_should_get_no_key_that_would_keep_the_node_from_starting()
+    {
+        byte[] full = [.. _old, .. RandomNumberGenerator.GetBytes(32 * (MasterKeys.KeysMax - 1))];
+        PrivateFile.WriteNew(_temp["full"], full);
+
+        Assert.Throws<MasterKeyException>(() => new MasterKeyFiles([_temp["full"]], []).Add([_next], RawKeys.IdOf(_old)));
+
+        Assert.Equal(full, File.ReadAllBytes(_temp["full"]));
+    }
+
     public void Dispose()
     {
         _node.Dispose();

@@ -7,6 +7,7 @@ using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Members;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.SharedSettings;
+using Predastore.Shards.Crypto;
 using Predastore.Shards.Transport;
 using Predastore.Testing;
 
@@ -103,6 +104,20 @@ public sealed class MemberSecretSpecs
         Assert.Contains("just been changed", Refusal(changed, proved));
         var harmless = new SettingsChange($"{toml}\n[metrics]\nbuckets = 5", Path: "/data/x");
         Assert.Equal(settings.Source, changed.Apply(harmless, _authority, "us-east-1").Source);
+    }
+
+    [Fact]
+    public void Proof_of_a_key_file_should_need_the_current_master_key_and_fit_only_its_change()
+    {
+        using var current = new MasterKey(Second);
+        var change = new SettingsChange("[backup]\nrepository = \"/data\"", SharedSettings.None.Revision);
+
+        Assert.Equal(change.Toml, Apply(SharedSettings.ProofOf(change, [First, Second])).Toml);
+        Assert.Throws<AdminException>(() => Apply(SharedSettings.ProofOf(change, [First])));
+        Assert.Throws<AdminException>(() => Apply(SharedSettings.ProofOf(change with { Toml = "" }, [Second])));
+
+        SharedSettings Apply(string proof)
+            => SharedSettings.None.Apply(change with { Proof = proof }, _authority, "us-east-1", current);
     }
 
     [Theory]

@@ -124,7 +124,7 @@ public sealed class RedundantKeysSpecs : IDisposable
         Edit("d3/_predastore/master.key", third, minutes: -9);
         Edit("d4/_predastore/master.key", NewKey()[1..], minutes: 1);
 
-        Run(null);
+        Keys().Prepare(isNew: false, null);
 
         Assert.Equal([.. _key, .. second, .. third], File.ReadAllBytes(Master));
     }
@@ -217,6 +217,47 @@ public sealed class RedundantKeysSpecs : IDisposable
         Maintain(_key);
 
         Assert.Equal(before, Contents());
+    }
+
+    [Fact]
+    public void Full_key_file_should_be_kept_if_a_repair_displaces_one_of_its_keys()
+    {
+        Create(1, hasSpares: true);
+        byte[] retired = RandomNumberGenerator.GetBytes(MasterKey.SizeBytes * MasterKeys.KeysMax);
+        File.WriteAllBytes(Master, retired);
+
+        // Only the spare has the key now, and a rotation must not call it removed.
+        Assert.Contains(RawKeys.IdOf(_key), new MasterKeyFiles([Master], [Master]).Stored);
+        Run(_key);
+
+        Assert.Equal(_key, File.ReadAllBytes(Master)[..MasterKey.SizeBytes]);
+        Assert.Contains(Contents(), file => file.Contains(Convert.ToHexString(retired)));
+    }
+
+    [Fact]
+    public void Linked_root_key_should_not_be_copied_to_the_disks()
+    {
+        Create(2, hasSpares: true);
+        string link = _temp["d1/_predastore/root.key"], copy = _temp["d2/_predastore/root.key"];
+        File.Move(link, _temp["safe.key"]);
+        File.CreateSymbolicLink(link, _temp["safe.key"]);
+        File.Delete(copy);
+
+        Run(_key);
+
+        Assert.False(File.Exists(copy));
+    }
+
+    [Fact]
+    public void Copy_should_not_be_newer_than_its_source()
+    {
+        Create(2, hasSpares: true);
+        Edit("d2/_predastore/master.key", _key, minutes: -9);
+        Edit("d1/_predastore/master.key", [.. _key, .. NewKey()], minutes: -5);
+
+        Maintain(_key);
+
+        Assert.Equal(File.GetLastWriteTimeUtc(Master), File.GetLastWriteTimeUtc(_temp["d2/_predastore/master.key"]));
     }
 
     public void Dispose() => _temp.Dispose();
