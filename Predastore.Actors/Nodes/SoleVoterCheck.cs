@@ -19,8 +19,10 @@ internal sealed class SoleVoterCheck(ClusterNodeSettings settings, NodeReplica r
     /// <param name="own">Its status after the survey.</param>
     /// <param name="restoredMs">When its metadata was last restored. The replicas from before that prove nothing.</param>
     /// <param name="survey">What the others said.</param>
-    public static bool IsOvertaken(RaftStatus own, long restoredMs, ReplicaSurvey survey) => own.IsSoleVoter
-        && (survey.Reports.Values.Any(other => other.Commit > own.LastIndex
+    /// <param name="fault">Its drive may have failed during the survey. That can pass, but a rollback is final.</param>
+    public static bool IsOvertaken(RaftStatus own, long restoredMs, ReplicaSurvey survey, ReplicaFault? fault) => own.IsSoleVoter
+        && (fault is { Kind: ReplicaFaultKind.RolledBack }
+            || survey.Reports.Values.Any(other => other.Commit > own.LastIndex
                 && Membership.From(other.Members) is { Voters.Length: > 1 } members && members.IsVoter(own.Id))
             || (survey.IsOf(own.ClusterId) && survey.Rows!.Cluster.RestoredMs == restoredMs));
 
@@ -36,7 +38,7 @@ internal sealed class SoleVoterCheck(ClusterNodeSettings settings, NodeReplica r
             long restoredMs = survey.Rows is null
                 ? 0
                 : replica.Machine.Answer(new Query { GetCluster = new GetCluster() }).Cluster?.RestoredMs ?? 0;
-            if (IsOvertaken(replica.Status, restoredMs, survey) || replica.Raft.Group.Fault is not null)
+            if (IsOvertaken(replica.Status, restoredMs, survey, replica.Raft.Group.Fault))
                 replica.Raft.Refuse("it is an older copy from before the cluster grew", ReplicaFaultKind.RolledBack);
             if (MustWait(survey) || known.Length != settings.System.DbNodes.Count)
                 return;
