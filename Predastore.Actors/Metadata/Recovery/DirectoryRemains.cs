@@ -25,7 +25,8 @@ internal sealed class DirectoryRemains : IDisposable
         foreach (string entry in new Quarantine(disk, path).Entries.Reverse())
         {
             JournalRemains journal = disk.Exists(ReplicaFolder.JournalOf(entry)) ? AddJournal(entry, initial) : own;
-            AddState(disk.Exists(ReplicaFolder.StateOf(entry)) ? ReplicaFolder.StateOf(entry) : entry, journal);
+            string root = disk.Exists(ReplicaFolder.StateOf(entry)) ? ReplicaFolder.StateOf(entry) : entry;
+            AddState(root, journal)?.IsQuarantined = true;
         }
     }
 

@@ -124,7 +124,7 @@ public sealed class ReplicaRemains : IDisposable
         let start = state is null ? default : state.Position ?? journal.Last
         let end = journal.After(start).Select(JournalRemains.PositionOf).LastOrDefault(start)
         orderby Order(end) descending, state is { Position: null }, state is { IsRebuilt: true }, state?.Gaps,
-            journal.Damage is not null, start.Index descending
+            journal.Damage is not null, state is { IsQuarantined: true }, start.Index descending
         select (state, journal)).First();
 
     private static ClusterRow RequireCluster(IKvView view)

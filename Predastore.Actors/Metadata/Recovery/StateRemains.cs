@@ -53,6 +53,9 @@ internal sealed class StateRemains : IDisposable
     /// <summary>How many ranges of rows are unreadable; null if every block is sound.</summary>
     public int? Gaps { get; }
 
+    /// <summary>True if its replica has given it up. It may have diverged, which no checksum shows.</summary>
+    public bool IsQuarantined { get; set; }
+
     public bool IsSound => !IsRebuilt && Gaps is null;
 
     /// <summary>Writes all readable rows into a database, and returns the ranges that may lack rows.</summary>

@@ -118,6 +118,22 @@ public sealed class ReplicaFileSpecs(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Diverged_state_in_the_quarantine_should_not_be_recovered_in_place_of_a_sound_one()
+    {
+        using var replica = new StoredReplica(disks: 2);
+        using (IOrderedKv state = new RocksKvFactory().Open(Path.Combine(StateOf(replica, 0), "state-0"), new(false)))
+        {
+            state.Write(new KvBatch().Put([0xf0], [1]), sync: false);
+            state.Flush();
+        }
+
+        new Quarantine(new FileDisk(), replica[0]).Add([StateOf(replica, 0)]);
+
+        using ReplicaRemains remains = replica.Salvage();
+        Assert.Equal(replica.Rows, HashOf(remains.TakeState()));
+    }
+
+    [Fact]
     public void Damaged_table_should_not_be_copied_to_a_member()
     {
         using var replica = new StoredReplica(disks: 2);
