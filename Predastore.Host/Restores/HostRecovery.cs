@@ -55,13 +55,15 @@ internal sealed record HostRecovery(RestoreRequest Request, string[] From, strin
         uint? founder = snapshot is null ? null : RecoveredLeader(target, others, snapshot);
         if (founder is null)
             RequireNoQuorum(others, ReplicaId.None);
-        List<RecoverySource> sources = founder is null ? new LocalSources(target, Context.Out).Find(brought, cancel) : [];
+        var local = new LocalSources(target, Context.Out);
+        List<RecoverySource> sources = founder is null ? local.Find(brought, cancel) : [];
         if (sources.Find(one => one.Name == RecoverySource.Replica) is { } replica)
             RequireNoQuorum(others, new ReplicaId(target.Node, replica.SoundIncarnation));
         if (backup is not null)
             sources.Insert(0, Examine(target, backup, snapshot!, backups[0], founder));
 
-        RecoverySource? chosen = await ChooseAsync(RecoveryChoice.Rank(sources), founder is null ? others : [], cancel);
+        RecoverySource? chosen = await ChooseAsync(
+            RecoveryChoice.Rank(sources), founder is null ? others : [], local.Unread, cancel);
         return chosen is null ? ExitCode.Ok : await chosen.RestoreAsync(Request.CreateRestorer(), cancel);
     }
 
@@ -149,7 +151,8 @@ internal sealed record HostRecovery(RestoreRequest Request, string[] From, strin
     }
 
     // Null for a dry run.
-    private async Task<RecoverySource?> ChooseAsync(RecoverySource[] ranked, NodeReport[] others, CancellationToken cancel)
+    private async Task<RecoverySource?> ChooseAsync(
+        RecoverySource[] ranked, NodeReport[] others, string? unread, CancellationToken cancel)
     {
         if (ranked is [])
         {
@@ -160,7 +163,7 @@ internal sealed record HostRecovery(RestoreRequest Request, string[] From, strin
         Context.Out.WriteLine("Sources of the metadata:");
         foreach (string line in ranked.SelectMany(source => source.Describe()))
             Context.Out.WriteLine(line);
-        string? doubt = RecoveryChoice.Doubt(ranked, others);
+        string? doubt = RecoveryChoice.Doubt(ranked, others, unread);
         Context.Out.WriteLine($"Recommended: {ranked[0].Name}." + (doubt is null ? "" : $" However, {doubt}."));
         RecoverySource chosen = Source is null ? ranked[0] : Find(Source);
         if (IsDryRun)

@@ -9,6 +9,9 @@ internal sealed class LocalSources(RestoreTarget target, TextWriter output)
 {
     private const int SetAsideMax = 3;
 
+    /// <summary>The name of a source that was in use and has been skipped; null if there is none.</summary>
+    public string? Unread { get; private set; }
+
     /// <summary>Prints the sources that cannot be used, and returns the others.</summary>
     /// <param name="brought">Metadata directories from other hosts.</param>
     /// <param name="cancel">Cancels the search.</param>
@@ -17,30 +20,31 @@ internal sealed class LocalSources(RestoreTarget target, TextWriter output)
         List<RecoverySource> sources = [];
         string[] replicas = [.. target.Replicas.Union(brought.Select(Path.GetFullPath))];
         if (brought.Length > 0)
-            sources.Add(SurvivorRestore.Examine(RecoverySource.Replica, target, replicas));
+            sources.Add(SurvivorRestore.Examine(RecoverySource.Replica, target, replicas) with { WasInUse = true });
         else if (replicas.Length > 0)
-            Add(RecoverySource.Replica, () => SurvivorRestore.Examine(RecoverySource.Replica, target, replicas));
+            Add(RecoverySource.Replica, wasInUse: true, () => SurvivorRestore.Examine(RecoverySource.Replica, target, replicas));
 
         var copies = new FoundCopies(target, output);
         copies.PrintUnreadable();
-        foreach (StoredCopy[] history in copies.Histories)
-            Add(history[0].Name, () => CopyRestore.Examine(target, history, output, cancel));
+        foreach ((int age, StoredCopy[] history) in copies.Histories.Index())
+            Add(history[0].Name, wasInUse: age == 0, () => CopyRestore.Examine(target, history, output, cancel));
         foreach (IGrouping<string, string> aside in target.SetAside
             .GroupBy(path => path[path.LastIndexOf(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)..]
                 .Split(Path.DirectorySeparatorChar)[0])
             .OrderByDescending(group => group.Max(Directory.GetLastWriteTimeUtc)).Take(SetAsideMax))
-            Add(aside.Key, () => SurvivorRestore.Examine(aside.Key, target, [.. aside]));
+            Add(aside.Key, wasInUse: false, () => SurvivorRestore.Examine(aside.Key, target, [.. aside]));
         return sources;
 
-        void Add(string name, Func<RecoverySource> examine)
+        void Add(string name, bool wasInUse, Func<RecoverySource> examine)
         {
             cancel.ThrowIfCancellationRequested();
             try
             {
-                sources.Add(examine());
+                sources.Add(examine() with { WasInUse = wasInUse });
             }
             catch (StartupException error)
             {
+                Unread ??= wasInUse ? name : null;
                 output.WriteLine($"The source {name} is skipped: {error.Message}");
             }
         }

@@ -19,11 +19,13 @@ internal static class RecoveryChoice
     ];
 
     /// <summary>Why the operator has to choose; null if the first source is clearly the best.</summary>
-    public static string? Doubt(RecoverySource[] ranked, IEnumerable<NodeReport> others)
+    public static string? Doubt(RecoverySource[] ranked, IEnumerable<NodeReport> others, string? unread = null)
     {
         RecoverySource best = ranked[0];
         if (others.MaxBy(one => one.Replica?.LastIndex) is { } ahead && ahead.Replica?.LastIndex > best.Position.Index)
             return $"node {ahead.Node} has later changes, so it is better to stop that node and recover it instead";
+        if (unread is not null && !best.WasInUse)
+            return $"{unread} was skipped and may be newer than {best.Name}; if space ran out, set TMPDIR to a larger directory";
         if (best.TimeMs != 0
             && Array.Find(ranked, one => one.Position != best.Position && one.TimeMs > best.TimeMs + ClockSkewMs) is { } later)
             return $"{best.Name} and {later.Name} may each have changes that the other lacks";

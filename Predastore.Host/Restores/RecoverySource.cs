@@ -21,6 +21,9 @@ internal sealed record RecoverySource(
     /// <summary>True if records of any age may be missing.</summary>
     public bool IsPartial { get; init; }
 
+    /// <summary>False for a backup, and for metadata that the node had stopped using.</summary>
+    public bool WasInUse { get; init; }
+
     /// <summary>The voter that could start from it without a recovery; 0 for none.</summary>
     public ulong SoundIncarnation { get; init; }
 

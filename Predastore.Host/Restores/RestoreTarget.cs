@@ -65,7 +65,8 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
     public IEnumerable<string> SetAside => _disks.Values.Prepend(_nodeFolder).Select(Path.GetDirectoryName).OfType<string>()
         .Distinct().SelectMany(own => SetAsideIn(own, $"{StorePaths.NodeName(Node)}."))
         .Select(moved => Path.Combine(moved, StorePaths.DbName))
-        .Concat(Directories.Concat(FormerReplicas).SelectMany(directory => SetAsideIn(directory, "*"))).Where(HoldsReplica);
+        .Concat(Directories.Concat(FormerReplicas).Concat(_disks.Values.Select(MirrorSettings.CopyOn))
+            .SelectMany(directory => SetAsideIn(directory, "*"))).Where(HoldsReplica);
 
     /// <summary>True if it has neither metadata nor a disk.</summary>
     public bool IsEmpty => !Replicas.Any() && !_disks.Values.Any(disk => File.Exists(Path.Combine(disk, IdentityFile.Name)));

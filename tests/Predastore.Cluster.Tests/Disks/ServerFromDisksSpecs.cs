@@ -75,6 +75,24 @@ public sealed class ServerFromDisksSpecs : IDisposable
             await _server.RunAsync(["recover", Data, "--yes"]));
     }
 
+    [Theory]
+    [InlineData("node-1/db")]
+    [InlineData("disk/metadata")]
+    public async Task Recover_should_offer_set_aside_metadata_but_not_take_it_for_a_skipped_replica(string place)
+    {
+        await StartAsync();
+        await _server.Process.TerminateAsync();
+        TemporaryFolder.Copy(Db, _server["older"]);
+        TemporaryFolder.Copy(_server["older"], Path.Combine(Data, "_predastore", place, "set-aside-1"));
+        Array.ForEach(Copies, copy => Directory.Delete(copy, recursive: true));
+
+        // The replica is intact, but copying it fails, as it does when the temporary directory is full.
+        File.CreateSymbolicLink(Path.Combine(Db, "unreadable"), _server["missing"]);
+
+        Assert.Contains(
+            "replica was skipped and may be newer than set-aside-1", await _server.RunAsync(["recover", Data, "--yes"], exit: 2));
+    }
+
     [Fact]
     public async Task Mistaken_restore_of_a_backup_should_be_undone()
     {
