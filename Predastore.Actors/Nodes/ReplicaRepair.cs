@@ -87,6 +87,8 @@ internal sealed partial class ReplicaRepair(
 
         round.IsLast = _isRestarting;
         round.Pause = replica.AwaitsPeers && !replica.IsOutOfService ? StartPause : null;
+        if (KnownLevel >= Feature.Reconciler && !_isRestarting && !IsRefused && !replica.IsHung)
+            await MakeRoomAsync(round.Cancel).ConfigureAwait(false);
     }
 
     private Task<ReplicaSurvey> AskAsync(CancellationToken cancel)
@@ -243,10 +245,23 @@ internal sealed partial class ReplicaRepair(
     }
 
     // After a restore or a rollback of the whole cluster, an old replica may know more than the group.
+    private bool MayTrim(ReplicaSurvey survey) => survey.Rows!.Holds is not { KeepsUnknownShards: true } && HasQuorum(survey);
+
     private void Trim(ReplicaSurvey survey)
     {
-        if (survey.Rows!.Holds is not { KeepsUnknownShards: true } && HasQuorum(survey))
+        if (MayTrim(survey))
             replica.Replacement.Trim();
+    }
+
+    // A drive with room for only one replica would never get the complete new one that lets a scrub delete the old one.
+    private async Task MakeRoomAsync(CancellationToken cancel)
+    {
+        Quarantine old = replica.Replacement.Own;
+        if (replica.Status.Members.IsVoter(Raft.Self) || OpenDirectories() is null || !DiskThread.AnswerOr(false, old.IsInTheWay))
+            return;
+        ReplicaSurvey survey = await AskAsync(cancel).ConfigureAwait(false);
+        if (survey.IsOf(Raft.Identity?.ClusterId) && MayTrim(survey))
+            await Task.Run(old.MakeRoom, cancel).WaitAsync(cancel).ConfigureAwait(false);
     }
 
     private Task RestartAsync()

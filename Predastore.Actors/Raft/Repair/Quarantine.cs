@@ -1,4 +1,5 @@
 using System.Globalization;
+using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Raft.Repair;
@@ -51,7 +52,20 @@ internal sealed class Quarantine(IDisk disk, string parent)
             disk.DeleteDirectory(entries.Dequeue());
     }
 
-    private bool IsNearlyFull() => !SpaceBudget.Of(disk, _root).Allows(SpaceUse.Shards);
+    /// <summary>True if it has entries, and the replica lacks the room to grow to their size.</summary>
+    public bool IsInTheWay() => Entries.Any() && IsNearlyFull(Math.Max(0, Entries.Max(BytesOf) - BytesOf(parent)));
+
+    /// <summary>Deletes the oldest entries while it <see cref="IsInTheWay"/>. Other replicas must have proved a quorum.</summary>
+    public void MakeRoom()
+    {
+        foreach (string entry in Entries.TakeWhile(_ => IsInTheWay()))
+            disk.DeleteDirectory(entry);
+    }
+
+    private long BytesOf(string replica)
+        => disk.UsedBytes(ReplicaFolder.StateOf(replica)) + disk.UsedBytes(ReplicaFolder.JournalOf(replica));
+
+    private bool IsNearlyFull(long afterBytes = 0) => !SpaceBudget.Of(disk, _root).Allows(SpaceUse.Shards, afterBytes);
 
     private IEnumerable<int> Numbers() => !disk.Exists(_root) ? [] : disk.List(_root)
         .Select(name => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0)

@@ -22,6 +22,9 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
 {
     private const int RolledBack = 1, KeptForGood = 2;
 
+    /// <summary>The quarantine in the directory of the replica.</summary>
+    public Quarantine Own { get; } = new(disk, folder);
+
     private string RequestPath => Path.Combine(folder, Quarantine.DirectoryName, "replace");
 
     // A data disk that fails or hangs is left out. If it returns, its mirror belongs to a replica that the group has dropped.
@@ -31,9 +34,8 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
     /// <summary>Makes the next start begin with an empty replica. Returns the directory that will keep the old one.</summary>
     public string Request(bool isRolledBack, bool mayHaveOwnWrites = false)
     {
-        var own = new Quarantine(disk, folder);
         int number = Mirrors.Select(mirror => DiskThread.AnswerOr(0, () => new Quarantine(disk, mirror).NextNumber))
-            .Append(own.NextNumber).Max();
+            .Append(Own.NextNumber).Max();
         int flags = (isRolledBack ? RolledBack : 0) | (mayHaveOwnWrites ? KeptForGood : 0);
         byte[] request = [0, 0, 0, 0, (byte)flags, .. new byte[sizeof(ulong)]];
         BinaryPrimitives.WriteUInt64BigEndian(request.AsSpan(5), ReadIncarnation() ?? 0);

@@ -76,6 +76,26 @@ public sealed class ReplicaReplacementSpecs
         Assert.Equal(mayHaveOwnWrites, disk.Exists($"{kept}/journal/1"));
     }
 
+    [Theory]
+    [InlineData(600_000, 0, false)]
+    [InlineData(400_000, 0, true)]
+    [InlineData(400_000, 300_000, true)]
+    public void Old_replica_should_stay_only_if_the_new_one_fits_beside_it(int bytes, int received, bool stays)
+    {
+        MemoryDisk disk = Filled();
+        disk.ReplaceFile("/db/state/2", new byte[bytes]);
+        var replacement = new ReplicaReplacement(disk, "/db", []);
+        string kept = replacement.Request(isRolledBack: false);
+        replacement.Finish();
+        disk.CreateDurableDirectory("/db/state");
+        disk.ReplaceFile("/db/state/3", new byte[received]);
+        disk.CapacityBytes = 1_000_000;
+
+        replacement.Own.MakeRoom();
+
+        Assert.Equal(stays, disk.Exists(kept));
+    }
+
     [Fact]
     public void Refused_replica_should_stay_refused_however_often_it_starts()
     {
