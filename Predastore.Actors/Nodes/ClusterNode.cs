@@ -115,6 +115,9 @@ public sealed class ClusterNode : IAsyncDisposable
     /// <summary>How this node's replica stands; null without one.</summary>
     public RaftStatus? Replica => _metadata.Replica?.Status;
 
+    /// <summary>True while the drive of its replica hangs. The node still serves, but a stop would never finish.</summary>
+    public bool IsReplicaHung => _metadata.Replica is { IsHung: true };
+
     /// <summary>How bytes travel to each peer now.</summary>
     public IReadOnlyList<TransportStatus> Transports => _network.Transport.Status();
 

@@ -19,7 +19,7 @@ internal sealed class MemberGossip(LocalMember member, MemberRun run, Func<Clust
             member.Learn(theirs);
         bool isReady = node() is { IsReady: true, IsLeaving: false } && !run.Restart.IsCancellationRequested;
         RootKey? root = run.OwnsRoot && member.Definition.HasMembershipPorts ? run.Root : null;
-        bool wantsRestart = run.RestartReason(member, node()?.Replica) is not null;
+        bool wantsRestart = run.RestartReason(member, node()?.Replica) is not null && node() is not { IsReplicaHung: true };
         return new MemberReport(member.Node, member.Definition, isReady, wantsRestart, root)
         { Accounts = root is null ? null : member.File?.Accounts };
     }

@@ -57,7 +57,9 @@ internal sealed class MemberUpkeep(
             yield return SaveKeyAdvice(member.KeyFiles);
         if (run.Applied(member.Definition).Warning is { } ignored)
             yield return ignored;
-        if (RestartReason is { } reason)
+        if (node.Node.IsReplicaHung && RestartReason is { } postponed)
+            yield return $"it restarts to apply {postponed} once its metadata drive responds; or reboot the host";
+        else if (RestartReason is { } reason)
             yield return $"it restarts to apply {reason} once all hosts are ready and no disk is healing; or restart it yourself";
         else if (run.Rejected is { } rejected && rejected.Revision == member.Definition.Settings.Revision)
             yield return $"it runs with the previous settings, because it cannot start with the new ones: {rejected.Reason}";
@@ -103,7 +105,8 @@ internal sealed class MemberUpkeep(
             member.ReencryptIfIntact(root, node.Node.Masters.Keys.Current.Id);
         IEnumerable<uint> healing = node.Node.Reports.LastSeen?.Storages.Values
             .Where(disk => disk.State == StorageState.StorageHealing).Select(disk => disk.Node) ?? [];
-        if (_turn.HasCome(member.Definition, others, healing, run.LacksReplica(member)) && reason is not null)
+        if (_turn.HasCome(member.Definition, others, healing, run.LacksReplica(member)) && reason is not null
+            && !node.Node.IsReplicaHung)
             await restartAsync(reason);
     }
 }
