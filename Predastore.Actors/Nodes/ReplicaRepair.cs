@@ -187,13 +187,18 @@ internal sealed partial class ReplicaRepair(
         bool works = await OnDriveAsync(() => replica.Drive.WhyUnmounted() is null && replica.Drive.Probe() is null, cancel)
             .ConfigureAwait(false);
         bool isStuck = HasLasted(ref _writableAt, works, FailingFor);
-        if (!works && !_host.CanMove)
+        if (!works && !(_host.CanMove && HasWorkingDisk()))
             Explain(fault.Reason, "The node uses the other replicas until this drive or a new one works");
         else if (isStuck && !IsRefused && await OnDriveAsync(() => Raft.Folder.IsInPlace, cancel).ConfigureAwait(false))
             await ReplaceAsync(new(ReplicaFaultKind.Damaged, "its files cannot be read"), survey, cancel).ConfigureAwait(false);
         else if ((!works || isStuck || IsRefused) && (works || MayGiveUp(fault, survey)) && IsDue(fault))
             await RestartAsync().ConfigureAwait(false);
     }
+
+    // Without one the next start would fail, while this run still serves through the other nodes.
+    private bool HasWorkingDisk() => (OpenDirectories() ?? []).Any(directory => directory != settings.NodeFolder
+        && DiskThread.AnswerOr(false, () => settings.Disk.Exists(Path.Combine(directory, IdentityFile.Name))
+            && replica.Drive.Probe(directory) is null));
 
     private async Task ReplaceAsync(ReplicaFault fault, ReplicaSurvey survey, CancellationToken cancel)
     {

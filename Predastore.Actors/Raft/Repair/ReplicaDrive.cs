@@ -35,11 +35,12 @@ public sealed class ReplicaDrive(IDisk disk, string folder, IEnumerable<string> 
     }
 
     /// <summary>The error of a synced write to the drive; null if it works or is only full. It creates no directory.</summary>
-    public IOException? Probe()
+    /// <param name="other">A directory on the drive to test instead.</param>
+    public IOException? Probe(string? other = null)
     {
         try
         {
-            string directory = folder;
+            string directory = other ?? folder;
             while (!disk.ExistsOrThrow(directory) && Path.GetDirectoryName(directory) is { } parent)
                 directory = parent;
 
