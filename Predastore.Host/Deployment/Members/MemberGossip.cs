@@ -3,6 +3,7 @@ using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Deployment.Members;
 
@@ -15,8 +16,13 @@ internal sealed class MemberGossip(LocalMember member, MemberRun run, Func<Clust
     /// <summary>Merges another member's definition, and describes this member.</summary>
     public MemberReport Respond(ClusterDefinition? theirs)
     {
-        if (theirs is not null)
-            member.Learn(theirs);
+        // Saving the member file may hang with its drive, and the other member must not wait for that.
+        DiskThread.AnswerOr(false, () =>
+        {
+            if (theirs is not null)
+                member.Learn(theirs);
+            return true;
+        });
         bool isReady = node() is { IsReady: true, IsLeaving: false } && !run.Restart.IsCancellationRequested;
         RootKey? root = run.OwnsRoot && member.Definition.HasMembershipPorts ? run.Root : null;
         bool wantsRestart = run.RestartReason(member, node()?.Replica) is not null && node() is not { IsReplicaHung: true };

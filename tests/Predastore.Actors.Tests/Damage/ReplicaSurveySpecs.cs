@@ -26,15 +26,15 @@ public sealed class ReplicaSurveySpecs
         var follower = new ReplicaReport { Commit = commit, Members = new Membership([new(1, known), new(2, 1)], []).ToWire() };
         var survey = new ReplicaSurvey(new Dictionary<uint, ReplicaReport> { [2] = follower }, 0, null);
 
-        Assert.Equal(proves, SoleVoterCheck.IsOvertaken(Own, restoredMs: 0, survey));
+        Assert.Equal(proves, SoleVoterCheck.IsOvertaken(Own, restoredMs: 0, survey, fault: null));
     }
 
     [Fact]
     public void Leader_should_prove_a_rollback_unless_it_is_of_another_cluster_or_predates_a_recovery()
     {
-        Assert.True(SoleVoterCheck.IsOvertaken(Own, restoredMs: 0, LedIn(Own.ClusterId)));
-        Assert.False(SoleVoterCheck.IsOvertaken(Own, restoredMs: 0, LedIn(Guid.NewGuid())));
-        Assert.False(SoleVoterCheck.IsOvertaken(Own, restoredMs: 1, LedIn(Own.ClusterId)));
+        Assert.True(SoleVoterCheck.IsOvertaken(Own, restoredMs: 0, LedIn(Own.ClusterId), fault: null));
+        Assert.False(SoleVoterCheck.IsOvertaken(Own, restoredMs: 0, LedIn(Guid.NewGuid()), fault: null));
+        Assert.False(SoleVoterCheck.IsOvertaken(Own, restoredMs: 1, LedIn(Own.ClusterId), fault: null));
 
         static ReplicaSurvey LedIn(Guid cluster) => new(
             new Dictionary<uint, ReplicaReport> { [2] = new() }, 2,
