@@ -51,7 +51,8 @@ internal static class StoreInput
     /// <exception cref="StartupException">It lacks its metadata, or too many disks.</exception>
     public static void RequireComplete(HostDirectories found, MemberState state, DiskAssignment disks, ServerSettings settings)
     {
-        if (disks.Omitted.Count > state.Definition.Parity)
+        // Two halves of a store would each acknowledge writes that the other lacks.
+        if (disks.Omitted.Count > state.Definition.Parity || found.Data.Count * 2 <= state.Self.Disks.Count)
         {
             throw new StartupException($"this store cannot run without {string.Join(" and ", disks.Omitted.Select(PathOf))}; "
                 + "specify all its directories, with an empty directory for a lost disk");

@@ -24,6 +24,20 @@ public sealed class ServerRestartSpecs : IDisposable
     public async Task Restart_should_end_the_process_if_the_old_node_has_not_stopped() => Assert.Contains(
         "did not stop", await RefusedRestartAsync(node => node.Stopping = Task.FromException(new TimeoutException())));
 
+    [Theory]
+    [InlineData(2, "@/d2", false)]
+    [InlineData(4, "@/d{1...2}", false)]
+    [InlineData(4, "@/d{1...3}", true)]
+    public async Task Server_should_need_most_of_its_directories_on_the_command_line(int disks, string given, bool starts)
+    {
+        await _server.StartAsync($"server @/d{{1...{disks}}}");
+        string[] all = [.. Enumerable.Range(1, disks).Select(disk => _server.Temp[$"d{disk}"])];
+        new MemberDirectories(all).Create(StoreInput.StateOf(HostDirectories.Read(all, null), null));
+
+        Assert.Equal(starts, await _server.RunAsync($"server {given}") is not null);
+        Assert.Equal(!starts, _server.Error.Contains("specify all its directories", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Shared_backup_schedule_should_not_be_recorded_for_a_cluster_file()
     {
