@@ -36,7 +36,8 @@ internal sealed record GrowthSteps(ClusterFile Before, ClusterFile After, IReadO
             : "\nThen stop 's3d server', and start the nodes, on hosts that have the predastore package installed:\n");
         if (Server is not null)
         {
-            string owns = string.Join(' ', Server.Disks.Select(Path.GetDirectoryName));
+            string owns = string.Join(
+                ' ', Server.Disks.Append(Path.GetDirectoryName(Server.Db)).Select(Path.GetDirectoryName).Distinct());
             output.WriteLine($"  ssh root@{After.HostOf(1)} 'chown -R predastore: {owns} && {NextSteps.Start([])}'");
         }
 

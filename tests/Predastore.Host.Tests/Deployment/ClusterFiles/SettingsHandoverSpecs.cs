@@ -1,4 +1,5 @@
 using Predastore.Host.Config;
+using Predastore.Host.Setup;
 
 namespace Predastore.Host.Tests.Deployment.ClusterFiles;
 
@@ -60,6 +61,19 @@ public sealed class SettingsHandoverSpecs : IDisposable
         S3Table s3 = (await GrowAsync("--as 127.0.0.1 --host 127.0.0.{2...3}")).S3;
 
         Assert.Equal((8445, 8443, _server.Temp["audit.{node}.log"]), (s3.Port, s3.PlainPort, s3.AuditLog));
+    }
+
+    [Fact]
+    public async Task Steps_should_give_the_metadata_directory_to_the_service()
+    {
+        await _server.StartAsync("server @/d");
+        ClusterFile file = await GrowAsync();
+        var server = new FormerServer("/ssd/_predastore/node-1/db", ["/d/_predastore/disk"], new("id", "secret", ""), [], null);
+        using var output = new StringWriter();
+
+        new GrowthSteps(file, file, [1]) { Server = server }.Write(output, new ClusterFolder(_server.Temp["c"]));
+
+        Assert.Contains("chown -R predastore: /d/_predastore /ssd/_predastore &&", output.ToString());
     }
 
     [Fact]
