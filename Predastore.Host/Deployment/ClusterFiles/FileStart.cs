@@ -67,7 +67,10 @@ internal static class FileStart
     public static LocalMember Open(NodeOptions written)
     {
         var input = new FileInput(written);
+
+        // A copy at other addresses would dial the nodes that its file omits, and take the place of the original.
         MemberState? saved = FileMemberState.Read(written.NodeFolder) is { } found && found.Node == written.Node
+            && (found.Definition.HasMembershipPorts || DefinitionImport.Describes(found.Definition, input.Proposal.Listed))
             && HasDataOf(written, found.Definition.Import!.Store)
             ? found with { Definition = input.Proposal.Announce(found.Definition) }
             : null;

@@ -137,6 +137,9 @@ internal sealed class LocalMember(
             [.. responses.Select(response => response.Report).OfType<MemberReport>().DistinctBy(one => one.Node)];
         foreach (MemberReport report in reports)
             Learn(report.Definition);
+
+        // The command line may still name a removed host, whose credentials may have been revoked since.
+        reports = Array.FindAll(reports, report => Definition.Find(report.Node) is not null);
         if (File is null && FileAccounts.Common(reports) is { } accounts && !FileAccounts.AreSame(accounts, _secrets.Accounts)
             && MemberKeys.Read(keyFiles) is var keys && ClusterSecrets.Decrypt(_state.Secrets, keys) is not null)
             Change(known => known with { Secrets = (_secrets = _secrets with { Accounts = accounts }).Encrypt(keys) });

@@ -5,6 +5,7 @@ using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Members;
+using Predastore.Shards.Disk;
 using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Deployment.ClusterFiles;
@@ -125,6 +126,51 @@ public sealed class FileProposalSpecs
         Assert.False(DefinitionImport.Describes(stored with { Import = null, IsAlone = true }, stored.Members));
         ClusterDefinition replaced = DefinitionImport.Replace(stored, copy);
         Assert.Equal((copy.Members, stored.Settings, 3u), (replaced.Members, replaced.Settings, replaced.HighestDisk));
+    }
+
+    [Fact]
+    public void Copy_of_a_node_at_other_addresses_should_forget_the_original_hosts()
+    {
+        using var temp = new TempFolder();
+        var flags = new NodeFlags { Node = 1, BasePath = temp.Path, EncryptionKeyFiles = ["key"] };
+        var identity = new DiskIdentity(Guid.NewGuid(), IdentityKind.Storage, 1, Guid.NewGuid(), 1, 1);
+        IdentityFile.Write(new FileDisk(), Directory.CreateDirectory(temp["node-1/disk-1"]).FullName, identity);
+
+        Assert.Equal(["lab"], Hosts(Import(Three), Node(1, "lab")));
+        Assert.Equal(["a", "b", "c"], Hosts(Import(Three), Node(1, "a") + Node(2, "b") + Node(3, "c")));
+        Assert.Equal(["new", "h2", "h3"], Hosts(Import(Three), Node(1, "new") + Node(2)));
+        Assert.Equal(["new", "j"], Hosts(Joined(Node(1)), Node(1, "new")));
+
+        IEnumerable<string> Hosts(ClusterDefinition saved, string entries)
+        {
+            saved = saved with { Import = saved.Import! with { Store = identity.ClusterId } };
+            FileMemberState.Write(temp["node-1"], new MemberState(1, saved));
+            ClusterFile file = Parse(entries) with { Tls = new TlsTable("ca", "cert", "key") };
+            return FileStart.Open(NodeOptionsResolver.Resolve(file, flags, _ => null)[0]).Definition.Members
+                .Select(member => member.Location.Host);
+        }
+    }
+
+    [Fact]
+    public void Removed_host_should_not_bring_its_access_keys_back()
+    {
+        using var temp = new TempFolder();
+        File.WriteAllBytes(temp["key"], new byte[32]);
+        ClusterDefinition before = Joined(Node(1) + Node(2));
+        var secrets = ClusterSecrets.Create();
+        var state = new MemberState(3, before.Remove(1)) { Secrets = secrets.Encrypt(new byte[32]) };
+        var member = new LocalMember(new([]), state, secrets, [temp["key"]]);
+
+        member.Learn([From(2, "current")]);
+        MemberReport[] reports = member.Learn([From(1, "revoked")]);
+
+        Assert.Equal("current", Assert.Single(member.Secrets.Accounts!).SecretAccessKey);
+        Assert.Null(MemberReport.CommonRoot(reports));
+
+        PeerResponse From(uint node, string secret) => new(Report: new(node, before, false, false, new("admin", secret, ""))
+        {
+            Accounts = [Parse(Three).Auths[0] with { SecretAccessKey = secret }],
+        });
     }
 
     [Fact]
