@@ -72,11 +72,13 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
         if (await VolumeImport.IsUnfinishedAsync(node.Store, cancel))
             throw new StartupException(
                 "it is still importing a MinIO volume; join once 's3d admin migrate status' shows the end");
-        if (applicant is not { Ports: null, MetadataDirectory: null, Layouts: null }
-            && node.Store.FeatureLevel < Feature.OneDefinition)
+        bool needsLevel = applicant is not { Ports: null, MetadataDirectory: null, Layouts: null };
+        if (needsLevel && node.Levels.IsRaising)
+            return new PeerResponse("it is a new cluster, and admits this host once all of its first hosts are running");
+        QueryResult rows = await node.Reports.ClusterRowsAsync(cancel);
+        if (needsLevel && rows.Cluster.FeatureLevel < Feature.OneDefinition)
             throw new StartupException("--metadata-dir, --index-dir, --zone, --weight and other peer ports need feature level "
                 + $"{Feature.OneDefinition}; run 's3d admin upgrade finish' first");
-        QueryResult rows = await node.Reports.ClusterRowsAsync(cancel);
         if (applicant.DataOf is { } other && other != node.Reports.LastSeen?.ClusterId)
             throw new StartupException("the directories hold another store, which was not touched; specify empty directories");
         if (AdmissionRules.MemberOf(member.Definition, applicant) is { } old
