@@ -117,17 +117,19 @@ public sealed class ReplicaFileSpecs(ITestOutputHelper output)
         Assert.Equal(replica.Rows, HashOf(remains.TakeState()));
     }
 
-    [Fact]
-    public void Diverged_state_in_the_quarantine_should_not_be_recovered_in_place_of_a_sound_one()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Diverged_state_in_the_quarantine_should_not_be_recovered_in_place_of_a_sound_one(int disk)
     {
         using var replica = new StoredReplica(disks: 2);
-        using (IOrderedKv state = new RocksKvFactory().Open(Path.Combine(StateOf(replica, 0), "state-0"), new(false)))
+        using (IOrderedKv state = new RocksKvFactory().Open(StateOf(replica, disk), new(WriteAheadLog: false)))
         {
             state.Write(new KvBatch().Put([0xf0], [1]), sync: false);
             state.Flush();
         }
 
-        new Quarantine(new FileDisk(), replica[0]).Add([StateOf(replica, 0)]);
+        new Quarantine(new FileDisk(), replica[disk]).Add([StateOf(replica, disk)]);
 
         using ReplicaRemains remains = replica.Salvage();
         Assert.Equal(replica.Rows, HashOf(remains.TakeState()));
