@@ -99,6 +99,9 @@ public sealed record S3Table(string? Bind, int Port, int? PlainPort, IReadOnlyLi
     /// <summary>True to give a new bucket the region that its client names, whichever it is.</summary>
     public bool AnyBucketRegion { get; init; }
 
+    /// <summary>The IDs of <c>[[auth]]</c> entries whose keys are refused. Their accounts stay.</summary>
+    public IReadOnlyList<string> RevokedRootKeys { get; init; } = [];
+
     /// <summary>The proxies whose word on the address and the scheme of a client counts.</summary>
     public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
 

@@ -202,6 +202,7 @@ internal static class ClusterFileParser
         if (anyRegion && strictRegion)
             throw s3.Error("any_bucket_region",
                 "strict_region would reject requests to buckets in other regions; remove one of the two settings");
+        IReadOnlyList<string> revoked = s3.OptionalStrings("revoked_root_keys");
         s3.Done();
         return new S3Table(bind, port, plain, domains, s3.Line)
         {
@@ -216,6 +217,7 @@ internal static class ClusterFileParser
             CopiesUpToKib = copies,
             DiskReserve = reserve is null ? null : DiskReserveText.Parse(reserve, why => s3.Error("disk_reserve", why)),
             CustomerKeysOverHttp = keysOverHttp,
+            RevokedRootKeys = revoked,
             TrustedProxies = proxies,
             WebsiteDomains = websites,
             ConsolePort = console,

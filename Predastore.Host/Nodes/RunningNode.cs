@@ -13,7 +13,6 @@ using Predastore.Host.Nats;
 using Predastore.Host.Operate;
 using Predastore.Host.Status;
 using Predastore.Http.Admin;
-using Predastore.Http.Auth;
 using Predastore.Http.Console;
 using Predastore.Http.Identity;
 using Predastore.Http.Identity.Vault;
@@ -76,6 +75,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         _import = new VolumeImport(options.MinioImport, loggers.CreateLogger<VolumeImport>());
         Completion = Task.WhenAny(node.Completion, _import.Refusal).Unwrap();
         node.Reports.AddWarnings(() => _import.Warnings);
+        node.Reports.AddWarnings(() => [.. RootAccounts.WarningsOf(options.Cluster)]);
         _buckets = new FileBuckets(options, node.Store, () => HasJoined && _import.IsPrepared, _log);
         _mover = new MigrationService(
             node.Store,
@@ -154,7 +154,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                     TrustedProxies = options.Cluster.S3.TrustedProxies,
                     Domains = [.. options.Cluster.S3.Domains.OrderByDescending(domain => domain.Length)],
                     WebsiteDomains = [.. options.Cluster.S3.WebsiteDomains.OrderByDescending(domain => domain.Length)],
-                    Identities = new Identities(AccountsOf(options.Cluster), node.Store, node.Masters.Keys, TimeProvider.System),
+                    Identities = new Identities(
+                        RootAccounts.Of(options.Cluster), node.Store, node.Masters.Keys, TimeProvider.System),
                     Masters = node.Masters.Keys,
                     Hindrance = async cancel => (await new UpgradeAdmin(node).StatusAsync(cancel)).Message,
                     Store = running._mover.Store,
@@ -290,10 +291,6 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
             throw;
         }
     }
-
-    /// <summary>Who the cluster file lets in.</summary>
-    public static FixedAccounts AccountsOf(Config.ClusterFile file) => new(file.Auths.Select(auth => new AccessKey(
-        auth.AccessKeyId, auth.SecretAccessKey, new Account(auth.AccountId, auth.DisplayName, auth.CanonicalId, auth.Email, auth.IsAdmin))));
 
     public async ValueTask DisposeAsync()
     {

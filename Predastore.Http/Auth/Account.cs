@@ -39,11 +39,13 @@ public sealed class FixedAccounts
     private readonly Dictionary<string, AccessKey> _keys;
     private readonly Dictionary<string, Account> _accounts = [];
 
-    public FixedAccounts(IEnumerable<AccessKey> keys)
+    public FixedAccounts(IEnumerable<AccessKey> keys, IEnumerable<string>? revoked = null)
     {
         _keys = keys.ToDictionary(key => key.Id, StringComparer.Ordinal);
         foreach (AccessKey key in _keys.Values)
             _accounts[key.Account.Id] = key.Account;
+        foreach (string id in revoked ?? [])
+            _keys.Remove(id);
     }
 
     /// <summary>All of them, by id.</summary>

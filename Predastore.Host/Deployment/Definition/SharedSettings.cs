@@ -74,7 +74,7 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
             string? guarded = Guarded(next.Parse(region)).Except(Guarded(Parse(region))).Select(one => one.Name).FirstOrDefault();
             if (guarded is not null && change.Proof is null)
             {
-                throw new AdminException(AdminFault.Refused, $"A change of {guarded} gives access to the files of the hosts. "
+                throw new AdminException(AdminFault.Refused, $"A change of {guarded} needs access to the files of a host. "
                     + "Run the command on a member host, and add --data-dir DIR or --encryption-key-file FILE.");
             }
         }
@@ -102,6 +102,7 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
         ("[s3] cert or key", file.S3.Certificate),
         ("[s3] access_log", file.S3.AccessLog),
         ("[s3] audit_log", file.S3.AuditLog),
+        ("[s3] revoked_root_keys", string.Join('\n', file.S3.RevokedRootKeys)),
         ("[vault]", file.Vault is { } vault ? (vault, vault.Address.OriginalString) : null),
         ("[nats]", file.Nats is { } nats ? (nats with { Servers = Array.Empty<Uri>() }, string.Join(' ', nats.Servers)) : null),
         // With a retention, frequent backups would push out the old ones.
