@@ -29,18 +29,24 @@ public static class DiskProbe
         try
         {
             using IDiskFile file = disk.Open(path, disk.Exists(path) ? DiskOpenMode.Existing : DiskOpenMode.CreateNew);
-            file.Write(0, Block);
-            file.Sync();
-            if (!readsBack)
-                return;
-            file.DropCache();
-            byte[] read = new byte[Block.Length];
-            if (!read.AsSpan(0, file.Read(0, read)).SequenceEqual(Block))
-                throw new IOException($"{path} does not read back as it was written");
+            Write(file, path, readsBack);
         }
         finally
         {
             disk.DeleteFile(path);
         }
+    }
+
+    /// <summary>A synced write to an open file. A drive can take writes while all its reads fail.</summary>
+    public static void Write(IDiskFile file, string path, bool readsBack)
+    {
+        file.Write(0, Block);
+        file.Sync();
+        if (!readsBack)
+            return;
+        file.DropCache();
+        byte[] read = new byte[Block.Length];
+        if (!read.AsSpan(0, file.Read(0, read)).SequenceEqual(Block))
+            throw new IOException($"{path} does not read back as it was written");
     }
 }

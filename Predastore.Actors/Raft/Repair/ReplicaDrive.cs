@@ -34,7 +34,7 @@ public sealed class ReplicaDrive(IDisk disk, string folder, IEnumerable<string> 
             : $"the drive of the metadata directory {folder} is not mounted: mount it at {point}, or an empty one if it is lost";
     }
 
-    /// <summary>The error of a synced write to the drive; null if it works or is only full. It creates no directory.</summary>
+    /// <summary>The error of a synced write and a read; null if it works or is only full. It creates no directory.</summary>
     /// <param name="other">A directory on the drive to test instead.</param>
     public IOException? Probe(string? other = null)
     {
@@ -49,8 +49,7 @@ public sealed class ReplicaDrive(IDisk disk, string folder, IEnumerable<string> 
             try
             {
                 using IDiskFile file = disk.Open(probe, DiskOpenMode.CreateNew);
-                file.Write(0, [0]);
-                file.Sync();
+                DiskProbe.Write(file, probe, readsBack: true);
             }
             finally
             {

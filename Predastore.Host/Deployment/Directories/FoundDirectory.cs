@@ -68,7 +68,7 @@ internal sealed record FoundDirectory(string Path)
 
     /// <summary>Reads all directories at once, and changes nothing.</summary>
     /// <param name="paths">The directories.</param>
-    /// <param name="probes">True to test that they can be written.</param>
+    /// <param name="probes">True to test that they can be written and read.</param>
     /// <param name="require">Throws the <see cref="Refusal"/> of a directory.</param>
     public static FoundDirectory[] ReadAll(IReadOnlyList<string> paths, bool probes, Action<string> require)
     {
@@ -141,8 +141,7 @@ internal sealed record FoundDirectory(string Path)
         {
             using IDiskFile file = disk.Open(probe, DiskOpenMode.CreateNew);
             disk.DeleteFile(probe);
-            file.Write(0, [1]);
-            file.Sync();
+            DiskProbe.Write(file, probe, readsBack: true);
         }
         catch (IOException error) when (error is DiskFullException or { InnerException: UnauthorizedAccessException })
         {

@@ -83,10 +83,8 @@ internal sealed class HardwareRound(HardwareCase test, HardwareStore store, Hard
     private bool IsRebuilt(ClusterStatus status) => ShowsFault(status)
         && status.Redundancy?.DisksSpared == test.Layout.SparedAfterFailure && !(status.Raft.Copies < status.Raft.CopiesWanted);
 
-    // A replica that only writes may not notice read errors. After any other fault it must be on the host's other disk.
     private bool HasAllVoters(ClusterStatus status) => status.Raft is { Voters: 3, VotersReachable: 3 } && IsRebuilt(status)
-        && (test.Fault == DriveFault.ReadErrors
-            || Others().Any(disk => test.Layout.HostOf(disk) == test.Layout.HostOf(_disk) && store.Drives.HasJournal(disk)));
+        && Others().Any(disk => test.Layout.HostOf(disk) == test.Layout.HostOf(_disk) && store.Drives.HasJournal(disk));
 
     private Task MeetFaultAsync()
         => Poll.UntilAsync(() => load.Failures.Any(failure => failure.Verb == HttpVerb.PUT), StatusLimit, "an upload is refused");
