@@ -111,8 +111,11 @@ internal sealed class HardwareRound(HardwareCase test, HardwareStore store, Hard
     {
         ClusterStatus status = await store.WaitForAsync(IsRebuilt);
         bool sparesReplicas = test.Layout.Hosts > 1 && test.Role != DiskRole.Data;
-        int[] more = [.. Others().Where(disk => !sparesReplicas || store.RoleOf(disk, status) == DiskRole.Data)
-            .Take(test.Layout.SparedAfterFailure)];
+
+        // While a voter is being replaced, the others may get mirrors on their remaining disks.
+        int[] more = [.. Others().Where(disk => !sparesReplicas || !store.HasReplica(disk))
+            .OrderBy(disk => sparesReplicas && store.RoleOf(disk, status) != DiskRole.Data).Take(test.Layout.SparedAfterFailure)];
+        Assert.Equal(test.Layout.SparedAfterFailure, more.Length);
         _steps[^1] += $" on {string.Join('+', more)}";
         await Task.WhenAll(more.Select(disk => store.Drives.BeginAsync(disk, DriveFault.ReadErrors)));
         await load.CheckAsync();

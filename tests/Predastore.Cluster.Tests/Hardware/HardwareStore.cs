@@ -66,11 +66,12 @@ internal sealed class HardwareStore : IDisposable
 
     public Task KillAsync() => Task.WhenAll(_hosts.Select(host => _servers[host].KillAsync()));
 
+    public bool HasReplica(int disk) => Drives.HasDirectory(disk, $"node-{_layout.HostOf(disk)}/db");
+
     public DiskRole RoleOf(int disk, ClusterStatus status)
     {
-        int host = _layout.HostOf(disk);
-        if (Drives.HasDirectory(disk, $"node-{host}/db"))
-            return status.Raft.Leader == host ? DiskRole.Metadata : DiskRole.Follower;
+        if (HasReplica(disk))
+            return status.Raft.Leader == _layout.HostOf(disk) ? DiskRole.Metadata : DiskRole.Follower;
         return Drives.HasDirectory(disk, "disk/metadata/journal") ? DiskRole.Follower : DiskRole.Data;
     }
 
