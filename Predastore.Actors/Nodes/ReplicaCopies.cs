@@ -141,7 +141,7 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
 
         uint[] asked = [.. replica.Settings.DbNodes.Where(node => node != settings.System.Node)];
         NodeReport?[] reports = await AskOthersAsync(asked, cancel).ConfigureAwait(false);
-        var survey = MirrorSurvey.Of(replica.Group.Status, asked, reports);
+        var survey = new MirrorSurvey(replica.Group.Status, asked, [.. reports.OfType<NodeReport>()]);
         if (survey.IsStale)
             replica.Refuse($"the metadata in {mirror.MemberDirectories[0]} is older than its copy on a disk that is missing",
                 ReplicaFaultKind.Damaged);

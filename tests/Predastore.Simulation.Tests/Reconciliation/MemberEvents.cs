@@ -5,9 +5,10 @@ namespace Predastore.Simulation.Tests.Reconciliation;
 
 /// <summary>
 /// Faults and operators. Crashes, partitions and unreadable replicas may hit any number of hosts. A fault that destroys a replica
-/// occurs only while the voters can spare one, because anything else needs a recovery.
+/// occurs only while the voters can spare one, because anything else needs a recovery. Runs with mirrors lose only copies:
+/// a stale mirror takes two failed drives, and a failed replica beside it would be the third.
 /// </summary>
-internal sealed class MemberEvents(MemberWorld world, MemberJobs jobs, int zones)
+internal sealed class MemberEvents(MemberWorld world, MemberJobs jobs, int zones, bool hasMirrors)
 {
     private const int HostsMax = 9;
 
@@ -31,7 +32,9 @@ internal sealed class MemberEvents(MemberWorld world, MemberJobs jobs, int zones
         MemberHost host = world.Random.Next(4) == 0 && world.Leader is { } leader
             ? leader
             : world[world.Wanted.Nodes[world.Random.Next(world.Wanted.Nodes.Count)].Node];
-        Action<MemberHost>[] events = [Crash, Partition, Unreadable, Destroy, Snapshot, RollBack, RollBack, Join, Remove, Cancel];
+        Action<MemberHost>[] events = hasMirrors
+            ? [Crash, Partition, Partition, DropMirror, DropMirror, LoseOneCopy, Join, Remove]
+            : [Crash, Partition, Unreadable, Destroy, Snapshot, RollBack, RollBack, Join, Remove, Cancel];
         events[world.Random.Next(events.Length)](host);
     }
 
@@ -107,6 +110,39 @@ internal sealed class MemberEvents(MemberWorld world, MemberJobs jobs, int zones
         (host.Files, host.Snapshot, host.Fault) = (old, null, ReplicaFault.RolledBack);
         world.Start(host);
     }
+
+    // The replica goes on without its mirror. Later the mirror's drive returns, and the other drive is lost.
+    private void DropMirror(MemberHost host)
+    {
+        if (host.Raft is not { Abstains: false, Log.Membership: { Voters.Length: >= 3 } group } raft
+            || !group.IsVoter(raft.Id))
+            return;
+        ReplicaFiles mirror = host.Files! with { Journal = [.. host.Files.Journal], IsUnconfirmed = true };
+        uint[] replicaHosts = world.ReplicaHosts;
+        world.After(world.Random.Next(world.Random.Next(2) == 0 ? 200 : 20), () =>
+        {
+            if (host.Raft?.Id != mirror.Id || !world.Hosts.All(IsWhole))
+                return;
+            world.Note(world.Leader is null ? "stale mirror during an election" : "stale mirror", host.Node);
+            (host.Files, host.Fault, host.OutdatedReplicaHosts) = (mirror, ReplicaFault.StaleMirror, replicaHosts);
+            world.Start(host);
+            world.After(world.Random.Next(50), () => host.OutdatedReplicaHosts = null);
+        });
+    }
+
+    // The remaining copy is current, but the replica cannot know that.
+    private void LoseOneCopy(MemberHost host)
+    {
+        if (host.Raft is not { } raft || !raft.Log.Membership.IsVoter(raft.Id))
+            return;
+        world.Note("lost mirror", host.Node);
+        host.Files = host.Files! with { IsUnconfirmed = true };
+        world.Start(host);
+    }
+
+    private bool IsWhole(MemberHost host) => world.Wanted.Find(host.Node) is null || (host.Fault == ReplicaFault.None
+        && host.Raft?.Log.MembershipsFrom(host.Raft.Commit).All(
+            members => members.Voters.Length >= 3 && members.Voters.All(voter => world[voter.Node].Files?.Id == voter)) != false);
 
     private bool CanSpare(MemberHost host) => world.Leader?.Raft is { } leader && leader.Log.MembershipIndex <= leader.Commit
         && leader.Log.Membership.All.Count(replica => replica.Node == host.Node

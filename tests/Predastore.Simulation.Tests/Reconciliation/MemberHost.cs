@@ -1,4 +1,6 @@
 using Google.Protobuf;
+using Predastore.Actors.Client;
+using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Reconciliation;
@@ -15,6 +17,9 @@ internal enum ReplicaFault
 
     /// <summary>It runs and votes until the leader has seen its boot count.</summary>
     RolledBack,
+
+    /// <summary>It runs from a mirror that has missed writes, and the newer copy is lost.</summary>
+    StaleMirror,
 }
 
 /// <summary>The directory of a replica.</summary>
@@ -22,6 +27,9 @@ internal sealed record ReplicaFiles(ReplicaId Id, Membership Initial, List<Journ
 {
     /// <summary>For a snapshot: the log index that records a later boot count of its replica.</summary>
     public ulong OutdatedAt { get; init; }
+
+    /// <summary>True from a start without one of its copies until it votes again.</summary>
+    public bool IsUnconfirmed { get; init; }
 }
 
 /// <summary>A host: a real Raft node over a journal in memory.</summary>
@@ -46,6 +54,9 @@ internal sealed class MemberHost(uint node, Random random)
 
     public ReplicaFiles? Snapshot { get; set; }
 
+    /// <summary>The hosts with a replica in the definition on a stale drive; null once it has the current definition.</summary>
+    public uint[]? OutdatedReplicaHosts { get; set; }
+
     public ReplicaFault Fault { get; set; }
 
     public RaftNode? Raft { get; private set; }
@@ -67,6 +78,8 @@ internal sealed class MemberHost(uint node, Random random)
         var fold = new JournalFold(Files.Initial);
         Files.Journal.ForEach(fold.Add);
         Raft = new RaftNode(Files.Id, ClusterId, fold.State, 0, new RaftSettings(), (ulong)random.Next());
+        if (Files.IsUnconfirmed)
+            Raft.Abstain();
     }
 
     public void Stop() => (IsUp, Raft, IsBusy, Run) = (false, null, false, Run + 1);
@@ -75,24 +88,34 @@ internal sealed class MemberHost(uint node, Random random)
 
     public bool Reaches(MemberHost other) => IsUp && other.IsUp && Side == other.Side;
 
-    public ReplicaView? View()
+    public ReplicaView? View() => Report() is { } report ? ReplicaViews.Of(node, report) : null;
+
+    public ReplicaReport? Report()
     {
         if (Raft is not { } raft)
-            return RunsReplica ? new(Files?.Id ?? new(node, 0), ReplicaCondition.Stopped, 0, Membership.Empty) : null;
+            return RunsReplica ? new() { Role = ReplicaRoles.Halted, Incarnation = Files?.Id.Incarnation ?? 0 } : null;
         Membership members = raft.Log.Membership;
-        ReplicaCondition condition = raft.Role switch
+        return new ReplicaReport
         {
-            _ when members.Voters.IsEmpty => ReplicaCondition.Waiting,
-            _ when !members.Contains(raft.Id) => ReplicaCondition.Outside,
-            RaftRole.Leader => ReplicaCondition.Leading,
-            RaftRole.Follower => ReplicaCondition.Following,
-            _ => ReplicaCondition.Campaigning,
-        };
-        return new ReplicaView(raft.Id, condition, raft.Term, members)
-        {
+            Role = raft.Role switch
+            {
+                _ when members.Voters.IsEmpty => ReplicaRoles.Waiting,
+                _ when !members.Contains(raft.Id) => ReplicaRoles.Removed,
+                _ when raft.Abstains => ReplicaRoles.Recovering,
+                _ when !members.IsVoter(raft.Id) => ReplicaRoles.Learner,
+                RaftRole.Leader => ReplicaRoles.Leader,
+                RaftRole.Follower => ReplicaRoles.Follower,
+                _ => ReplicaRoles.Candidate,
+            },
+            Incarnation = raft.Id.Incarnation,
+            Term = raft.Term,
+            Members = members.ToWire(),
             LastIndex = raft.Log.LastIndex,
-            Matches = raft.Matches,
-            IsUnverified = Fault == ReplicaFault.RolledBack,
+            LastTerm = raft.Log.LastTerm,
+            Matches = { raft.Matches.Select(match => new ReplicaMatch { Replica = match.Key.ToWire(), Index = match.Value }) },
+            Unverified = Fault == ReplicaFault.RolledBack,
+            Abstains = raft.Abstains && members.Contains(raft.Id),
+            Reason = raft.Abstains ? MirrorSurvey.Waits : "",
         };
     }
 }

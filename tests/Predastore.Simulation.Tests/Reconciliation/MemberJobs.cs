@@ -1,4 +1,7 @@
+using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
+using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Reconciliation;
 using static Predastore.Simulation.Tests.Raft.InvariantException;
@@ -14,6 +17,7 @@ public enum ReconcilerBug
     VoterRemovedFirst,
     StaleLearnerKept,
     DeadHostKeepsReplica,
+    StaleMirrorVotes,
 }
 
 /// <summary>The jobs around the real decisions. Reports arrive one by one, and steps are taken late.</summary>
@@ -34,13 +38,17 @@ internal sealed class MemberJobs(MemberWorld world, ReconcilerBug bug)
             world.Start(host);
         else if (leader is not null && host.Fault == ReplicaFault.RolledBack)
             host.Fail(ReplicaFault.Damaged);
+        else if (host is { Raft.Abstains: false, Files.IsUnconfirmed: true })
+            (host.Files, host.Fault) = (host.Files with { IsUnconfirmed = false }, ReplicaFault.None);
         else if (host.Raft is { Role: RaftRole.Leader })
-            Ask(host, 0, nodes => Reconcile(host, nodes));
+            Ask(host, 0, Report, nodes => Reconcile(host, nodes));
         else if (host is { RunsReplica: true, Raft: null })
-            Ask(host, RepairAfterTicks, nodes => Repair(host, nodes));
+            Ask(host, RepairAfterTicks, Report, nodes => Repair(host, nodes));
         else if (host.Raft is { Log.Membership.Voters.IsEmpty: false } own && leader is not null
             && !leader.Log.MembershipsFrom(leader.Commit).Any(members => members.Contains(own.Id)))
             host.Fail(ReplicaFault.Unreadable);
+        else if (host.Raft is { Abstains: true })
+            Ask(host, 0, one => new NodeReport { Node = one.Node, Replica = one.Report() }, reports => Survey(host, reports));
     }
 
     /// <summary>What a leader would see at this moment.</summary>
@@ -60,16 +68,16 @@ internal sealed class MemberJobs(MemberWorld world, ReconcilerBug bug)
             : seen with { Dead = leader.Dead.Update(world.Wanted, seen, TimeSpan.FromMilliseconds(100L * world.Now)) };
     }
 
-    private void Ask(MemberHost host, int afterTicks, Action<Dictionary<uint, ObservedNode>> decide)
+    private void Ask<T>(MemberHost host, int afterTicks, Func<MemberHost, T> report, Action<Dictionary<uint, T>> decide)
     {
-        Dictionary<uint, ObservedNode> nodes = new() { [host.Node] = Report(host) };
+        Dictionary<uint, T> nodes = new() { [host.Node] = report(host) };
         int lasts = world.Delay();
         foreach (MemberHost other in world.Hosts.Where(other => other != host))
         {
             world.After(afterTicks + world.Random.Next(lasts + 1), () =>
             {
                 if (host.Reaches(other) && world.Wanted.Find(other.Node) is not null)
-                    nodes[other.Node] = Report(other);
+                    nodes[other.Node] = report(other);
             });
         }
 
@@ -86,6 +94,32 @@ internal sealed class MemberJobs(MemberWorld world, ReconcilerBug bug)
             host.IsBusy = false;
             action();
         });
+    }
+
+    private void Survey(MemberHost host, Dictionary<uint, NodeReport> reports)
+    {
+        RaftNode raft = host.Raft!;
+        var own = new RaftStatus
+        {
+            Id = raft.Id,
+            Leader = raft.Leader == ReplicaId.None ? null : raft.Leader.Node,
+            Term = raft.Term,
+            LastTerm = raft.Log.LastTerm,
+            LastIndex = raft.Log.LastIndex,
+            Members = raft.Log.Membership,
+        };
+        uint[] asked = [.. (host.OutdatedReplicaHosts ?? world.ReplicaHosts).Where(node => node != host.Node)];
+        var survey = new MirrorSurvey(own, asked, [.. reports.Values.Where(report => asked.Contains(report.Node))]);
+        if (survey.IsStale)
+        {
+            world.Note("stale mirror refused", host.Node);
+            host.Fail(ReplicaFault.Damaged);
+        }
+        else if ((bug == ReconcilerBug.StaleMirrorVotes ? default(VoteFloor) : survey.Floor) is { } floor)
+        {
+            world.Trace.Add($"{world.Now}: node {host.Node} rejoins at {floor}");
+            raft.Rejoin(floor);
+        }
     }
 
     private void Repair(MemberHost host, Dictionary<uint, ObservedNode> nodes)

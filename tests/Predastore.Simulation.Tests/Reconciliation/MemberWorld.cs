@@ -29,6 +29,8 @@ internal sealed class MemberWorld(Random random)
 
     public WantedCluster Wanted { get; set; } = new([]);
 
+    public uint[] ReplicaHosts => [.. Wanted.Nodes.Where(node => node.HasReplica).Select(node => node.Node)];
+
     public RingRow Ring { get; set; } = new() { DataShards = 1 };
 
     public SortedDictionary<uint, ObservedDisk> Disks { get; } = [];

@@ -18,7 +18,7 @@ internal sealed class ReconcilerSimulation
     {
         World = new MemberWorld(new Random(seed.GetHashCode()));
         _jobs = new MemberJobs(World, bug);
-        _events = new MemberEvents(World, _jobs, zones: World.Random.Next(4));
+        _events = new MemberEvents(World, _jobs, zones: World.Random.Next(4), hasMirrors: seed % 3 == 0);
         World.Wanted = World.Wanted with { HasPlacedReplicas = World.Random.Next(4) == 0 };
 
         // One founder is a grown single server, or a cluster after a recovery.

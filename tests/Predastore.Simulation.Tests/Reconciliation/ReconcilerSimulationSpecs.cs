@@ -8,14 +8,15 @@ namespace Predastore.Simulation.Tests.Reconciliation;
 [Collection("seeds")]
 public sealed class ReconcilerSimulationSpecs(ITestOutputHelper output)
 {
-    private const int SeedsInTests = 5, SeedsInCi = 100;
+    private const int SeedsInTests = 5, SeedsInCi = 150;
 
     private static readonly string[] Scenarios =
     [
         "crash", "partition", "unreadable replica", "damaged replica", "lost replica", "rolled-back replica", "quarantine",
         "quarantine refused", "step from a stale observation", "voter replaced", "learner removed", "dead voter moved",
         "working voter moved", "leaving voter removed", "witness joined", "host removed", "dead host removed",
-        "leader asked to leave", "election during a removal", "removal cancelled",
+        "leader asked to leave", "election during a removal", "removal cancelled", "lost mirror", "stale mirror",
+        "stale mirror during an election", "stale mirror refused",
     ];
 
     [Fact]
@@ -42,6 +43,7 @@ public sealed class ReconcilerSimulationSpecs(ITestOutputHelper output)
     [InlineData(ReconcilerBug.VoterRemovedFirst, "before its successor voted")]
     [InlineData(ReconcilerBug.StaleLearnerKept, "no convergence")]
     [InlineData(ReconcilerBug.DeadHostKeepsReplica, "too few voters work")]
+    [InlineData(ReconcilerBug.StaleMirrorVotes, "a committed entry is lost")]
     public void Planted_bug_should_be_found(ReconcilerBug bug, string finding)
     {
         int first = Enumerable.Range(1, 300).FirstOrDefault(

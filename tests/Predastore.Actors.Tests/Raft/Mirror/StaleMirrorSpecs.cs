@@ -50,20 +50,35 @@ public sealed class StaleMirrorSpecs
     [Fact]
     public void Survey_should_wait_for_silent_and_starting_voters_but_not_for_a_failed_one()
     {
-        NodeReport follower = Report("follower", 3, 9), failed = Report("refused", 4, 20), unsure = Report("recovering", 4, 8);
+        NodeReport follower = Report(1, "follower", 3, 9), failed = Report(3, "refused", 4, 20);
+        NodeReport unsure = Report(3, "recovering", 4, 8), leader = Report(3, "leader", 9, 9);
         (unsure.Replica.Abstains, unsure.Replica.Reason) = (true, MirrorSurvey.Waits);
 
-        Assert.Null(new MirrorSurvey(Own, [follower, null]).Floor);
-        Assert.Null(new MirrorSurvey(Own, [follower, Report("recovering", 0, 0)]).Floor);
-        Assert.Null(new MirrorSurvey(Own, [failed, failed]).Floor);
-        Assert.Equal(new VoteFloor(3, 3, 9), new MirrorSurvey(Own, [follower, failed]).Floor);
-        Assert.Equal(new VoteFloor(4, 4, 8), new MirrorSurvey(Own, [follower, unsure]).Floor);
+        Assert.Null(Survey(follower).Floor);
+        Assert.Null(Survey(leader).Floor);
+        Assert.Null(Survey(follower, Report(3, "recovering", 0, 0)).Floor);
+        Assert.Null(Survey(Report(1, "refused", 4, 20), failed).Floor);
+        Assert.Equal(new VoteFloor(3, 3, 9), Survey(follower, failed).Floor);
+        Assert.Equal(new VoteFloor(4, 4, 8), Survey(follower, unsure).Floor);
 
         // Node 9 has a replica, but is no member.
-        Assert.NotNull(MirrorSurvey.Of(Own, [1, 3, 9], [Report("leader", 9, 9), follower, null]).Floor);
-        Assert.Null(MirrorSurvey.Of(Own, [1, 3, 9], [follower, follower, null]).Floor);
-        Assert.Null(MirrorSurvey.Of(Own, [1, 3], [Report("leader", 9, 9), null]).Floor);
+        Assert.NotNull(new MirrorSurvey(Own, [1, 3, 9], [follower, leader]).Floor);
+        Assert.Null(new MirrorSurvey(Own, [1, 3, 9], [follower, unsure]).Floor);
     }
+
+    [Fact]
+    public void Survey_should_wait_for_a_voter_that_only_a_newer_log_names()
+    {
+        NodeReport newer = Report(1, "follower", 3, 9), released = new() { Node = 3 };
+        newer.Replica.Members = new Membership([Group.Id(1), Group.Id(2), Group.Id(4)], []).ToWire();
+
+        Assert.Null(Survey(newer, released).Floor);
+        Assert.Equal(new VoteFloor(3, 3, 9), new MirrorSurvey(Own, [1, 4], [newer, Report(4, "follower", 3, 8)]).Floor);
+    }
+
+    [Fact]
+    public void Survey_should_count_a_learner_that_has_missed_its_promotion()
+        => Assert.Equal(new VoteFloor(2, 2, 4), Survey(Report(1, "halted", 0, 0), Report(3, "learner", 2, 4)).Floor);
 
     [Theory]
     [InlineData(2, 5, false)]
@@ -72,9 +87,9 @@ public sealed class StaleMirrorSpecs
     [InlineData(3, 5, true)]
     public void Mirror_should_be_stale_if_the_leader_counts_on_entries_that_it_lacks(ulong term, ulong match, bool isStale)
     {
-        NodeReport leader = Report("leader", term, 9);
+        NodeReport leader = Report(1, "leader", term, 9);
         leader.Replica.Matches.Add(new ReplicaMatch { Replica = Own.Id.ToWire(), Index = match });
-        Assert.Equal(isStale, new MirrorSurvey(Own, [leader, null]).IsStale);
+        Assert.Equal(isStale, Survey(leader).IsStale);
     }
 
     [Fact]
@@ -88,8 +103,21 @@ public sealed class StaleMirrorSpecs
         }
     }
 
-    private static NodeReport Report(string role, ulong term, ulong index)
-        => new() { Replica = new() { Role = role, Term = term, LastTerm = term, LastIndex = index } };
+    private static MirrorSurvey Survey(params NodeReport[] reports) => new(Own, [1, 3], reports);
+
+    private static NodeReport Report(uint node, string role, ulong term, ulong index) => new()
+    {
+        Node = node,
+        Replica = new()
+        {
+            Role = role,
+            Incarnation = Group.Id(node).Incarnation,
+            Members = Members.ToWire(),
+            Term = term,
+            LastTerm = term,
+            LastIndex = index,
+        },
+    };
 
     private bool HasLeaderWithout(uint cutOff)
     {
