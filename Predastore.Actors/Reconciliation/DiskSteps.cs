@@ -80,7 +80,7 @@ internal sealed class DiskSteps(WantedCluster wanted, ObservedCluster observed)
             return Draining(node, $"node {node}", (ulong)shards);
 
         // A node whose disks are removed cannot start again, so its vote moves first.
-        if (observed.IsInGroup(node))
+        if (ReplicaPlacement.MustKeepReplica(node, wanted, observed))
             return null;
         return own.Length > 0 ? Remove(own[0]) : new Forget(node);
     }

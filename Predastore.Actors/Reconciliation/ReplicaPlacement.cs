@@ -21,9 +21,8 @@ public static class ReplicaPlacement
 
         // A file with three replicas has four during a move, and still wants three. So it does when a leaving witness has
         // lost its vote before a successor was assigned.
-        int listed = wanted.Nodes.Count(node => node is { HasReplica: true, IsReplicaRemoved: false });
         int usual = wanted.HasPlacedReplicas
-            ? (Math.Max(Assigned(wanted, observed), Math.Min(3, listed)) - 1) | 1
+            ? (Math.Max(Assigned(wanted, observed), Math.Min(3, Listed(wanted))) - 1) | 1
             : Math.Max(Recommended(wanted), Math.Min(3, candidates.Count(node => node.HasReplica)));
         int count = Math.Min(candidates.Count, Math.Max(Math.Max(usual, 1), candidates.Count(IsPinned)));
 
@@ -57,12 +56,23 @@ public static class ReplicaPlacement
         node => node is { HasReplica: true, IsReplicaRemoved: false }
             && !(node.IsWitness && !observed.IsVoter(node.Node) && (node.IsLeaving || IsDead(node.Node, observed))));
 
+    /// <summary>
+    /// True while the replica of a node is in the group, or is one of the last three placed ones and its successor has no
+    /// assignment. Only the assignments say how many placed replicas are wanted, so an earlier release would be permanent.
+    /// </summary>
+    internal static bool MustKeepReplica(uint node, WantedCluster wanted, ObservedCluster observed) => observed.IsInGroup(node)
+        || (wanted.HasPlacedReplicas && wanted.Find(node) is { HasReplica: true, IsReplicaRemoved: false }
+            && Listed(wanted) <= Math.Min(3, Choose(wanted, observed).Count));
+
     internal static bool IsAvailable(uint node, ObservedCluster observed)
         => observed.Nodes.ContainsKey(node) && !observed.InMaintenance.Contains(node);
 
     // After a restore, a host that is down may have the newest metadata.
     internal static bool IsDead(uint node, ObservedCluster observed)
         => observed.Dead.Contains(node) && !observed.InMaintenance.Contains(node) && !observed.Holds.PausesDeletions;
+
+    private static int Listed(WantedCluster wanted)
+        => wanted.Nodes.Count(node => node is { HasReplica: true, IsReplicaRemoved: false });
 
     // A replica that the operator has removed is not made up for on another node.
     private static int Recommended(WantedCluster wanted) => CountFor(wanted.Nodes.Count(node => !node.IsLeaving))

@@ -40,7 +40,7 @@ internal sealed class ReplicaSteps(WantedCluster wanted, ObservedCluster observe
         || (observed.ReplicaOf(learner.Node) is { Id.Incarnation: not 0 } running && running.Id != learner);
 
     private bool HasSpareReplica(WantedNode node) => wanted.MovesReplicas && node is { HasReplica: true, IsWitness: false }
-        && IsUnwanted(node.Node) && !observed.IsInGroup(node.Node);
+        && IsUnwanted(node.Node) && !ReplicaPlacement.MustKeepReplica(node.Node, wanted, observed);
 
     private ReconcileStep? Retire(ReplicaId voter)
     {

@@ -114,6 +114,24 @@ public sealed class ReconcilerSpecs
     }
 
     [Fact]
+    public void Placed_replica_without_a_vote_should_stay_until_its_successor_is_assigned()
+    {
+        WantedCluster wanted = Wanted.With(3, node => node with { IsLeaving = true }) with { HasPlacedReplicas = true };
+        ObservedCluster drained = Healthy with
+        {
+            Leader = View(1) with { Members = new(Voters.Voters.Take(2), []) },
+            Nodes = Healthy.Nodes.Where(node => node.Key != 4).ToDictionary(),
+            Ring = new() { DataShards = 1, Members = { Healthy.Ring.Members.Where(disk => disk.Node != 3) } },
+            Disks = [.. Healthy.Disks.Where(disk => disk.Node != 3)],
+        };
+
+        Assert.Empty(Changes(wanted, drained));
+        Assert.Equal(
+            ["releasing the metadata replica of node 3", "removing node 3, which is no longer needed"],
+            Changes(wanted.With(4, node => node with { HasReplica = true }), drained));
+    }
+
+    [Fact]
     public void Diverged_leader_should_fill_no_replica()
     {
         var empty = new ReplicaView(new(3, 2), ReplicaCondition.Waiting, 0, Membership.Empty);
