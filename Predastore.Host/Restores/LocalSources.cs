@@ -9,7 +9,7 @@ internal sealed class LocalSources(RestoreTarget target, TextWriter output)
 {
     private const int SetAsideMax = 3;
 
-    /// <summary>The name of a source that was in use and has been skipped; null if there is none.</summary>
+    /// <summary>A source or directory that was in use and has been skipped; null if there is none.</summary>
     public string? Unread { get; private set; }
 
     /// <summary>Prints the sources that cannot be used, and returns the others.</summary>
@@ -18,11 +18,14 @@ internal sealed class LocalSources(RestoreTarget target, TextWriter output)
     public List<RecoverySource> Find(string[] brought, CancellationToken cancel)
     {
         List<RecoverySource> sources = [];
-        string[] replicas = [.. target.Replicas.Union(brought.Select(Path.GetFullPath))];
+        string[] replicas = [.. OpenableReplicas().Union(brought.Select(Path.GetFullPath))];
+
+        // The mirror of a skipped directory may have been out of use.
+        bool hasAll = Unread is null;
         if (brought.Length > 0)
-            sources.Add(SurvivorRestore.Examine(RecoverySource.Replica, target, replicas) with { WasInUse = true });
+            sources.Add(SurvivorRestore.Examine(RecoverySource.Replica, target, replicas) with { WasInUse = hasAll });
         else if (replicas.Length > 0)
-            Add(RecoverySource.Replica, wasInUse: true, () => SurvivorRestore.Examine(RecoverySource.Replica, target, replicas));
+            Add(RecoverySource.Replica, hasAll, () => SurvivorRestore.Examine(RecoverySource.Replica, target, replicas));
 
         var copies = new FoundCopies(target, output);
         copies.PrintUnreadable();
@@ -48,5 +51,26 @@ internal sealed class LocalSources(RestoreTarget target, TextWriter output)
                 output.WriteLine($"The source {name} is skipped: {error.Message}");
             }
         }
+    }
+
+    // A replica and its mirrors are read together, so one failing drive would make all of them unusable.
+    private List<string> OpenableReplicas()
+    {
+        List<string> openable = [];
+        foreach (string directory in target.Replicas)
+        {
+            try
+            {
+                Survivors.RequireOpenable(directory);
+                openable.Add(directory);
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                Unread ??= directory;
+                output.WriteLine($"The metadata in {directory} is skipped: {error.Message}");
+            }
+        }
+
+        return openable;
     }
 }

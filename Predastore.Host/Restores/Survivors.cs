@@ -44,6 +44,18 @@ internal sealed class Survivors : IDisposable
         }
     }
 
+    /// <exception cref="IOException">A file that a restore would read cannot be opened.</exception>
+    public static void RequireOpenable(string directory)
+    {
+        foreach (string path in NamesToRead(directory).Select(name => Path.Combine(directory, name)))
+        {
+            if (Directory.Exists(path))
+                RequireOpenable(path);
+            else
+                new FileDisk().Open(path, DiskOpenMode.ReadOnly).Dispose();
+        }
+    }
+
     /// <summary>A text about the copies, with the paths that the operator has named.</summary>
     public string WithOwnPaths(string text)
         => _copies.Aggregate(text, (so, one) => so.Replace(one.Copy, one.Folder, StringComparison.Ordinal));
@@ -64,13 +76,14 @@ internal sealed class Survivors : IDisposable
             => Directory.Exists(parent) ? Directory.GetDirectories(parent, $"{name}{MirrorSettings.SetAsidePrefix}*") : [];
     }
 
+    // The history can have many GiB, and a restore does not read it.
+    private static IEnumerable<string> NamesToRead(string directory) => new FileDisk().List(directory).Where(
+        name => name != HistorySettings.FolderName && !name.StartsWith(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal));
+
     private static void Copy(string from, string to)
     {
         PrivateFile.CreateFolder(to);
-
-        // The history can have many GiB, and a restore does not read it.
-        foreach (string name in new FileDisk().List(from).Where(name => name != HistorySettings.FolderName
-            && !name.StartsWith(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)))
+        foreach (string name in NamesToRead(from))
         {
             (string source, string target) = (Path.Combine(from, name), Path.Combine(to, name));
             if (Directory.Exists(source))

@@ -86,11 +86,26 @@ public sealed class ServerFromDisksSpecs : IDisposable
         TemporaryFolder.Copy(_server["older"], Path.Combine(Data, "_predastore", place, "set-aside-1"));
         Array.ForEach(Copies, copy => Directory.Delete(copy, recursive: true));
 
-        // The replica is intact, but copying it fails, as it does when the temporary directory is full.
+        // The replica is intact, but one of its files cannot be opened.
         File.CreateSymbolicLink(Path.Combine(Db, "unreadable"), _server["missing"]);
 
         Assert.Contains(
-            "replica was skipped and may be newer than set-aside-1", await _server.RunAsync(["recover", Data, "--yes"], exit: 2));
+            $"{Db} was skipped and may be newer than set-aside-1", await _server.RunAsync(["recover", Data, "--yes"], exit: 2));
+    }
+
+    [Fact]
+    public async Task Recover_should_offer_the_mirror_of_a_replica_that_cannot_be_opened()
+    {
+        string second = _server["second"];
+        await _server.StartAsync(Data, second);
+        await PutAndStopAsync();
+        foreach (string copies in Directory.GetDirectories(_server["."], "metadata-copy", SearchOption.AllDirectories))
+            Directory.Delete(copies, recursive: true);
+        File.CreateSymbolicLink(Path.Combine(Db, "unreadable"), _server["missing"]);
+
+        string[] recover = ["recover", Data, second, "--yes"];
+        Assert.Contains($"{Db} was skipped and may be newer than replica", await _server.RunAsync(recover, exit: 2));
+        Assert.Contains(" 6 verified", await _server.RunAsync([.. recover, "--source", "replica"]));
     }
 
     [Fact]
