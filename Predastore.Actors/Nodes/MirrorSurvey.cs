@@ -26,7 +26,7 @@ internal sealed class MirrorSurvey
         // A learner may not know of its promotion yet, but it votes.
         ReplicaReport[] voters = [.. running.Where(one => one.Replica.Role != ReplicaRoles.Learner || IsVoter(one))
             .Select(one => one.Replica)];
-        IsStale = own.Leader is null && voters.Any(voter => CountsOnMore(voter, own));
+        IsStale = own.HasForgotten || (own.Leader is null && voters.Any(voter => CountsOnMore(voter, own)));
 
         // Without a leader, the missing copy may have added a node that no log names.
         bool hasLeader = voters.Any(voter => voter.Role == ReplicaRoles.Leader && voter.Term >= own.Term);

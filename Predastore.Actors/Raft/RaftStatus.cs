@@ -69,6 +69,9 @@ public sealed record RaftStatus
     /// <inheritdoc cref="RaftNode.Abstains"/>
     public bool Abstains { get; init; }
 
+    /// <inheritdoc cref="RaftNode.HasForgotten"/>
+    public bool HasForgotten { get; init; }
+
     /// <summary>True if the state machine can be read once <see cref="IRaftGroup.ReadIndex"/> has answered.</summary>
     public bool Readable { get; init; }
 

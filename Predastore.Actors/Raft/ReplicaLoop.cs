@@ -298,6 +298,7 @@ internal sealed partial class ReplicaLoop
             LastIndex = _node.Log.LastIndex,
             LastTerm = _node.Log.LastTerm,
             Abstains = _node.Abstains,
+            HasForgotten = _node.HasForgotten,
             Reason = _node.AwaitsState ? _whyStateless : "",
             Readable = !IsOutside && !IsBehind && !_node.AwaitsState,
             IsCaughtUpLeader = _node.Role == RaftRole.Leader && _state.Applied.Term == _node.Term,

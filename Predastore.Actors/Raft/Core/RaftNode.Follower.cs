@@ -3,6 +3,12 @@ namespace Predastore.Actors.Raft.Core;
 /// <content>Following: appends, heartbeats, snapshots.</content>
 public sealed partial class RaftNode
 {
+    // The highest committed entry that, by a leader's word, this replica has acknowledged.
+    private ulong _acknowledged;
+
+    /// <summary>True once an append has shown that its log lacks an entry which it has acknowledged.</summary>
+    public bool HasForgotten { get; private set; }
+
     /// <summary>
     /// Takes a snapshot that was received and verified, if it is newer than the state. The caller installs it once the Ready that names it is
     /// durable.
@@ -67,7 +73,11 @@ public sealed partial class RaftNode
                 StepAppend(message, from);
                 break;
             case MessageType.MessageHeartbeat:
-                AdvanceCommitTo(Math.Min(message.Commit, Log.LastIndex));
+                _acknowledged = Math.Max(_acknowledged, message.Commit);
+
+                // A lost copy may have given the acknowledgement, and this copy may hold other entries of older terms.
+                if (!Abstains || Log.LastTerm == Term)
+                    AdvanceCommitTo(Math.Min(message.Commit, Log.LastIndex));
                 GroupCommit = Math.Max(GroupCommit, message.LogIndex);
                 if (message.Quiet)
                     break;
@@ -93,6 +103,7 @@ public sealed partial class RaftNode
 
         if (Log.TermOf(message.LogIndex) != message.LogTerm)
         {
+            HasForgotten |= message.LogIndex <= _acknowledged;
             ulong hint = Math.Min(message.LogIndex, Log.LastIndex);
             while (hint > Commit && Log.TermOf(hint) is { } term && term > message.LogTerm)
                 hint--;

@@ -134,6 +134,7 @@ internal sealed partial class RaftSimulation
     {
         RaftNode node = replica.Node!;
         _oracles.Observe(replica);
+        Check(!node.HasForgotten || _settings.Fault != RaftFault.None, "an intact replica believes that it has lost entries");
         AskNewLeader(replica);
         LifeSigns signs = node.TakeSigns();
         foreach (RaftMessage message in signs.Messages)

@@ -107,6 +107,7 @@ internal sealed class MemberJobs(MemberWorld world, ReconcilerBug bug)
             LastTerm = raft.Log.LastTerm,
             LastIndex = raft.Log.LastIndex,
             Members = raft.Log.Membership,
+            HasForgotten = raft.HasForgotten,
         };
         uint[] asked = [.. (host.OutdatedReplicaHosts ?? world.ReplicaHosts).Where(node => node != host.Node)];
         var survey = new MirrorSurvey(own, asked, [.. reports.Values.Where(report => asked.Contains(report.Node))]);

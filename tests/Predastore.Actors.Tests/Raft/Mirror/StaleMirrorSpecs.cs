@@ -38,6 +38,24 @@ public sealed class StaleMirrorSpecs
     }
 
     [Fact]
+    public void Stale_voter_should_not_commit_an_entry_that_its_lost_copy_has_replaced()
+    {
+        _group.Elect(2);
+        RaftNode stale = _group[2];
+        stale.Propose(Group.Text("replaced"), out ulong index);
+        _group.Deliver(2);
+        stale.Abstain();
+        stale.Rejoin(new VoteFloor(9, 9, index));
+        var header = new RaftMessage { ClusterId = Group.Cluster, From = Group.Id(1).ToWire(), To = stale.Id.ToWire(), Term = 9 };
+
+        stale.Step(new RaftMessage(header) { Type = MessageType.MessageHeartbeat, Commit = index });
+        Assert.Equal((index - 1, false), (stale.Commit, stale.HasForgotten));
+
+        stale.Step(new RaftMessage(header) { Type = MessageType.MessageAppend, LogIndex = index, LogTerm = 9 });
+        Assert.True(new MirrorSurvey(Own with { Leader = 1, HasForgotten = stale.HasForgotten }, [1, 3], []).IsStale);
+    }
+
+    [Fact]
     public void Abstention_should_end_only_when_the_vote_of_the_highest_term_is_durably_spent()
     {
         _group[2].Abstain();
