@@ -105,7 +105,7 @@ public sealed class ServerFromDisksSpecs : IDisposable
 
         string[] recover = ["recover", Data, second, "--yes"];
         Assert.Contains($"{Db} was skipped and may be newer than replica", await _server.RunAsync(recover, exit: 2));
-        Assert.Contains(" 6 verified", await _server.RunAsync([.. recover, "--source", "replica"]));
+        Assert.Contains("12 shards: 12 verified", await _server.RunAsync([.. recover, "--source", "replica"]));
     }
 
     [Fact]
