@@ -1,4 +1,5 @@
 using Predastore.Shards.Disk;
+using Rows = System.Collections.Immutable.ImmutableList<System.Collections.Generic.KeyValuePair<byte[], byte[]>>;
 
 namespace Predastore.Testing.Disk;
 
@@ -100,17 +101,17 @@ internal sealed class MemoryKvStore
     // Beyond this the oldest state counts as written out, as a full memory table would be.
     private const int StatesMax = 256;
 
-    private readonly List<KeyValuePair<byte[], byte[]>[]> _states = [[]];
+    private readonly List<Rows> _states = [[]];
 
     public Lock Sync { get; } = new();
 
-    public KeyValuePair<byte[], byte[]>[] Current => _states[^1];
+    public Rows Current => _states[^1];
 
     public MemoryKv? Open { get; set; }
 
     public bool Damaged { get; set; }
 
-    public void Push(KeyValuePair<byte[], byte[]>[] state)
+    public void Push(Rows state)
     {
         _states.Add(state);
         if (_states.Count > StatesMax)
@@ -202,50 +203,33 @@ internal sealed class MemoryKv(MemoryKvFactory factory, MemoryKvStore store, str
 
     internal void Kill() => _dead = true;
 
-    internal static byte[]? Find(KeyValuePair<byte[], byte[]>[] state, ReadOnlySpan<byte> key)
+    internal static byte[]? Find(Rows state, ReadOnlySpan<byte> key)
     {
         int at = Search(state, key);
         return at < 0 ? null : (byte[])state[at].Value.Clone();
     }
 
     /// <summary>Place of a key, or the complement of where it would be.</summary>
-    internal static int Search(KeyValuePair<byte[], byte[]>[] state, ReadOnlySpan<byte> key)
-    {
-        (int low, int high) = (0, state.Length - 1);
-        while (low <= high)
-        {
-            int middle = (low + high) >>> 1;
-            int order = state[middle].Key.AsSpan().SequenceCompareTo(key);
-            if (order == 0)
-                return middle;
-            (low, high) = order < 0 ? (middle + 1, high) : (low, middle - 1);
-        }
+    internal static int Search(Rows state, ReadOnlySpan<byte> key)
+        => state.BinarySearch(new(key.ToArray(), []), KeyOrder.Instance);
 
-        return ~low;
-    }
-
-    // A state never changes: views of it stay as they are. The batch is merged into a new one, its last word on a key counts.
-    private static KeyValuePair<byte[], byte[]>[] Apply(KeyValuePair<byte[], byte[]>[] state, KvBatch batch)
+    // A state never changes, so views of it stay as they are. States share their unchanged rows: with a copy for each write, a
+    // large database would stop all tests of the process for seconds of garbage collection.
+    private static Rows Apply(Rows state, KvBatch batch)
     {
-        var changes = new SortedDictionary<byte[], byte[]?>(KeyOrder.Instance);
+        Rows.Builder next = state.ToBuilder();
         foreach (var (key, value) in batch.Operations)
-            changes[key] = value;
-        var next = new KeyValuePair<byte[], byte[]>[state.Length + changes.Count];
-        (int from, int to) = (0, 0);
-        foreach (var (key, value) in changes)
         {
-            int at = Search(state, key);
-            int keep = at < 0 ? ~at : at;
-            Array.Copy(state, from, next, to, keep - from);
-            to += keep - from;
-            from = at < 0 ? keep : keep + 1;
-            if (value is not null)
-                next[to++] = new(key, value);
+            int at = next.BinarySearch(new(key, []), KeyOrder.Instance);
+            if (at >= 0 && value is null)
+                next.RemoveAt(at);
+            else if (at >= 0)
+                next[at] = new(key, value!);
+            else if (value is not null)
+                next.Insert(~at, new(key, value));
         }
 
-        Array.Copy(state, from, next, to, state.Length - from);
-        to += state.Length - from;
-        return to == next.Length ? next : next[..to];
+        return next.ToImmutable();
     }
 
     private void Enter()
@@ -270,9 +254,9 @@ internal sealed class MemoryKv(MemoryKvFactory factory, MemoryKvStore store, str
     }
 }
 
-internal sealed class KeyOrder : IComparer<byte[]>
+internal sealed class KeyOrder : IComparer<KeyValuePair<byte[], byte[]>>
 {
     public static readonly KeyOrder Instance = new();
 
-    public int Compare(byte[]? x, byte[]? y) => x.AsSpan().SequenceCompareTo(y);
+    public int Compare(KeyValuePair<byte[], byte[]> x, KeyValuePair<byte[], byte[]> y) => x.Key.AsSpan().SequenceCompareTo(y.Key);
 }

@@ -1,9 +1,10 @@
 using Predastore.Shards.Disk;
+using Rows = System.Collections.Immutable.ImmutableList<System.Collections.Generic.KeyValuePair<byte[], byte[]>>;
 
 namespace Predastore.Testing.Disk;
 
 /// <summary>A state of a <see cref="MemoryKv"/>, which never changes.</summary>
-internal sealed class MemoryKvView(KeyValuePair<byte[], byte[]>[] state) : IKvView
+internal sealed class MemoryKvView(Rows state) : IKvView
 {
     private bool _disposed;
 
@@ -21,7 +22,7 @@ internal sealed class MemoryKvView(KeyValuePair<byte[], byte[]>[] state) : IKvVi
 
     public void Dispose() => _disposed = true;
 
-    private sealed class Position(KeyValuePair<byte[], byte[]>[] state) : IKvCursor
+    private sealed class Position(Rows state) : IKvCursor
     {
         private int _at = -1;
         private bool _disposed;
@@ -31,7 +32,7 @@ internal sealed class MemoryKvView(KeyValuePair<byte[], byte[]>[] state) : IKvVi
             get
             {
                 ObjectDisposedException.ThrowIf(_disposed, this);
-                return _at >= 0 && _at < state.Length;
+                return _at >= 0 && _at < state.Count;
             }
         }
 
@@ -51,7 +52,7 @@ internal sealed class MemoryKvView(KeyValuePair<byte[], byte[]>[] state) : IKvVi
             _at = at < 0 ? ~at - 1 : at;
         }
 
-        public void Next() => _at = Valid ? _at + 1 : state.Length;
+        public void Next() => _at = Valid ? _at + 1 : state.Count;
 
         public void Prev() => _at = Valid ? _at - 1 : -1;
 
