@@ -8,38 +8,36 @@ using Predastore.Http.Tests.Wire;
 namespace Predastore.Http.Tests.Security;
 
 /// <summary>
-/// Clients that hold connections, send slowly, or stop: cut in time, each by the limit that is meant for it. Limits are short here; what
-/// they are by default is pinned below.
+/// Clients that hold connections, send slowly, or stop: cut in time, each by the limit that is meant for it. A test shortens only that
+/// limit, and only after its setup. The defaults are pinned below.
 /// </summary>
 [Trait("Tier", "CI")]
 public sealed class ConnectionSpecs : IAsyncLifetime
 {
+    private const int ConnectionsMax = 20;
+
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
+    private static readonly S3Limits FastReaders = new() { RateGrace = Grace, AnswerBytesPerSecondMin = 16 << 20 };
 
-    private static readonly S3Limits Limits = new()
-    {
-        ConnectionsMax = 20, Handshake = Short, Headers = Short, Idle = Short, BodyIdle = Short, RateGrace = TimeSpan.FromSeconds(2), BodyBytesPerSecondMin = 100,
-        AnswerBytesPerSecondMin = 16 << 20,
-    };
+    private readonly Stack<WireDoor> _doors = new();
 
-    private WireDoor? _door;
-
-    private WireDoor Door => _door!;
+    private WireDoor Door => _doors.Peek();
 
     private S3Call Put => Door.Call("PUT", "/bucket/key") with { Payload = "UNSIGNED-PAYLOAD" };
 
     public async Task InitializeAsync()
     {
-        _door = await WireDoor.StartAsync(Limits);
+        _doors.Push(await WireDoor.StartAsync());
         Assert.Equal(200, (await Door.Call("PUT", "/bucket").SendAsync()).Status);
         Assert.Equal(200, (await Door.Call("PUT", "/bucket/key", "old"u8.ToArray()).SendAsync()).Status);
     }
 
     public async Task DisposeAsync()
     {
-        if (_door is not null)
-            await _door.DisposeAsync();
+        foreach (WireDoor door in _doors)
+            await door.DisposeAsync();
     }
 
     [Fact]
@@ -58,10 +56,11 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     [Fact]
     public async Task S17_CVE_2022_31028_idle_connections_should_be_ended()
     {
+        await LimitAsync(new S3Limits { ConnectionsMax = ConnectionsMax, Idle = Short });
         var clients = new List<TcpClient>();
         try
         {
-            for (int i = 0; i < Limits.ConnectionsMax; i++)
+            for (int i = 0; i < ConnectionsMax; i++)
             {
                 var client = new TcpClient();
                 clients.Add(client);
@@ -126,14 +125,15 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     [Fact]
     public async Task S17_connection_over_the_cap_should_be_closed_at_once()
     {
+        await LimitAsync(new S3Limits { ConnectionsMax = ConnectionsMax });
         var clients = new List<TcpClient>();
         try
         {
             // Each has a request under way, so that none ends meanwhile.
             Door.Store.BeforeBody = cancel => Task.Delay(Patience, cancel);
-            for (int i = 0; i < Limits.ConnectionsMax; i++)
+            for (int i = 0; i < ConnectionsMax; i++)
                 clients.Add(await SendAsync(Encoding.Latin1.GetBytes((Put with { Length = 2 << 20 }).Head)));
-            await Waiting.UntilAsync(() => Door.Store.Bodies > Limits.ConnectionsMax, "all connections are in use");
+            await Waiting.UntilAsync(() => Door.Store.Bodies > ConnectionsMax, "all connections are in use");
             using var one = new TcpClient();
             await one.ConnectAsync(Door.Plain);
             Assert.InRange(await EndAsync(one), TimeSpan.Zero, Short);
@@ -148,6 +148,7 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     [Fact]
     public async Task S17_slow_headers_should_be_cut()
     {
+        await LimitAsync(new S3Limits { Headers = Short });
         using TcpClient client = await SendAsync("GET / HTTP/1.1\r\nHost: a\r\n"u8.ToArray());
         using var stop = new CancellationTokenSource();
         Task trickle = TrickleAsync(client, "X-A: 1\r\n"u8.ToArray(), stop.Token);
@@ -159,6 +160,7 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     [Fact]
     public async Task S17_handshake_that_stops_should_be_cut()
     {
+        await LimitAsync(new S3Limits { Handshake = Short });
         foreach (byte[] begun in new byte[][] { [], [0x16, 0x03, 0x01, 0x02, 0x00, 0x01] })
         {
             using var client = new TcpClient { NoDelay = true };
@@ -175,6 +177,7 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     {
         byte[] large = new byte[32 << 20];
         Assert.Equal(200, (await Door.Call("PUT", "/bucket/large", large).SendAsync()).Status);
+        await LimitAsync(FastReaders);
         long before = Door.Store.Answered;
         using TcpClient client = await SendAsync(Encoding.Latin1.GetBytes(Door.Call("GET", "/bucket/large").Head));
         NetworkStream answer = client.GetStream();
@@ -191,7 +194,7 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     [Fact]
     public async Task Reader_that_pauses_should_get_all_while_its_average_rate_is_above_the_minimum()
     {
-        await using WireDoor lenient = await WireDoor.StartAsync(new S3Limits { RateGrace = Limits.RateGrace });
+        await using WireDoor lenient = await WireDoor.StartAsync(new S3Limits { RateGrace = Grace });
         byte[] large = new byte[8 << 20];
         Assert.Equal(200, (await lenient.Call("PUT", "/bucket").SendAsync()).Status);
         Assert.Equal(200, (await lenient.Call("PUT", "/bucket/large", large).SendAsync()).Status);
@@ -199,6 +202,7 @@ public sealed class ConnectionSpecs : IAsyncLifetime
 
         // The pause lasts until the server with the high minimum rate has ended two readers, one after the other.
         Assert.Equal(200, (await Door.Call("PUT", "/bucket/large", large).SendAsync()).Status);
+        await LimitAsync(FastReaders);
         for (int i = 0; i < 2; i++)
         {
             using TcpClient stopped = await SendAsync(Encoding.Latin1.GetBytes(Door.Call("GET", "/bucket/large").Head));
@@ -212,6 +216,7 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     [Fact]
     public async Task S17_slow_body_should_be_cut_and_the_old_object_stay()
     {
+        await LimitAsync(new S3Limits { RateGrace = Grace });
         using TcpClient client = await SendAsync(Encoding.Latin1.GetBytes((Put with { Length = 100_000 }).Head));
         using var stop = new CancellationTokenSource();
         Task trickle = TrickleAsync(client, [1], stop.Token);
@@ -225,6 +230,7 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     [Fact]
     public async Task F19_body_that_stops_should_be_abandoned_and_the_old_object_stay()
     {
+        await LimitAsync(new S3Limits { BodyIdle = Short });
         byte[] head = Encoding.Latin1.GetBytes((Put with { Length = 512 << 20 }).Head);
         using TcpClient client = await SendAsync([.. head, .. new byte[1 << 20]]);
         RawAnswer answer = await AnswerAsync(client);
@@ -239,12 +245,11 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     [Fact]
     public async Task Tls_failure_in_a_body_should_end_the_connection_and_log_no_error()
     {
-        await using WireDoor patient = await WireDoor.StartAsync(beside: Door);
         using var client = new TcpClient();
-        await client.ConnectAsync(patient.Https.Host, patient.Https.Port);
+        await client.ConnectAsync(Door.Https.Host, Door.Https.Port);
         await using var tls = new SslStream(client.GetStream());
         await tls.AuthenticateAsClientAsync(
-            new SslClientAuthenticationOptions { TargetHost = "127.0.0.1", CertificateChainPolicy = patient.Trust });
+            new SslClientAuthenticationOptions { TargetHost = "127.0.0.1", CertificateChainPolicy = Door.Trust });
         int before = Door.Store.Bodies;
         await tls.WriteAsync(Encoding.Latin1.GetBytes((Put with { Length = 2 << 20 }).Head));
         await Waiting.UntilAsync(() => Door.Store.Bodies > before, "the upload has begun");
@@ -254,7 +259,7 @@ public sealed class ConnectionSpecs : IAsyncLifetime
         await EndAsync(client);
 
         await KeptAsync();
-        Assert.Empty(patient.Complaints);
+        Assert.Empty(Door.Complaints);
     }
 
     [Fact]
@@ -351,6 +356,9 @@ public sealed class ConnectionSpecs : IAsyncLifetime
             // Cut off, or told to stop.
         }
     }
+
+    // From now on, the test talks to a server with these limits and the same objects.
+    private async Task LimitAsync(S3Limits limits) => _doors.Push(await WireDoor.StartAsync(limits, beside: Door));
 
     private async Task<TcpClient> SendAsync(byte[] bytes, WireDoor? door = null)
     {
