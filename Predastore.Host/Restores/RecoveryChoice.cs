@@ -25,7 +25,11 @@ internal static class RecoveryChoice
         if (others.MaxBy(one => one.Replica?.LastIndex) is { } ahead && ahead.Replica?.LastIndex > best.Position.Index)
             return $"node {ahead.Node} has later changes, so it is better to stop that node and recover it instead";
         if (unread is not null && !best.WasInUse)
-            return $"{unread} was skipped and may be newer than {best.Name}; if space ran out, set TMPDIR to a larger directory";
+        {
+            return $"{unread} was skipped and may be newer than {best.Name}; correct the error above (if the temporary directory "
+                + "is full, set TMPDIR to a larger one)";
+        }
+
         if (best.TimeMs != 0
             && Array.Find(ranked, one => one.Position != best.Position && one.TimeMs > best.TimeMs + ClockSkewMs) is { } later)
             return $"{best.Name} and {later.Name} may each have changes that the other lacks";

@@ -157,7 +157,15 @@ internal sealed class Survivors : IDisposable
         FolderLocks.RequireFree(folder);
         new FileDisk().DeleteDirectory(copy);
         _copies.Add((folder, copy));
-        Copy(folder, copy);
+        try
+        {
+            Copy(folder, copy);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The error keeps its path, which tells a full target from a failing source.
+            throw new StartupException($"{folder} cannot be used, because copying it failed: {error.Message}");
+        }
     }
 
     // A sole voter may be restored from a sound directory too: that is how an outdated one is accepted.

@@ -68,11 +68,7 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
     [SkippableFact]
     public async Task Full_disk_should_be_named()
     {
-        string folder = _cluster.Files.NodeFolder(1);
-        Directory.CreateDirectory(folder);
-        // A small file system of the process's own: nothing of it is left when the process ends.
-        string[] mounted = ["unshare", "--user", "--map-root-user", "--mount", "sh", "-c", "mount -t tmpfs -o size=4m tmpfs \"$0\" && exec \"$@\"", folder];
-        Skip.IfNot(await S3dProcess.CanRunAsync([.. mounted, "true"]), "this machine lets nobody mount in a namespace");
+        string[] mounted = await SmallDisk.OfOneProcessAsync(_cluster.Files.NodeFolder(1), 4 << 20);
 
         CommandResult result = await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1, _cluster.Shape), prefix: mounted);
 

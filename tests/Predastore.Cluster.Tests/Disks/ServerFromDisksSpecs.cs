@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
@@ -80,17 +81,30 @@ public sealed class ServerFromDisksSpecs : IDisposable
     [InlineData("disk/metadata")]
     public async Task Recover_should_offer_set_aside_metadata_but_not_take_it_for_a_skipped_replica(string place)
     {
-        await StartAsync();
-        await _server.Process.TerminateAsync();
-        TemporaryFolder.Copy(Db, _server["older"]);
-        TemporaryFolder.Copy(_server["older"], Path.Combine(Data, "_predastore", place, "set-aside-1"));
-        Array.ForEach(Copies, copy => Directory.Delete(copy, recursive: true));
+        await SetAsideOlderMetadataAsync(place);
 
         // The replica is intact, but one of its files cannot be opened.
         File.CreateSymbolicLink(Path.Combine(Db, "unreadable"), _server["missing"]);
 
         Assert.Contains(
             $"{Db} was skipped and may be newer than set-aside-1", await _server.RunAsync(["recover", Data, "--yes"], exit: 2));
+    }
+
+    [SkippableFact]
+    public async Task Recover_should_name_a_full_temporary_directory_and_not_take_older_metadata()
+    {
+        string temporary = _server["small"];
+        string[] mounted = await SmallDisk.OfOneProcessAsync(temporary, 256 << 20);
+        await SetAsideOlderMetadataAsync("node-1/db");
+        using (FileStream large = File.Create(Path.Combine(Db, "large")))
+            large.SetLength(257 << 20);
+        _server.Variables["TMPDIR"] = temporary;
+
+        CommandResult result = await S3dProcess.RunAsync(["recover", Data, "--yes"], _server.Variables, mounted);
+
+        Assert.Equal(2, result.ExitCode);
+        Assert.Contains("replica was skipped and may be newer than set-aside-1", result.Error);
+        Assert.Matches($"No space left.*{Regex.Escape(temporary)}", result.Output);
     }
 
     [Fact]
@@ -170,6 +184,15 @@ public sealed class ServerFromDisksSpecs : IDisposable
         await S3Cluster.WaitUntilAsync(
             () => Task.FromResult(Directory.GetFiles(Data, "manifest", SearchOption.AllDirectories).Length == copies),
             OneServer.Limit, $"the disk has {copies} copies");
+    }
+
+    private async Task SetAsideOlderMetadataAsync(string place)
+    {
+        await StartAsync();
+        await _server.Process.TerminateAsync();
+        TemporaryFolder.Copy(Db, _server["older"]);
+        TemporaryFolder.Copy(_server["older"], Path.Combine(Data, "_predastore", place, "set-aside-1"));
+        Array.ForEach(Copies, copy => Directory.Delete(copy, recursive: true));
     }
 
     private async Task PutAndStopAsync()

@@ -45,6 +45,16 @@ public sealed class SmallDisk : IDisposable
         }
     }
 
+    /// <summary>The command prefix for a file system that only that process sees. Skips the test where nobody may mount.</summary>
+    public static async Task<string[]> OfOneProcessAsync(string path, long bytes)
+    {
+        Directory.CreateDirectory(path);
+        string script = $"mount -t tmpfs -o size={bytes} tmpfs \"$0\" && exec \"$@\"";
+        string[] prefix = ["unshare", "--user", "--map-root-user", "--mount", "sh", "-c", script, path];
+        Skip.IfNot(await S3dProcess.CanRunAsync([.. prefix, "true"]), "this machine lets nobody mount in a namespace");
+        return prefix;
+    }
+
     /// <summary>Mounts at a folder, which is made.</summary>
     /// <exception cref="IOException">It was refused.</exception>
     public static SmallDisk Mount(string path, long bytes)
