@@ -45,7 +45,7 @@ public sealed class SmallDisk : IDisposable
         }
     }
 
-    /// <summary>The command prefix for a file system that only that process sees. Skips the test where nobody may mount.</summary>
+    /// <summary>A command prefix that mounts only for that process. Skips the test where nobody may mount.</summary>
     public static async Task<string[]> OfOneProcessAsync(string path, long bytes)
     {
         Directory.CreateDirectory(path);

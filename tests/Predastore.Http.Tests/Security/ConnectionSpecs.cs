@@ -8,8 +8,8 @@ using Predastore.Http.Tests.Wire;
 namespace Predastore.Http.Tests.Security;
 
 /// <summary>
-/// Clients that hold connections, send slowly, or stop: cut in time, each by the limit that is meant for it. A test shortens only that
-/// limit, and only after its setup. The defaults are pinned below.
+/// Clients that hold connections, send slowly, or stop: cut in time, each by the limit that is meant for it.
+/// A test shortens only that limit, and only after its setup. The defaults are pinned below.
 /// </summary>
 [Trait("Tier", "CI")]
 public sealed class ConnectionSpecs : IAsyncLifetime
