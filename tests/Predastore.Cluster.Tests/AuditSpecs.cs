@@ -88,6 +88,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
 
             output.WriteLine(await admin.AdminAsync("audit"));
             Assert.True(missing.Count == 0, $"no row for\n{string.Join('\n', missing)}");
+            AuditEntry[] whole = [.. (await PageAsync(admin, "--limit", "1000")).Entries];
             List<AuditEntry> paged = [];
             for (ulong? before = 0; before is not null;)
             {
@@ -96,7 +97,8 @@ public sealed class AuditSpecs(ITestOutputHelper output)
                 before = page.Next;
             }
 
-            Assert.Equal((await PageAsync(admin, "--limit", "1000")).Entries, paged);
+            // The reconciler may have added rows since.
+            Assert.Equal(whole, paged.SkipWhile(entry => entry.Number > whole[0].Number));
         });
     }
 
