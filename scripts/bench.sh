@@ -2,8 +2,9 @@
 # Measures fresh clusters beside a reference in the same run, prints a table, and writes it to artifacts/bench.json.
 #   scripts/bench.sh CLUSTER [--quick]         a cluster (3node, 5node or 7node) beside a bare web server and the raw disk
 #   scripts/bench.sh against COMMIT [--quick]  three nodes beside the bare server and three nodes of an older commit
-#   scripts/bench.sh minio [CLUSTER] [--quick] a cluster (default 3node) beside the MinIO of the PATH, with and without encryption at rest
+#   scripts/bench.sh minio [CLUSTER] [--quick] a cluster (default 3node) beside the MinIO of the PATH, with and without SSE-S3
 #   scripts/bench.sh loads [CLUSTER] [--quick] the same with warp's default mix, and with 4 KiB range reads during uploads
+#   scripts/bench.sh server                    one server with 12 disks and 64 clients beside MinIO, and listings
 #   scripts/bench.sh reads                     GETs of 8 MiB beside MinIO: healthy, with plain reads, and with a node dead
 #   scripts/bench.sh copies                    objects of 64 KiB and 1 MiB as shards and as copies
 #   scripts/bench.sh ceph [--quick]            three nodes beside the Ceph gateway that runs at CEPH_URL; docs/internals/testing.md says what it needs
@@ -22,7 +23,8 @@
 # BENCH_SECONDS and BENCH_ROUNDS are the time and the number of rounds of each cell.
 # BENCH_WARM is the time of each step of the warm-up, in seconds.
 # S3D_PROGRAM names an s3d executable or an s3d.dll to measure, so that no package is built. BENCH_BASELINE names a second one,
-# which CLUSTER, minio and loads measure beside it. PREDASTORE_BENCHMARKS names a Predastore.Benchmarks.dll that is already built.
+# which CLUSTER, minio, loads and server measure beside it.
+# PREDASTORE_BENCHMARKS names a Predastore.Benchmarks.dll that is already built.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -135,23 +137,35 @@ use_development_key() {
   export AWS_DEFAULT_REGION=ap-southeast-2 AWS_ACCESS_KEY_ID=AKIAIOSFODNN7EXAMPLE AWS_SECRET_ACCESS_KEY=wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY
 }
 
-# add_minio NAME PORT ENCRYPTION
+# start_server NAME PORT PROGRAM: one process with 12 disks and plain HTTP.
+start_server() {
+  echo "starting $1" >&2
+  mkdir -p "$WORK/$1"
+  S3D_ROOT_USER=$AWS_ACCESS_KEY_ID S3D_ROOT_PASSWORD=$AWS_SECRET_ACCESS_KEY S3D_REGION=$AWS_DEFAULT_REGION \
+    exec_program "$3" server "$WORK/$1"/disk-{1..12} --address "127.0.0.1:$2" --console-address off \
+    > "$WORK/$1/log" 2>&1 < /dev/null &
+  pids+=($!)
+  args+=(--server "$1=http://127.0.0.1:$2@$!")
+  wait_for_health "$WORK/$1" "http://127.0.0.1:$2"
+}
+
+# add_minio NAME PORT [START_FUNCTION]. The load generator turns on SSE-S3 for the name minio-sealed.
 add_minio() {
   command -v minio > /dev/null || die "minio is not on the PATH. Install it, for example the package minio-server of conda-forge."
   with_lock "$ROOT/artifacts/build.lock" unpack_program
   echo "starting $1" >&2
   use_development_key
-  start_minio "$WORK/$1" "$2" "$3"
+  "${3:-start_minio}" "$WORK/$1" "$2"
   pids+=("${MINIO_PIDS[@]}")
-  wait_for_minio "$WORK/$1"
-  cat "$WORK/$1/certs/public.crt" >> "$WORK/ca.pem"
+  wait_for_health "$WORK/$1" "${MINIO_URLS[@]}"
+  [[ ${MINIO_URLS[0]} != https:* ]] || cat "$WORK/$1/certs/public.crt" >> "$WORK/ca.pem"
   args+=(--server "$1=$(IFS=, && echo "${MINIO_URLS[*]}@${MINIO_PIDS[*]}")")
 }
 
-[[ ${1:-} != minio ]] || cells='(put|get)-(4k-16|64k|1m|8m)' rounds=5
+[[ ${1:-} != minio ]] || cells='(put|get)-(4k-16|64k|1m-16|8m-6$)|list' rounds=5
 [[ ${1:-} != loads ]] || cells='mixed-10m|block' seconds=10 idle=0
 if [[ $# -gt 1 && ${!#} == --quick ]]; then
-  [[ $1 == minio || $1 == loads ]] || cells='(put|get)-(4k-16|1m|64m)'
+  [[ $1 == minio || $1 == loads ]] || cells='(put|get)-(4k-16|1m-16|64m)'
   rounds=3 seconds=1 warm=6 idle=5
   set -- "${@:1:$#-1}"
 fi
@@ -165,8 +179,8 @@ for program in "${S3D_PROGRAM:-}" "${BENCH_BASELINE:-}"; do
   [[ -z $program || (-f $program && (-x $program || $program == *.dll)) ]] ||
     die "$program is neither an executable nor an s3d.dll; correct S3D_PROGRAM or BENCH_BASELINE"
 done
-[[ -z ${BENCH_BASELINE:-} || $1 == minio || $1 == loads || -f $ROOT/config/$1.toml ]] ||
-  die "'$1' measures no baseline; unset BENCH_BASELINE, or use minio, loads or the name of a cluster"
+[[ -z ${BENCH_BASELINE:-} || $1 == minio || $1 == loads || $1 == server || -f $ROOT/config/$1.toml ]] ||
+  die "'$1' measures no baseline; unset BENCH_BASELINE, or use minio, loads, server or the name of a cluster"
 require_dotnet
 export PREDASTORE_SPEED_GOALS=1
 if [[ $1 == goals ]]; then
@@ -241,13 +255,20 @@ case $1 in
     args+=(--server "other=$2@$3")
     ;;
   minio | loads)
-    add_minio minio-sealed 9010 on
-    add_minio minio 9020 off
+    add_minio minio-sealed 9010
+    add_minio minio 9020
     start_with_baseline "${2:-3node}"
     ;;
+  server)
+    cells='-64$|list' idle=0
+    add_minio minio-sealed 9010 start_minio_server
+    add_minio minio 9020 start_minio_server
+    [[ -z ${BENCH_BASELINE:-} ]] || start_server baseline 9030 "$BENCH_BASELINE"
+    start_server predastore 9040 "$S3D"
+    ;;
   reads)
-    cells=get-8m rounds=9 seconds=2 warm=15 idle=0
-    add_minio minio-sealed 9010 on
+    cells='get-8m-6$' rounds=9 seconds=2 warm=15 idle=0
+    add_minio minio-sealed 9010
     start_cluster healthy 3node
     EDIT='$a [transport]\nplain_reads_port = 6661' start_cluster plain-reads 3node
     start_cluster node-dead 3node
@@ -259,7 +280,7 @@ case $1 in
     disown "${own##*,}"
     ;;
   copies)
-    cells='(put|get)-(64k|1m)' rounds=7 seconds=1 idle=0
+    cells='(put|get)-(64k|1m)-16' rounds=7 seconds=1 idle=0
     EDIT='/^\[s3\]/a copies_up_to_kib = 0' start_cluster shards 3node
     EDIT='/^\[s3\]/a copies_up_to_kib = 1024' start_cluster copies 3node
     ;;

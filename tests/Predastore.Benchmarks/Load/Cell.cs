@@ -20,6 +20,8 @@ internal sealed record Cell(string Operation, int Bytes, int Clients, int Keys =
         new("HEAD", Small, 16), new("DELETE", Small, 16, Keys: 256), new("MIXED", Small, 16), new("LIST", Small, 4, Keys: 250),
         new("PUT", 64 << 10, 16), new("GET", 64 << 10, 16), new("PUT", 1 << 20, 16, Keys: 4), new("GET", 1 << 20, 16, Keys: 4),
         new("PUT", 8 << 20, 6, Keys: 2), new("GET", 8 << 20, 6, Keys: 2), new("PUT", 64 << 20, 3, Keys: 2), new("GET", 64 << 20, 3, Keys: 2),
+        new("PUT", 1 << 20, 64, Keys: 2), new("GET", 1 << 20, 64, Keys: 2),
+        new("PUT", 8 << 20, 64, Keys: 1), new("GET", 8 << 20, 64, Keys: 1),
         Warp, Block,
     ];
 

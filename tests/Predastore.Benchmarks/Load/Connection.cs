@@ -43,7 +43,7 @@ internal sealed class Connection : IDisposable
 
     /// <summary>Sends a request and reads the whole answer, into <paramref name="text"/> if that is given.</summary>
     /// <exception cref="IOException">The answer is no success, or has the wrong length.</exception>
-    public void Send(Request request, StringBuilder? text = null)
+    public void Send(Request request, StringBuilder? text = null, StringBuilder? headers = null)
     {
         if (request.Body.Length <= JoinedBytesMax)
         {
@@ -60,17 +60,18 @@ internal sealed class Connection : IDisposable
         int status = int.Parse(Line().Slice("HTTP/1.1 ".Length, 3), CultureInfo.InvariantCulture);
         if (status >= 300)
             text ??= new StringBuilder();
-        long length = ReadRest(hasBody: !request.Head.AsSpan().StartsWith("HEAD"u8), text);
+        long length = ReadRest(hasBody: !request.Head.AsSpan().StartsWith("HEAD"u8), text, headers);
         if (status >= 300 || length != (request.AnswerBytes ?? length))
             throw new IOException($"{Encoding.ASCII.GetString(request.Head).Split('\r')[0]} got {status} with {length} bytes: {text}");
     }
 
-    private long ReadRest(bool hasBody, StringBuilder? text)
+    private long ReadRest(bool hasBody, StringBuilder? text, StringBuilder? headers)
     {
         long length = 0;
         bool chunked = false;
         for (ReadOnlySpan<byte> line; !(line = Line()).IsEmpty;)
         {
+            headers?.AppendLine(Encoding.Latin1.GetString(line));
             int colon = line.IndexOf((byte)':');
             if (Ascii.EqualsIgnoreCase(line[..colon], "content-length"u8))
                 length = long.Parse(line[(colon + 1)..], CultureInfo.InvariantCulture);

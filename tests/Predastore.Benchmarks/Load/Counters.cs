@@ -7,8 +7,9 @@ namespace Predastore.Benchmarks.Load;
 /// <param name="CpuSeconds">User and system time.</param>
 /// <param name="WrittenBytes">Bytes that they sent to disks.</param>
 /// <param name="Flushes">Cache flushes of all disks of the machine. The kernel can serve several syncs with one.</param>
-/// <param name="Switches">Context switches of each thread. A thread takes its count with it when it ends.</param>
-internal sealed record Counters(double CpuSeconds, long ResidentBytes, long WrittenBytes, long Flushes, IReadOnlyDictionary<string, long> Switches)
+/// <param name="Threads">By their directories. A thread takes its counts with it when it ends.</param>
+internal sealed record Counters(
+    double CpuSeconds, long ResidentBytes, long WrittenBytes, long Flushes, IReadOnlyDictionary<string, ThreadUsage> Threads)
 {
     // Of /sys/block/DISK/stat.
     private const int FlushesField = 15;
@@ -25,11 +26,19 @@ internal sealed record Counters(double CpuSeconds, long ResidentBytes, long Writ
         return new Counters(
             cpu, resident, pids.Sum(pid => Sum($"/proc/{pid}/io", "write_bytes:")),
             Folders("/sys/block").SelectMany(disk => Lines($"{disk}/stat")).Sum(words => Number(words.ElementAtOrDefault(FlushesField) ?? "0")),
-            pids.SelectMany(pid => Folders($"/proc/{pid}/task"))
-                .ToDictionary(task => task, task => Sum($"{task}/status", "voluntary_ctxt_switches:", "nonvoluntary_ctxt_switches:")));
+            pids.SelectMany(pid => Folders($"/proc/{pid}/task")).ToDictionary(task => task, ReadThread));
     }
 
-    public long SwitchesSince(Counters before) => Switches.Sum(thread => Math.Max(0, thread.Value - before.Switches.GetValueOrDefault(thread.Key)));
+    public ThreadUsage[] ThreadsSince(Counters before) => [.. Threads.Select(thread =>
+    {
+        ThreadUsage now = thread.Value, was = before.Threads.GetValueOrDefault(thread.Key);
+        return new ThreadUsage(now.Name, Math.Max(0, now.CpuUs - was.CpuUs), Math.Max(0, now.Switches - was.Switches));
+    })];
+
+    private static ThreadUsage ReadThread(string task) => new(
+        string.Join(' ', Lines($"{task}/comm").SelectMany(words => words)),
+        Lines($"{task}/schedstat").Sum(words => Number(words[0])) / 1e3,
+        Sum($"{task}/status", "voluntary_ctxt_switches:", "nonvoluntary_ctxt_switches:"));
 
     private static string[] Folders(string path) => Directory.Exists(path) ? Directory.GetDirectories(path) : [];
 

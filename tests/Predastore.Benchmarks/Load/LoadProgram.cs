@@ -37,8 +37,9 @@ internal sealed class LoadProgram(LoadOptions options)
         if (options.Warm > TimeSpan.Zero)
             foreach (Server server in servers.Where(UsesJit))
                 WarmUp(server);
-        Console.WriteLine("| cell | server | op/s | rate ratio | MB/s | p50 ms | p99 ms | CPU us/op | CPU ratio | switches/op | disk KiB/op | flushes/op |");
-        Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|");
+        Console.WriteLine("| cell | server | op/s | rate ratio | MB/s | p50 ms | p99 ms | CPU us/op | CPU ratio | switches/op "
+            + "| disk KiB/op | flushes/op | busiest serial thread | its us/op |");
+        Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
         foreach (Cell cell in options.Cells)
             Measure(cell, servers);
         WatchIdle("after the load");
@@ -60,6 +61,8 @@ internal sealed class LoadProgram(LoadOptions options)
         var watch = Stopwatch.StartNew();
         connection.Send(makeBucket);
         _figures.Add(new Figure(server.Name, "ms of the first request", watch.Elapsed.TotalMilliseconds));
+        if (server.Name == MinioTable.Encrypted)
+            EncryptedBucket.Configure(server, options.CaFile);
         if (server.Name != options.Team)
             return [server];
 
@@ -120,7 +123,8 @@ internal sealed class LoadProgram(LoadOptions options)
         _rows.Add(row);
         double? megabytes = cell.Operation is "PUT" or "GET" ? m.Rate * cell.Bytes / 1e6 : null;
         Console.WriteLine($"| {cell.Name} | {server} | {m.Rate:0.0} | {row.RateRatio:0.00} | {megabytes:0.0} | {m.P50Ms:0.00} | {m.P99Ms:0.00} | {m.CpuUs:0} "
-            + $"| {row.CpuRatio:0.00} | {m.Switches:0.0} | {m.DiskBytes / 1024:0} | {m.Flushes:0.00} |");
+            + $"| {row.CpuRatio:0.00} | {m.Switches:0.0} | {m.DiskBytes / 1024:0} | {m.Flushes:0.00} "
+            + $"| {m.Serial?.Name} | {m.Serial?.CpuUs:0} |");
     }
 
     // Waits as long as it then measures, because a server still compiles code or deletes garbage.

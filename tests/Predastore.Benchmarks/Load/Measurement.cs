@@ -8,6 +8,9 @@ internal sealed record Measurement(double Rate, double P50Ms, double P99Ms, doub
     /// <summary>Uploads per second beside the reads of the <see cref="BlockLoad"/>.</summary>
     public double UploadRate { get; init; }
 
+    /// <summary>The busiest thread that <see cref="ThreadUsage.IsSerial"/>, and its CPU time for one operation.</summary>
+    public SerialThread? Serial { get; init; }
+
     /// <summary>Runs an operation over and over by some clients at once, until the time is over.</summary>
     /// <param name="operation">Takes the client's number and that of its operation.</param>
     /// <param name="eachMax">A client stops early after this many operations.</param>
@@ -30,9 +33,16 @@ internal sealed record Measurement(double Rate, double P50Ms, double P99Ms, doub
         var after = Counters.Read(pids);
         double[] sorted = [.. times.SelectMany(one => one).Order()];
         double count = sorted.Length;
+        ThreadUsage[] threads = after.ThreadsSince(before);
         return new Measurement(
             count / seconds, sorted[sorted.Length / 2], sorted[(int)(count * 0.99)], (after.CpuSeconds - before.CpuSeconds) * 1e6 / count,
-            after.SwitchesSince(before) / count, (after.WrittenBytes - before.WrittenBytes) / count, (after.Flushes - before.Flushes) / count);
+            threads.Sum(thread => thread.Switches) / count, (after.WrittenBytes - before.WrittenBytes) / count,
+            (after.Flushes - before.Flushes) / count)
+        {
+            Serial = threads.Where(thread => thread.IsSerial)
+                .Select(thread => new SerialThread(thread.Name, thread.CpuUs / count))
+                .MaxBy(thread => thread.CpuUs),
+        };
     }
 
     /// <summary>Runs each client on a thread of its own.</summary>
@@ -48,6 +58,9 @@ internal sealed record Measurement(double Rate, double P50Ms, double P99Ms, doub
             Of(m => m.Flushes))
         {
             UploadRate = Of(m => m.UploadRate),
+            Serial = rounds.Select(m => m.Serial).OrderBy(thread => thread?.CpuUs).ElementAt(rounds.Count / 2),
         };
     }
+
+    internal sealed record SerialThread(string Name, double CpuUs);
 }
