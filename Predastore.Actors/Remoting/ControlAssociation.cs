@@ -168,7 +168,7 @@ internal sealed class ControlAssociation : AssociationHandle
             }
 
             lock (_writing)
-                _connection.Stream.ShutdownAsync().Wait(_cut.Token);
+                _connection.ShutdownAsync().Wait(_cut.Token);
         }
         catch (IOException e) when (e.InnerException is SocketException { SocketErrorCode: SocketError.TimedOut })
         {

@@ -8,66 +8,80 @@ namespace Predastore.Shards.Transport;
 /// each that it reads. Here writes can wait for a flush, and reads take many records at once while many come.
 /// One reader and one writer at a time.
 /// </summary>
-internal sealed class BulkSocketStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
+internal sealed class BulkSocketStream(Socket socket) : NetworkStream(socket, ownsSocket: true), IReceiveBuffer
 {
-    private const int ReadBytesMax = 256 << 10;
-    private const int RecordBytes = 16 << 10;
+    // The large buffer takes a whole data frame.
+    private const int SmallBytes = 16 << 10, LargeBytes = 320 << 10;
 
-    private readonly SocketGatherer _gatherer = new(socket);
     private byte[]? _buffer;
-    private ReadOnlyMemory<byte> _ahead;
-    private bool _bulk;
+    private int _nextBytes = SmallBytes;
+    private bool _drained;
+
+    public SocketGatherer Gatherer { get; } = new(socket);
+
+    /// <inheritdoc/>
+    public ReadOnlyMemory<byte> Received { get; private set; }
 
     /// <summary>True if asynchronous writes wait for the next flush.</summary>
     public bool Gathers { get; set; }
 
     /// <inheritdoc/>
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
-        => Gathers ? _gatherer.WriteAsync(buffer, cancellationToken) : base.WriteAsync(buffer, cancellationToken);
+        => Gathers ? Gatherer.WriteAsync(buffer, cancellationToken) : base.WriteAsync(buffer, cancellationToken);
 
     /// <inheritdoc/>
-    public override Task FlushAsync(CancellationToken cancellationToken) => _gatherer.FlushAsync(cancellationToken).AsTask();
+    public override Task FlushAsync(CancellationToken cancellationToken) => Gatherer.FlushAsync(cancellationToken).AsTask();
 
     /// <inheritdoc/>
-    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
-    {
-        if (!_ahead.IsEmpty)
-            return new(Take(buffer.Span));
-
-        // TLS asks for no bytes before each record, to wait without a buffer. That is worth a call only for the large buffer.
-        if (buffer.IsEmpty)
-            return _bulk ? base.ReadAsync(buffer, cancellationToken) : new(0);
-        return ReceiveAsync(buffer, cancellationToken);
-    }
-
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<int> ReceiveAsync(Memory<byte> destination, CancellationToken cancel)
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (!_bulk)
-        {
-            int few = await base.ReadAsync(destination, cancel).ConfigureAwait(false);
-            _bulk = few == destination.Length;
-            return few;
-        }
-
-        _buffer = TransferArrays.Pool.Rent(ReadBytesMax);
-        int read = await base.ReadAsync(_buffer, cancel).ConfigureAwait(false);
-        _ahead = _buffer.AsMemory(0, read);
-        _bulk = read >= RecordBytes;
-        return Take(destination.Span);
+        if (Received.IsEmpty)
+            await ReceiveAsync(cancellationToken).ConfigureAwait(false);
+        int count = Math.Min(buffer.Length, Received.Length);
+        Received[..count].CopyTo(buffer);
+        Consume(count);
+        return count;
     }
 
-    private int Take(Span<byte> destination)
+    /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<bool> ReceiveAsync(CancellationToken cancel)
     {
-        int count = Math.Min(destination.Length, _ahead.Length);
-        _ahead.Span[..count].CopyTo(destination);
-        _ahead = _ahead[count..];
-        if (_ahead.IsEmpty)
-        {
-            TransferArrays.Pool.Return(_buffer!);
-            (_buffer, _ahead) = (null, default);
-        }
+        if (!Received.IsEmpty)
+            return true;
 
-        return count;
+        // Waiting without a buffer costs a system call, which only the large buffer is worth.
+        if (_drained && _nextBytes == LargeBytes)
+            _ = await base.ReadAsync(Memory<byte>.Empty, cancel).ConfigureAwait(false);
+        byte[] buffer = TransferArrays.Pool.Rent(_nextBytes);
+        return Keep(buffer, await base.ReadAsync(buffer, cancel).ConfigureAwait(false));
+    }
+
+    /// <summary>As <see cref="ReceiveAsync"/>, but blocks.</summary>
+    public bool Receive()
+    {
+        if (!Received.IsEmpty)
+            return true;
+        byte[] buffer = TransferArrays.Pool.Rent(SmallBytes);
+        return Keep(buffer, Read(buffer, 0, buffer.Length));
+    }
+
+    /// <inheritdoc/>
+    public void Consume(int bytes)
+    {
+        Received = Received[bytes..];
+        if (!Received.IsEmpty || _buffer is null)
+            return;
+        TransferArrays.Pool.Return(_buffer);
+        (_buffer, Received) = (null, default);
+    }
+
+    private bool Keep(byte[] buffer, int count)
+    {
+        (_buffer, Received) = (buffer, buffer.AsMemory(0, count));
+        (_drained, _nextBytes) = (count < buffer.Length, count < SmallBytes ? SmallBytes : LargeBytes);
+        Consume(0);
+        return count > 0;
     }
 }

@@ -43,6 +43,9 @@ public sealed class ClusterTrust : IDisposable
     /// </summary>
     public IReadOnlySet<uint>? Members { get; set; }
 
+    /// <summary>What runs TLS on the shard connections that begin from now on.</summary>
+    internal TlsEngine Engine { get; set; } = TlsEngines.Default;
+
     /// <summary>True once a node has shown a valid certificate with a higher number than all <see cref="Members"/>.</summary>
     public bool HasMetUnknownNode { get; private set; }
 
@@ -123,6 +126,28 @@ public sealed class ClusterTrust : IDisposable
     /// <summary>As above; <paramref name="presented"/> are certificates the peer sent along, used to complete the chain.</summary>
     public bool TryValidatePeer(
         X509Certificate2? cert, X509Certificate2Collection? presented, uint? expectedNode, out uint node, out string reason)
+        => TryValidatePeer(cert, presented, expectedNode, NewPolicy(), out node, out reason);
+
+    /// <summary>A session with the rules of <see cref="ClientOptions"/>, or of a listener if no node was dialled.</summary>
+    internal OpenSslSession NewSession(uint? dialled, AlpnVersions protocol, Action<uint> trusted, Action<string> distrusted)
+    {
+        return OpenSslSession.ForNode(_files.Context, protocol.Names, dialled is { } to ? NodeName.Of(to) : null, Validate);
+
+        bool Validate(X509Certificate2? cert, X509Certificate2Collection presented)
+        {
+            // As with SslStream, the CAs of the chain must allow the peer's role too.
+            X509ChainPolicy policy = NewPolicy();
+            policy.ApplicationPolicy.Add(new Oid(dialled is null ? ClientAuthOid : ServerAuthOid, null));
+            bool valid = TryValidatePeer(cert, presented, dialled, policy, out uint node, out string reason);
+            if (valid) trusted(node);
+            else distrusted(reason);
+            return valid;
+        }
+    }
+
+    private bool TryValidatePeer(
+        X509Certificate2? cert, X509Certificate2Collection? presented, uint? expectedNode, X509ChainPolicy policy,
+        out uint node, out string reason)
     {
         node = 0;
         if (cert is null)
@@ -145,7 +170,7 @@ public sealed class ClusterTrust : IDisposable
             reason = "the certificate may not act as client and server";
             return false;
         }
-        using var chain = new X509Chain { ChainPolicy = NewPolicy() };
+        using var chain = new X509Chain { ChainPolicy = policy };
         if (presented is not null) chain.ChainPolicy.ExtraStore.AddRange(presented);
         bool built = chain.Build(cert);
         reason = built ? "" : $"the certificate of node {bound} is not accepted by this node: "

@@ -19,16 +19,10 @@ public sealed class SocketGatherer(Socket socket)
     private long _gathered;
 
     /// <summary>Takes bytes, and sends those before them if the buffer is full.</summary>
-    public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
+    public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
     {
-        if (_buffer is not null && _used + bytes.Length > _buffer.Length)
-            return SendAndWriteAsync(bytes, cancel);
-        _gathered += bytes.Length;
-        int size = (int)Math.Clamp(Math.Max(_flushed, 2 * _gathered), BufferBytesMin, BufferBytesMax);
-        _buffer ??= TransferArrays.Pool.Rent(Math.Max(size, bytes.Length));
-        bytes.Span.CopyTo(_buffer.AsSpan(_used));
-        _used += bytes.Length;
-        return default;
+        await ReserveAsync(bytes.Length, cancel).ConfigureAwait(false);
+        Append(bytes.Span);
     }
 
     /// <summary>Returns once the system has taken everything.</summary>
@@ -38,10 +32,34 @@ public sealed class SocketGatherer(Socket socket)
         return SendAsync(cancel);
     }
 
-    private async ValueTask SendAndWriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
+    /// <summary>Makes room for so many bytes. It first sends what is gathered, if the buffer would get too large.</summary>
+    internal async ValueTask ReserveAsync(int bytes, CancellationToken cancel)
     {
-        await SendAsync(cancel).ConfigureAwait(false);
-        await WriteAsync(bytes, cancel).ConfigureAwait(false);
+        if (_used + bytes > BufferBytesMax)
+            await SendAsync(cancel).ConfigureAwait(false);
+        Grow(bytes);
+    }
+
+    /// <summary>Takes bytes without sending any.</summary>
+    internal void Append(ReadOnlySpan<byte> bytes)
+    {
+        Grow(bytes.Length);
+        bytes.CopyTo(_buffer.AsSpan(_used));
+        _used += bytes.Length;
+        _gathered += bytes.Length;
+    }
+
+    private void Grow(int bytes)
+    {
+        byte[]? old = _buffer;
+        if (_used + bytes <= old?.Length)
+            return;
+        int size = (int)Math.Clamp(Math.Max(_flushed, (2 * _gathered) + bytes), BufferBytesMin, BufferBytesMax);
+        _buffer = TransferArrays.Pool.Rent(Math.Max(size, _used + bytes));
+        if (old is null)
+            return;
+        old.AsSpan(0, _used).CopyTo(_buffer);
+        TransferArrays.Pool.Return(old);
     }
 
     private async ValueTask SendAsync(CancellationToken cancel)

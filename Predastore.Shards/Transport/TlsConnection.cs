@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 
 namespace Predastore.Shards.Transport;
 
@@ -12,28 +13,28 @@ internal sealed class TlsConnection : IDisposable
     private const int KeepAliveProbes = 3;
 
     private readonly Socket _socket;
-    private readonly Stream _below;
+    private readonly NetworkStream _below;
+    private string? _distrust;
 
-    private TlsConnection(Socket socket, TlsLayers stream, uint node, byte version)
+    private TlsConnection(NetworkStream below, ClusterTrust trust, uint? dialled, AlpnVersions protocol, bool carriesShards)
     {
-        Version = version;
-        _socket = socket;
-        Stream = stream;
-        _below = stream.Below;
-        Node = node;
-        Remote = socket.RemoteEndPoint;
+        (_socket, _below, Remote) = (below.Socket, below, below.Socket.RemoteEndPoint);
+        Stream = carriesShards && trust.Engine == TlsEngine.OpenSsl && below is BulkSocketStream bulk
+            ? new OpenSslStream(trust.NewSession(dialled, protocol, node => Node = node, Distrust), bulk, bulk.Gatherer)
+            : new SslStream(below);
     }
 
-    public SslStream Stream { get; }
+    /// <summary>The decrypted bytes. On the control plane, whose messages are small, it is always an SslStream.</summary>
+    public Stream Stream { get; }
 
     /// <summary>The socket below <see cref="Stream"/>, if threads block on it.</summary>
     public BlockingSocketStream? Blocking => _below as BlockingSocketStream;
 
     /// <summary>Who the certificate at the other end is bound to.</summary>
-    public uint Node { get; }
+    public uint Node { get; private set; }
 
     /// <summary>Version of the protocol that both ends speak.</summary>
-    public byte Version { get; }
+    public byte Version { get; private set; }
 
     public EndPoint? Remote { get; }
 
@@ -63,25 +64,29 @@ internal sealed class TlsConnection : IDisposable
     public static async Task<TlsConnection> DialAsync(
         Peer peer, ClusterTrust trust, AlpnVersions protocol, TransportOptions options, CancellationToken cancel)
     {
-        string? distrust = null;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(options.DialTimeout);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         KeepAlive(socket);
-        TlsLayers? stream = null;
+        TlsConnection? connection = null;
         try
         {
             if (options.Blocking)
                 await BlockingSocketStream.ConnectAsync(socket, peer, limit.Token).ConfigureAwait(false);
             else
                 await socket.ConnectAsync(peer.Host, peer.Port, limit.Token).ConfigureAwait(false);
-            stream = StreamOf(socket, options);
-            await HandshakeAsync(socket, stream, trust.ClientOptions(peer.Node, protocol, reason => distrust = reason), limit.Token).ConfigureAwait(false);
-            return Checked(socket, stream, protocol);
+            connection = new TlsConnection(StreamOf(socket, options), trust, peer.Node, protocol, protocol == options.Protocol);
+
+            // Run the handshake on a thread of its own. It has many steps, and in a busy process each would queue in the thread
+            // pool behind the requests that need this connection.
+            await BlockingSocketStream.OnThreadAsync(
+                socket, () => connection.AuthenticateAsClient(trust, peer.Node, protocol), limit.Token).ConfigureAwait(false);
+            return connection;
         }
         catch (Exception e)
         {
-            stream?.Dispose();
+            string? distrust = connection?._distrust;
+            connection?.Dispose();
             socket.Dispose();
             if (cancel.IsCancellationRequested) throw new OperationCanceledException(e.Message, e, cancel);
             string reason = distrust ?? (limit.IsCancellationRequested ? NoHandshake(options.DialTimeout) : e.Message);
@@ -94,21 +99,21 @@ internal sealed class TlsConnection : IDisposable
     public static async Task<TlsConnection> AcceptAsync(
         Socket socket, ClusterTrust trust, AlpnVersions protocol, TransportOptions options, CancellationToken cancel)
     {
-        string? distrust = null;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(options.HandshakeTimeout);
-        TlsLayers? stream = null;
+        TlsConnection? connection = null;
         try
         {
             socket.NoDelay = true;
             KeepAlive(socket);
-            stream = StreamOf(socket, options);
-            await stream.AuthenticateAsServerAsync(trust.ServerOptions(protocol, reason => distrust = reason), limit.Token).ConfigureAwait(false);
-            return Checked(socket, stream, protocol);
+            connection = new TlsConnection(StreamOf(socket, options), trust, null, protocol, protocol == options.Protocol);
+            await connection.AuthenticateAsServerAsync(trust, protocol, limit.Token).ConfigureAwait(false);
+            return connection;
         }
         catch (Exception e)
         {
-            stream?.Dispose();
+            string? distrust = connection?._distrust;
+            connection?.Dispose();
             socket.Dispose();
             string reason = distrust ?? (e is OperationCanceledException ? NoHandshake(options.HandshakeTimeout) : e.Message);
             throw new TransportException($"refused a connection: {reason}", e);
@@ -126,6 +131,9 @@ internal sealed class TlsConnection : IDisposable
         bulk?.Gathers = false;
     }
 
+    /// <summary>Sends close_notify on a connection of the control plane.</summary>
+    public Task ShutdownAsync() => ((SslStream)Stream).ShutdownAsync();
+
     /// <summary>Closes the socket from any thread; pending operations fail.</summary>
     public void Cut() => _socket.Dispose();
 
@@ -133,11 +141,11 @@ internal sealed class TlsConnection : IDisposable
     public void Dispose()
     {
         Stream.Dispose();
-        _socket.Dispose();
+        _below.Dispose();
     }
 
-    private static TlsLayers StreamOf(Socket socket, TransportOptions options)
-        => new(options.Blocking ? new BlockingSocketStream(socket) : new BulkSocketStream(socket));
+    private static NetworkStream StreamOf(Socket socket, TransportOptions options)
+        => options.Blocking ? new BlockingSocketStream(socket) : new BulkSocketStream(socket);
 
     // A host that is gone sends nothing. Keep-alive detects it, so that an exchange that may pause for minutes does not wait that long.
     private static void KeepAlive(Socket socket)
@@ -148,27 +156,42 @@ internal sealed class TlsConnection : IDisposable
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveProbes);
     }
 
-    private static TlsConnection Checked(Socket socket, TlsLayers stream, AlpnVersions protocol)
-    {
-        // A peer that offers no ALPN protocol passes the negotiation, so refuse it here.
-        byte version = protocol.Of(stream.NegotiatedApplicationProtocol);
-        if (version == 0)
-            throw new AuthenticationException($"the peer does not speak {protocol}");
-        if (!stream.IsMutuallyAuthenticated || stream.RemoteCertificate is not System.Security.Cryptography.X509Certificates.X509Certificate2 cert
-            || !NodeName.TryRead(cert, out uint node))
-            throw new AuthenticationException("the peer has no certificate of this cluster");
-        return new TlsConnection(socket, stream, node, version);
-    }
-
     private static string NoHandshake(TimeSpan limit) => $"no handshake within {limit.TotalSeconds:0.#} s";
 
-    // Run the handshake on a thread of its own. It has many steps, and in a busy process each would queue in the thread pool behind the requests that
-    // need this connection.
-    private static Task HandshakeAsync(Socket socket, SslStream stream, SslClientAuthenticationOptions options, CancellationToken cancel)
-        => BlockingSocketStream.OnThreadAsync(socket, () => stream.AuthenticateAsClient(options), cancel);
+    // A peer that offers no ALPN protocol passes the negotiation, so refuse it here.
+    private static byte VersionOf(SslApplicationProtocol agreed, AlpnVersions protocol)
+        => protocol.Of(agreed) is > 0 and var known ? known : throw new AuthenticationException($"the peer does not speak {protocol}");
 
-    private sealed class TlsLayers(Stream below) : SslStream(below)
+    private static uint NodeOf(SslStream tls)
+        => tls is { IsMutuallyAuthenticated: true, RemoteCertificate: X509Certificate2 cert } && NodeName.TryRead(cert, out uint node)
+            ? node
+            : throw new AuthenticationException("the peer has no certificate of this cluster");
+
+    private void Distrust(string reason) => _distrust = reason;
+
+    private void AuthenticateAsClient(ClusterTrust trust, uint node, AlpnVersions protocol)
     {
-        public Stream Below => InnerStream;
+        if (Stream is OpenSslStream direct)
+        {
+            Version = VersionOf(direct.Handshake(((BulkSocketStream)_below).Receive).Protocol, protocol);
+            return;
+        }
+
+        var tls = (SslStream)Stream;
+        tls.AuthenticateAsClient(trust.ClientOptions(node, protocol, Distrust));
+        (Version, Node) = (VersionOf(tls.NegotiatedApplicationProtocol, protocol), NodeOf(tls));
+    }
+
+    private async Task AuthenticateAsServerAsync(ClusterTrust trust, AlpnVersions protocol, CancellationToken cancel)
+    {
+        if (Stream is OpenSslStream direct)
+        {
+            Version = VersionOf((await direct.HandshakeAsync(cancel).ConfigureAwait(false)).Protocol, protocol);
+            return;
+        }
+
+        var tls = (SslStream)Stream;
+        await tls.AuthenticateAsServerAsync(trust.ServerOptions(protocol, Distrust), cancel).ConfigureAwait(false);
+        (Version, Node) = (VersionOf(tls.NegotiatedApplicationProtocol, protocol), NodeOf(tls));
     }
 }

@@ -1,5 +1,3 @@
-using System.Net.Security;
-
 namespace Predastore.Shards.Transport;
 
 /// <summary>
@@ -31,7 +29,7 @@ internal sealed class TlsStream : TransportStream
 
     public override byte Version => _connection.Version;
 
-    private SslStream Stream => _connection.Stream;
+    private Stream Stream => _connection.Stream;
 
     public override async ValueTask WriteHeadAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
     {

@@ -1,0 +1,154 @@
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+
+namespace Predastore.Shards.Transport;
+
+/// <summary>
+/// Connects an <see cref="OpenSslSession"/> to a socket. A read decrypts all received records that fit, on the caller's thread.
+/// Written bytes may wait for the next flush. It owns the session, but not the socket. One reader and one writer at a time.
+/// </summary>
+public sealed class OpenSslStream(OpenSslSession session, IReceiveBuffer input, SocketGatherer output) : Stream
+{
+    private const int RecordBytes = 16 << 10, RecordOverheadBytes = 96;
+
+    // A data frame of 256 KiB with the tags of its fragments leaves in one send.
+    private const int EncryptBytesMax = 17 * RecordBytes;
+
+    /// <summary>If set, it gets the errors of writes and flushes, which then do not throw.</summary>
+    public Action<Exception>? WriteFailed { get; init; }
+
+    /// <inheritdoc/>
+    public override bool CanRead => true;
+
+    /// <inheritdoc/>
+    public override bool CanWrite => true;
+
+    /// <inheritdoc/>
+    public override bool CanSeek => false;
+
+    /// <inheritdoc/>
+    public override long Length => throw new NotSupportedException();
+
+    /// <inheritdoc/>
+    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    /// <summary>Runs the handshake.</summary>
+    /// <exception cref="IOException">The peer is refused, or has closed.</exception>
+    public async Task<TlsAgreement> HandshakeAsync(CancellationToken cancel)
+    {
+        do
+        {
+            try
+            {
+                input.Consume(session.Handshake(input.Received.Span, output));
+            }
+            finally
+            {
+                await FlushAsync(cancel).ConfigureAwait(false);
+            }
+        }
+        while (session.Agreement is null && await input.ReceiveAsync(cancel).ConfigureAwait(false));
+        return Agreed();
+    }
+
+    /// <summary>As in any stream. With an empty buffer it waits until something has arrived.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        while (!session.HasEnded)
+        {
+            if (!session.HasPending && input.Received.IsEmpty && !await input.ReceiveAsync(cancellationToken).ConfigureAwait(false))
+            {
+                session.EndInput();
+                break;
+            }
+
+            if (buffer.IsEmpty)
+                break;
+            (int consumed, int written) = session.Decrypt(input.Received.Span, buffer.Span);
+            input.Consume(consumed);
+            if (written > 0)
+                return written;
+        }
+
+        return 0;
+    }
+
+    /// <inheritdoc/>
+    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            while (!buffer.IsEmpty)
+            {
+                int count = Math.Min(buffer.Length, EncryptBytesMax);
+                int overhead = ((count / RecordBytes) + 1) * RecordOverheadBytes;
+                await output.ReserveAsync(count + overhead, cancellationToken).ConfigureAwait(false);
+                session.Encrypt(buffer.Span[..count], output);
+                buffer = buffer[count..];
+            }
+        }
+        catch (Exception error) when (WriteFailed is not null && IsBroken(error))
+        {
+            WriteFailed(error);
+        }
+    }
+
+    /// <inheritdoc/>
+    public override async Task FlushAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await output.FlushAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception error) when (WriteFailed is not null && IsBroken(error))
+        {
+            WriteFailed(error);
+        }
+    }
+
+    /// <inheritdoc/>
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    /// <summary>Blocks. A pipe writer calls this if it is completed with unflushed bytes.</summary>
+    public override void Write(byte[] buffer, int offset, int count)
+        => WriteAsync(buffer.AsMemory(offset, count)).AsTask().GetAwaiter().GetResult();
+
+    /// <inheritdoc/>
+    public override void Flush() => FlushAsync(CancellationToken.None).GetAwaiter().GetResult();
+
+    /// <inheritdoc/>
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    /// <inheritdoc/>
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    /// <summary>Runs the handshake on this thread. <paramref name="receive"/> is a blocking receive of the input.</summary>
+    internal TlsAgreement Handshake(Func<bool> receive)
+    {
+        do
+        {
+            try
+            {
+                input.Consume(session.Handshake(input.Received.Span, output));
+            }
+            finally
+            {
+                Flush();
+            }
+        }
+        while (session.Agreement is null && receive());
+        return Agreed();
+    }
+
+    /// <inheritdoc/>
+    protected override void Dispose(bool disposing)
+    {
+        session.Dispose();
+        base.Dispose(disposing);
+    }
+
+    private static bool IsBroken(Exception error) => error is IOException or SocketException or ObjectDisposedException;
+
+    private TlsAgreement Agreed() => session.Agreement ?? throw new IOException("the connection ended during the TLS handshake");
+}
