@@ -16,6 +16,9 @@ public sealed partial class SegmentStore
         StoreTotals();
         var outcomes = new DeleteOutcome[shards.Count];
         var doomed = new Dictionary<(ShardKey, Guid), IndexRow>();
+
+        // The next deletion waits, or it would report a shard as missing before that is durable.
+        using var turn = _freeLock.EnterScope();
         lock (_indexLock)
         {
             var batch = new KvBatch();
@@ -33,28 +36,35 @@ public sealed partial class SegmentStore
                 return outcomes;
             foreach (var row in doomed.Values)
                 _totals.Remove(row);
-            try
-            {
-                _index.Write(_totals.AddTo(batch), sync: true);
-            }
-            catch (IOException e)
-            {
-                Fail("deletion from the index", e);
-                for (var i = 0; i < outcomes.Length; i++)
-                    outcomes[i] = outcomes[i] == DeleteOutcome.Deleted ? DeleteOutcome.Failed : outcomes[i];
+            if (!TryWriteDeletion(_totals.AddTo(batch), sync: false, outcomes))
                 return outcomes;
-            }
             lock (_lock)
                 _shards -= doomed.Count;
         }
+        // Meanwhile a commit can sync its segments.
+        if (!TryWriteDeletion(new KvBatch(), sync: true, outcomes))
+            return outcomes;
         // Punch the holes after the lock is released, because they take long and the next commits would wait. This is safe: only open readers still
         // use these extents, and holes wait for those. Compaction sees that the rows are gone.
-        lock (_freeLock)
-        {
-            foreach (var row in doomed.Values)
-                Free(row.Extents);
-        }
+        foreach (var row in doomed.Values)
+            Free(row.Extents);
         return outcomes;
+    }
+
+    private bool TryWriteDeletion(KvBatch batch, bool sync, DeleteOutcome[] outcomes)
+    {
+        try
+        {
+            _index.Write(batch, sync);
+            return true;
+        }
+        catch (IOException e)
+        {
+            Fail("deletion from the index", e);
+            for (var i = 0; i < outcomes.Length; i++)
+                outcomes[i] = outcomes[i] == DeleteOutcome.Deleted ? DeleteOutcome.Failed : outcomes[i];
+            return false;
+        }
     }
 
     private static void DeleteRow(KvBatch batch, IndexRow row)
