@@ -39,6 +39,9 @@ public sealed record ClusterNodeSettings
     /// <summary>What shards leave free on each file system; null for the default.</summary>
     public Shards.Disk.DiskReserve? DiskReserve { get; init; }
 
+    /// <inheritdoc cref="Shards.Segments.SegmentStoreOptions.DirectWrites"/>
+    public bool DirectWrites { get; init; } = true;
+
     /// <inheritdoc cref="Objects.UploadLimits.CopiesBytesMax"/>
     public int CopiesBytesMax { get; init; } = Objects.UploadLimits.CopiesBytesDefault;
 

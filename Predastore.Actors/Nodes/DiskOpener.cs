@@ -207,6 +207,7 @@ internal sealed class DiskOpener(
         {
             WatchesFolder = true, PunchesWait = true, MayReplayTail = MayReplayTail, MayStoreTotals = MayStoreTotals,
             MayRecordSequence = MayRecordSequence, MayReplayLargeShards = MayReplayLargeShards,
+            DirectWrites = settings.DirectWrites,
             IndexDirectory = IndexPlace.Settle(disk, databases, folder, Paths[storageId].IndexFolder),
         }.SizedFor(disk.Space(folder).TotalBytes);
 }

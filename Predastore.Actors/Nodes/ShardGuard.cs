@@ -67,6 +67,8 @@ internal sealed class ShardGuard(IShardService inner, Tracer? tracer = null) : I
     {
         private int _ended;
 
+        public Memory<byte> GetBuffer() => inner.GetBuffer();
+
         public ValueTask WriteAsync(ReadOnlyMemory<byte> sealedBytes, CancellationToken cancel) => inner.WriteAsync(sealedBytes, cancel);
 
         public ValueTask CommitAsync(long length, UInt128 digest, CancellationToken cancel) => inner.CommitAsync(length, digest, cancel);

@@ -88,7 +88,7 @@ internal sealed class StoreQueue(uint storageId, StoreWrites store, RunAside asi
 
         _syncing = true;
         StoreMessages.Commit[] commits = Take(_commits);
-        aside(() => CommitAll(Array.FindAll(commits, TryPrepare)), () =>
+        aside(() => CommitAll(commits), () =>
         {
             _syncing = false;
             BeginDeletes();
@@ -116,17 +116,16 @@ internal sealed class StoreQueue(uint storageId, StoreWrites store, RunAside asi
         return taken;
     }
 
-    private static bool TryPrepare(StoreMessages.Commit commit)
+    // A writer that could not be completed is not committed, and its error is the first answer.
+    private static void Prepare(StoreMessages.Commit commit)
     {
         try
         {
             commit.Prepare?.Invoke();
-            return true;
         }
         catch (Exception error)
         {
             commit.Answer.TrySetException(error);
-            return false;
         }
     }
 
@@ -134,7 +133,8 @@ internal sealed class StoreQueue(uint storageId, StoreWrites store, RunAside asi
     {
         try
         {
-            IReadOnlyList<CommitResult> results = store.Commit([.. commits.Select(commit => commit.Request)]);
+            IReadOnlyList<CommitResult> results =
+                store.Commit([.. commits.Select(commit => commit.Request with { Prepare = () => Prepare(commit) })]);
             for (int i = 0; i < commits.Length; i++)
                 commits[i].Answer.TrySetResult(results[i]);
         }

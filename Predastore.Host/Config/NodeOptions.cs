@@ -133,6 +133,9 @@ public sealed record NodeOptions
     /// <summary>A file laid over <c>hocon/</c>; null for none.</summary>
     public string? HoconFile { get; init; }
 
+    /// <summary>False to write all shards through the page cache.</summary>
+    public bool DirectWrites { get; init; } = true;
+
     /// <summary>Finds more buckets to create while the node runs; null if only the cluster file has some.</summary>
     public Func<IEnumerable<BucketEntry>>? FindBuckets { get; init; }
 

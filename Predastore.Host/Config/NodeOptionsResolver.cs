@@ -39,6 +39,7 @@ public static class NodeOptionsResolver
         NodeOptions[] resolved = [.. nodes.Select(node => ResolveNode(file, flags, node, keys, allInProcess) with
         {
             HoconFile = hocon,
+            DirectWrites = DirectWritesSetting.Parse(environment(DirectWritesSetting.Variable)),
             PushesTraces = MetricsOptions.HasCollector(environment, "TRACES"),
             Metrics = new MetricsOptions(
                 MetricsAddress.Find(file, node, flags.Metrics, environment), file.Metrics?.Token, MetricsOptions.HasCollector(environment)),

@@ -121,6 +121,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
             LifecycleDay = TimeSpan.FromSeconds(file.S3.LifecycleDaySeconds),
             CopiesBytesMax = file.S3.CopiesUpToKib << 10 ?? Actors.Objects.UploadLimits.CopiesBytesDefault,
             DiskReserve = file.S3.DiskReserve,
+            DirectWrites = options.DirectWrites,
             ReplicaFolder = options.Db?.Folder,
             CopiesReplica = options.Db is { Entry.CopiesOnDisks: true },
             DiskOfReplica = options.DiskOfDb,

@@ -32,6 +32,33 @@ public sealed class DiskQueue(string name, int threadsMax, TimeProvider time)
             Add(work);
     }
 
+    /// <summary>Starts a call. It costs no timer and wakes no other thread, unless somebody has to wait for it.</summary>
+    /// <exception cref="DiskTimeoutException">The disk is stuck.</exception>
+    public Task Start(Action call)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Admit(() =>
+        {
+            try
+            {
+                call();
+                done.SetResult();
+            }
+            catch (Exception error)
+            {
+                done.SetException(error);
+
+                // A caller that has given up never looks at the error.
+                _ = done.Task.Exception;
+            }
+        });
+        return done.Task;
+    }
+
+    /// <summary>Waits for a call of <see cref="Start"/>.</summary>
+    /// <exception cref="TimeoutException">The disk is stuck.</exception>
+    public Task WaitAsync(Task call, CancellationToken cancel) => call.WaitAsync(Timeout, time, cancel);
+
     /// <summary>Runs a call, and continues on the thread pool.</summary>
     /// <param name="call">Does not run if the caller stops waiting before its turn.</param>
     /// <param name="cancel">Ends the wait. A result that comes later is disposed.</param>
@@ -40,14 +67,7 @@ public sealed class DiskQueue(string name, int threadsMax, TimeProvider time)
     {
         cancel.ThrowIfCancellationRequested();
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        LinkedListNode<Action> place;
-        lock (_waiting)
-        {
-            if (_waiting.Count >= WaitingMax || (_running == threadsMax && time.GetElapsedTime(_lastBegun) >= StuckAfter))
-                throw Silent();
-            place = Add(() => Answer(call, answer));
-        }
-
+        LinkedListNode<Action> place = Admit(() => Answer(call, answer));
         using ITimer timer = time.CreateTimer(
             _ => answer.TrySetException(Silent()), null, Timeout, System.Threading.Timeout.InfiniteTimeSpan);
         using CancellationTokenRegistration cancelled = cancel.UnsafeRegister(_ => answer.TrySetCanceled(cancel), null);
@@ -78,6 +98,16 @@ public sealed class DiskQueue(string name, int threadsMax, TimeProvider time)
     }
 
     private DiskTimeoutException Silent() => new($"{name}: the disk does not respond");
+
+    private LinkedListNode<Action> Admit(Action work)
+    {
+        lock (_waiting)
+        {
+            if (_waiting.Count >= WaitingMax || (_running == threadsMax && time.GetElapsedTime(_lastBegun) >= StuckAfter))
+                throw Silent();
+            return Add(work);
+        }
+    }
 
     private LinkedListNode<Action> Add(Action work)
     {

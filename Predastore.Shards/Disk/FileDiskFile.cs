@@ -9,12 +9,14 @@ internal sealed partial class FileDiskFile : IDiskFile
 
     private readonly string _path;
     private readonly SafeFileHandle _handle;
+    private readonly DirectWriter _direct;
     private volatile string? _syncFailure;
 
     internal FileDiskFile(string path, SafeFileHandle handle)
     {
         _path = path;
         _handle = handle;
+        _direct = new DirectWriter(handle, path);
     }
 
     public long Length => RandomAccess.GetLength(_handle);
@@ -58,12 +60,11 @@ internal sealed partial class FileDiskFile : IDiskFile
         }
     }
 
-    // The asynchronous write of .NET would block another thread of the pool, and the change of threads costs as much as the write.
-    public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
+    public bool WriteDirect(long offset, ReadOnlySpan<byte> pages)
     {
-        cancel.ThrowIfCancellationRequested();
-        Write(offset, bytes.Span);
-        return default;
+        var written = _direct.Write(offset, pages);
+        Write(offset + written, pages[written..]);
+        return written == pages.Length;
     }
 
     public void StartWriteBack(long offset, long length) => NativeDisk.StartWriteBack(_handle, offset, length);

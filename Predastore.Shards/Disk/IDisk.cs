@@ -77,8 +77,13 @@ public interface IDiskFile : IDisposable
     /// <summary>Writes all bytes at the offset, extending the file if needed.</summary>
     void Write(long offset, ReadOnlySpan<byte> bytes);
 
-    /// <summary>As <see cref="Write"/>, without holding the calling thread where the platform can.</summary>
-    ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default);
+    /// <summary>As <see cref="Write"/>, past the page cache. Offset, length and pinned address are multiples of a page.</summary>
+    /// <returns>False if the file system refuses that, and the bytes went into the page cache.</returns>
+    bool WriteDirect(long offset, ReadOnlySpan<byte> pages)
+    {
+        Write(offset, pages);
+        return false;
+    }
 
     /// <summary>Reserves blocks for the range (fallocate); throws when the disk is full. May extend the length.</summary>
     void Allocate(long offset, long length);

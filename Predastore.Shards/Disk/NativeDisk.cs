@@ -129,7 +129,7 @@ internal static partial class NativeDisk
         return true;
     }
 
-    private static IOException Error(string call, string path, int error)
+    public static IOException Error(string call, string path, int error)
     {
         var message = $"{call} of {path}: {Marshal.GetPInvokeErrorMessage(error)}";
         return error is Enospc or Edquot ? new DiskFullException(message) : new IOException(message, error);
@@ -148,10 +148,10 @@ internal static partial class NativeDisk
     private static partial int FSync(int descriptor);
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Open(string path, int flags);
+    public static partial int Open(string path, int flags);
 
     [LibraryImport("libc", EntryPoint = "close", SetLastError = true)]
-    private static partial int Close(int descriptor);
+    public static partial int Close(int descriptor);
 
     [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
     private static partial int FAllocate(SafeFileHandle file, int mode, long offset, long length);

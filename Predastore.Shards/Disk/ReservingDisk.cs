@@ -93,9 +93,6 @@ public sealed class ReservingDisk(
             }
         }
 
-        public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
-            => file.WriteAsync(offset, bytes, cancel);
-
         public int Read(long offset, Span<byte> buffer) => file.Read(offset, buffer);
 
         public ValueTask<int> ReadAsync(long offset, Memory<byte> buffer, CancellationToken cancel = default)

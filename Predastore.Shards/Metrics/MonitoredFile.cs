@@ -35,28 +35,9 @@ internal sealed class MonitoredFile(IDiskFile inner, string path, DiskMonitor mo
         return cached;
     }
 
-    public void Write(long offset, ReadOnlySpan<byte> bytes)
-    {
-        using RunningCalls.Running call = monitor.Health.Calls.Begin();
-        long begun = monitor.Metrics.Begin();
-        try
-        {
-            inner.Write(offset, bytes);
-            monitor.Metrics.Wrote(begun);
-        }
-        catch (Exception error) when (monitor.Note(error, path, offset))
-        {
-            throw;
-        }
-    }
+    public void Write(long offset, ReadOnlySpan<byte> bytes) => Write(offset, bytes, direct: false);
 
-    // Writers of shards are already on a thread of the disk, because allocating space may block as well.
-    public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
-    {
-        cancel.ThrowIfCancellationRequested();
-        Write(offset, bytes.Span);
-        return default;
-    }
+    public bool WriteDirect(long offset, ReadOnlySpan<byte> pages) => Write(offset, pages, direct: true);
 
     // The kernel blocks this call while the drive's queue is full. It is only a hint, so nobody waits for it.
     public void ReadAhead(long offset, long length) => _ = monitor.Threads.Reads.RunAsync(() =>
@@ -83,4 +64,23 @@ internal sealed class MonitoredFile(IDiskFile inner, string path, DiskMonitor mo
     }
 
     public void Dispose() => inner.Dispose();
+
+    private bool Write(long offset, ReadOnlySpan<byte> bytes, bool direct)
+    {
+        using RunningCalls.Running call = monitor.Health.Calls.Begin();
+        long begun = monitor.Metrics.Begin();
+        try
+        {
+            if (direct)
+                direct = inner.WriteDirect(offset, bytes);
+            else
+                inner.Write(offset, bytes);
+            monitor.Metrics.Wrote(begun);
+            return direct;
+        }
+        catch (Exception error) when (monitor.Note(error, path, offset))
+        {
+            throw;
+        }
+    }
 }

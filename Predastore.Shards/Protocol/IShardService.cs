@@ -38,6 +38,9 @@ public interface IShardService
 /// </summary>
 public interface IShardSink : IAsyncDisposable
 {
+    /// <summary>Memory for the next bytes, whose start <see cref="WriteAsync"/> takes without a copy. It may be empty.</summary>
+    Memory<byte> GetBuffer() => default;
+
     /// <summary>Appends. The bytes are the caller's again on return.</summary>
     ValueTask WriteAsync(ReadOnlyMemory<byte> sealedBytes, CancellationToken cancel);
 

@@ -68,13 +68,16 @@ public sealed partial class ShardServer
     {
         while (exchange.Reader.BodyLeft > 0)
         {
-            int part = Math.Min(exchange.Reader.BodyLeft, ProtocolLimits.LastDataFrameBytes);
+            Memory<byte> room = sink.GetBuffer();
+            int length = Math.Min(exchange.Reader.BodyLeft, room.IsEmpty ? ProtocolLimits.LastDataFrameBytes : room.Length);
 
-            // A slow upload holds no buffer between its frames. After a failure the buffer may be in use, so it is not returned.
-            byte[] buffer = TransferArrays.Pool.Rent(part);
-            await exchange.Reader.ReadExactlyAsync(buffer.AsMemory(0, part), cancel).ConfigureAwait(false);
-            await sink.WriteAsync(buffer.AsMemory(0, part), cancel).ConfigureAwait(false);
-            TransferArrays.Pool.Return(buffer);
+            // A slow upload holds no rented array between its frames. After a failure it may be in use, so it is not returned.
+            byte[]? rented = room.IsEmpty ? TransferArrays.Pool.Rent(length) : null;
+            Memory<byte> part = (rented ?? room)[..length];
+            await exchange.Reader.ReadExactlyAsync(part, cancel).ConfigureAwait(false);
+            await sink.WriteAsync(part, cancel).ConfigureAwait(false);
+            if (rented is not null)
+                TransferArrays.Pool.Return(rented);
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Predastore.Shards.Codec;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
@@ -28,12 +29,15 @@ public sealed class ExtentWriter : IDisposable
     private readonly SegmentStore _store;
     private readonly ReplayLimit _replay;
     private readonly Lock _sync = new();
+    private readonly DirectAppender? _direct;
+    private long _origin;
     private State _state;
     private bool _writing;
     private bool _broken;
 
-    internal ExtentWriter(SegmentStore store, ulong id, ExtentRequest request, ReplayLimit replay)
+    internal ExtentWriter(SegmentStore store, ulong id, ExtentRequest request, ReplayLimit replay, DirectAppender? direct)
     {
+        _direct = direct;
         _replay = replay;
         _store = store;
         Id = id;
@@ -61,6 +65,9 @@ public sealed class ExtentWriter : IDisposable
     /// <summary>True while every slot has the checksum of its bytes. Once it is false, it stays false.</summary>
     internal bool IsChecksummed => Math.Max(Written, Request.SizeHint) <= _replay.Bytes && Slots.Count <= _replay.Extents;
 
+    /// <summary>True if its large writes bypass the page cache.</summary>
+    internal bool IsDirect => _direct is not null;
+
     /// <summary>Rooms in use, in the order of the shard's bytes. Changed by the store under its lock.</summary>
     internal List<Slot> Slots { get; } = [];
 
@@ -71,7 +78,28 @@ public sealed class ExtentWriter : IDisposable
     /// <exception cref="StoreFullException">The disk is full.</exception>
     /// <exception cref="SegmentFencedException">Bytes written before are lost.</exception>
     /// <exception cref="IOException">The write failed. After any exception the writer can only be aborted.</exception>
-    public async ValueTask WriteAsync(ReadOnlyMemory<byte> sealedBytes, CancellationToken cancel = default)
+    public ValueTask WriteAsync(ReadOnlyMemory<byte> sealedBytes, CancellationToken cancel = default)
+    {
+        cancel.ThrowIfCancellationRequested();
+        Write(sealedBytes);
+        return default;
+    }
+
+    /// <summary>The file offset of a byte of the shard, unless a new extent begins before it. Any thread may ask.</summary>
+    internal long LikelyOffsetOf(long position) => Volatile.Read(ref _origin) + position;
+
+    /// <summary>Continues the shard in a new slot. Called by the store under its lock.</summary>
+    internal void Add(Slot slot)
+    {
+        Slots.Add(slot);
+        Volatile.Write(ref _origin, slot.DataOffset - Written);
+    }
+
+    /// <summary>As <see cref="WriteAsync"/>.</summary>
+    /// <param name="sealedBytes">What to append.</param>
+    /// <param name="ownsArray">True if their array may be passed to a <see cref="DirectAppender"/>.</param>
+    /// <param name="last">True to also write what was kept back.</param>
+    internal void Write(ReadOnlyMemory<byte> sealedBytes, bool ownsArray = false, bool last = false)
     {
         BeginWrite();
         try
@@ -85,12 +113,25 @@ public sealed class ExtentWriter : IDisposable
                 var count = (int)Math.Min(sealedBytes.Length, slot.Capacity - slot.Length);
                 if (IsChecksummed)
                     slot.Checksum(sealedBytes.Span[..count]);
-                await slot.Segment.File.WriteAsync(slot.DataOffset + slot.Length, sealedBytes[..count], cancel).ConfigureAwait(false);
+                var cached = true;
+                if (ownsArray && _direct is not null && count >= DirectAppender.BytesMin
+                    && MemoryMarshal.TryGetArray(sealedBytes, out var owned))
+                {
+                    cached = !_direct.Write(slot.Segment.File, slot.DataOffset + slot.Length, ref owned, count);
+                    sealedBytes = owned;
+                }
+                else
+                {
+                    slot.Segment.File.Write(slot.DataOffset + slot.Length, sealedBytes.Span[..count]);
+                }
                 slot.Length += count;
-                EarlyWriteBack.After(slot, count);
+                if (cached)
+                    EarlyWriteBack.After(slot, count);
                 Written += count;
                 sealedBytes = sealedBytes[count..];
             }
+            if (last)
+                _direct?.WriteEdges();
         }
         catch (DiskFullException e)
         {
@@ -112,6 +153,8 @@ public sealed class ExtentWriter : IDisposable
     /// <exception cref="InvalidOperationException">A write is under way or failed, or the writer ended already.</exception>
     public void Complete()
     {
+        if (IsDirect)
+            Write(default, last: true);
         lock (_sync)
         {
             if (_state != State.Open || _writing || _broken)

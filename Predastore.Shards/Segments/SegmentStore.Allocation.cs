@@ -25,10 +25,11 @@ public sealed partial class SegmentStore
             if (_reservations.Count >= _options.ReservationsMax)
                 throw new StoreBusyException(
                     $"too many shards ({_reservations.Count}) are being written to disk {_options.StorageId}");
-            var writer = new ExtentWriter(this, _nextReservation++, request, ReplayLimit.Of(_options));
+            var direct = _options.WritesDirectly(request) ? new DirectAppender(_directGate) : null;
+            var writer = new ExtentWriter(this, _nextReservation++, request, ReplayLimit.Of(_options), direct);
             var slot = Allocate(StepOf(writer));
             slot.Segment.Reservations++;
-            writer.Slots.Add(slot);
+            writer.Add(slot);
             writer.AllocatedBytes = slot.Capacity;
             _reservations.Add(writer.Id, writer);
             return writer;
@@ -42,7 +43,7 @@ public sealed partial class SegmentStore
             return null;
         try
         {
-            var footprint = ExtentHeader.Footprint(Math.Min(request.SizeHint, _options.FirstStepBytes));
+            var footprint = ExtentHeader.Footprint(Fit(_options.FirstStepBytes, request.SizeHint));
             return _failure is null && _space == SpaceState.Normal && _checksLeft > 0 && _reservations.Count < _options.ReservationsMax
                 && _active is { Sealed: false } active && active.Tail + footprint <= Math.Min(active.AllocatedEnd, _options.SegmentBytesMax)
                 && HasRoomFor(request)
@@ -68,7 +69,7 @@ public sealed partial class SegmentStore
                 return;
             var slot = Allocate(step);
             slot.Segment.Reservations++;
-            writer.Slots.Add(slot);
+            writer.Add(slot);
         }
     }
 
@@ -120,9 +121,12 @@ public sealed partial class SegmentStore
         var step = Math.Clamp(writer.Written, _options.FirstStepBytes, Math.Max(_options.FirstStepBytes, _options.StepBytesMax));
         var left = writer.Request.SizeHint - writer.Written;
         if (writer.Request.SizeHint >= 0 && (left > 0 || writer.Written == 0))
-            step = Math.Min(step, left);
+            step = Fit(step, left);
         return Math.Min(step, _options.ExtentBytesMax);
     }
+
+    // The tags of its fragments make a shard a little longer than a power of two, and that rest is not worth another extent.
+    private static long Fit(long step, long left) => left <= step + (step / 64) ? left : step;
 
     private bool TryExtend(ExtentWriter.Slot slot, long step)
     {

@@ -7,7 +7,11 @@ namespace Predastore.Shards.Segments;
 /// <param name="ReservationId"><see cref="ExtentWriter.Id"/>.</param>
 /// <param name="Length">Sealed bytes the sender sent.</param>
 /// <param name="Digest">First 16 bytes, big-endian, of SHA-256 over the shard's tags.</param>
-public readonly record struct CommitRequest(ulong ReservationId, long Length, UInt128 Digest);
+public readonly record struct CommitRequest(ulong ReservationId, long Length, UInt128 Digest)
+{
+    /// <summary>Completes the writer, on the thread of the commit. It handles its own errors.</summary>
+    public Action? Prepare { get; init; }
+}
 
 /// <summary>What became of a commit.</summary>
 public enum CommitOutcome
@@ -49,12 +53,16 @@ public sealed partial class SegmentStore
         var group = new List<Pending>(requests.Count);
         lock (_indexLock)
         {
-            for (var i = 0; i < requests.Count; i++)
+            lock (_directGate)
             {
-                if (Admit(requests[i], i, out results[i]) is { } pending)
-                    group.Add(pending);
+                for (var i = 0; i < requests.Count; i++)
+                {
+                    requests[i].Prepare?.Invoke();
+                    if (Admit(requests[i], i, out results[i]) is { } pending)
+                        group.Add(pending);
+                }
+                WriteHeaders(group, results);
             }
-            WriteHeaders(group, results);
             SyncSegments(group, results);
             RejectIfVanished(group, results);
             WriteRows(group, results);

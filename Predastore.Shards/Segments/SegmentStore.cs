@@ -44,6 +44,10 @@ public sealed partial class SegmentStore : IDisposable
     // again. Taken before the index lock, never inside it.
     private readonly Lock _freeLock = new();
 
+    // Holds back new direct writes while a commit writes through the page cache. Linux lets the two kinds take turns on a file,
+    // so each small write of a batch would wait for the drive. Taken inside the index lock.
+    private readonly Lock _directGate = new();
+
     private readonly Dictionary<ulong, ExtentWriter> _reservations = [];
     private Segment? _active;
     private uint _nextSegment = 1;

@@ -33,6 +33,9 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
     /// <summary>True once the store may keep a <see cref="SequenceFile"/>.</summary>
     public Func<bool> MayRecordSequence { get; init; } = static () => false;
 
+    /// <summary>False to write all shards through the page cache.</summary>
+    public bool DirectWrites { get; init; } = true;
+
     /// <summary>An index with no more shards is compared with its totals at every open, which finds a lost table.</summary>
     public long CountedShardsMax { get; init; } = 100_000;
 
@@ -93,6 +96,10 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
             SparseSegmentsMax = 2 * (int)Math.Max(SegmentsPerDisk, diskBytes / segment),
         };
     }
+
+    // With one data shard, a single drive would limit the download of a new object. The page cache is worth its cost then.
+    internal bool WritesDirectly(in ExtentRequest request)
+        => DirectWrites && request is { K: > 1, SizeHint: < 0 or >= DirectAppender.BytesMin };
 }
 
 /// <summary>Free space as the store sees it.</summary>

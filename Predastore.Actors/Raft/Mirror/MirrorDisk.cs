@@ -99,12 +99,6 @@ internal sealed class MirrorDisk(MirrorSet set) : IDisk
             _set.Each(place => On(place).Write(offset, copy));
         }
 
-        public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
-        {
-            Write(offset, bytes.Span);
-            return ValueTask.CompletedTask;
-        }
-
         public void Allocate(long offset, long length) => _set.Each(place => On(place).Allocate(offset, length));
 
         public bool PunchHole(long offset, long length) => false;

@@ -46,7 +46,8 @@ internal static class SettingsHandover
             recorded is null
                 ? "The server has not recorded its settings, so its flags and --config file are NOT carried over: TLS, backups, "
                     + "logs, metrics, NATS and Vault. Restart it with this version, and run this command with a new --out."
-                : "The cluster file has the settings of the server's last start, except --log-level, S3D_HOCON and OTEL_*.",
+                : "The cluster file has the settings of the server's last start, except --log-level, S3D_HOCON, "
+                    + "S3D_DIRECT_WRITES and OTEL_*.",
             console is null ? "The console stays off." : $"The console is on port {console} with HTTPS.",
             .. plan.IsLocal ? [] : NotesForOtherHosts(tables),
         ];

@@ -75,6 +75,8 @@ internal sealed record ServerSettings
     public static ServerSettings Read(ServerFlags flags, CommandContext context)
     {
         var variables = new ServerVariables(context.Environment, context.Variables());
+        // Refuse a wrong value before any directory is created.
+        _ = DirectWritesSetting.Parse(variables.Find(DirectWritesSetting.Variable)?.Text);
         Given? volumes = variables.Find("MINIO_VOLUMES"), buckets = variables.Find("S3D_BUCKETS", "MINIO_DEFAULT_BUCKETS");
         Given? origins = variables.Find("S3D_CORS_ORIGINS", "MINIO_API_CORS_ALLOW_ORIGIN");
         List<string> warnings = [.. flags.Warnings];

@@ -98,7 +98,8 @@ internal sealed class HardwareLoad : IDisposable
     public void Dispose() => _ledger.Dispose();
 
     // Inline, as copies, and erasure-coded.
-    private byte[] Old(int number) => Content.Of(_seed, -number, 1000 + (number * number * 500));
+    // The first one is large enough for direct writes.
+    private byte[] Old(int number) => Content.Of(_seed, -number, number == 0 ? 1_500_000 : 1000 + (number * number * 500));
 
     private async Task ReadAsync(CancellationToken stop)
     {

@@ -47,6 +47,9 @@ public sealed class PowerTools : IDisposable
         return variables;
     }
 
+    /// <summary>True if a write with O_DIRECT has succeeded below a folder.</summary>
+    public static bool WroteDirectly(string folder) => File.Exists(LogOf(folder) + ".direct");
+
     /// <summary>Undoes what the dead process that wrote below a folder had not synced.</summary>
     /// <param name="seed">0: all of it; another number draws what had come through by itself.</param>
     public PowerCut Cut(string folder, int seed)

@@ -11,6 +11,9 @@
 //
 // $POWER_IGNORE_DIR and $POWER_IGNORE_FILE: syncs of directories and files whose path has this in it report success and make nothing
 // durable. A test that still passes then would not notice a missing sync.
+//
+// A direct write needs a sync like any other, and creates $POWER_LOG.direct. $POWER_REFUSE_DIRECT, "open" or "write", is the call
+// that refuses O_DIRECT.
 #define _GNU_SOURCE
 #include "powerlog.h"
 #include <dirent.h>
@@ -38,10 +41,10 @@
 enum { FD_UNKNOWN, FD_OTHER, FD_TRACKED };
 
 static void *(*real_dlsym)(void *, const char *);
-static char root[PATH_MAX], trash[PATH_MAX];
+static char root[PATH_MAX], trash[PATH_MAX], direct_mark[PATH_MAX];
 static size_t root_length;
 static int log_fd = -1;
-static const char *ignore_dir, *ignore_file;
+static const char *ignore_dir, *ignore_file, *refuse_direct = "";
 static uint64_t trash_next = 1;
 static unsigned char fds[FDS_MAX];
 static pthread_mutex_t gate = PTHREAD_MUTEX_INITIALIZER;
@@ -73,6 +76,8 @@ __attribute__((constructor)) static void init(void) {
     root_length = strlen(root);
     snprintf(trash, sizeof trash, "%s.trash", log);
     mkdir(trash, 0700);
+    snprintf(direct_mark, sizeof direct_mark, "%s.direct", log);
+    refuse_direct = getenv("POWER_REFUSE_DIRECT") ?: "";
     ignore_dir = getenv("POWER_IGNORE_DIR");
     ignore_file = getenv("POWER_IGNORE_FILE");
     // A process started before in the same round has put things into the trash too.
@@ -167,6 +172,7 @@ static void note_data(uint32_t kind, const struct stat *s, int fd, off_t offset,
 static void forget(int fd) { if (fd >= 0 && fd < FDS_MAX) fds[fd] = FD_UNKNOWN; }
 
 static int open_noted(int at, const char *path, int flags, mode_t mode) {
+    if (flags & O_DIRECT && !strcmp(refuse_direct, "open")) { errno = EINVAL; return -1; }
     char name[NAME_MAX + 1];
     uint64_t folder = flags & (O_CREAT | O_TRUNC) ? parent_of(at, path, name) : 0;
     int fd;
@@ -229,7 +235,14 @@ static size_t sum(const struct iovec *parts, int count) {
 
 ssize_t write(int fd, const void *bytes, size_t length) { return CHANGE(POWER_DATA, fd, where(fd, &stat_), (off_t)length, (ssize_t)syscall(SYS_write, fd, bytes, length)); }
 ssize_t writev(int fd, const struct iovec *parts, int count) { return CHANGE(POWER_DATA, fd, where(fd, &stat_), (off_t)sum(parts, count), (ssize_t)syscall(SYS_writev, fd, parts, count)); }
-ssize_t pwrite(int fd, const void *bytes, size_t length, off_t at) { return CHANGE(POWER_DATA, fd, at, (off_t)length, (ssize_t)syscall(SYS_pwrite64, fd, bytes, length, at)); }
+ssize_t pwrite(int fd, const void *bytes, size_t length, off_t at) {
+    struct stat s;
+    int direct = tracked(fd, &s) && syscall(SYS_fcntl, fd, F_GETFL) & O_DIRECT;
+    if (direct && !strcmp(refuse_direct, "write")) { errno = EINVAL; return -1; }
+    ssize_t done = CHANGE(POWER_DATA, fd, at, (off_t)length, (ssize_t)syscall(SYS_pwrite64, fd, bytes, length, at));
+    if (direct && done > 0) syscall(SYS_mknodat, AT_FDCWD, direct_mark, S_IFREG | 0600, 0);
+    return done;
+}
 ssize_t pwrite64(int fd, const void *bytes, size_t length, off_t at) { return pwrite(fd, bytes, length, at); }
 ssize_t pwritev(int fd, const struct iovec *parts, int count, off_t at) { return CHANGE(POWER_DATA, fd, at, (off_t)sum(parts, count), REAL(pwritev)(fd, parts, count, at)); }
 ssize_t pwritev64(int fd, const struct iovec *parts, int count, off_t at) { return pwritev(fd, parts, count, at); }

@@ -47,6 +47,7 @@ public sealed class ServerCommandSpecs : IDisposable
     [InlineData("new", "S3D_ROOT_USER=admin S3D_ROOT_PASSWORD_FILE=/none", "cannot read /none")]
     [InlineData("new", "S3D_BUCKETS=Big_Name", "Big_Name")]
     [InlineData("new", "MINIO_DEFAULT_BUCKETS=one:all", "not an access level")]
+    [InlineData("new", "S3D_DIRECT_WRITES=no", "'on' or 'off'")]
     [InlineData("new", "S3D_DISK_RESERVE=5", "S3D_DISK_RESERVE")]
     [InlineData("new", "S3D_CORS_ORIGINS=app", "S3D_CORS_ORIGINS")]
     public async Task Bad_input_should_get_one_line_and_change_nothing(string words, string variables, string why)

@@ -55,7 +55,7 @@ public abstract class DiskConformance
     public async Task Async_calls_should_do_as_the_others()
     {
         using var file = Disk.Open(At("a"), DiskOpenMode.CreateNew);
-        await file.WriteAsync(5, new byte[] { 7, 8 });
+        file.Write(5, [7, 8]);
         file.Sync();
         var buffer = new byte[10];
         Assert.Equal(7, await file.ReadAsync(0, buffer));
@@ -205,7 +205,7 @@ public abstract class DiskConformance
         {
             var bytes = new byte[1000];
             Array.Fill(bytes, (byte)(i + 1));
-            await file.WriteAsync(i * 1000, bytes, cancel);
+            await Task.Run(() => file.Write(i * 1000, bytes), cancel);
         });
         var all = new byte[64_000];
         Assert.Equal(all.Length, file.Read(0, all));

@@ -51,7 +51,7 @@ public sealed class MonitoredDiskSpecs : DiskConformance, IDisposable
     {
         using IDiskFile file = Disk.Open("/root/a", DiskOpenMode.CreateNew);
         file.Write(0, [1]);
-        await file.WriteAsync(1, new byte[] { 2 });
+        file.WriteDirect(1, [2]);
         file.Sync();
         file.Read(0, new byte[2]);
         await file.ReadAsync(0, new byte[2]);

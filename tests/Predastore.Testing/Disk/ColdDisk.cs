@@ -62,9 +62,6 @@ public sealed class ColdDisk(IDisk inner) : DiskWrapper(inner)
 
         public void Write(long offset, ReadOnlySpan<byte> bytes) => file.Write(offset, bytes);
 
-        public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
-            => file.WriteAsync(offset, bytes, cancel);
-
         public void StartWriteBack(long offset, long length)
         {
             lock (disk._lock)

@@ -15,6 +15,7 @@ public enum DiskCallKind
     Rename,
     List,
     SyncDirectory,
+    WriteDirect,
 }
 
 /// <summary>One call, before it is done.</summary>

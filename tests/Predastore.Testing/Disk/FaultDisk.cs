@@ -9,6 +9,10 @@ namespace Predastore.Testing.Disk;
 public sealed class FaultDisk(IDisk inner) : IDisk
 {
     private long _calls;
+    private long _directBytes;
+
+    /// <summary>Bytes that have bypassed the page cache.</summary>
+    public long DirectBytes => Volatile.Read(ref _directBytes);
 
     /// <summary>Returns what to throw, or null to let the call through. May be called from several threads.</summary>
     public Func<DiskCall, Exception?>? Fault { get; set; }
@@ -111,10 +115,12 @@ public sealed class FaultDisk(IDisk inner) : IDisk
             file.Write(offset, bytes);
         }
 
-        public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
+        public bool WriteDirect(long offset, ReadOnlySpan<byte> pages)
         {
-            disk.Enter(DiskCallKind.Write, path);
-            return file.WriteAsync(offset, bytes, cancel);
+            disk.Enter(DiskCallKind.WriteDirect, path);
+            var direct = file.WriteDirect(offset, pages);
+            Interlocked.Add(ref disk._directBytes, direct ? pages.Length : 0);
+            return direct;
         }
 
         public void Allocate(long offset, long length)

@@ -49,13 +49,6 @@ public sealed partial class MemoryDisk
             }
         }
 
-        public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
-        {
-            cancel.ThrowIfCancellationRequested();
-            Write(offset, bytes.Span);
-            return ValueTask.CompletedTask;
-        }
-
         public void Allocate(long offset, long length)
         {
             lock (disk._sync)
