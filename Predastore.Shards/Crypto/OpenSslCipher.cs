@@ -24,7 +24,9 @@ internal sealed unsafe partial class OpenSslCipher : IFragmentCipher
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(key.Length, DataKey.SizeBytes);
         _context = NewContext();
-        Require(!_context.IsInvalid && Init(_context, Algorithm, 0, key, default, Encrypting) == 1);
+        Require(!_context.IsInvalid);
+        using var context = new Reference(_context);
+        Require(Init(context.Handle, Algorithm, 0, key, default, Encrypting) == 1);
     }
 
     public static bool IsSupported => Algorithm != 0;
@@ -33,19 +35,21 @@ internal sealed unsafe partial class OpenSslCipher : IFragmentCipher
         ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> input, Span<byte> output, Span<byte> tag, ReadOnlySpan<byte> aad)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(tag.Length, FragmentLayout.TagBytes);
-        Transform(Encrypting, nonce, input, output, aad);
+        using var context = new Reference(_context);
+        Transform(context.Handle, Encrypting, nonce, input, output, aad);
         fixed (byte* bytes = tag)
-            Require(TryFinish() && Control(_context, GetTag, tag.Length, bytes) == 1);
+            Require(TryFinish(context.Handle) && Control(context.Handle, GetTag, tag.Length, bytes) == 1);
     }
 
     public bool TryDecrypt(
         ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> input, ReadOnlySpan<byte> tag, Span<byte> output, ReadOnlySpan<byte> aad)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(tag.Length, FragmentLayout.TagBytes);
-        Transform(Decrypting, nonce, input, output, aad);
+        using var context = new Reference(_context);
+        Transform(context.Handle, Decrypting, nonce, input, output, aad);
         fixed (byte* bytes = tag)
-            Require(Control(_context, SetTag, tag.Length, bytes) == 1);
-        if (TryFinish())
+            Require(Control(context.Handle, SetTag, tag.Length, bytes) == 1);
+        if (TryFinish(context.Handle))
             return true;
         CryptographicOperations.ZeroMemory(output);
         ClearErrors();
@@ -54,17 +58,18 @@ internal sealed unsafe partial class OpenSslCipher : IFragmentCipher
 
     public void Dispose() => _context.Dispose();
 
-    private void Transform(
-        int direction, ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> input, Span<byte> output, ReadOnlySpan<byte> aad)
+    private static void Transform(
+        nint context, int direction, ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> input, Span<byte> output,
+        ReadOnlySpan<byte> aad)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(nonce.Length, FragmentLayout.NonceBytes);
         ArgumentOutOfRangeException.ThrowIfNotEqual(output.Length, input.Length);
-        Require(Init(_context, 0, 0, default, nonce, direction) == 1);
-        Require(aad.IsEmpty || Update(_context, default, out _, aad, aad.Length) == 1);
-        Require(input.IsEmpty || (Update(_context, output, out int count, input, input.Length) == 1 && count == input.Length));
+        Require(Init(context, 0, 0, default, nonce, direction) == 1);
+        Require(aad.IsEmpty || Update(context, default, out _, aad, aad.Length) == 1);
+        Require(input.IsEmpty || (Update(context, output, out int count, input, input.Length) == 1 && count == input.Length));
     }
 
-    private bool TryFinish() => Final(_context, stackalloc byte[FragmentLayout.TagBytes], out _) == 1;
+    private static bool TryFinish(nint context) => Final(context, stackalloc byte[FragmentLayout.TagBytes], out _) == 1;
 
     private static void Require(bool succeeded)
     {
@@ -91,19 +96,36 @@ internal sealed unsafe partial class OpenSslCipher : IFragmentCipher
 
     [LibraryImport(Library, EntryPoint = "EVP_CipherInit_ex")]
     private static partial int Init(
-        Context context, nint algorithm, nint engine, ReadOnlySpan<byte> key, ReadOnlySpan<byte> nonce, int direction);
+        nint context, nint algorithm, nint engine, ReadOnlySpan<byte> key, ReadOnlySpan<byte> nonce, int direction);
 
     [LibraryImport(Library, EntryPoint = "EVP_CipherUpdate")]
-    private static partial int Update(Context context, Span<byte> output, out int written, ReadOnlySpan<byte> input, int length);
+    private static partial int Update(nint context, Span<byte> output, out int written, ReadOnlySpan<byte> input, int length);
 
     [LibraryImport(Library, EntryPoint = "EVP_CipherFinal_ex")]
-    private static partial int Final(Context context, Span<byte> output, out int written);
+    private static partial int Final(nint context, Span<byte> output, out int written);
 
     [LibraryImport(Library, EntryPoint = "EVP_CIPHER_CTX_ctrl")]
-    private static partial int Control(Context context, int command, int length, byte* bytes);
+    private static partial int Control(nint context, int command, int length, byte* bytes);
 
     [LibraryImport(Library, EntryPoint = "ERR_clear_error")]
     private static partial void ClearErrors();
+
+    // Keeps the context alive for the five calls of a fragment. Passing the safe handle would count a reference for each.
+    private readonly ref struct Reference
+    {
+        private readonly Context _context;
+
+        public Reference(Context context)
+        {
+            bool added = false;
+            context.DangerousAddRef(ref added);
+            _context = context;
+        }
+
+        public nint Handle => _context.DangerousGetHandle();
+
+        public void Dispose() => _context.DangerousRelease();
+    }
 
     private sealed class Context() : SafeHandleZeroOrMinusOneIsInvalid(ownsHandle: true)
     {
