@@ -89,12 +89,12 @@ internal sealed class ObjectUploader(
     {
         var shape = new BatchShape(write.Plan.Geometry, sizeHint);
         memory.Resize(_admission.BytesOf(write.Plan, shape));
-        using var scope = new BatchScope(_admission.Memory);
-        var filler = new BatchFiller(body, shape, scope);
+        using var scope = new BatchScope(_admission.Memory, shape);
+        using var sealer = new FragmentSealer(write.Key, write.ObjectHash, write.WriteId);
+        using var encoder = new BatchEncoder(body, scope, sealer, limits.Time);
 
         // Read the first batch before opening any shard, so that a slow client holds nothing on other nodes.
-        ShardBatch first = await filler.NextAsync(cancel).ConfigureAwait(false)
-            ?? throw new ArgumentException("An empty body has no shards.", nameof(body));
+        ShardBatch first = await encoder.NextAsync(cancel).ConfigureAwait(false);
         using IDisposable? permits = await _admission.TakeShardsAsync(write.Cluster, write.Plan, cancel).ConfigureAwait(false);
         List<ShardTarget> targets = await OpenAsync(write, first.IsLast ? first.PlainBytes : sizeHint, cancel).ConfigureAwait(false);
         try
@@ -104,23 +104,20 @@ internal sealed class ObjectUploader(
                 // Make a new plan, because the disks that failed or are full are known now, and fewer shards may be possible.
                 tries.IsFull = write.MetFullDisk && !write.HasFailures;
                 throw (write.HasFailures || write.MetFullDisk) && !tries.IsLast
-                    ? new RetryException(filler.Reopen(first), null)
+                    ? new RetryException(encoder.Reopen(write.Unseal(first)), null)
                     : write.Refusal(targets.Count);
             }
 
             // An object of one batch can be sent again, so keep that batch until the end.
             if (first.IsLast)
                 first.Retain(1);
-            using var sealer = new ObjectSealer(write.Key, write.ObjectHash, write.WriteId, write.Plan.Geometry);
-            using var digests = new Digests(write.Plan.Geometry.Total);
             int needed = !first.IsLast && tries.MayReadBack ? write.Plan.Geometry.K : write.Plan.Quorum;
             if (first.IsLast)
-                await SendOneAsync(first, sealer, digests, targets).ConfigureAwait(false);
+                await SendOneAsync(first, targets).ConfigureAwait(false);
             else
-                await UploadGraph.RunAsync(
-                    materializer(), first, filler, sealer, digests, targets, needed, cancel).ConfigureAwait(false);
+                await UploadGraph.RunAsync(materializer(), first, encoder, targets, needed, cancel).ConfigureAwait(false);
 
-            byte[][] all = digests.Finish();
+            byte[][] all = encoder.Digests.Finish();
             await Task.WhenAll(targets.Select(target => target.CommitAsync(all[target.Shard]))).ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();
             int committed = targets.Count(target => target.Committed);
@@ -128,7 +125,7 @@ internal sealed class ObjectUploader(
                 tries.Avoid(targets.Where(target => !target.Committed).Select(target => target.Request.StorageId));
             if (committed < needed)
                 throw Lost(targets, first.IsLast && !tries.IsLast ? write.Unseal(first) : null, tries);
-            return write.Stage(shards, filler.PlainBytes, all, targets, limits.Time);
+            return write.Stage(shards, encoder.PlainBytes, all, targets, limits.Time);
         }
         finally
         {
@@ -137,11 +134,8 @@ internal sealed class ObjectUploader(
         }
     }
 
-    private static async Task SendOneAsync(
-        ShardBatch batch, ObjectSealer sealer, Digests digests, List<ShardTarget> targets)
+    private static async Task SendOneAsync(ShardBatch batch, List<ShardTarget> targets)
     {
-        sealer.Seal(batch);
-        digests.Append(batch);
         batch.Retain(targets.Count);
         batch.Release();
         await Task.WhenAll(targets.Select(async target =>
@@ -316,7 +310,7 @@ internal sealed class ObjectUploader(
                 : null,
         };
 
-        /// <summary>The plain bytes of the only batch, which nobody sends any more.</summary>
+        /// <summary>The plain bytes of the first batch, which nobody sends any more.</summary>
         public byte[] Unseal(ShardBatch batch)
         {
             using var opener = new FragmentOpener(Key, ObjectHash, WriteId);

@@ -39,11 +39,13 @@ public sealed class Permits(long most, int queuedMax = int.MaxValue)
     /// <summary>Takes permits if so many are free now and nobody waits; null if not.</summary>
     public IDisposable? TryTake(long count) => TryLease(count);
 
+    private bool HasRoom(long count, double share) => _queue.Count == 0 && _taken + count <= most * share;
+
     private Lease? TryLease(long count)
     {
         lock (_lock)
         {
-            if (_queue.Count > 0 || _taken + count > most)
+            if (!HasRoom(count, share: 1))
                 return null;
             _taken += count;
         }
@@ -109,6 +111,18 @@ public sealed class Permits(long most, int queuedMax = int.MaxValue)
 
         /// <summary>Corrects an estimate. It may exceed the bound, because holders that waited for more could deadlock.</summary>
         public void Resize(long count) => _permits.Add(count - Interlocked.Exchange(ref _count, count));
+
+        /// <summary>Grows if nobody waits, and if at most a share (0 to 1) of all permits is taken afterwards.</summary>
+        public bool TryResize(long count, double share)
+        {
+            lock (_permits._lock)
+            {
+                if (count > _count && !_permits.HasRoom(count - _count, share))
+                    return false;
+                Resize(count);
+                return true;
+            }
+        }
 
         /// <inheritdoc/>
         public void Dispose() => Resize(0);

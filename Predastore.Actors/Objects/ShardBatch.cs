@@ -5,9 +5,8 @@ using Predastore.Shards.Striping;
 namespace Predastore.Actors.Objects;
 
 /// <summary>
-/// The element of an upload graph: a run of stripes, laid out as the sealed bytes that each shard will get, so that body bytes
-/// are read, coded and sealed where they lie and are copied nowhere. One pooled array; counted references, one for each shard sink
-/// and one for the stages before them.
+/// The element of an upload graph: a run of stripes, laid out as the sealed bytes that each shard will get. One pooled array;
+/// counted references, one for each shard sink and one for the stages before them.
 /// <code>
 /// | shard 0: fragment, fragment, ... | shard 1: ... | ... | shard K+M-1 |     each fragment: header 32, body 8192, tag 16
 /// </code>
@@ -18,26 +17,16 @@ internal sealed class ShardBatch
     private byte[]? _array;
     private int _references;
 
-    internal ShardBatch(BatchScope scope, BatchShape shape, long firstStripe)
+    internal ShardBatch(BatchScope scope, BatchShape shape)
     {
         _scope = scope;
         Shape = shape;
-        FirstStripe = firstStripe;
         _array = TransferArrays.Pool.Rent(shape.ArrayBytes);
         _references = 1;
     }
 
-    /// <summary>Sizes shared by all batches of an upload.</summary>
+    /// <summary>Sizes of this batch when it is full.</summary>
     public BatchShape Shape { get; }
-
-    /// <summary>Number of the first stripe in the object.</summary>
-    public long FirstStripe { get; }
-
-    /// <summary>Number of the first fragment in every shard.</summary>
-    public ulong FirstFragment => (ulong)FirstStripe * BatchShape.FragmentsPerCell;
-
-    /// <summary>Number of this batch in the upload.</summary>
-    public long Number => FirstStripe / Shape.Stripes;
 
     /// <summary>Plain bytes of the object in this batch.</summary>
     public int PlainBytes { get; set; }
@@ -46,7 +35,7 @@ internal sealed class ShardBatch
     public int ShardBodyBytes { get; set; }
 
     /// <summary>True for the object's last batch.</summary>
-    public bool IsLast { get; set; }
+    public bool IsLast { get; private set; }
 
     /// <summary>The sealed region of a shard, whole.</summary>
     public Memory<byte> Shard(int shard) => Array.AsMemory(shard * Shape.ShardArrayBytes, Shape.ShardArrayBytes);
@@ -55,6 +44,15 @@ internal sealed class ShardBatch
     public ReadOnlyMemory<byte> Sealed(int shard) => Shard(shard)[..(int)FragmentLayout.SealedBytes(ShardBodyBytes)];
 
     private byte[] Array => _array ?? throw new ObjectDisposedException(nameof(ShardBatch));
+
+    /// <summary>Ends every shard with this batch.</summary>
+    public void MarkLast()
+    {
+        IsLast = true;
+        int last = (int)FragmentLayout.OffsetOf(FragmentLayout.FragmentCount(ShardBodyBytes) - 1);
+        for (int shard = 0; shard < Shape.Geometry.Total; shard++)
+            FragmentLayout.MarkEnd(Shard(shard).Span[last..]);
+    }
 
     /// <summary>Adds references.</summary>
     public void Retain(int count) => Interlocked.Add(ref _references, count);
@@ -85,6 +83,8 @@ internal sealed record BatchShape
     public const int FragmentsPerCell = StripeLayout.CellBytes / FragmentLayout.BodyBytesMax;
 
     private const int PlainBytesTarget = 512 << 10;
+    private const int LargeStripesMin = 4;
+    private static readonly int XStripes = int.TryParse(Environment.GetEnvironmentVariable("X_STRIPES"), out int x) ? x : 0; // TEMP
 
     // Building a graph costs more than it gains for two batches.
     private const int WholeBytesMax = 2 * PlainBytesTarget;
@@ -98,24 +98,33 @@ internal sealed record BatchShape
         Stripes = sizeHint is > 0 and <= WholeBytesMax
             ? (int)new StripeLayout(sizeHint, geometry).StripeCount
             : Math.Max(1, PlainBytesTarget / StripeLayout.StripeBytesOf(geometry));
-        ShardArrayBytes = Stripes * FragmentsPerCell * FragmentLayout.FragmentBytesMax;
-        ArrayBytes = ShardArrayBytes * geometry.Total;
     }
 
     /// <summary>K and M.</summary>
     public Geometry Geometry { get; }
 
     /// <summary>Stripes in a full batch.</summary>
-    public int Stripes { get; }
+    public int Stripes { get; private init; }
 
     /// <summary>Plain bytes in a full batch.</summary>
     public int PlainBytes => Stripes * StripeLayout.StripeBytesOf(Geometry);
 
     /// <summary>Sealed bytes of a shard in a full batch.</summary>
-    public int ShardArrayBytes { get; }
+    public int ShardArrayBytes => Stripes * FragmentsPerCell * FragmentLayout.FragmentBytesMax;
 
     /// <summary>Sealed bytes of all shards in a full batch.</summary>
-    public int ArrayBytes { get; }
+    public int ArrayBytes => ShardArrayBytes * Geometry.Total;
+
+    /// <summary>The memory of a batch.</summary>
+    public int RentedBytes => TransferArrays.LengthFor(ArrayBytes);
+
+    /// <summary>The shape for a fast client: about 1 MiB of object, and at least 256 KiB for each shard.</summary>
+    public BatchShape Enlarged()
+    {
+        int stripes = Math.Max(LargeStripesMin, WholeBytesMax / StripeLayout.StripeBytesOf(Geometry));
+        if (XStripes > 0) stripes = XStripes; // TEMP
+        return this with { Stripes = Math.Max(Stripes, stripes) };
+    }
 
     /// <summary>Where body byte n of a run lies in its sealed region.</summary>
     public static int SealedOffset(int bodyOffset)

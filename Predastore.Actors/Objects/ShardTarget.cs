@@ -37,9 +37,6 @@ internal sealed class ShardTarget(
     /// <summary>Sends this shard's part of a batch and gives one reference to the batch back when the I/O has ended.</summary>
     public Task SendAsync(ShardBatch batch) => _sending = SendCoreAsync(batch);
 
-    /// <summary>As <see cref="SendAsync"/>, on the thread pool, so that the shards are encrypted for TLS in parallel.</summary>
-    public Task SendInBackgroundAsync(ShardBatch batch) => _sending = Task.Run(() => SendCoreAsync(batch));
-
     /// <summary>Says that the stage has ended; <paramref name="complete"/> if it sent everything.</summary>
     public void EndStage(bool complete)
     {

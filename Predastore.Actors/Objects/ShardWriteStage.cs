@@ -6,10 +6,13 @@ namespace Predastore.Actors.Objects;
 /// <summary>
 /// Sends one shard's part of every batch to its storage id, and tells the <see cref="ShardTarget"/> when the stage has ended. A
 /// send still under way then is <see cref="ShardTarget.QuiesceAsync"/>'s to wait for: a torn-down stage says nothing about I/O
-/// that still reads a buffer.
+/// that still reads a buffer. A short queue lets the other shards continue while this disk pauses.
 /// </summary>
 internal sealed class ShardWriteStage(ShardTarget upload) : GraphStage<SinkShape<ShardBatch>>
 {
+    /// <summary>Batches that wait behind the one being sent. All sinks share the same batches.</summary>
+    public const int QueuedMax = 2;
+
     private readonly Inlet<ShardBatch> _in = new("ShardWriteStage.in");
     private readonly ShardTarget _upload = upload;
 
@@ -23,6 +26,7 @@ internal sealed class ShardWriteStage(ShardTarget upload) : GraphStage<SinkShape
     {
         private readonly ShardWriteStage _stage;
         private readonly Action<Exception?> _sent;
+        private readonly Queue<ShardBatch> _queue = new(QueuedMax);
         private bool _sending;
         private bool _complete;
 
@@ -35,21 +39,42 @@ internal sealed class ShardWriteStage(ShardTarget upload) : GraphStage<SinkShape
 
         public override void PreStart() => Pull(_stage._in);
 
-        public override void PostStop() => _stage._upload.EndStage(_complete);
+        public override void PostStop()
+        {
+            // The other shards may go on, and need the memory.
+            while (_queue.TryDequeue(out ShardBatch? batch))
+                batch.Release();
+            _stage._upload.EndStage(_complete);
+        }
 
         private void OnPush()
         {
-            ShardBatch batch = Grab(_stage._in);
-            _sending = true;
-            _ = SendAsync(batch);
+            _queue.Enqueue(Grab(_stage._in));
+            SendQueued();
         }
 
-        private async Task SendAsync(ShardBatch batch)
+        private void SendQueued()
+        {
+            while (!_sending && _queue.TryDequeue(out ShardBatch? batch))
+            {
+                Task send = _stage._upload.SendAsync(batch);
+                _sending = !send.IsCompletedSuccessfully;
+                if (_sending)
+                    _ = ReportAsync(send);
+            }
+
+            if (IsClosed(_stage._in))
+                OnUpstreamFinish();
+            else if (_queue.Count < QueuedMax && !HasBeenPulled(_stage._in))
+                Pull(_stage._in);
+        }
+
+        private async Task ReportAsync(Task send)
         {
             Exception? failure = null;
             try
             {
-                await _stage._upload.SendInBackgroundAsync(batch).ConfigureAwait(false);
+                await send.ConfigureAwait(false);
             }
             catch (Exception error)
             {
@@ -64,10 +89,8 @@ internal sealed class ShardWriteStage(ShardTarget upload) : GraphStage<SinkShape
             _sending = false;
             if (failure is not null)
                 CancelStage(failure);
-            else if (IsClosed(_stage._in))
-                Finish();
             else
-                Pull(_stage._in);
+                SendQueued();
         }
 
         private void OnUpstreamFinish()

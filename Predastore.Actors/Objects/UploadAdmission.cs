@@ -3,6 +3,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Stores;
 using Predastore.Shards;
+using Predastore.Shards.Striping;
 
 namespace Predastore.Actors.Objects;
 
@@ -29,9 +30,10 @@ internal sealed class UploadAdmission(IShardAccess shards, UploadLimits limits)
     public ValueTask<Permits.Lease> TakeMemoryAsync(long sizeHint, CancellationToken cancel)
         => TakeAsync(Memory, sizeHint is > 0 and <= UploadLimits.CopiesBytesDefault ? 256 << 10 : 1 << 20, cancel);
 
-    /// <summary>The memory that an upload needs to make progress.</summary>
+    /// <summary>The memory that an upload needs to make progress: a batch, the stripe that it reads, and connections.</summary>
     public long BytesOf(UploadPlan plan, BatchShape shape)
-        => TransferArrays.LengthFor(shape.ArrayBytes) + (plan.Placement.Count(IsRemote) * (long)MachineLimits.RemoteShardBytes);
+        => shape.RentedBytes + TransferArrays.LengthFor(StripeLayout.StripeBytesOf(plan.Geometry))
+            + (plan.Placement.Count(IsRemote) * (long)MachineLimits.RemoteShardBytes);
 
     /// <summary>Takes the permits for the remote shards of a plan; null if it has none.</summary>
     public async ValueTask<IDisposable?> TakeShardsAsync(ClusterView cluster, UploadPlan plan, CancellationToken cancel)

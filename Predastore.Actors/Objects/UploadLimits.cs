@@ -34,7 +34,7 @@ public sealed record UploadLimits
     public int ShardsPerNodeMax { get; init; } = MachineLimits.ShardsPerPeerMax;
 
     /// <summary>Uploads under way, those included whose client has not sent a batch yet: each holds at least one batch of memory.</summary>
-    public int UploadsMax { get; init; } = 512;
+    public int UploadsMax { get => field > 0 ? field : Math.Clamp(64 * Machine.Cores, 512, 2048); init; }
 
     /// <summary>Time that an upload waits in a queue that does not advance.</summary>
     public TimeSpan TurnMax { get; init; } = TimeSpan.FromSeconds(10);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
@@ -38,6 +39,7 @@ public sealed class VerifiedBody(Stream decoded, BodyExpectations expected, AwsC
     public string ETag => Convert.ToHexStringLower(Digest.Md5);
 
     /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (_ended || buffer.IsEmpty)
@@ -45,7 +47,7 @@ public sealed class VerifiedBody(Stream decoded, BodyExpectations expected, AwsC
         int count = await decoded.ReadAsync(buffer, cancellationToken);
         if (count > 0)
         {
-            _digest.Append(buffer.Span[..count]);
+            _digest.Append(buffer[..count]);
             if (expected.Length >= 0 && _digest.Length > expected.Length)
                 throw new S3Exception(S3Error.IncompleteBody);
             if (_digest.Length > expected.LengthMax)

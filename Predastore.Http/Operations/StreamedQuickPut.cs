@@ -17,10 +17,12 @@ namespace Predastore.Http.Operations;
 internal static class StreamedQuickPut
 {
     private const int BytesMin = 1 << 20;
+    private static readonly bool XOff = Environment.GetEnvironmentVariable("X_NO_STREAMED_QUICK") == "1"; // TEMP
 
     /// <summary>Writes the object and responds. False means that nothing has changed, and that the body is unread.</summary>
     public static async Task<bool> TryAsync(S3Request request)
     {
+        if (XOff) return false; // TEMP
         if (request.Http.Request.ContentLength <= QuickWrites.BodyBytesMax
             || request.Gate.QuickWrites.Known(request) is not { } known || await TryBeginAsync(request, known) is not { } attempt)
             return false;

@@ -47,13 +47,13 @@ public sealed class BodyDigest : IDisposable
     /// <summary>The checksum of the whole body; after <see cref="Finish"/>.</summary>
     public Checksum Checksum { get; private set; } = new();
 
-    /// <summary>Feeds bytes.</summary>
-    public void Append(ReadOnlySpan<byte> bytes)
+    /// <inheritdoc cref="Md5Lockstep.Message.Append"/>
+    public void Append(ReadOnlyMemory<byte> bytes)
     {
         Length += bytes.Length;
         _md5.Append(bytes);
-        _checksum?.Append(bytes);
-        _sha256?.AppendData(bytes);
+        _checksum?.Append(bytes.Span);
+        _sha256?.AppendData(bytes.Span);
     }
 
     /// <summary>Takes the results; once, at the end.</summary>

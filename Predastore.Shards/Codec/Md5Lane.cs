@@ -1,58 +1,45 @@
-using System.Buffers.Binary;
 using System.Runtime.Intrinsics;
 
 namespace Predastore.Shards.Codec;
 
 /// <summary>
-/// The MD5 of one message, which is hashed in lockstep with others. Bytes wait in a ring buffer until their room or the digest is
-/// wanted. The thread that then hashes them takes the waiting bytes of up to three other lanes along, so nobody waits for a
-/// partner. While cores are spare, a pool thread hashes a long message as the caller reads on. One caller at a time.
+/// The MD5 of one message, which is hashed in lockstep with others. Bytes wait until their memory or the digest is wanted. The
+/// thread that then hashes them claims up to three other lanes that have bytes, so nobody waits for a partner. While cores are
+/// spare, a pool thread hashes each lane alone as the caller reads on. A thread that has a claim never waits for another claim,
+/// or for I/O. One caller at a time.
 /// </summary>
-/// <param name="group">The other lanes.</param>
-/// <param name="bufferBytes">Bytes that may wait: a multiple of 64.</param>
-internal sealed class Md5Lane(Md5Lockstep group, int bufferBytes) : IDisposable
+internal sealed class Md5Lane : IDisposable
 {
-    private const int BlockBytes = Md5Kernel.BlockBytes;
+    // After this many bytes, a thread gives up its claims and looks for partners again.
+    private const int TurnBytes = 512 << 10;
 
-    // Fewer bytes are not worth the lock of another lane.
-    private const int PartnerBytesMin = 4 << 10;
+    // Fewer bytes are not worth waking a thread.
+    private const int BackgroundBytesMin = 256 << 10;
+    private const int ClaimWaitMs = 100;
+    private const int NotWaiting = -1;
 
-    // A full buffer frees only this much, so that the rest can still be hashed together with other lanes.
-    private const int StepBytes = 128 << 10;
+    private readonly Md5Lockstep _lockstep;
+    private readonly LinkedListNode<Md5Lane> _offer;
 
-    // The thread that holds the lock makes room long before it lets go, so the owner looks again after this time.
-    private const int LockWaitMs = 1;
-
-    // Held by whoever hashes this lane's bytes. The owner appends behind them without it.
-    private readonly Lock _hashing = new();
-    private byte[] _buffer = TransferArrays.Pool.Rent(bufferBytes);
-    private Vector128<uint> _state = Md5Kernel.Start;
-    private long _length;
-    private long _hashed;
+    // Also the lock of this lane. It is not held while the kernel runs.
+    private readonly Md5Backlog _backlog;
+    private int _awaitedBytes = NotWaiting;
+    private bool _claimed;
+    private bool _disposed;
     private volatile bool _inBackground;
 
-    /// <summary>Bytes of whole blocks that wait. Without the lock it is a hint.</summary>
-    public int Waiting => Buffered / BlockBytes * BlockBytes;
+    public Md5Lane(Md5Lockstep lockstep) => (_lockstep, _offer, _backlog) = (lockstep, new(this), new(lockstep.Hold));
 
-    private int Buffered => (int)(Volatile.Read(ref _length) - Volatile.Read(ref _hashed));
-
-    // From the first byte that is not hashed to the end of the ring.
-    private ReadOnlySpan<byte> Unhashed => _buffer.AsSpan((int)(_hashed % bufferBytes)..bufferBytes);
-
-    public void Append(ReadOnlySpan<byte> bytes)
+    public void Append(ReadOnlyMemory<byte> bytes)
     {
-        while (!bytes.IsEmpty)
+        lock (_backlog)
         {
-            while (Buffered == bufferBytes)
-                TryStep(bufferBytes, LockWaitMs);
-            int at = (int)(_length % bufferBytes);
-            int count = Math.Min(bytes.Length, bufferBytes - Math.Max(at, Buffered));
-            bytes[..count].CopyTo(_buffer.AsSpan(at));
-            Volatile.Write(ref _length, _length + count);
-            bytes = bytes[count..];
+            _backlog.Add(bytes);
+            Offer();
         }
 
-        if (!_inBackground && _length > bufferBytes && Waiting >= bufferBytes / 2 && group.HasSpareCores)
+        HashDownTo(_lockstep.AllowedBytes(_backlog.HeldBytes));
+        if (!_inBackground && _backlog.HeldBytes >= BackgroundBytesMin && _lockstep.HasSpareCores)
         {
             _inBackground = true;
             ThreadPool.UnsafeQueueUserWorkItem(static lane => lane.HashInBackground(), this, preferLocal: false);
@@ -62,89 +49,139 @@ internal sealed class Md5Lane(Md5Lockstep group, int bufferBytes) : IDisposable
     /// <summary>The digest; once, at the end.</summary>
     public byte[] Finish()
     {
-        lock (_hashing)
-        {
-            while (Waiting > 0)
-                Step();
-        }
-
-        int rest = Buffered;
-        Span<byte> last = stackalloc byte[rest + 1 + sizeof(long) <= BlockBytes ? BlockBytes : 2 * BlockBytes];
-        last.Clear();
-        Unhashed[..rest].CopyTo(last);
-        last[rest] = 0x80;
-        BinaryPrimitives.WriteInt64LittleEndian(last[^sizeof(long)..], _length * 8);
-        byte[] digest = new byte[16];
-        Md5Scalar.Append(_state, last).AsByte().CopyTo(digest);
-        return digest;
+        HashDownTo(0);
+        lock (_backlog)
+            return _backlog.Finish();
     }
 
     public void Dispose()
     {
-        lock (_hashing)
+        lock (_backlog)
         {
-            if (_buffer.Length > 0)
-                TransferArrays.Pool.Return(_buffer);
-            (_buffer, _hashed) = ([], _length);
+            _disposed = true;
+            _lockstep.Withdraw(_offer);
+
+            // Otherwise a thread still reads the buffers, and releases them with its claim.
+            if (!_claimed)
+                _backlog.Clear();
+        }
+    }
+
+    private void HashDownTo(int heldBytes)
+    {
+        while (true)
+        {
+            lock (_backlog)
+            {
+                _awaitedBytes = heldBytes;
+                while (_claimed && _backlog.HeldBytes > heldBytes)
+                    Monitor.Wait(_backlog, ClaimWaitMs);
+                _awaitedBytes = NotWaiting;
+                if (_backlog.HeldBytes <= heldBytes)
+                    return;
+                _claimed = true;
+            }
+
+            HashOneTurn(heldBytes);
         }
     }
 
     private void HashInBackground()
     {
-        bool hashed = true;
-        while (hashed && group.HasSpareCores)
-            hashed = TryStep(PartnerBytesMin, waitMs: 0);
+        while (_lockstep.HasSpareCores && TryClaim())
+            HashOneTurn(0);
         _inBackground = false;
     }
 
-    // Hashes one step if it gets the lock and enough bytes still wait.
-    private bool TryStep(int waitingMin, int waitMs)
+    // Begins with the claim of this lane, and ends without it.
+    private void HashOneTurn(int heldBytes)
     {
-        if (!_hashing.TryEnter(waitMs))
-            return false;
+        Span<Md5Lane> lanes = [this, this, this, this];
+        int count = 1;
         try
         {
-            if (Waiting < waitingMin)
-                return false;
-            Step();
-            return true;
+            while (count < lanes.Length && _lockstep.TakeOffer() is { } other)
+            {
+                if (other.TryClaim())
+                    lanes[count++] = other;
+            }
+
+            while (count > 1 && count < _lockstep.VectorLanesMin)
+                lanes[--count].Unclaim();
+            for (int total = 0, step = 1; step > 0 && total < TurnBytes && _backlog.HeldBytes > heldBytes; total += step)
+                step = HashStep(lanes[..count]);
         }
         finally
         {
-            _hashing.Exit();
+            foreach (Md5Lane lane in lanes[..count])
+                lane.Unclaim();
         }
     }
 
-    private void Step() => HashWith([this, .. group.Fullest().Where(TryTake).Take(Md5Kernel.Lanes - 1)]);
-
-    private bool TryTake(Md5Lane other)
+    // Hashes as many bytes as all lanes have in one piece, and returns that number.
+    private int HashStep(ReadOnlySpan<Md5Lane> lanes)
     {
-        if (other == this || !other._hashing.TryEnter())
-            return false;
-        if (other.Waiting >= PartnerBytesMin)
-            return true;
-        other._hashing.Exit();
-        return false;
-    }
-
-    // Hashes one step, or until one of the lanes has no more, and lets go of the others.
-    private void HashWith(Md5Lane[] lanes)
-    {
-        int count = Math.Min(StepBytes, lanes.Min(lane => Math.Min(lane.Waiting, lane.Unhashed.Length)));
-        ReadOnlySpan<byte> Bytes(int lane) => lanes[lane % lanes.Length].Unhashed[..count];
         Span<Vector128<uint>> states = stackalloc Vector128<uint>[Md5Kernel.Lanes];
-        for (int lane = 0; lane < lanes.Length; lane++)
-            states[lane] = lanes[lane]._state;
-        if (lanes.Length == 1)
-            states[0] = Md5Scalar.Append(_state, Bytes(0));
-        else
-            KernelLibrary.AppendFourMd5(states, Bytes(0), Bytes(1), Bytes(2), Bytes(3));
-        for (int lane = 0; lane < lanes.Length; lane++)
+        Span<ReadOnlyMemory<byte>> blocks = [default, default, default, default];
+        int bytes = TurnBytes;
+        for (int i = 0; i < lanes.Length; i++)
         {
-            lanes[lane]._state = states[lane];
-            Volatile.Write(ref lanes[lane]._hashed, lanes[lane]._hashed + count);
-            if (lane > 0)
-                lanes[lane]._hashing.Exit();
+            Md5Backlog backlog = lanes[i]._backlog;
+            lock (backlog)
+                (blocks[i], states[i]) = (backlog.Next(), backlog.State);
+            bytes = Math.Min(bytes, blocks[i].Length);
         }
+
+        if (bytes == 0)
+            return 0;
+        blocks[lanes.Length..].Fill(blocks[0]);
+        if (lanes.Length < _lockstep.VectorLanesMin)
+            states[0] = Md5Scalar.Append(states[0], blocks[0].Span[..bytes]);
+        else
+            KernelLibrary.AppendFourMd5(states, blocks[0].Span[..bytes], blocks[1].Span, blocks[2].Span, blocks[3].Span);
+        for (int i = 0; i < lanes.Length; i++)
+            lanes[i].Advance(bytes, states[i]);
+        return bytes;
+    }
+
+    private void Advance(int bytes, Vector128<uint> state)
+    {
+        lock (_backlog)
+        {
+            _backlog.Advance(bytes, state);
+            if (_backlog.HeldBytes <= _awaitedBytes)
+                Monitor.Pulse(_backlog);
+        }
+    }
+
+    private bool TryClaim()
+    {
+        lock (_backlog)
+        {
+            if (_claimed || _backlog.HeldBytes == 0)
+                return false;
+            _claimed = true;
+            return true;
+        }
+    }
+
+    private void Unclaim()
+    {
+        lock (_backlog)
+        {
+            _claimed = false;
+            if (_disposed)
+                _backlog.Clear();
+            Offer();
+            if (_awaitedBytes != NotWaiting)
+                Monitor.Pulse(_backlog);
+        }
+    }
+
+    // A thread that takes the offer at this moment tries to claim the lane next, so a stale look at the list loses nothing.
+    private void Offer()
+    {
+        if (!_claimed && _backlog.HeldBytes > 0 && _offer.List is null)
+            _lockstep.Offer(_offer);
     }
 }

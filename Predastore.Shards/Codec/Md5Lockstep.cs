@@ -2,55 +2,95 @@ using System.Security.Cryptography;
 
 namespace Predastore.Shards.Codec;
 
-/// <summary>Hashes messages that are under way at the same time together, where that pays. Thread-safe.</summary>
+/// <summary>
+/// Hashes messages that are under way at the same time together, where that pays. Lanes with waiting bytes offer themselves in
+/// a queue, from which any number of threads form groups. One budget bounds the memory of all lanes. Thread-safe.
+/// </summary>
 public sealed class Md5Lockstep
 {
-    /// <summary>Messages in lockstep at most. Each has a buffer of up to 1 MiB.</summary>
-    public static readonly int LanesMax = MachineLimits.Current.Scaled(16, least: 2);
-
     private const int MessageBytesMin = 32 << 10;
-    private const int BufferBytesMax = 1 << 20;
 
-    private readonly Lock _lock = new();
-    private Md5Lane[] _lanes = [];
-    private int _large;
+    // Uploads arrive in bursts, so the longer bytes may wait, the more of them find a partner.
+    private const int LaneBytesMax = 4 << 20;
+    private const int BackgroundLaneBytesMax = 1 << 20;
+    private static readonly int XLane = int.TryParse(Environment.GetEnvironmentVariable("X_MD5_KIB"), out int x) ? x << 10 : -1; // TEMP
 
-    /// <summary>Messages in lockstep now.</summary>
-    public int Lanes => Volatile.Read(ref _lanes).Length;
+    // The gap between two uploads of a busy client does not make a core spare.
+    private const int BusyAfterMs = 250;
+
+    private readonly LinkedList<Md5Lane> _offers = [];
+    private long _heldBytes;
+    private long _busyUntilMs;
+    private int _lanes;
+
+    /// <summary>Messages that have a lane now.</summary>
+    public int Lanes => Volatile.Read(ref _lanes);
 
     internal int Cores { get; init; } = Environment.ProcessorCount;
 
-    /// <summary>True if each message can have one core that reads it and another that hashes it.</summary>
-    internal bool HasSpareCores => 2 * Volatile.Read(ref _large) <= Cores;
+    /// <inheritdoc cref="Md5Speed.VectorLanesMin"/>
+    internal int VectorLanesMin { get => field > 0 ? field : Md5Speed.VectorLanesMin; init; }
 
-    /// <summary>Begins a message. The system library hashes a small one, and one of up to 1 MiB that is alone.</summary>
+    internal int HeldBytesMax { get; init; } = MachineLimits.Current.Scaled(32 << 20, least: 2 << 20);
+
+    /// <summary>The size of the buffers that all lanes hold.</summary>
+    internal long HeldBytes => Volatile.Read(ref _heldBytes);
+
+    /// <summary>True if each message can have one core that reads it and another that hashes it.</summary>
+    internal bool HasSpareCores => 2 * Lanes <= Cores && Environment.TickCount64 >= Volatile.Read(ref _busyUntilMs);
+
+    /// <summary>Begins a message. The system library hashes a small one.</summary>
     /// <param name="sizeHint">Expected bytes, or -1.</param>
     public Message Begin(long sizeHint)
     {
         if (sizeHint is >= 0 and < MessageBytesMin || !Md5Kernel.IsSupported)
             return new Message(null, null);
-        lock (_lock)
+        Interlocked.Increment(ref _lanes);
+        return new Message(this, new Md5Lane(this));
+    }
+
+    internal void Hold(int bytes) => Interlocked.Add(ref _heldBytes, bytes);
+
+    /// <summary>How much a lane may keep of the bytes that it holds.</summary>
+    internal int AllowedBytes(int held)
+    {
+        long room = HeldBytesMax - (HeldBytes - held);
+        if (XLane >= 0) return (int)Math.Clamp(room, 0, XLane); // TEMP
+        return (int)Math.Clamp(room, 0, HasSpareCores ? BackgroundLaneBytesMax : LaneBytesMax);
+    }
+
+    internal void Offer(LinkedListNode<Md5Lane> offer)
+    {
+        lock (_offers)
+            _offers.AddLast(offer);
+    }
+
+    internal void Withdraw(LinkedListNode<Md5Lane> offer)
+    {
+        lock (_offers)
+            offer.List?.Remove(offer);
+    }
+
+    /// <summary>The lane that has waited longest; none while cores are spare, because lockstep can slow each lane.</summary>
+    internal Md5Lane? TakeOffer()
+    {
+        if (HasSpareCores)
+            return null;
+        lock (_offers)
         {
-            if ((++_large == 1 && sizeHint is >= 0 and <= BufferBytesMax) || _lanes.Length == LanesMax)
-                return new Message(this, null);
-            int bytes = sizeHint is < 0 or > BufferBytesMax ? BufferBytesMax : (int)sizeHint + (-(int)sizeHint & 63);
-            var lane = new Md5Lane(this, bytes);
-            _lanes = [.. _lanes, lane];
-            return new Message(this, lane);
+            if (_offers.First is not { } offer)
+                return null;
+            _offers.Remove(offer);
+            return offer.Value;
         }
     }
 
-    internal IEnumerable<Md5Lane> Fullest() => Volatile.Read(ref _lanes).OrderByDescending(lane => lane.Waiting);
-
-    private void End(Md5Lane? lane)
+    private void End(Md5Lane lane)
     {
-        lock (_lock)
-        {
-            _large--;
-            _lanes = [.. _lanes.Where(other => other != lane)];
-        }
-
-        lane?.Dispose();
+        if (2 * Lanes > Cores)
+            Volatile.Write(ref _busyUntilMs, Environment.TickCount64 + BusyAfterMs);
+        Interlocked.Decrement(ref _lanes);
+        lane.Dispose();
     }
 
     /// <summary>The MD5 of one message. Finish it late, because others may hash it meanwhile. Not thread-safe.</summary>
@@ -65,12 +105,12 @@ public sealed class Md5Lockstep
         internal Message(Md5Lockstep? group, Md5Lane? lane)
             => (_group, _lane, _alone) = (group, lane, lane is null ? IncrementalHash.CreateHash(HashAlgorithmName.MD5) : null);
 
-        /// <summary>Feeds bytes.</summary>
-        public void Append(ReadOnlySpan<byte> bytes)
+        /// <summary>Feeds bytes. Those in a <see cref="SharedBuffer"/> are borrowed, and must not change.</summary>
+        public void Append(ReadOnlyMemory<byte> bytes)
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
             _lane?.Append(bytes);
-            _alone?.AppendData(bytes);
+            _alone?.AppendData(bytes.Span);
         }
 
         /// <summary>Ends the message, and returns its 16 bytes. Later calls return them again.</summary>
@@ -89,7 +129,7 @@ public sealed class Md5Lockstep
         {
             _disposed = true;
             _alone?.Dispose();
-            Interlocked.Exchange(ref _group, null)?.End(_lane);
+            Interlocked.Exchange(ref _group, null)?.End(_lane!);
         }
     }
 }

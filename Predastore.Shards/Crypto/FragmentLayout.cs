@@ -111,6 +111,9 @@ public static class FragmentLayout
         return (OffsetOf(fragments.First), (fragments.Count - 1) * FragmentBytesMax + last);
     }
 
+    /// <summary>Makes a sealed fragment the last one of its shard. The tag stays valid.</summary>
+    public static void MarkEnd(Span<byte> fragment) => BinaryPrimitives.WriteUInt32BigEndian(fragment[24..], FlagEndOfShard);
+
     internal static void WriteHeader(Span<byte> header, ulong fragNum, ulong shardNum, int size, bool end)
     {
         BinaryPrimitives.WriteUInt64BigEndian(header, fragNum);

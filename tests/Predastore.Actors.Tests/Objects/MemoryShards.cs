@@ -32,8 +32,8 @@ internal sealed class MemoryShards : IShardAccess
     /// <summary>What the n-th read of a storage id waits for, from 1.</summary>
     public Func<uint, int, Task>? OnRead { get; set; }
 
-    /// <summary>Runs at the start of each write, on the caller's thread, as a write to a local disk does.</summary>
-    public Action? OnWrite { get; set; }
+    /// <summary>What a write of so many bytes to a storage id waits for.</summary>
+    public Func<uint, int, Task>? OnWrite { get; set; }
 
     /// <summary>Every range that was opened.</summary>
     public ConcurrentQueue<RangeOfReads> Ranges { get; } = [];
@@ -153,7 +153,8 @@ internal sealed class MemoryShards : IShardAccess
 
         public async ValueTask WriteAsync(ReadOnlyMemory<byte> sealedBytes, CancellationToken cancel)
         {
-            owner.OnWrite?.Invoke();
+            if (owner.OnWrite is { } wait)
+                await wait(request.StorageId, sealedBytes.Length).WaitAsync(cancel);
             await Task.Yield();
             owner.Check(request.StorageId);
             _bytes.Write(sealedBytes.Span);

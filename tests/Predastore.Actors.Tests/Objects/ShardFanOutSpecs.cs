@@ -19,7 +19,7 @@ public sealed class ShardFanOutSpecs : IDisposable
     private static readonly BatchShape Shape = new(new Geometry(3, 1));
 
     private readonly ActorSystem _system = ActorSystem.Create("fan-out");
-    private readonly BatchScope _batches = new(new Permits(long.MaxValue));
+    private readonly BatchScope _batches = new(new Permits(long.MaxValue), Shape);
 
     public void Dispose()
     {
@@ -55,7 +55,7 @@ public sealed class ShardFanOutSpecs : IDisposable
     {
         Probe[] probes = [.. Enumerable.Range(0, Shards).Select(_ => new Probe())];
         Source<ShardBatch, Akka.NotUsed> source = Source.From(Enumerable.Range(0, batches))
-            .Select(number => _batches.RentAsync(Shape, number * Shape.Stripes, default).AsTask().Result);
+            .Select(_ => _batches.RentAsync(preferLarge: false, default).AsTask().Result);
         RunnableGraph.FromGraph(GraphDsl.Create(source, (builder, from) =>
         {
             UniformFanOutShape<ShardBatch, ShardBatch> fanOut = builder.Add(new ShardFanOut(Shards, Quorum));
