@@ -42,10 +42,29 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
     public long DatabaseBytes => SpareBytes / 4;
 
     /// <summary>For the unused arrays of <see cref="TransferArrays"/>.</summary>
-    public long PooledBytes => Math.Min(UploadBytes, AmpleBytes);
+    public long PooledBytes => Math.Min(UploadBytes, Math.Max(AmpleBytes, SpareBytes / 16));
 
     /// <summary>Large pieces of downloads, of about 1 MiB each. More than the pool keeps would become garbage.</summary>
     public int DownloadPieces => (int)(PooledBytes / 2 / (1 << 20));
+
+    /// <summary>How many of <see cref="DownloadPieces"/> may be read ahead.</summary>
+    public int DownloadPrefetches => DownloadPieces / 3;
+
+    /// <summary>Further large pieces, for downloads that have just begun.</summary>
+    public int DownloadBeginnings => Math.Max(Scaled(64), DownloadPieces / 4);
+
+    /// <summary>The responses that may buffer 256 KiB for their clients. A stalled client keeps its buffer.</summary>
+    public int DownloadSlices => Math.Max(Scaled(32), DownloadPieces / 16);
+
+    /// <summary>The shards that downloads stream from all peers together. Over TLS, each takes a socket.</summary>
+    public int DownloadStreams
+        => (int)Math.Clamp(Math.Min(SpareBytes / 16 / RemoteShardBytes, (OpenFiles ?? FilesUnknown) / 16), 8, 8192);
+
+    /// <summary>How many of <see cref="DownloadStreams"/> may come from one peer.</summary>
+    public int StreamsPerPeer => Math.Min(DownloadStreams, ShardsPerPeerMax / 2);
+
+    /// <summary>How far the page cache is filled ahead of a long read of one shard.</summary>
+    public int ReadAheadBytes => (int)Math.Clamp(SpareBytes >> 12, 512 << 10, 4 << 20);
 
     /// <summary>The resident size at which unused memory is returned: 84 % of a container. Null if memory is ample.</summary>
     public long? TrimAtBytes => SpareBytes < AmpleBytes ? HeapBytes / 8 * 9 : null;

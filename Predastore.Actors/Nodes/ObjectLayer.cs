@@ -123,7 +123,11 @@ internal sealed class ObjectLayer : IDisposable
     public void Dispose() => Keys.Dispose();
 
     // Each context has permits of its own, so maintenance takes none from clients.
-    private ReadContext MakeReads() => new(_below.Shards, Metadata, Keys, _hedge, () => Cluster.Require().ClusterId, _below.Fault);
+    private ReadContext MakeReads() => new(
+        _below.Shards, Metadata, Keys, _hedge, () => Cluster.Require().ClusterId, _below.Fault)
+    {
+        FeatureLevel = () => Cluster.Current?.FeatureLevel ?? 1,
+    };
 
     private ObjectUploader Uploader(SessionHolder sessions, Func<uint, bool> usable, Func<uint, bool> isSlow, RoomWait? room = null)
         => new(_below.Shards, sessions, Cluster, Keys, usable, _below.Streams,

@@ -1,7 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Stores;
 using Predastore.Actors.Tracing;
-using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Striping;
@@ -19,6 +18,8 @@ internal sealed class DataReader : IDisposable
     /// begun cannot be started again.
     /// </summary>
     public static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(2);
+
+    private const int PieceBytesTarget = 512 << 10;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
@@ -56,12 +57,12 @@ internal sealed class DataReader : IDisposable
     public RequestTrace? Trace { get; set; }
 
     /// <summary>Plain bytes that one read should cover: whole stripes, about half a mebibyte.</summary>
-    public int PieceBytes => new BatchShape(_layout.Geometry).PlainBytes;
+    public int PieceBytes => Math.Max(1, PieceBytesTarget / _layout.StripeBytes) * _layout.StripeBytes;
 
     /// <summary>If false, parity is read only in the place of a data shard that fails or is late.</summary>
     public bool PrefersNear { get; set; } = true;
 
-    /// <summary>If true, the chosen shards are read as <see cref="ShardRun.Deferred"/> runs.</summary>
+    /// <summary>If true, the chosen shards stay encrypted until the bytes of their piece are asked for.</summary>
     public bool DefersDecryption { get; set; }
 
     /// <summary>If set, it times the reads, and a missing shard is computed from the fastest disks.</summary>
@@ -77,11 +78,11 @@ internal sealed class DataReader : IDisposable
     /// Says that the following reads come one after the other and end at an offset of the object. Each shard is then asked once for all of them.
     /// </summary>
     /// <param name="end">The offset after the last byte.</param>
-    /// <param name="permits">Bounds the streams from other nodes. A shard that gets no permit is asked for each piece.</param>
-    public void StreamUntil(long end, Permits permits)
+    /// <param name="tryPermit">Bounds the streams from other nodes. A shard without a permit is asked for each piece.</param>
+    public void StreamUntil(long end, Func<uint, IDisposable?> tryPermit)
     {
         (long offset, long length) = FragmentLayout.SealedRange(_layout.ShardBytes, FragmentsOfStripes(end - 1, 1));
-        _streams = new ShardStreams(_shards, permits, offset + length);
+        _streams = new ShardStreams(_shards, tryPermit, offset + length);
     }
 
     /// <summary>Reads a range of at most <see cref="PieceBytes"/>. Cut at their multiples, no fragment is read twice.</summary>
@@ -91,20 +92,25 @@ internal sealed class DataReader : IDisposable
     /// </exception>
     public async Task<PlainPiece> ReadAsync(long offset, int length, CancellationToken cancel)
     {
-        CellSlice[] slices = [.. _layout.Cut(offset, length)];
+        List<CellSlice> slices = [.. _layout.Cut(offset, length)];
+        var wanted = new IndexRange?[_layout.Geometry.Total];
 
         // A stream cannot leave bytes out, so it reads whole stripes.
-        Dictionary<int, IndexRange> wanted = _streams is not null
-            ? Each(Enumerable.Range(0, _layout.Geometry.K), FragmentsOfStripes(offset, length))
-            : slices.GroupBy(slice => slice.Cell).ToDictionary(group => group.Key, group => FragmentLayout.FragmentsOf(
-                group.Min(slice => slice.ShardOffset),
-                group.Max(slice => slice.ShardOffset + slice.Length) - group.Min(slice => slice.ShardOffset)));
+        if (_streams is not null)
+            wanted.AsSpan(0, _layout.Geometry.K).Fill(FragmentsOfStripes(offset, length));
+        else
+            AddFragments(slices, wanted);
         long started = _hedge.Time.GetTimestamp();
         for (bool again = false; ; again = true)
         {
             try
             {
-                return new PlainPiece(slices, await ReadShardsAsync(wanted, PrefersNear, again, cancel).ConfigureAwait(false));
+                ShardRuns runs = await ReadShardsAsync(wanted, PrefersNear, again, cancel).ConfigureAwait(false);
+
+                // The piece may outlive this reader and its key.
+                if (runs.HasEncrypted)
+                    runs.Opener = new FragmentOpener(_key, _objectHash, _row.WriteId);
+                return new PlainPiece(slices, length, runs);
             }
             catch (StoreException error) when (error.Failure == StoreFailure.Unavailable && _hedge.Time.GetElapsedTime(started) < SilenceMax)
             {
@@ -116,12 +122,19 @@ internal sealed class DataReader : IDisposable
     /// <summary>
     /// Returns plain runs of shards for the given fragments, read or computed. Healing writes them again.
     /// </summary>
-    public Task<Dictionary<int, ShardRun>> ReadShardsAsync(IReadOnlyDictionary<int, IndexRange> wanted, CancellationToken cancel)
-        => ReadShardsAsync(wanted, nearest: false, again: false, cancel);
+    public async Task<Dictionary<int, ShardRun>> ReadShardsAsync(
+        IReadOnlyDictionary<int, IndexRange> wanted, CancellationToken cancel)
+    {
+        var ranges = new IndexRange?[_layout.Geometry.Total];
+        foreach ((int shard, IndexRange fragments) in wanted)
+            ranges[shard] = fragments;
+        using ShardRuns runs = await ReadShardsAsync(ranges, nearest: false, again: false, cancel).ConfigureAwait(false);
+        runs.Decode();
+        return wanted.Keys.ToDictionary(shard => shard, runs.Take);
+    }
 
     // Re-read the row only after the first timeout; otherwise every reader of a dead node would query the metadata group ten times a second.
-    private async Task<Dictionary<int, ShardRun>> ReadShardsAsync(
-        IReadOnlyDictionary<int, IndexRange> wanted, bool nearest, bool again, CancellationToken cancel)
+    private async ValueTask<ShardRuns> ReadShardsAsync(IndexRange?[] wanted, bool nearest, bool again, CancellationToken cancel)
     {
         DataRow row = _row;
         try
@@ -138,8 +151,16 @@ internal sealed class DataReader : IDisposable
         return await Race(wanted, nearest).RunAsync(cancel).ConfigureAwait(false);
     }
 
-    private static Dictionary<int, IndexRange> Each(IEnumerable<int> shards, IndexRange fragments)
-        => shards.ToDictionary(shard => shard, _ => fragments);
+    // The slices of one shard come in ascending order.
+    private static void AddFragments(List<CellSlice> slices, IndexRange?[] wanted)
+    {
+        foreach (CellSlice slice in slices)
+        {
+            IndexRange fragments = FragmentLayout.FragmentsOf(slice.ShardOffset, slice.Length);
+            long first = (wanted[slice.Cell] ?? fragments).First;
+            wanted[slice.Cell] = new IndexRange(first, fragments.End - first);
+        }
+    }
 
     private IndexRange FragmentsOfStripes(long offset, int length)
     {
@@ -149,12 +170,12 @@ internal sealed class DataReader : IDisposable
     }
 
     // Any K shards serve a read that wants the same fragments of all data shards. Other reads need fewer bytes from those that they want.
-    private ShardRace Race(IReadOnlyDictionary<int, IndexRange> wanted, bool nearest)
+    private ShardRace Race(IndexRange?[] wanted, bool nearest)
     {
-        IReadOnlyDictionary<int, IndexRange> first = nearest && wanted.Count == _layout.Geometry.K && wanted.Values.All(wanted[0].Equals)
-            ? Each(Choice.Best(_row), wanted[0])
-            : wanted;
-        _streams?.Keep(first.Keys);
+        for (int shard = 1; shard < _layout.Geometry.K; shard++)
+            nearest &= wanted[shard] == wanted[0];
+        int[] first = nearest ? Choice.Best(_row) : [.. Enumerable.Range(0, wanted.Length).Where(at => wanted[at] is not null)];
+        _streams?.Keep(first);
         return new ShardRace(this, wanted, first, _hedge.Current, _hedge.Time);
     }
 
@@ -203,18 +224,16 @@ internal sealed class DataReader : IDisposable
     {
         DataRow row = _row;
         uint storageId = row.Placement[shard];
-        long shardBytes = _layout.ShardBytes;
-        (long sealedOffset, long sealedLength) = FragmentLayout.SealedRange(shardBytes, fragments);
+        long sealedOffset = FragmentLayout.OffsetOf(fragments.First);
         var key = new ShardKey(_objectHash, (uint)shard);
         ShardStream? stream = chosen ? _streams?.At(storageId, key, sealedOffset) : null;
         bool asks = stream is not { HasBegun: true };
         using Phase? phase = Trace?.TimeShard("shard read", storageId, key, sealedOffset);
-        byte[]? sealedBytes = TransferArrays.Pool.Rent((int)sealedLength);
-        ShardRun? run = null;
+        ShardRun? run = new(shard, fragments, _layout.ShardBytes, isEncrypted: true);
         try
         {
             long started = _hedge.Time.GetTimestamp();
-            Memory<byte> room = sealedBytes.AsMemory(0, (int)sealedLength);
+            Memory<byte> room = run.Encrypted;
             ValueTask<bool> reading = stream?.ReadAsync(room, cancel) ?? ReadOnceAsync(storageId, key, sealedOffset, room, cancel);
 
             // Streams and the page cache of this node answer at once, and would make every request to another node look late.
@@ -226,20 +245,11 @@ internal sealed class DataReader : IDisposable
 
             // Check the bytes of a plain connection at once, so that its stream can change to TLS.
             if (chosen && DefersDecryption && !plain)
-            {
-                run = ShardRun.Deferred(shard, fragments, shardBytes, new(_key, _objectHash, row.WriteId), sealedBytes);
-                sealedBytes = null;
-                return run;
-            }
-
-            run = ShardRun.Rent(shard, fragments, shardBytes);
+                return Interlocked.Exchange(ref run, null);
             using var opener = new FragmentOpener(_key, _objectHash, row.WriteId);
-            FragmentRunResult result = opener.OpenShardRun(
-                (uint)shard, fragments.First, (int)fragments.Count, shardBytes,
-                sealedBytes.AsSpan(0, (int)sealedLength), run.Room.Span);
-            if (result.Ok || Planted.Has(PlantedBug.DamageServed))
-                return run;
-            run.Dispose();
+            FragmentRunResult result = run.Decrypt(opener);
+            if (!run.IsEncrypted)
+                return Interlocked.Exchange(ref run, null);
             if (_disposed)
                 return null;
 
@@ -255,28 +265,24 @@ internal sealed class DataReader : IDisposable
         }
         catch (ShardException error) when (error.Error is ShardError.NotFound or ShardError.Mismatch)
         {
-            run?.Dispose();
             FragmentFault fault = error.Error == ShardError.NotFound ? FragmentFault.Length : FragmentFault.Header;
             _onFault(new ShardFault(row, shard, storageId, ShardFault.WholeShard, fault));
             return null;
         }
         catch (ObjectDisposedException) when (_disposed)
         {
-            run?.Dispose();
             return null;
         }
         catch (Exception error) when (error is ShardException or IOException
             || (error is OperationCanceledException && !cancel.IsCancellationRequested))
         {
             // Do not queue the shard for healing.
-            run?.Dispose();
             onTrouble(error is ShardException { Error: ShardError.Busy } ? StoreFailure.Busy : StoreFailure.Unavailable);
             return null;
         }
         finally
         {
-            if (sealedBytes is not null)
-                TransferArrays.Pool.Return(sealedBytes);
+            run?.Dispose();
         }
     }
 

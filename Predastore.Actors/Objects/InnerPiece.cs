@@ -18,19 +18,16 @@ internal sealed class InnerPiece : IPiece
     private InnerPiece(byte[] array, int skip, int length) => (_array, _skip, _length) = (array, skip, length);
 
     /// <inheritdoc/>
-    public IEnumerable<ReadOnlyMemory<byte>> Runs
+    public int Length => _length;
+
+    /// <inheritdoc/>
+    public int CopyTo(int position, Memory<byte> destination)
     {
-        get
-        {
-            byte[] array = _array ?? throw new ObjectDisposedException(nameof(InnerPiece));
-            for (int at = _skip, end = _skip + _length; at < end;)
-            {
-                int chunk = at / ChunkLayout.PlainBytesMax, inChunk = at % ChunkLayout.PlainBytesMax;
-                int count = Math.Min(ChunkLayout.PlainBytesMax - inChunk, end - at);
-                yield return array.AsMemory((chunk * ChunkLayout.SealedBytesMax) + inChunk, count);
-                at += count;
-            }
-        }
+        byte[] array = _array ?? throw new ObjectDisposedException(nameof(InnerPiece));
+        (int chunk, int inChunk) = Math.DivRem(_skip + position, ChunkLayout.PlainBytesMax);
+        int count = Math.Min(destination.Length, Math.Min(ChunkLayout.PlainBytesMax - inChunk, _length - position));
+        array.AsMemory((chunk * ChunkLayout.SealedBytesMax) + inChunk, count).CopyTo(destination);
+        return count;
     }
 
     /// <summary>Bytes from an offset on that one piece covers, so that no chunk is read for two pieces.</summary>
@@ -59,12 +56,8 @@ internal sealed class InnerPiece : IPiece
         {
             using (IPiece outer = await read(start, stored).ConfigureAwait(false))
             {
-                int at = 0;
-                foreach (ReadOnlyMemory<byte> run in outer.Runs)
-                {
-                    run.CopyTo(array.AsMemory(at));
-                    at += run.Length;
-                }
+                for (int at = 0; at < outer.Length;)
+                    at += outer.CopyTo(at, array.AsMemory(at));
             }
 
             Open(key, salt.Span, array.AsSpan(0, stored), first, ChunkLayout.CountOf(size) - 1);

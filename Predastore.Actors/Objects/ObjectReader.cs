@@ -126,12 +126,10 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
         using IDisposable? permits = context.Pieces.TryTake(pieces.ReadAhead);
         if (permits is null)
             return;
-        using IDisposable? prefetch = pieces.ReadAhead == 1 ? context.Prefetches.TryTake(1) : null;
-        using IDisposable? secondPiece = prefetch is null ? null : context.Pieces.TryTake(1);
-        if (secondPiece is not null)
+        if (pieces.ReadAhead == 1)
         {
             pieces.DefersDecryption = !_metDamage;
-            await PiecePrefetcher.CopyAsync(pieces, paced, cancel).ConfigureAwait(false);
+            await new PiecePrefetcher(context, pieces).CopyAsync(paced, cancel).ConfigureAwait(false);
             return;
         }
 

@@ -38,7 +38,7 @@ internal sealed class PacedOutput(PipeWriter output, TimeProvider time, Permits?
         int waiting = 0;
         using (piece)
         {
-            foreach (PieceSlice slice in piece.Slices.SelectMany(Slices))
+            for (int position = 0, length = piece.Length; position < length;)
             {
                 if (waiting >= SliceBytes && (waiting >= LargeSliceBytes || (_large ??= largeSlices?.TryTake(1)) is null))
                 {
@@ -47,9 +47,14 @@ internal sealed class PacedOutput(PipeWriter output, TimeProvider time, Permits?
                     waiting = 0;
                 }
 
-                slice.WriteTo(output);
-                Written += slice.Length;
-                waiting += slice.Length;
+                // The output advances only over bytes that were authenticated.
+                int count = Math.Min(SliceBytes, length - position);
+                Memory<byte> room = output.GetMemory(count);
+                count = piece.CopyTo(position, room[..Math.Min(count, room.Length)]);
+                output.Advance(count);
+                position += count;
+                Written += count;
+                waiting += count;
             }
         }
 
@@ -75,12 +80,6 @@ internal sealed class PacedOutput(PipeWriter output, TimeProvider time, Permits?
         if (_flush is { } flush)
             await ((Task)flush).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Interlocked.Exchange(ref _large, null)?.Dispose();
-    }
-
-    private static IEnumerable<PieceSlice> Slices(PieceSlice run)
-    {
-        for (int at = 0; at < run.Length; at += SliceBytes)
-            yield return run.Slice(at, Math.Min(SliceBytes, run.Length - at));
     }
 
     private async Task<bool> FlushAsync(long started)

@@ -1,59 +1,9 @@
 using Google.Protobuf;
-using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Stores;
 using Predastore.Actors.Tracing;
-using Predastore.Shards;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Objects;
-
-/// <summary>What reading pieces of objects needs.</summary>
-internal sealed record ReadContext(
-    IShardAccess Shards, IMetadata Metadata, KeyCache Keys, HedgeDelay Hedge, ClusterId Cluster, Action<ShardFault> OnFault)
-{
-    /// <summary>The most large pieces (512 KiB) that all running downloads of a gate hold together, including those read ahead.</summary>
-    public const int PiecesMax = 256;
-
-    /// <summary>
-    /// The most downloads that may begin with a large piece at the same time. Others begin with a small one, because the speed of their clients is
-    /// not known yet.
-    /// </summary>
-    public const int BeginningsMax = 64;
-
-    /// <summary>
-    /// The most streams of shards that a gate has open on other nodes. With the shards of uploads they leave at least 64
-    /// exchanges with a node to short requests.
-    /// </summary>
-    public const int StreamsMax = 64;
-
-    /// <summary>The most responses of a gate that hold a large slice, which their clients have not taken yet.</summary>
-    public const int LargeSlicesMax = 32;
-
-    /// <summary>The most downloads of a gate that hold a second piece, so that most pieces remain for other downloads.</summary>
-    public const int PrefetchesMax = 32;
-
-    /// <summary>If false, the row is not re-read when its shards have moved.</summary>
-    public bool Follows { get; init; } = true;
-
-    /// <inheritdoc cref="DataReader.PrefersNear"/>
-    public bool PrefersNear { get; init; } = true;
-
-    /// <summary>The bound on <see cref="PiecesMax"/>, shared by the downloads of a gate.</summary>
-    public Permits Pieces { get; init; } = new(Math.Min(PiecesMax, MachineLimits.Current.DownloadPieces));
-
-    /// <summary>The bound on <see cref="BeginningsMax"/>, shared likewise.</summary>
-    public Permits Beginnings { get; init; } = new(MachineLimits.Current.Scaled(BeginningsMax));
-
-    /// <summary>The bound on <see cref="StreamsMax"/>, shared likewise.</summary>
-    public Permits Streams { get; init; } = new(MachineLimits.Current.Scaled(StreamsMax, least: 8));
-
-    /// <summary>The bound on <see cref="LargeSlicesMax"/>, shared likewise.</summary>
-    public Permits LargeSlices { get; init; } = new(MachineLimits.Current.Scaled(LargeSlicesMax));
-
-    /// <summary>The bound on <see cref="PrefetchesMax"/>, shared likewise.</summary>
-    public Permits Prefetches { get; init; } = new(MachineLimits.Current.Scaled(PrefetchesMax));
-}
 
 /// <summary>Gives the cluster id once it is known.</summary>
 internal delegate Guid ClusterId();
@@ -72,6 +22,9 @@ internal sealed class PieceList : IDisposable
     private const uint PartsPage = 64;
     private const int InnerReadAhead = 3;
 
+    // Sending this much takes about as long as a seek.
+    private const int PartLeadBytes = 4 << 20;
+
     private readonly ReadContext _context;
     private readonly QueryResult _version;
 
@@ -85,6 +38,7 @@ internal sealed class PieceList : IDisposable
     private long _next;
     private Part? _part;
     private DataReader? _reader;
+    private EarlyPart? _early;
 
     /// <param name="context">What reading needs.</param>
     /// <param name="version">The version's rows.</param>
@@ -162,7 +116,15 @@ internal sealed class PieceList : IDisposable
             return _ => Task.FromResult<IPiece>(new InlinePiece(body.AsMemory((int)inPart, (int)left)));
         }
 
-        DataReader reader = _reader ??= Open(_part.Data, inPart, left);
+        EarlyPart? early = null;
+        if (_reader is null)
+        {
+            (early, _early) = (_early, null);
+            early?.Permit.Dispose();
+            Hold(_reader = early?.Reader ?? Open(_part.Data, inPart, left));
+        }
+
+        DataReader reader = _reader;
         reader.DefersDecryption = DefersDecryption;
         int length = (int)Math.Min(left, _innerKey is not null
             ? InnerPiece.RoomAt(inPart, Math.Min(reader.PieceBytes, _pieceBytesMax))
@@ -177,7 +139,7 @@ internal sealed class PieceList : IDisposable
                 return _innerKey is { } key
                     ? await InnerPiece.ReadAsync(key, part.InnerSalt.Memory, (long)part.Size, inPart, length, async (from, stored) =>
                         await reader.ReadAsync(from, stored, token).ConfigureAwait(false)).ConfigureAwait(false)
-                    : await reader.ReadAsync(inPart, length, token).ConfigureAwait(false);
+                    : await (early?.Piece ?? reader.ReadAsync(inPart, length, token)).ConfigureAwait(false);
             }
             finally
             {
@@ -186,9 +148,35 @@ internal sealed class PieceList : IDisposable
         };
     }
 
+    /// <summary>
+    /// Near the end of a part, begins to read the first piece of the next one, so that its disks seek and read ahead meanwhile.
+    /// Only for a list of large pieces without an inner key.
+    /// </summary>
+    public void PrefetchNextPart(CancellationToken cancel)
+    {
+        if (_early is not null || _part is not { Row.Size: > PartLeadBytes } || !_parts.TryPeek(out Part? next)
+            || next.Data is null)
+            return;
+        long start = (long)next.Row.Offset, length = Math.Min(_end - start, (long)next.Row.Size);
+        if (length <= 0 || start - _next > PartLeadBytes || _context.TryPrefetch() is not { } permit)
+            return;
+        try
+        {
+            DataReader reader = Open(next.Data, 0, length);
+            reader.DefersDecryption = DefersDecryption;
+            _early = new(reader, reader.ReadAsync(0, (int)Math.Min(length, reader.PieceBytes), cancel), permit);
+        }
+        catch (Exception)
+        {
+            // NextAsync meets the same error, after the bytes before that part have been sent.
+            permit.Dispose();
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {
+        _ = Interlocked.Exchange(ref _early, null)?.DropAsync();
         lock (_users)
         {
             foreach (DataReader reader in _users.Keys)
@@ -255,8 +243,7 @@ internal sealed class PieceList : IDisposable
             _context.Follows ? cancel => RereadAsync(row.DataId, cancel) : null);
         (reader.Trace, reader.PrefersNear) = (_trace, _context.PrefersNear);
         if (_innerKey is null && length > reader.PieceBytes && _pieceBytesMax >= reader.PieceBytes)
-            reader.StreamUntil(offset + length, _context.Streams);
-        Hold(reader);
+            reader.StreamUntil(offset + length, _context.TryStream);
         return reader;
     }
 
@@ -275,5 +262,15 @@ internal sealed class PieceList : IDisposable
         return fault == FragmentFault.None
             ? body
             : throw new StoreException(StoreFailure.Damaged, $"The object, which is stored in the metadata, is damaged ({fault}).");
+    }
+
+    private sealed record EarlyPart(DataReader Reader, Task<PlainPiece> Piece, IDisposable Permit)
+    {
+        public async Task DropAsync()
+        {
+            using (Permit)
+            using (Reader)
+                await PiecePrefetcher.DropAsync(Piece).ConfigureAwait(false);
+        }
     }
 }

@@ -3,54 +3,106 @@ using Predastore.Shards.Protocol;
 namespace Predastore.Actors.Objects;
 
 /// <summary>
-/// Reads the next piece of a download while the current one is decrypted and sent. That includes looking up and opening the next
-/// part of a multipart object. Only one read runs at a time, as shard streams require, so it holds at most two pieces.
+/// Reads the next pieces of a download while the current one is sent. Only one read runs at a time, as shard streams require.
+/// Without a spare core it reads each piece just before it is sent, so that the bytes stay in the CPU cache; peers and disks
+/// still read ahead. One spare core reads the next piece. More of them also decrypt a piece each, which costs a copy.
 /// </summary>
-internal static class PiecePrefetcher
+internal sealed class PiecePrefetcher(ReadContext context, PieceList pieces)
 {
+    private const int AheadMax = 4;
+
+    private static readonly int s_spare = int.Parse(Environment.GetEnvironmentVariable("X_READ_SPARE") ?? "-1", null); // TEMP
+    private readonly Queue<(Task<IPiece?> Piece, IDisposable Permit)> _ahead = new();
+    private Task _lastRead = Task.CompletedTask;
+
+    /// <summary>Waits for the read of a piece that is no longer needed, and frees the piece.</summary>
+    public static async Task DropAsync<TPiece>(Task<TPiece> unused)
+        where TPiece : IPiece?
+    {
+        await ((Task)unused).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (unused.IsCompletedSuccessfully)
+            unused.Result?.Dispose();
+    }
+
     /// <summary>Writes pieces until the end, or until the client is slow. No read uses the list afterwards.</summary>
-    public static async Task CopyAsync(PieceList pieces, PacedOutput output, CancellationToken cancel)
+    public async Task CopyAsync(PacedOutput output, CancellationToken cancel)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-
-        // A read from the page cache completes synchronously, so it overlaps only on another thread. A simulation has none.
-        bool hasThreads = AnswerOptions.Current == TaskCreationOptions.RunContinuationsAsynchronously;
-        Task<IPiece>? next = BeginRead(inBackground: false);
+        context.Cores.Enter();
         try
         {
-            while (next is not null)
+            while (await NextAsync(ending.Token).ConfigureAwait(false) is { } piece)
             {
-                IPiece piece = await next.ConfigureAwait(false);
-                next = BeginRead(hasThreads);
+                ReadAhead(ending.Token);
                 if (!await output.WriteAsync(piece).ConfigureAwait(false))
                     return;
             }
         }
         finally
         {
+            context.Cores.Leave();
+
             // CancelAsync would change the thread.
             ending.Cancel();
-            if (next is not null)
-                await DropAsync(next).ConfigureAwait(false);
+            foreach ((Task<IPiece?> unused, IDisposable permit) in _ahead)
+            {
+                using (permit)
+                    await DropAsync(unused).ConfigureAwait(false);
+            }
         }
-
-        Task<IPiece>? BeginRead(bool inBackground) => pieces.IsAtEnd ? null : ReadAsync(pieces, inBackground, ending.Token);
     }
 
-    /// <summary>Waits for the read of a piece that is no longer needed, and frees the piece.</summary>
-    public static async Task DropAsync(Task<IPiece> unused)
+    private static async Task<IPiece?> DecodeAsync(Task<IPiece?> read)
     {
-        await ((Task)unused).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (unused.IsCompletedSuccessfully)
-            unused.Result.Dispose();
+        IPiece? piece = await read.ConfigureAwait(false);
+
+        // Leave this thread to the next read.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            piece?.Decode();
+            return piece;
+        }
+        catch
+        {
+            piece?.Dispose();
+            throw;
+        }
     }
 
-    private static async Task<IPiece> ReadAsync(PieceList pieces, bool inBackground, CancellationToken cancel)
+    // The caller holds the permit of the piece that is being sent.
+    private Task<IPiece?> NextAsync(CancellationToken cancel)
     {
-        if (inBackground)
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        if (!_ahead.TryDequeue(out (Task<IPiece?> Piece, IDisposable Permit) next))
+            return ReadAsync(inBackground: false, cancel);
+        next.Permit.Dispose();
+        return next.Piece;
+    }
+
+    private void ReadAhead(CancellationToken cancel)
+    {
+        // A simulation has only one thread, and must not depend on the machine.
+        bool hasThreads = AnswerOptions.Current == TaskCreationOptions.RunContinuationsAsynchronously;
+        int spareCores = hasThreads ? Math.Min(context.Cores.SpareForEach(), AheadMax) : 1;
+        spareCores = s_spare < 0 ? spareCores : s_spare; // TEMP
+        while (_ahead.Count < spareCores && !pieces.IsAtEnd && context.TryPrefetch() is { } permit)
+        {
+            Task<IPiece?> read = ReadAsync(inBackground: hasThreads, cancel);
+            _lastRead = read;
+            _ahead.Enqueue((spareCores > 1 ? DecodeAsync(read) : read, permit));
+        }
+    }
+
+    // A read from the page cache completes synchronously, so it overlaps only on another thread.
+    private async Task<IPiece?> ReadAsync(bool inBackground, CancellationToken cancel)
+    {
+        await _lastRead.ConfigureAwait(inBackground ? ConfigureAwaitOptions.ForceYielding : ConfigureAwaitOptions.None);
+        if (pieces.IsAtEnd)
+            return null;
         cancel.ThrowIfCancellationRequested();
         PieceRead? read = await pieces.NextAsync(cancel).ConfigureAwait(false);
-        return await read!(cancel).ConfigureAwait(false);
+        Task<IPiece> piece = read!(cancel);
+        pieces.PrefetchNextPart(cancel);
+        return await piece.ConfigureAwait(false);
     }
 }

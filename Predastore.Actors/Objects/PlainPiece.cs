@@ -5,40 +5,59 @@ namespace Predastore.Actors.Objects;
 /// <summary>Authenticated plain bytes on their way out. Disposed once.</summary>
 internal interface IPiece : IDisposable
 {
-    /// <summary>The bytes in object order, until the piece is disposed.</summary>
-    IEnumerable<ReadOnlyMemory<byte>> Runs { get; }
+    int Length { get; }
 
-    /// <summary>The same bytes, to be written to a response.</summary>
-    IEnumerable<PieceSlice> Slices => Runs.Select(run => new PieceSlice(run));
+    /// <summary>Writes some of the bytes from a position on, and returns how many.</summary>
+    /// <exception cref="DeferredDecryptionException">They are damaged, and the destination must not be used.</exception>
+    int CopyTo(int position, Memory<byte> destination);
+
+    /// <summary>Does the costly work of <see cref="CopyTo"/> now, and may throw like it.</summary>
+    void Decode()
+    {
+    }
 }
 
 /// <summary>Plain bytes of one range, still lying in the runs of their shards.</summary>
-internal sealed class PlainPiece(IReadOnlyList<CellSlice> slices, IReadOnlyDictionary<int, ShardRun> runs) : IPiece
+internal sealed class PlainPiece(List<CellSlice> slices, int length, ShardRuns runs) : IPiece
 {
     /// <inheritdoc/>
-    public IEnumerable<ReadOnlyMemory<byte>> Runs => slices.Select(slice =>
-    {
-        ShardRun run = runs[slice.Cell];
-        return run.Bodies.Slice((int)(slice.ShardOffset - run.Start), slice.Length);
-    });
+    public int Length => length;
+
+    /// <summary>The bytes in object order, until the piece is disposed.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> Runs
+        => slices.Select(slice => runs.Slice(slice.Cell, slice.ShardOffset, slice.Length));
 
     /// <inheritdoc/>
-    public IEnumerable<PieceSlice> Slices
-        => slices.Select(slice => new PieceSlice(runs[slice.Cell], slice.ShardOffset, slice.Length));
-
-    /// <inheritdoc/>
-    public void Dispose()
+    public int CopyTo(int position, Memory<byte> destination)
     {
-        foreach (ShardRun run in runs.Values)
-            run.Dispose();
+        int index = 0;
+        while (position >= slices[index].Length)
+            position -= slices[index++].Length;
+        int count = Math.Min(destination.Length, slices[index].Length - position);
+        runs.CopyTo(slices[index].Cell, slices[index].ShardOffset + position, destination[..count]);
+        return count;
     }
+
+    /// <inheritdoc/>
+    public void Decode() => runs.Decode();
+
+    /// <inheritdoc/>
+    public void Dispose() => runs.Dispose();
 }
 
 /// <summary>Plain bytes of inline data.</summary>
 internal sealed class InlinePiece(ReadOnlyMemory<byte> bytes) : IPiece
 {
     /// <inheritdoc/>
-    public IEnumerable<ReadOnlyMemory<byte>> Runs => [bytes];
+    public int Length => bytes.Length;
+
+    /// <inheritdoc/>
+    public int CopyTo(int position, Memory<byte> destination)
+    {
+        int count = Math.Min(destination.Length, Length - position);
+        bytes.Slice(position, count).CopyTo(destination);
+        return count;
+    }
 
     /// <inheritdoc/>
     public void Dispose()

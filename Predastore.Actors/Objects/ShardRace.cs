@@ -9,61 +9,83 @@ namespace Predastore.Actors.Objects;
 /// One read of some shards. It begins with those of <c>first</c>: the wanted ones, or K others. If one fails or is late, it also reads more, until
 /// it has the wanted ones or K to compute them. For one use.
 /// </summary>
-internal sealed class ShardRace(
-    DataReader reader, IReadOnlyDictionary<int, IndexRange> wanted, IReadOnlyDictionary<int, IndexRange> first, TimeSpan hedgeAfter, TimeProvider time)
+internal sealed class ShardRace(DataReader reader, IndexRange?[] wanted, int[] first, TimeSpan hedgeAfter, TimeProvider time)
 {
     private const string DiskAway = "A disk that holds this object is offline. Retry when it is back.";
 
     private static readonly TimeSpan LateMax = TimeSpan.FromSeconds(2);
 
-    private readonly Dictionary<int, ShardRun> _got = [];
-    private readonly Dictionary<int, Task<ShardRun?>> _running = [];
-    private readonly List<Task<ShardRun?>> _late = [];
-    private readonly HashSet<int> _failed = [];
+    private readonly List<(int Shard, Task<ShardRun?> Read)> _running = new(first.Length);
+    private readonly List<(int Shard, Task<ShardRun?> Read)> _extra = [];
+
+    // One bit for each shard of `first`.
+    private uint _failed;
     private volatile bool _busy;
     private volatile bool _silent;
 
-    /// <summary>Returns the runs of all wanted shards. The caller disposes them.</summary>
-    public async Task<Dictionary<int, ShardRun>> RunAsync(CancellationToken cancel)
+    /// <summary>Returns runs that suffice for all wanted shards. The caller disposes them.</summary>
+    public async ValueTask<ShardRuns> RunAsync(CancellationToken cancel)
     {
         // Do not use the caller's token, because DropAsync decides how abandoned reads end.
         var reads = new CancellationTokenSource();
+        var got = new ShardRuns(reader.Layout, wanted);
         try
         {
-            foreach ((int shard, IndexRange fragments) in first)
+            foreach (int shard in first)
             {
+                IndexRange fragments = wanted[shard] ?? got.Union;
                 if (reader.IsMissing(shard))
-                    _failed.Add(shard);
+                    _failed |= 1u << shard;
                 else if (!reader.IsLastResort(shard))
-                    Start(shard, fragments, reads.Token);
+                    _running.Add((shard, reader.ReadRunAsync(shard, fragments, chosen: true, OnTrouble, reads.Token)));
             }
 
-            await WaitUntilLateAsync(cancel).ConfigureAwait(false);
+            _failed |= Collect(_running, got);
+            if (_running.Count > 0)
+                await WaitUntilLateAsync(got, cancel).ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();
-            if (!HasAllWanted())
-                await ComputeAsync(reads.Token, cancel).ConfigureAwait(false);
+            if (!got.IsSufficient)
+                await ReadMoreAsync(got, reads.Token, cancel).ConfigureAwait(false);
 
-            foreach (int shard in first.Keys)
+            foreach (int shard in first)
             {
-                if (_failed.Contains(shard))
+                if (HasFailed(shard))
                     reader.Choice.NoteFailure(shard);
                 else
-                    reader.Choice.Note(shard, late: _running.ContainsKey(shard));
+                    reader.Choice.Note(shard, late: _running.Count > 0 && IsRunning(shard));
             }
 
-            Dictionary<int, ShardRun> result = [];
-            foreach (int shard in wanted.Keys)
-                if (_got.Remove(shard, out ShardRun? run))
-                    result.Add(shard, run);
-            return result;
+            return got;
+        }
+        catch
+        {
+            got.Dispose();
+            throw;
         }
         finally
         {
             // Let a late read go on for a while. Aborting it would close its connection, and the next read would need a handshake.
-            _ = DropAsync([.. _running.Values, .. _late], reads);
-            foreach (ShardRun unused in _got.Values)
-                unused.Dispose();
+            _ = DropAsync(Pending(), reads);
         }
+    }
+
+    // Moves the runs of finished reads to `got`. Returns a bit for each shard that has failed.
+    private static uint Collect(List<(int Shard, Task<ShardRun?> Read)> reads, ShardRuns got)
+    {
+        uint failed = 0;
+        for (int at = reads.Count - 1; at >= 0; at--)
+        {
+            (int shard, Task<ShardRun?> read) = reads[at];
+            if (!read.IsCompleted)
+                continue;
+            reads.RemoveAt(at);
+            if (read.GetAwaiter().GetResult() is { } run)
+                got.Add(shard, run);
+            else
+                failed |= 1u << shard;
+        }
+
+        return failed;
     }
 
     private async Task DropAsync(Task<ShardRun?>[] late, CancellationTokenSource ended)
@@ -90,130 +112,74 @@ internal sealed class ShardRace(
             _silent = true;
     }
 
-    private bool HasAllWanted() => wanted.Keys.All(_got.ContainsKey);
+    private bool HasFailed(int shard) => (_failed & (1u << shard)) != 0;
 
-    private void Start(int shard, IndexRange fragments, CancellationToken cancel)
-        => _running.Add(shard, reader.ReadRunAsync(shard, fragments, chosen: true, OnTrouble, cancel));
+    private bool IsRunning(int shard) => _running.Exists(one => one.Shard == shard);
+
+    private Task<ShardRun?>[] Pending()
+    {
+        var pending = new Task<ShardRun?>[_running.Count + _extra.Count];
+        for (int at = 0; at < pending.Length; at++)
+            pending[at] = (at < _running.Count ? _running[at] : _extra[at - _running.Count]).Read;
+        return pending;
+    }
 
     // If more reads are late than parity can replace, this node or all disks are slow, and further reads would only add to that.
-    private async Task WaitUntilLateAsync(CancellationToken cancel)
+    private async Task WaitUntilLateAsync(ShardRuns got, CancellationToken cancel)
     {
         long started = time.GetTimestamp();
-        while (_failed.Count == 0 && !cancel.IsCancellationRequested)
+        while (_failed == 0 && !cancel.IsCancellationRequested)
         {
-            await WaitAsync(hedgeAfter, cancel).ConfigureAwait(false);
+            await WaitAsync(got, hedgeAfter, cancel).ConfigureAwait(false);
             if (_running.Count <= reader.Layout.Geometry.M || time.GetElapsedTime(started) >= HedgeDelay.Max)
                 return;
         }
     }
 
     // Waits until every running read has ended, one has failed, or the time is over.
-    private async Task WaitAsync(TimeSpan atMost, CancellationToken cancel)
+    private async Task WaitAsync(ShardRuns got, TimeSpan atMost, CancellationToken cancel)
     {
         long started = time.GetTimestamp();
-        await CollectAsync().ConfigureAwait(false);
-        while (_running.Count > 0 && _failed.Count == 0 && atMost - time.GetElapsedTime(started) is { Ticks: > 0 } left)
+        _failed |= Collect(_running, got);
+        while (_running.Count > 0 && _failed == 0 && atMost - time.GetElapsedTime(started) is { Ticks: > 0 } left)
         {
-            Task ended = Task.WhenAny(_running.Values).WaitAsync(left, time, cancel);
+            Task ended = Task.WhenAny(Pending()).WaitAsync(left, time, cancel);
             await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!ended.IsCompletedSuccessfully)
                 return;
-            await CollectAsync().ConfigureAwait(false);
+            _failed |= Collect(_running, got);
         }
     }
 
-    private async Task CollectAsync()
+    private async Task ReadMoreAsync(ShardRuns got, CancellationToken reads, CancellationToken cancel)
     {
-        foreach ((int shard, Task<ShardRun?> task) in _running.Where(pair => pair.Value.IsCompleted).ToArray())
-        {
-            _running.Remove(shard);
-            if (await task.ConfigureAwait(false) is not { } run)
-                _failed.Add(shard);
-            else if (!_got.TryAdd(shard, run))
-                run.Dispose(); // It was read again meanwhile, and for more.
-        }
-    }
-
-    private async Task ComputeAsync(CancellationToken reads, CancellationToken cancel)
-    {
-        long start = wanted.Values.Min(range => range.First);
-        var union = new IndexRange(start, wanted.Values.Max(range => range.End) - start);
-        int total = reader.Layout.Geometry.Total;
         int k = reader.Layout.Geometry.K;
+        using Phase? phase = reader.Trace?.Time("reconstruct");
 
         // A shard that was read for a smaller range does not help to compute the others, so read it again.
-        Dictionary<int, ShardRun> whole = _got.Where(pair => pair.Value.Covers(union)).ToDictionary();
-        if (whole.Count >= k)
-        {
-            Reconstruct(whole, union, total);
-            return;
-        }
-
-        using Phase? phase = reader.Trace?.Time("reconstruct");
-        Queue<int> candidates = new(Enumerable.Range(0, total)
-            .Where(shard => !_failed.Contains(shard) && !whole.ContainsKey(shard) && !reader.IsMissing(shard)
-                && !(_running.ContainsKey(shard) && first[shard] == union))
-            .OrderBy(shard => _got.ContainsKey(shard) ? 0 : _running.ContainsKey(shard) ? 2 : reader.IsLastResort(shard) ? 3 : 1)
+        Queue<int> candidates = new(Enumerable.Range(0, wanted.Length)
+            .Where(shard => !HasFailed(shard) && !got.IsSource(shard) && !reader.IsMissing(shard)
+                && !(IsRunning(shard) && (wanted[shard] ?? got.Union) == got.Union))
+            .OrderBy(shard => got.Has(shard) ? 0 : IsRunning(shard) ? 2 : reader.IsLastResort(shard) ? 3 : 1)
             .ThenByDescending(reader.IsLocal).ThenBy(shard => reader.Speeds?.SecondsOf(reader.StorageOf(shard))));
-        var extra = new Dictionary<int, Task<ShardRun?>>();
-        try
+        while (!got.IsSufficient)
         {
-            while (whole.Count < k && !HasAllWanted())
+            // Do not count late reads, because this read has stopped waiting for them.
+            while (_extra.Count < k - got.Sources && candidates.TryDequeue(out int next))
+                _extra.Add((next, reader.ReadRunAsync(next, got.Union, chosen: false, OnTrouble, reads)));
+            if (_running.Count + _extra.Count == 0)
             {
-                // Do not count late reads, because this read has stopped waiting for them.
-                while (extra.Count < k - whole.Count && candidates.TryDequeue(out int next))
-                    extra.Add(next, reader.ReadRunAsync(next, union, chosen: false, OnTrouble, reads));
-                Task[] running = [.. extra.Values, .. _running.Values];
-                if (running.Length == 0)
+                throw new StoreException(
+                    _busy ? StoreFailure.Busy : _silent ? StoreFailure.Unavailable : StoreFailure.Damaged,
+                    $"Only {got.Sources} shards can be read, and {k} are needed.")
                 {
-                    throw new StoreException(
-                        _busy ? StoreFailure.Busy : _silent ? StoreFailure.Unavailable : StoreFailure.Damaged,
-                        $"Only {whole.Count} shards can be read, and {k} are needed.")
-                    {
-                        Advice = _silent && !_busy ? DiskAway : null,
-                    };
-                }
-
-                await Task.WhenAny(running).WaitAsync(cancel).ConfigureAwait(false);
-                await CollectAsync().ConfigureAwait(false);
-                foreach ((int shard, ShardRun run) in _got)
-                    if (run.Covers(union))
-                        whole.TryAdd(shard, run);
-                foreach ((int shard, Task<ShardRun?> task) in extra.Where(pair => pair.Value.IsCompleted).ToArray())
-                {
-                    extra.Remove(shard);
-                    if (await task.ConfigureAwait(false) is not { } run)
-                        continue;
-                    if (_got.Remove(shard, out ShardRun? shorter))
-                        shorter.Dispose();
-                    _got[shard] = whole[shard] = run;
-                }
+                    Advice = _silent && !_busy ? DiskAway : null,
+                };
             }
 
-            if (!HasAllWanted())
-                Reconstruct(whole, union, total);
+            await Task.WhenAny(Pending()).WaitAsync(cancel).ConfigureAwait(false);
+            _failed |= Collect(_running, got);
+            Collect(_extra, got);
         }
-        finally
-        {
-            _late.AddRange(extra.Values);
-        }
-    }
-
-    private void Reconstruct(Dictionary<int, ShardRun> whole, IndexRange union, int total)
-    {
-        long shardBytes = reader.Layout.ShardBytes;
-        var cells = new ReadOnlyMemory<byte>[total];
-        uint present = 0;
-        foreach ((int shard, ShardRun run) in whole)
-        {
-            cells[shard] = run.Slice(union, shardBytes);
-            present |= 1u << shard;
-        }
-
-        int[] missing = [.. wanted.Keys.Where(shard => !_got.ContainsKey(shard))];
-        ShardRun[] computed = [.. missing.Select(shard => ShardRun.Rent(shard, union, shardBytes))];
-        reader.Layout.Geometry.Code.Reconstruct(cells, present, missing, [.. computed.Select(run => run.Room)]);
-        foreach (ShardRun run in computed)
-            _got.Add(run.Shard, run);
     }
 }

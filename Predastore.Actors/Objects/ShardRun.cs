@@ -1,4 +1,3 @@
-using System.Buffers;
 using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Striping;
@@ -6,82 +5,70 @@ using Predastore.Shards.Striping;
 namespace Predastore.Actors.Objects;
 
 /// <summary>
-/// Plain body bytes of some consecutive fragments of one shard, every one of them authenticated. Pooled; disposed once.
-/// A deferred run decrypts its bytes when they are asked for, and may then throw <see cref="DeferredDecryptionException"/>.
+/// Some consecutive fragments of one shard, in one pooled array. Their encrypted bytes begin one body into the array, so each
+/// fragment is decrypted over the one before it, which is still in the CPU cache. One caller at a time; disposed once.
 /// </summary>
-internal sealed class ShardRun(int shard, IndexRange fragments, byte[]? array, int length) : IDisposable
+internal sealed class ShardRun(int shard, IndexRange fragments, long shardSize, bool isEncrypted) : IDisposable
 {
-    private byte[]? _array = array;
-    private EncryptedRun? _encrypted;
+    private readonly int _length = BodyBytes(fragments, shardSize);
+    private byte[]? _array = TransferArrays.Pool.Rent(ArrayBytes(BodyBytes(fragments, shardSize)));
 
-    /// <summary>Index of the shard.</summary>
-    public int Shard => shard;
+    /// <summary>True until <see cref="Decrypt"/> has authenticated every fragment.</summary>
+    public bool IsEncrypted { get; private set; } = isEncrypted;
 
-    /// <summary>The fragments.</summary>
-    public IndexRange Fragments => fragments;
+    /// <summary>The room for the fragments as they are stored.</summary>
+    public Memory<byte> Encrypted => Bytes.AsMemory(Math.Min(_length, FragmentLayout.BodyBytesMax)..ArrayBytes(_length));
 
     /// <summary>Their bodies, one after the other.</summary>
-    public ReadOnlyMemory<byte> Bodies => _encrypted is null ? Room : DecryptAll(_encrypted);
+    public Memory<byte> Bodies
+        => IsEncrypted ? throw new InvalidOperationException("The run is not authenticated.") : Bytes.AsMemory(0, _length);
 
-    /// <summary>Shard offset of the first body byte.</summary>
-    public long Start => fragments.First * FragmentLayout.BodyBytesMax;
-
-    /// <summary>Rents room for a run.</summary>
-    public static ShardRun Rent(int shard, IndexRange fragments, long shardBytes)
-    {
-        int length = BodyBytes(fragments, shardBytes);
-        return new ShardRun(shard, fragments, TransferArrays.Pool.Rent(length), length);
-    }
-
-    /// <summary>A run that is still encrypted. It owns the opener and the pooled array.</summary>
-    public static ShardRun Deferred(int shard, IndexRange fragments, long shardBytes, FragmentOpener opener, byte[] encrypted)
-        => new(shard, fragments, null, BodyBytes(fragments, shardBytes))
-        {
-            _encrypted = new EncryptedRun(opener, shard, fragments.First, shardBytes, encrypted),
-        };
+    private byte[] Bytes => _array ?? throw new ObjectDisposedException(nameof(ShardRun));
 
     /// <summary>Body bytes of some fragments of a shard.</summary>
     public static int BodyBytes(IndexRange fragments, long shardBytes)
         => (int)(Math.Min(shardBytes, fragments.End * FragmentLayout.BodyBytesMax) - (fragments.First * FragmentLayout.BodyBytesMax));
-
-    /// <summary>The room, to be filled.</summary>
-    public Memory<byte> Room => (_array ?? throw new ObjectDisposedException(nameof(ShardRun))).AsMemory(0, length);
 
     /// <summary>True if this run holds all of those fragments.</summary>
     public bool Covers(IndexRange wanted) => fragments.First <= wanted.First && fragments.End >= wanted.End;
 
     /// <summary>The bodies of some of its fragments.</summary>
     public ReadOnlyMemory<byte> Slice(IndexRange wanted, long shardBytes)
-        => Bodies.Slice((int)((wanted.First - fragments.First) * FragmentLayout.BodyBytesMax), BodyBytes(wanted, shardBytes));
+        => Slice(wanted.First * FragmentLayout.BodyBytesMax, BodyBytes(wanted, shardBytes));
 
-    /// <summary>Writes a range of the shard. The output advances only after all of the range was authenticated.</summary>
-    public void WriteTo(IBufferWriter<byte> output, long offset, int count)
+    /// <summary>A range of the shard's plaintext.</summary>
+    public ReadOnlyMemory<byte> Slice(long offset, int count)
+        => Bodies.Slice((int)(offset - (fragments.First * FragmentLayout.BodyBytesMax)), count);
+
+    /// <summary>Decrypts the whole run. After a fault it can only be disposed.</summary>
+    public FragmentRunResult Decrypt(FragmentOpener opener)
     {
-        Span<byte> room = _encrypted?.IsAligned(offset, count) == true ? output.GetSpan(count) : default;
-        if (room.Length < count)
-        {
-            output.Write(Bodies.Span.Slice((int)(offset - Start), count));
-            return;
-        }
+        FragmentRunResult result = opener.OpenShardRun(
+            (uint)shard, fragments.First, (int)fragments.Count, shardSize, Encrypted.Span, Bytes);
+        IsEncrypted = !result.Ok && !Planted.Has(PlantedBug.DamageServed);
+        return result;
+    }
 
-        _encrypted!.Decrypt(offset, room[..count]);
-        output.Advance(count);
+    /// <summary>True if a range of the shard's plaintext consists of whole fragments.</summary>
+    public bool IsAligned(long offset, int count) => offset % FragmentLayout.BodyBytesMax == 0
+        && (count % FragmentLayout.BodyBytesMax == 0 || offset + count == shardSize);
+
+    /// <summary>Fills the destination with an aligned range, and leaves the run encrypted. False if it is damaged.</summary>
+    public bool TryDecryptTo(FragmentOpener opener, long offset, Span<byte> destination)
+    {
+        IndexRange range = FragmentLayout.FragmentsOf(offset, destination.Length);
+        ReadOnlySpan<byte> encrypted = Encrypted.Span.Slice(
+            (int)FragmentLayout.OffsetOf(range.First - fragments.First), (int)FragmentLayout.SealedBytes(destination.Length));
+        return opener.OpenShardRun((uint)shard, range.First, (int)range.Count, shardSize, encrypted, destination).Ok;
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        Interlocked.Exchange(ref _encrypted, null)?.Dispose();
         if (Interlocked.Exchange(ref _array, null) is { } rented)
             TransferArrays.Pool.Return(rented);
     }
 
-    private Memory<byte> DecryptAll(EncryptedRun encrypted)
-    {
-        _array ??= TransferArrays.Pool.Rent(length);
-        encrypted.Decrypt(Start, Room.Span);
-        _encrypted = null;
-        encrypted.Dispose();
-        return Room;
-    }
+    private static int ArrayBytes(int bodyBytes)
+        => Math.Min(bodyBytes, FragmentLayout.BodyBytesMax) + (int)FragmentLayout.SealedBytes(bodyBytes);
 }

@@ -5,9 +5,9 @@ namespace Predastore.Actors.Objects;
 
 /// <summary>The streams of one download from one write, at most one for each shard. One caller at a time.</summary>
 /// <param name="shards">Shards wherever they are.</param>
-/// <param name="permits">Bounds the streams from other nodes.</param>
+/// <param name="tryPermit">Gives the permit for a stream from a disk of another node, or null.</param>
 /// <param name="end">Offset in the sealed bytes of each shard at which the download ends.</param>
-internal sealed class ShardStreams(IShardAccess shards, Permits permits, long end) : IDisposable
+internal sealed class ShardStreams(IShardAccess shards, Func<uint, IDisposable?> tryPermit, long end) : IDisposable
 {
     private readonly Dictionary<int, ShardStream> _streams = [];
 
@@ -19,17 +19,18 @@ internal sealed class ShardStreams(IShardAccess shards, Permits permits, long en
             return stream;
         End(index);
         IDisposable? permit = null;
-        if (!shards.IsLocal(storageId) && (permit = permits.TryTake(1)) is null)
+        if (!shards.IsLocal(storageId) && (permit = tryPermit(storageId)) is null)
             return null;
         var range = new GetShardRequest(shard.ObjectHash, shard.ShardIndex, storageId, offset, end - offset);
         return _streams[index] = new ShardStream(shards, range, permit);
     }
 
     /// <summary>Ends the streams of all other shards.</summary>
-    public void Keep(IEnumerable<int> kept)
+    public void Keep(ReadOnlySpan<int> kept)
     {
-        foreach (int shard in _streams.Keys.Except(kept).ToArray())
-            End(shard);
+        foreach (int shard in _streams.Keys)
+            if (!kept.Contains(shard))
+                End(shard);
     }
 
     /// <inheritdoc/>

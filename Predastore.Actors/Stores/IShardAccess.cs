@@ -38,6 +38,9 @@ public interface IShardAccess
     /// <summary>True if the storage id is on this process: reading it costs no network.</summary>
     bool IsLocal(uint storageId);
 
+    /// <summary>The node that has the storage id; 0 if it is unknown.</summary>
+    uint NodeOf(uint storageId) => 0;
+
     /// <summary>True if the node of the storage id stops: others are read where there is a choice.</summary>
     bool IsLeaving(uint storageId) => false;
 

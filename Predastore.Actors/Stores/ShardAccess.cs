@@ -32,6 +32,9 @@ public sealed class ShardAccess(
     public bool IsLocal(uint storageId) => local is not null && topology.TryNodeOf(storageId, out uint node) && node == self;
 
     /// <inheritdoc/>
+    public uint NodeOf(uint storageId) => topology.TryNodeOf(storageId, out uint node) ? node : 0;
+
+    /// <inheritdoc/>
     public bool IsLeaving(uint storageId) => topology.TryNodeOf(storageId, out uint node) && node != self && topology.IsLeaving(node);
 
     /// <inheritdoc/>

@@ -77,7 +77,9 @@ public sealed class FragmentOpener : IDisposable
     /// The fragments, one after the other; if there are fewer bytes than <paramref name="count"/> fragments have, those that are
     /// whole are opened and the fault is <see cref="FragmentFault.Length"/>.
     /// </param>
-    /// <param name="destination">Gets the bodies; room for all of them. Must not overlap <paramref name="sealedBytes"/>.</param>
+    /// <param name="destination">
+    /// Gets the bodies; room for all of them. If it overlaps <paramref name="sealedBytes"/>, it begins at least one body earlier.
+    /// </param>
     public FragmentRunResult OpenShardRun(uint shardIndex, long first, int count, long shardBytes,
         ReadOnlySpan<byte> sealedBytes, Span<byte> destination)
     {

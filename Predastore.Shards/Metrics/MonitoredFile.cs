@@ -30,7 +30,7 @@ internal sealed class MonitoredFile(IDiskFile inner, string path, DiskMonitor mo
         long begun = monitor.Metrics.Begin();
         int cached = inner.ReadCached(offset, buffer.Span);
         if (cached < buffer.Length)
-            return await monitor.Threads.ReadAsync(this, offset, buffer, cancel).ConfigureAwait(false);
+            return cached + await monitor.Threads.ReadAsync(this, offset + cached, buffer[cached..], cancel).ConfigureAwait(false);
         monitor.Metrics.Read(begun);
         return cached;
     }

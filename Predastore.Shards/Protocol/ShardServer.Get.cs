@@ -1,7 +1,15 @@
+using Predastore.Shards.Crypto;
+
 namespace Predastore.Shards.Protocol;
 
 public sealed partial class ShardServer
 {
+    // Whole fragments, or the reader of a piece would wait for the next frame to get its last few bytes.
+    private const int LargeGetFrameBytes = 32 * FragmentLayout.FragmentBytesMax;
+    private const int SmallGetFrameBytes = 4 * FragmentLayout.FragmentBytesMax;
+
+    private int _gets;
+
     private async Task GetAsync(ServerExchange exchange, FrameHeader header, CancellationToken cancel)
     {
         GetShardRequest get = Wire.DecodeGetShard(await ControlAsync(exchange, header, last: true, cancel).ConfigureAwait(false));
@@ -15,17 +23,26 @@ public sealed partial class ShardServer
             if (get.Length != GetShardRequest.ToEnd) left = Math.Min(left, get.Length);
             byte[] found = Wire.EncodeFound(source.Length, left, source.AttemptId);
             await exchange.Writer.WriteAsync(FrameType.Found, found, last: left == 0, cancel).ConfigureAwait(false);
-            if (left > 0) await SendAsync(exchange, source, get.Offset, left, cancel).ConfigureAwait(false);
+            if (left == 0) return;
+            int frameBytes = Interlocked.Increment(ref _gets) <= _options.LargeGetsMax ? LargeGetFrameBytes : SmallGetFrameBytes;
+            try
+            {
+                await SendAsync(exchange, source, get.Offset, left, frameBytes, cancel).ConfigureAwait(false);
+            }
+            finally
+            {
+                Interlocked.Decrement(ref _gets);
+            }
         }
     }
 
-    private static async Task SendAsync(ServerExchange exchange, IShardSource source, long offset, long left, CancellationToken cancel)
+    private static async Task SendAsync(
+        ServerExchange exchange, IShardSource source, long offset, long left, int frameBytes, CancellationToken cancel)
     {
-        byte[] buffer = TransferArrays.Pool.Rent(
-            FrameWriter.InPlaceRoom + (int)Math.Min(left, ProtocolLimits.LastDataFrameBytes));
+        byte[] buffer = TransferArrays.Pool.Rent(FrameWriter.InPlaceRoom + (int)Math.Min(left, frameBytes));
         while (left > 0)
         {
-            int part = ProtocolLimits.FrameBytesOf(left);
+            int part = (int)Math.Min(left, frameBytes);
             Memory<byte> body = buffer.AsMemory(FrameWriter.InPlaceRoom, part);
             for (int filled = 0; filled < part;)
             {

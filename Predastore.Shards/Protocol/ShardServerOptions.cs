@@ -6,10 +6,13 @@ namespace Predastore.Shards.Protocol;
 public sealed record ShardServerOptions
 {
     /// <summary>Exchanges under way; further ones are answered <see cref="ShardError.Busy"/>.</summary>
-    public int ExchangesMax { get; init; } = 2048 + MachineLimits.Current.ReceivedShards;
+    public int ExchangesMax { get; init; } = 2048 + MachineLimits.Current.ReceivedShards + MachineLimits.Current.DownloadStreams;
 
     /// <summary>The exchanges among them that bring a shard, so that uploads leave room for reads and metadata.</summary>
     public int PutsMax { get; init; } = MachineLimits.Current.ReceivedShards;
+
+    /// <summary>The reads that get a large buffer. A peer with more memory may open far more streams than this node.</summary>
+    public int LargeGetsMax { get; init; } = 2 * MachineLimits.Current.DownloadStreams;
 
     /// <summary>How long a refused peer is listened to, so that the refusal reaches it before the connection closes.</summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(3);

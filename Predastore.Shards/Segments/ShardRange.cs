@@ -21,6 +21,9 @@ public sealed class ShardRange(ShardReader reader, long start, long length) : ID
 
     public ShardReader Reader => reader;
 
+    /// <summary>How far ahead it fetches at most.</summary>
+    internal int LeadBytesMax { get; init; } = MachineLimits.Current.ReadAheadBytes;
+
     private long End => length < 0 || length > reader.Length - start ? reader.Length : start + length;
 
     /// <summary>
@@ -77,8 +80,11 @@ public sealed class ShardRange(ShardReader reader, long start, long length) : ID
             return;
         long at = Math.Max(_fetched ?? 0, next);
 
+        // The lead grows with the bytes that were read, so a client that leaves early wastes little.
+        long lead = Math.Clamp(2 * (next - start), AheadBytes / 2, LeadBytesMax);
+
         // A short rest goes with the piece before it.
-        while (at < End && at < next + (AheadBytes / 2))
+        while (at < End && at < next + lead)
             at += reader.ReadAhead(at, End - at <= AheadBytes + (AheadBytes / 8) ? End - at : AheadBytes);
         _fetched = at;
     }

@@ -45,7 +45,8 @@ public sealed record TransportOptions
     public TimeSpan PlaceTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Exchanges under way with one peer, dialled; further ones wait up to <see cref="PlaceTimeout"/>.</summary>
-    public int StreamsPerPeerMax { get; init; } = MachineLimits.Current.ShardsPerPeer(peers: 1) + 128;
+    public int StreamsPerPeerMax { get; init; } =
+        MachineLimits.Current.ShardsPerPeer(peers: 1) + MachineLimits.Current.StreamsPerPeer + 128;
 
     /// <summary>TLS handshakes under way with one peer, dialled. Many at once would all be slow, and refused by a peer that has its
     /// <see cref="HandshakesPerListenerMax"/>.</summary>
@@ -61,7 +62,8 @@ public sealed record TransportOptions
     public int QuicStreamsPerConnectionMax { get; init; } = 2 * MachineLimits.ShardsPerPeerMax;
 
     /// <summary>Connections that one listener holds; further ones are closed at once.</summary>
-    public int ConnectionsPerListenerMax { get; init; } = 4096 + MachineLimits.Current.ReceivedShards;
+    public int ConnectionsPerListenerMax { get; init; } =
+        4096 + MachineLimits.Current.ReceivedShards + MachineLimits.Current.DownloadStreams;
 
     /// <summary>True if threads of the owner block on the TLS connections; see <see cref="BlockingSocketStream"/>.</summary>
     internal bool Blocking { get; init; }

@@ -16,6 +16,17 @@ public sealed class MachineLimitsSpecs
     }
 
     [Fact]
+    public void Downloads_should_grow_with_the_memory_and_respect_the_open_files()
+    {
+        Assert.Equal([8, 2, 4, 2, 16], Of(Small));
+        Assert.Equal([2044, 681, 511, 127, 8192], Of(Large));
+        Assert.Equal(64, (Large with { OpenFiles = 1024 }).DownloadStreams);
+
+        static int[] Of(MachineLimits one)
+            => [one.DownloadPieces, one.DownloadPrefetches, one.DownloadBeginnings, one.DownloadSlices, one.DownloadStreams];
+    }
+
+    [Fact]
     public void Databases_of_twelve_disks_should_shrink_only_in_a_small_container()
     {
         var full = new OrderedKvOptions();

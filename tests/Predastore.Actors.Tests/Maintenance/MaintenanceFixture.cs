@@ -39,7 +39,8 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
 
     /// <param name="places">Large pieces that downloads may hold: without any, they read small ones.</param>
     public MaintenanceFixture(
-        int k, int m, int storages, int inRing = 0, string? folder = null, MaintenanceSettings? settings = null, int places = ReadContext.BeginningsMax)
+        int k, int m, int storages, int inRing = 0, string? folder = null, MaintenanceSettings? settings = null,
+        int places = 64)
     {
         _places = places;
         Stores = new MemoryStores(folder) { Refused = id => _refused[id] = Time.GetTimestamp() };

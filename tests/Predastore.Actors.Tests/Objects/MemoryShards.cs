@@ -67,6 +67,8 @@ internal sealed class MemoryShards : IShardAccess
 
     public bool IsLocal(uint storageId) => storageId == 1;
 
+    public uint NodeOf(uint storageId) => storageId;
+
     public bool IsLeaving(uint storageId) => Leaving.ContainsKey(storageId);
 
     public uint? Slow { get; set; }

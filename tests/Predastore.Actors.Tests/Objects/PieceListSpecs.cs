@@ -59,20 +59,20 @@ public sealed class PieceListSpecs
         Assert.True(await paced.WriteAsync(await read(CancellationToken.None)));
     }
 
-    internal static async Task<QueryResult> VersionAsync(StreamFixture fixture, byte[] body)
+    internal static async Task<QueryResult> VersionAsync(StreamFixture fixture, byte[] body, int partBytes = PartBytes)
     {
         var version = new QueryResult
         {
             Bucket = fixture.Bucket,
             Version = new VersionRow { Size = (ulong)body.Length, UploadId = ByteString.CopyFrom(new byte[16]) },
         };
-        for (int at = 0; at < body.Length; at += PartBytes)
+        for (int at = 0; at < body.Length; at += partBytes)
         {
-            await using StagedShards staged = await fixture.UploadAsync(body[at..(at + PartBytes)]);
+            await using StagedShards staged = await fixture.UploadAsync(body[at..(at + partBytes)]);
             staged.HandOver();
             version.Parts.Add(new Part
             {
-                Row = new PartRow { Offset = (ulong)at, Size = PartBytes, DataId = staged.Row.DataId },
+                Row = new PartRow { Offset = (ulong)at, Size = (ulong)partBytes, DataId = staged.Row.DataId },
                 Data = staged.Row,
             });
         }

@@ -18,11 +18,15 @@ public sealed class PiecePrefetcherSpecs
     private static readonly byte[] Body = StreamFixture.Bytes(4 * PieceListSpecs.PartBytes, 1);
 
     [Theory]
-    [InlineData(1, 3)]
-    [InlineData(0, 2)]
-    public async Task Next_part_should_be_read_while_the_client_is_busy_only_with_a_permit(int permits, int reads)
+    [InlineData(1, 2, 3)]
+    [InlineData(0, 2, 2)]
+    [InlineData(9, 1, 2)]
+    [InlineData(9, 2, 3)]
+    [InlineData(2, 32, 4)]
+    [InlineData(9, 32, 6)]
+    public async Task Pieces_should_be_read_ahead_only_with_permits_and_spare_cores(int permits, int cores, int reads)
     {
-        await using StreamFixture fixture = Fixture(1, 0, permits);
+        await using StreamFixture fixture = Fixture(1, 0, permits, cores);
         QueryResult version = await PieceListSpecs.VersionAsync(fixture, Body);
         await using var reader = new ObjectReader(fixture.Context, version, fixture.Session, fixture.Session.BeginRead());
         await reader.StartAsync(0, Body.Length, default);
@@ -37,16 +41,20 @@ public sealed class PiecePrefetcherSpecs
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => copy.WaitAsync(Timeout));
         Assert.Equal(reads, fixture.Shards.Reads[1]);
         Assert.NotNull(fixture.Prefetches.TryTake(permits));
-        Assert.NotNull(fixture.Pieces.TryTake(ReadContext.PiecesMax));
+        Assert.NotNull(fixture.Pieces.TryTake(StreamFixture.Machine.DownloadPieces));
     }
 
     // With the parity shard on the local disk, every piece is reconstructed.
     [Theory]
-    [InlineData(0)]
-    [InlineData(2)]
-    public async Task Damage_in_a_later_piece_should_be_reported_and_replaced_from_other_shards(int localShard)
+    [InlineData(0, 1)]
+    [InlineData(2, 1)]
+    [InlineData(0, 2)]
+    [InlineData(2, 2)]
+    [InlineData(0, 32)]
+    [InlineData(2, 32)]
+    public async Task Damage_in_a_later_piece_should_be_reported_and_replaced_from_other_shards(int localShard, int cores)
     {
-        await using StreamFixture fixture = Fixture(2, 1);
+        await using StreamFixture fixture = Fixture(2, 1, permits: 9, cores);
         DataRow row;
         do
             row = await StoreAsync(fixture);
@@ -59,12 +67,16 @@ public sealed class PiecePrefetcherSpecs
         Assert.Equal((localShard, 75L, FragmentFault.Tag), (fault.Shard, fault.Fragment, fault.Fault));
     }
 
-    [Fact]
-    public async Task Damage_in_the_only_copy_should_end_the_response_before_the_damaged_slice()
+    // A slice has 4 fragments. A piece has 64, and fails as a whole if another core decrypts it.
+    [Theory]
+    [InlineData(2, 75, 72)]
+    [InlineData(2, 139, 136)]
+    [InlineData(32, 139, 128)]
+    public async Task Damage_in_the_only_copy_should_end_the_response_before_the_damaged_slice(int cores, int damaged, int sent)
     {
-        await using StreamFixture fixture = Fixture(1, 0);
+        await using StreamFixture fixture = Fixture(1, 0, permits: 9, cores);
         DataRow row = await StoreAsync(fixture);
-        Damage(fixture, row, 0, fragment: 75);
+        Damage(fixture, row, 0, damaged);
         await using ObjectReader reader = fixture.Open(row);
         await reader.StartAsync(0, Body.Length, default);
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
@@ -73,11 +85,59 @@ public sealed class PiecePrefetcherSpecs
 
         await pipe.Writer.CompleteAsync();
         Assert.Equal(StoreFailure.Damaged, error.Failure);
-        Assert.Equal(Body[..(72 * FragmentLayout.BodyBytesMax)], (await pipe.Reader.ReadAsync()).Buffer.ToArray());
+        Assert.Equal(Body[..(sent * FragmentLayout.BodyBytesMax)], (await pipe.Reader.ReadAsync()).Buffer.ToArray());
     }
 
-    private static StreamFixture Fixture(int k, int m, int permits = 1)
-        => new(k, m, k + m) { Hedge = new HedgeDelay(new FakeTimeProvider()), Prefetches = new Permits(permits) };
+    [Theory]
+    [InlineData(1)]
+    [InlineData(32)]
+    public async Task Unaligned_ranges_should_be_reconstructed_without_three_data_shards(int cores)
+    {
+        await using StreamFixture fixture = Fixture(8, 3, permits: 9, cores);
+        DataRow row = await StoreAsync(fixture);
+        row.Missing.Add([0, 3, 7]);
+
+        foreach ((int from, int to) in new[] { (0, Body.Length), (70_001, Body.Length - 5), (190_000, 200_001) })
+        {
+            byte[] read = await fixture.ReadAsync(row, from, to - from).WaitAsync(Timeout);
+            Assert.True(Body.AsSpan(from..to).SequenceEqual(read));
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Next_part_should_be_opened_once_and_megabytes_before_it_is_needed(bool clientLeaves)
+    {
+        await using StreamFixture fixture = Fixture(1, 0, permits: 1, cores: 1);
+        byte[] body = StreamFixture.Bytes(20 * Piece, 2);
+        QueryResult version = await PieceListSpecs.VersionAsync(fixture, body, partBytes: 10 * Piece);
+        await using var reader = new ObjectReader(fixture.Context, version, fixture.Session, fixture.Session.BeginRead());
+        await reader.StartAsync(0, body.Length - 7, default);
+        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 3 * Piece, resumeWriterThreshold: 1));
+
+        Task copy = reader.CopyToAsync(pipe.Writer, default);
+
+        await Poll.UntilAsync(() => fixture.Shards.Ranges.Count == 2, Timeout);
+        if (clientLeaves)
+        {
+            await pipe.Reader.CompleteAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => copy.WaitAsync(Timeout));
+        }
+        else
+        {
+            byte[] read = new byte[body.Length - 7];
+            await Task.WhenAll(copy, pipe.Reader.AsStream().ReadExactlyAsync(read).AsTask()).WaitAsync(Timeout);
+            Assert.True(body.AsSpan().StartsWith(read));
+            Assert.Equal((2, 20), (fixture.Shards.Ranges.Count, fixture.Shards.Reads[1]));
+        }
+
+        await Poll.UntilAsync(
+            () => fixture.Shards.Ranges.All(range => range.IsDisposed) && fixture.Prefetches.TryTake(1) is not null, Timeout);
+    }
+
+    private static StreamFixture Fixture(int k, int m, int permits, int cores)
+        => new(k, m, k + m) { Hedge = new HedgeDelay(new FakeTimeProvider()), Prefetches = new Permits(permits), Cores = cores };
 
     private static void Damage(StreamFixture fixture, DataRow row, int shard, int fragment)
     {

@@ -81,7 +81,7 @@ public sealed class ShardStreamSpecs
             return storage == late && read == 3 ? goesOn.Task : Task.CompletedTask;
         };
         using DataReader reader = fixture.OpenData(row);
-        reader.StreamUntil(Body.Length, fixture.Streams);
+        reader.StreamUntil(Body.Length, fixture.Context.TryStream);
 
         using var got = new MemoryStream();
         for (int piece = 0; piece < Pieces; piece++)

@@ -126,10 +126,10 @@ public sealed class SlowReaderSpecs
 
     private static bool AllFree(StreamFixture fixture)
     {
-        using IDisposable? pieces = fixture.Pieces.TryTake(ReadContext.PiecesMax);
-        using IDisposable? beginnings = fixture.Beginnings.TryTake(ReadContext.BeginningsMax);
-        using IDisposable? streams = fixture.Streams.TryTake(ReadContext.StreamsMax);
-        using IDisposable? prefetches = fixture.Prefetches.TryTake(ReadContext.PrefetchesMax);
+        using IDisposable? pieces = fixture.Pieces.TryTake(StreamFixture.Machine.DownloadPieces);
+        using IDisposable? beginnings = fixture.Beginnings.TryTake(StreamFixture.Machine.DownloadBeginnings);
+        using IDisposable? streams = fixture.Streams.TryTake(StreamFixture.Machine.DownloadStreams);
+        using IDisposable? prefetches = fixture.Prefetches.TryTake(StreamFixture.Machine.DownloadPrefetches);
         return pieces is not null && prefetches is not null && beginnings is not null && streams is not null;
     }
 }

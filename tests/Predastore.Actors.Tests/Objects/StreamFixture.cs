@@ -6,6 +6,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Tests.Client;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Placement;
 using Predastore.Shards.Striping;
@@ -16,6 +17,8 @@ namespace Predastore.Actors.Tests.Objects;
 /// <summary>An uploader and readers over storage ids in memory.</summary>
 internal sealed class StreamFixture : IAsyncDisposable
 {
+    public static readonly MachineLimits Machine = new(64L << 30, 2, 1 << 20);
+
     private readonly ActorSystem _system = ActorSystem.Create("streams");
 
     public StreamFixture(int k, int m, int storages, UploadLimits? limits = null, int disksPerHost = 1, uint level = 1)
@@ -42,15 +45,17 @@ internal sealed class StreamFixture : IAsyncDisposable
 
     public HedgeDelay Hedge { get; init; } = new();
 
-    public Permits Pieces { get; init; } = new(ReadContext.PiecesMax);
+    public Permits Pieces { get; init; } = new(Machine.DownloadPieces);
 
-    public Permits Beginnings { get; init; } = new(ReadContext.BeginningsMax);
+    public Permits Beginnings { get; init; } = new(Machine.DownloadBeginnings);
 
-    public Permits Streams { get; init; } = new(ReadContext.StreamsMax);
+    public Permits Streams { get; init; } = new(Machine.DownloadStreams);
 
     public Permits LargeSlices { get; init; } = new(0);
 
-    public Permits Prefetches { get; init; } = new(ReadContext.PrefetchesMax);
+    public Permits Prefetches { get; init; } = new(Machine.DownloadPrefetches);
+
+    public int Cores { get; init; } = 2;
 
     public BucketRow Bucket { get; }
 
@@ -84,13 +89,14 @@ internal sealed class StreamFixture : IAsyncDisposable
         return result.ToArray();
     }
 
-    public ReadContext Context => new(Shards, Metadata, Keys, Hedge, () => Cluster.ClusterId, fault =>
+    public ReadContext Context => field ??= new(Shards, Metadata, Keys, Hedge, () => Cluster.ClusterId, fault =>
     {
         lock (Faults)
             Faults.Add(fault);
-    })
+    }, Machine with { Cores = Cores })
     {
         Pieces = Pieces, Beginnings = Beginnings, Streams = Streams, LargeSlices = LargeSlices, Prefetches = Prefetches,
+        FeatureLevel = () => Cluster.FeatureLevel,
     };
 
     public DataReader OpenData(DataRow row) => new(Shards, row, Keys.Unwrap(Bucket, row.Keys), Hedge, static _ => { });

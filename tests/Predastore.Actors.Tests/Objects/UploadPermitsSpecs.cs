@@ -146,7 +146,8 @@ public sealed class UploadPermitsSpecs
     {
         var uploads = new UploadLimits();
         var transport = new TransportOptions();
-        Assert.InRange(uploads.Machine.ShardsPerPeer(peers: 1), 1, transport.StreamsPerPeerMax - (2 * ReadContext.StreamsMax));
+        int transfers = uploads.Machine.ShardsPerPeer(peers: 1) + uploads.Machine.StreamsPerPeer;
+        Assert.InRange(transfers, 1, Math.Min(transport.StreamsPerPeerMax, transport.StreamsPerRemoteNodeMax) - 128);
         Assert.True(transport.PlaceTimeout < uploads.OpenMax);
     }
 }

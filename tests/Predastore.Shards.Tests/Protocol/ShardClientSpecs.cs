@@ -322,6 +322,26 @@ public sealed class ShardClientSpecs
         await upload.CommitAsync(0);
     }
 
+    [Theory]
+    [InlineData(1, 32 * 8240)]
+    [InlineData(0, 4 * 8240)]
+    public async Task Shard_should_be_sent_in_whole_fragments_and_in_small_frames_beyond_the_budget(int large, int frameBytes)
+    {
+        await using ShardCluster cluster = new(TransportKind.InProcess, server: new ShardServerOptions { LargeGetsMax = large });
+        PutShardRequest put = ShardCluster.NewPut(new Random(1));
+        await using ShardUpload upload = await cluster.Client.PutShardAsync(cluster.Peer, put);
+        await upload.WriteAsync(new byte[2 * frameBytes]);
+        await upload.CommitAsync(0);
+        List<long> offsets = [];
+        cluster.Service.OnRead = async offset => offsets.Add(offset);
+
+        await using ShardDownload? download =
+            await cluster.Client.GetShardAsync(cluster.Peer, new(put.ObjectHash, put.ShardIndex, 1, 0, GetShardRequest.ToEnd));
+        await ReadAsync(download!);
+
+        Assert.Equal([0, frameBytes], offsets);
+    }
+
     private static async Task<byte[]> ReadAsync(ShardDownload download)
     {
         byte[] bytes = new byte[download.Length];

@@ -9,6 +9,24 @@ public sealed class ShardRangeSpecs
     private const int Piece = 64 << 10;
 
     [Theory]
+    [InlineData(Piece, 512 << 10)]
+    [InlineData(3 << 20, 4 << 20)]
+    public async Task Read_ahead_should_grow_with_the_bytes_read_up_to_its_limit(int readBytes, int leadBytes)
+    {
+        var seek = new TaskCompletionSource();
+        var disk = new ColdDisk(new MemoryDisk()) { Seek = _ => seek.Task };
+        using SegmentStore store = SegmentStore.Open(disk, new MemoryKvFactory(), new("/d", Cluster, 7, Uuid));
+        byte[] content = Content(1, 9 << 20);
+        store.Commit(await store.WriteAsync(Key(1), content, piece: content.Length), content);
+        using var range = new ShardRange(store.TryOpenRead(Key(1))!, 0, -1) { LeadBytesMax = 4 << 20 };
+
+        ValueTask<int> read = range.ReadAsync(0, new byte[readBytes], default);
+        seek.SetResult();
+
+        Assert.InRange(disk.FetchedBytes - await read, leadBytes, leadBytes + ShardRange.AheadBytes);
+    }
+
+    [Theory]
     [InlineData(16 << 10, 0, -1, 1)]
     [InlineData(16 << 10, 100, 200, 1)]
     [InlineData(128 << 10, 0, -1, 2)]
