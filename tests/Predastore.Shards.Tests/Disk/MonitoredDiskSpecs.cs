@@ -74,4 +74,49 @@ public sealed class MonitoredDiskSpecs : DiskConformance, IDisposable
         Assert.Equal((2, 1, 0, 1), (_errors["7 io"], _errors["7 full"], _errors["7 checksum"], _errors["8 checksum"]));
         Assert.Empty(_timed);
     }
+
+    [Fact]
+    public async Task Read_should_ask_the_disk_only_for_what_is_not_cached()
+    {
+        var monitor = new DiskMonitor(_metrics.For(7), new DiskThreads(7, TimeProvider.System));
+        using var file = new MonitoredFile(new PartlyCachedFile(), "/root/a", monitor);
+        byte[] read = new byte[4];
+
+        Assert.Equal(4, await file.ReadAsync(10, read));
+        Assert.Equal([10, 11, 11, 11], read);
+    }
+
+    // One byte of each read is cached. Each byte tells the offset of the call that read it.
+    private sealed class PartlyCachedFile : IDiskFile
+    {
+        public long Length => byte.MaxValue;
+
+        public int ReadCached(long offset, Span<byte> buffer) => Read(offset, buffer[..1]);
+
+        public int Read(long offset, Span<byte> buffer)
+        {
+            buffer.Fill((byte)offset);
+            return buffer.Length;
+        }
+
+        public ValueTask<int> ReadAsync(long offset, Memory<byte> buffer, CancellationToken cancel = default)
+            => throw new NotSupportedException();
+
+        public void Write(long offset, ReadOnlySpan<byte> bytes) => throw new NotSupportedException();
+
+        public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
+            => throw new NotSupportedException();
+
+        public void Allocate(long offset, long length) => throw new NotSupportedException();
+
+        public bool PunchHole(long offset, long length) => throw new NotSupportedException();
+
+        public void SetLength(long length) => throw new NotSupportedException();
+
+        public void Sync() => throw new NotSupportedException();
+
+        public void Dispose()
+        {
+        }
+    }
 }

@@ -333,7 +333,11 @@ public sealed class ShardClientSpecs
         await upload.WriteAsync(new byte[2 * frameBytes]);
         await upload.CommitAsync(0);
         List<long> offsets = [];
-        cluster.Service.OnRead = async offset => offsets.Add(offset);
+        cluster.Service.OnRead = offset =>
+        {
+            offsets.Add(offset);
+            return Task.CompletedTask;
+        };
 
         await using ShardDownload? download =
             await cluster.Client.GetShardAsync(cluster.Peer, new(put.ObjectHash, put.ShardIndex, 1, 0, GetShardRequest.ToEnd));
