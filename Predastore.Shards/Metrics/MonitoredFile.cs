@@ -29,8 +29,9 @@ internal sealed class MonitoredFile(IDiskFile inner, string path, DiskMonitor mo
     {
         long begun = monitor.Metrics.Begin();
         int cached = inner.ReadCached(offset, buffer.Span);
-        if (cached < buffer.Length)
-            return cached + await monitor.Threads.ReadAsync(this, offset + cached, buffer[cached..], cancel).ConfigureAwait(false);
+        Memory<byte> rest = buffer[cached..];
+        if (!rest.IsEmpty)
+            return cached + await monitor.Threads.ReadAsync(this, offset + cached, rest, cancel).ConfigureAwait(false);
         monitor.Metrics.Read(begun);
         return cached;
     }
