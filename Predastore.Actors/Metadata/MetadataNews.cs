@@ -4,13 +4,19 @@ namespace Predastore.Actors.Metadata;
 /// What a replica has applied, in brief, so that an idle node need not ask the group. It may be behind the group, so it only says
 /// when work is worth a look. Counts mean nothing but that they change.
 /// </summary>
-/// <param name="Changes">Changes with commands other than the reports of sessions and the boot counts of directories.</param>
-/// <param name="BootCounts">Changes with those boot counts.</param>
+/// <param name="Changes">Changes with commands other than the reports of sessions and bookkeeping.</param>
+/// <param name="BootCounts">Changes with bookkeeping: boot counts, clock records, rewind ticks and replica comparisons.</param>
 /// <param name="HasHeals">True if the heal queue has rows.</param>
 /// <param name="HasGarbage">True if garbage waits.</param>
 public sealed record MetadataNews(ulong Changes, ulong BootCounts, bool HasHeals, bool HasGarbage)
 {
+    /// <summary>Changes with <see cref="Changes"/>, and when the rewind history ages.</summary>
+    public ulong RewindChanges { get; private init; }
+
     /// <summary>The news after some commands.</summary>
     internal MetadataNews After(ulong changes, ulong bootCounts, Counters counters)
-        => new(Changes + changes, BootCounts + bootCounts, counters.HealRows > 0, counters.GarbageRows > 0);
+        => new(Changes + changes, BootCounts + bootCounts, counters.HealRows > 0, counters.GarbageRows > 0)
+        {
+            RewindChanges = Changes + changes + (ulong)(counters.Rewind?.Clock?.AgeMs ?? 0),
+        };
 }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft;
 using Predastore.Shards.Disk;
 
@@ -8,13 +9,20 @@ namespace Predastore.Actors.Nodes;
 /// <summary>
 /// Recognises copies and restored backups of folders, and machines that were set back. Every folder has a boot count that grows with every start, and
 /// at intervals while the node runs. The cluster records it. If a folder is behind the record, it is an older copy. Such a replica is refused,
-/// because it has forgotten votes. Such a disk gets the shards that it lacks.
+/// because it has forgotten votes. Such a disk gets the shards that it lacks. While neither a disk nor the metadata changes, a
+/// copy of the disk lacks nothing. Its count then grows only at the idle interval, so that the drive can sleep.
 /// </summary>
-internal sealed class BootCounts(IDisk disk, NodeDisks disks, Registrar registrar, TimeSpan interval, ILogger log)
+internal sealed class BootCounts(
+    IDisk disk, NodeDisks disks, Registrar registrar, ObjectLayer objects, TimeSpan interval, TimeSpan idleInterval, ILogger log)
 {
     /// <summary>Counts each disk separately, so that one that hangs does not delay the others.</summary>
     public Job OfDisk(uint id)
-        => Count($"storage {id}", cancel => CountDiskAsync(id, cancel), why => Log.DiskRefused(log, why.Message));
+    {
+        LastCount? last = null;
+        return Count(
+            $"storage {id}", async cancel => last = await CountDiskAsync(id, last, cancel).ConfigureAwait(false),
+            why => Log.DiskRefused(log, why.Message));
+    }
 
     public Job OfReplica(RaftReplica replica) => Count(
         "the metadata replica",
@@ -35,15 +43,43 @@ internal sealed class BootCounts(IDisk disk, NodeDisks disks, Registrar registra
             }
         });
 
-    private async Task CountDiskAsync(uint storageId, CancellationToken cancel)
+    // An idle disk is registered all the same. That reports its free space, and reveals a copy that runs elsewhere.
+    private async Task<LastCount?> CountDiskAsync(uint storageId, LastCount? last, CancellationToken cancel)
     {
-        if (disks.FolderOf(storageId) is not { } folder || registrar.IsRemoved(storageId))
-            return;
-        DiskIdentity? counted = await DiskThread.Start(
-            () => IdentityFile.TryRead(disk, folder) is { } identity && identity.Number == storageId
-                ? IdentityFile.CountBoot(disk, folder, identity)
-                : null).WaitAsync(cancel).ConfigureAwait(false);
+        if (disks.Open().GetValueOrDefault(storageId) is not { Health.Failure: null, Folder: var folder } open
+            || registrar.IsRemoved(storageId))
+            return null;
+        DiskIdentity? counted = await DiskThread.Start(CountIfDue).WaitAsync(cancel).ConfigureAwait(false);
         if (counted is not null)
             await registrar.RegisterAsync(counted, folder, empty: false, replaces: false, cancel).ConfigureAwait(false);
+        return last;
+
+        DiskIdentity? CountIfDue()
+        {
+            if (IdentityFile.TryRead(disk, folder) is not { } identity || identity.Number != storageId)
+                return null;
+            var state = new DiskState(
+                open, open.Store.CommitSequence, open.Store.Shards, objects.Metadata.News?.Changes ?? last?.State.Changes,
+                MountTable.Read().DeviceStateOf(folder));
+
+            // Without checkpoints, only the distance between the counts reveals older metadata.
+            if (state == last?.State && TimeProvider.System.GetElapsedTime(last.At) < idleInterval
+                && objects.Store.FeatureLevel >= Feature.RollbackDetection)
+                return identity;
+            last = new LastCount(state, TimeProvider.System.GetTimestamp());
+            try
+            {
+                return IdentityFile.CountBoot(disk, folder, identity);
+            }
+            catch (IOException error)
+            {
+                open.Health.NoteError(error, folder);
+                throw;
+            }
+        }
     }
+
+    private sealed record DiskState(OpenDisk Open, ulong Commits, long Shards, ulong? Changes, string Device);
+
+    private sealed record LastCount(DiskState State, long At);
 }

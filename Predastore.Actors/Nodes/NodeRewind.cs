@@ -43,7 +43,7 @@ internal sealed class NodeRewind
         if (node.LeaderRows is not { } rows)
             return [];
         var parts = new ExpiryParts(
-            rows, () => replica!.Machine.News?.Changes ?? 0, node.Reports.AllAsync, node.Maintenance.MakeClockGuard(),
+            rows, () => replica!.Machine.News?.RewindChanges ?? 0, node.Reports.AllAsync, node.Maintenance.MakeClockGuard(),
             TimeProvider.System, () => _isGarbageUrgent = true);
         _evictor = new Evictor(parts);
         var collection = new Job("urgent garbage collection", JobEffects.DeletesData, CollectionPause, CollectAsync)

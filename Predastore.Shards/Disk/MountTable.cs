@@ -43,6 +43,21 @@ public sealed partial class MountTable(string mountInfo, string fstab)
             ? $"{boot[..8]}/{mount[2]}"
             : "";
 
+    /// <summary>
+    /// A text that changes if the drive of a folder is unplugged or set offline, or its file system becomes read-only. The kernel
+    /// responds from memory, so a sleeping drive is not woken.
+    /// </summary>
+    public string DeviceStateOf(string folder)
+    {
+        if (MountOf(Resolve(folder, LinksMax)) is not { } mount)
+            return "";
+
+        // For a partition, the state is in the parent directory.
+        string device = Resolve($"/sys/dev/block/{mount[2]}", LinksMax);
+        string[] files = [$"{device}/size", $"{device}/device/state", $"{Path.GetDirectoryName(device)}/device/state"];
+        return string.Join(' ', mount.Concat(files.Where(File.Exists).Select(TextOf)));
+    }
+
     private string[]? MountOf(string path)
     {
 

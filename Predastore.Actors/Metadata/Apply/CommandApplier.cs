@@ -78,7 +78,7 @@ internal sealed partial class CommandApplier
         if (command.OpCase == Command.OpOneofCase.None)
             throw Unknown(index, $"version {FeatureLevels.Version} of the program does not know its command");
         if (command.OpCase is Command.OpOneofCase.RegisterStorage or Command.OpOneofCase.RegisterReplica
-            || command.RecordClock is { Accept: false })
+            || command is { RecordClock.Accept: false } or { ChangeRewind.Tick: not null } or { CompareReplicas: not null })
             rows.BootCounts++;
         else if (command.OpCase != Command.OpOneofCase.ReportSession)
             rows.Changes++;

@@ -27,7 +27,12 @@ internal static class ReplicaComparisons
         else if (command is { Begin.Count: 0, Report: { } report } && Find(row, report) is { HasHash: false } replica)
         {
             replica.Hash = report.Hash;
-            row.Divergence = Judge(row);
+            Divergence? verdict = Judge(row);
+
+            // The rest of a comparison is bookkeeping, which wakes no data disk.
+            if (!Equals(verdict, row.Divergence))
+                context.Rows.Changes++;
+            row.Divergence = verdict;
         }
         else
         {

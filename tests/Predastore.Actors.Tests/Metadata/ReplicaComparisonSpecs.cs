@@ -50,6 +50,16 @@ public sealed class ReplicaComparisonSpecs : IDisposable
         Assert.Equal((nodes.Length > 0, false), (Holds.PausesDeletions, Holds.PausesJobs));
     }
 
+    [Theory]
+    [InlineData("aaa", false)]
+    [InlineData("aab", true)]
+    public void Comparison_should_count_as_a_change_only_with_a_new_verdict(string hashes, bool isChange)
+    {
+        ulong before = _bench.Store.News.Changes;
+        Compare(hashes);
+        Assert.Equal(isChange, _bench.Store.News.Changes != before);
+    }
+
     /// <summary>With GOLDEN_LOGS=FOLDER it writes a golden log.</summary>
     [Fact]
     public void Late_repeated_and_foreign_reports_should_be_refused()

@@ -64,6 +64,16 @@ public sealed class DiskPlacesSpecs
         Assert.Equal(refused, Places("", other, own).WhyLikelyUnmounted(1, Folder, [Folder, "/srv/disk2"]) is not null);
     }
 
+    [Fact]
+    public void Device_state_should_change_when_the_file_system_becomes_read_only()
+    {
+        Assert.Equal(StateWith("rw"), StateWith("rw"));
+        Assert.NotEqual(StateWith("rw"), StateWith("ro"));
+
+        static string StateWith(string options)
+            => new MountTable($"30 1 0:99 / /mnt/disk rw - ext4 /dev/sdb {options}", "").DeviceStateOf("/mnt/disk/data");
+    }
+
     private DiskPlaces Places(string fstab, params string[] mounts) => new(_disk, "/node", () => new MountTable(
         string.Join('\n', mounts.Prepend("/ /").Where(mount => mount.Length > 0)
             .Select(mount => $"30 2 8:1 {mount} rw - xfs /dev/a rw")),

@@ -35,7 +35,11 @@ public sealed class ExpiryJobSpecs : IDisposable
         _leader.Set(_bucket, RewindSetting.DefaultSeconds);
         await _leader.PassAsync(400);
         (int commands, int pages) = (_leader.Proposed.Count, _leader.BucketPages);
+        ulong changes = _leader.Bench.Store.News.Changes;
         await _leader.PassAsync(1500);
+
+        // A change would be copied to the data disks.
+        Assert.Equal(changes, _leader.Bench.Store.News.Changes);
         Assert.Equal((commands + 5, pages + 5), (_leader.Proposed.Count, _leader.BucketPages));
     }
 

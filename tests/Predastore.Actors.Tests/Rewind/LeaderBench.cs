@@ -80,7 +80,7 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
         var guard = new ClockGuard(
             this, _ => Task.FromResult(Enumerable.Repeat(GetUtcNow() + PeersAhead, 2)), NullLogger.Instance);
         var parts = new ExpiryParts(
-            this, () => Bench.Store.News.Changes, _ => Task.FromResult(Reports()), guard, this, () => { });
+            this, () => Bench.Store.News.RewindChanges, _ => Task.FromResult(Reports()), guard, this, () => { });
         _evictor = new Evictor(parts);
         _job = new ExpiryJob(parts, _evictor).Job;
     }

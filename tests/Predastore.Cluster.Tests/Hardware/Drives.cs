@@ -52,6 +52,14 @@ internal sealed class Drives : IDisposable
     public IEnumerable<string> Find(int drive, string name)
         => Directory.EnumerateDirectories($"/proc/{_holder.Id}/root{PathOf(drive)}", name, SearchOption.AllDirectories);
 
+    /// <summary>The kernel's counters of the reads, writes and flushes that have reached a drive.</summary>
+    public string IoCounts(int drive)
+    {
+        string[] mount = File.ReadLines($"/proc/{_holder.Id}/mountinfo").Select(line => line.Split(' '))
+            .Last(fields => fields[4] == PathOf(drive));
+        return File.ReadAllText($"/sys/dev/block/{mount[2]}/stat");
+    }
+
     public Task BeginAsync(int drive, DriveFault fault) => RunAsync("begin", $"{drive}", $"{fault}");
 
     public Task EndAsync(int drive, DriveFault fault) => RunAsync("end", $"{drive}", $"{fault}");

@@ -46,7 +46,7 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
             running.Freeze();
             Copy(files.NodeFolder(Node), files["image"]);
             running.Thaw();
-            ulong boots = Boots(files.StorageFolder(Node));
+            (ulong boots, ulong dbBoots) = (Boots(files.StorageFolder(Node)), Boots(files.DbFolder(Node)));
             for (int i = 0; i < Objects; i++)
             {
                 if (i % 3 == 0)
@@ -56,11 +56,15 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
                 await PutAsync(s3, Objects + i);
             }
 
-            await chaos.Nodes.WaitExactAsync(_options.OrphanLimit, IsWhole);
-
-            // The count after the next is written when the next one is recorded.
+            // The count after the next is written when the next one is recorded. That of a disk grows only after a change.
             await S3Cluster.WaitUntilAsync(
-                () => Task.FromResult(Boots(files.StorageFolder(Node)) >= boots + 2 && Boots(files.DbFolder(Node)) >= boots + 2), CountLimit, "boot counts do not grow");
+                async () =>
+                {
+                    await PutAsync(s3, 0);
+                    return Boots(files.StorageFolder(Node)) >= boots + 2 && Boots(files.DbFolder(Node)) >= dbBoots + 2;
+                },
+                CountLimit, "boot counts do not grow");
+            await chaos.Nodes.WaitExactAsync(_options.OrphanLimit, IsWhole);
             Assert.Equal(0, await cluster.Process(Node).TerminateAsync());
             Replace(files.StorageFolder(Node), Path.Combine(files["image"], Path.GetFileName(files.StorageFolder(Node))));
             cluster.StartNode(Node);

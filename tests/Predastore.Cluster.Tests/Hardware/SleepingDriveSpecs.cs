@@ -1,0 +1,75 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using Amazon.S3;
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Formation;
+using Predastore.Testing;
+
+namespace Predastore.Cluster.Tests.Hardware;
+
+/// <summary>Hosts 1 to 3 are a cluster with a drive each, and host 4 is a single server with three drives.</summary>
+public sealed class SleepingDriveSpecs
+{
+    private static readonly TimeSpan Quiet = TimeSpan.FromMinutes(10), SettleMax = TimeSpan.FromMinutes(5);
+    private static readonly int[] All = [1, 2, 3, 4], Stores = [1, 4];
+
+    [SkippableFact]
+    public async Task Monitored_idle_stores_should_leave_their_drives_alone_for_ten_minutes()
+    {
+        ChaosOptions.RequireLong();
+        using var hosts = new ServerHosts();
+        using var drives = new Drives(Directory.CreateDirectory(hosts.PathOf("drives")).FullName, "ext4", 6);
+        string? why = await drives.MountAsync();
+        Skip.If(why is not null, $"It needs root, loop devices and e2fsprogs: {why}");
+        Start(4, Enumerable.Range(4, 3).Select(drives.PathOf));
+        hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
+        foreach (int host in All[..3])
+            Start(host, All[..3].Select(one => $"http://{hosts.Address(one)}{drives.PathOf(one)}"));
+        await hosts.FormedAsync(1, 2, 3);
+        await hosts.ReadyAsync(4);
+        await Task.WhenAll(Stores.Select(host => WriteAsync(hosts, host)));
+
+        using var http = new HttpClient();
+        (string counts, Stopwatch quiet) = ("", Stopwatch.StartNew());
+        await Poll.UntilAsync(HasSleptAsync, Quiet + SettleMax, () => $"more than {quiet.Elapsed} without I/O", Quiet / 60);
+
+        await Task.WhenAll(Stores.Select(host => WriteAsync(hosts, host)));
+        Assert.NotEqual(counts, Counts());
+
+        void Start(int host, IEnumerable<string> directories) => hosts.Start(
+            host,
+            [
+                .. directories, "--metadata-dir", hosts.Data(host), "--address", $"{hosts.Address(host)}:9000",
+                "--metrics", $"{hosts.Address(host)}:9464",
+            ],
+            prefix: drives.Enter);
+
+        string Counts() => string.Concat(Enumerable.Range(1, 6).Select(drives.IoCounts));
+
+        async Task<bool> HasSleptAsync()
+        {
+            foreach (int host in All)
+            {
+                await hosts.ServesAsync(host);
+                await hosts.StatusAsync(host, status => status.Health is "ok" or "warning");
+                await http.GetStringAsync(new Uri($"http://{hosts.Address(host)}:9464/metrics"));
+            }
+
+            if (Counts() is var now && now != counts)
+                (counts, quiet) = (now, Stopwatch.StartNew());
+            return quiet.Elapsed >= Quiet;
+        }
+    }
+
+    private static async Task WriteAsync(ServerHosts hosts, int host)
+    {
+        using AmazonS3Client s3 = hosts.Client(host);
+        for (int key = 0; key < 4; key++)
+        {
+            using var body = new MemoryStream(RandomNumberGenerator.GetBytes(key * 100_000));
+            await s3.PutObjectAsync(new() { BucketName = Workload.Bucket, Key = $"{key}", InputStream = body });
+        }
+
+        await s3.DeleteObjectAsync(Workload.Bucket, "3");
+    }
+}
