@@ -39,7 +39,8 @@ public sealed class EventDispatcher(ILeaderRows rows, SinkOpener open, TimeProvi
                 OutboxState[] outboxes = [.. rows.Ask(new Query { ListOutboxes = new ListOutboxes() })?.Outboxes ?? []];
                 await KeepOnlyAsync(outboxes).ConfigureAwait(false);
                 alarm.Change(outboxes.Select(state => SenderOf(state.Outbox.Target).Offer(state, Wake) ?? LookAfter).Append(LookAfter).Min(), LookAfter);
-                await Task.Delay(Gather, time, cancel).ConfigureAwait(false);
+                if (outboxes.Length > 0)
+                    await Task.Delay(Gather, time, cancel).ConfigureAwait(false);
             }
         }
         finally

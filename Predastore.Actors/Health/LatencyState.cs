@@ -79,7 +79,7 @@ internal sealed class LatencyState(uint self, SlowSettings settings)
         if (Nodes.Undecided.Any() || Disks.Undecided.Any())
             pause = UndecidedPause;
 
-        // The job runner moves the end of an idle pause to a whole second, which is no lag.
+        // The job runner moves the end of an idle pause to its next tick, which is no lag.
         _dueAt = pause == IdlePause ? null : now + pause;
         return new([.. dueNodes.Where(id => Nodes.TryBegin(id, now))], [.. dueDisks.Where(id => Disks.TryBegin(id, now))], pause);
     }

@@ -18,6 +18,9 @@ public sealed class BackgroundJobs(ILogger log, TimeProvider time)
     /// <summary>True while jobs with <see cref="JobEffects.DeletesData"/> must wait, even if the others run.</summary>
     public Func<bool> PausesDeletions { get; init; } = static () => false;
 
+    /// <summary>A number that changes with the metadata; null if this node would not hear of a change.</summary>
+    public Func<ulong?> Changes { get; init; } = static () => null;
+
     /// <summary>Stores the cursors of jobs that walk; null if every walk starts at the beginning.</summary>
     public IJobCursors? Cursors { get; set; }
 
@@ -28,6 +31,11 @@ public sealed class BackgroundJobs(ILogger log, TimeProvider time)
     public IEnumerable<string> Troubles
         => States.Where(job => job.IsFailing).Select(job =>
             $"the background job '{job.Name}' is failing and will be retried: {job.LastFault}");
+
+    internal JobTimer Timer { get; } = new(time);
+
+    /// <summary>A pause for a loop that polls. It shares a wake-up with the jobs, and may be half a second off.</summary>
+    public Task PauseAsync(TimeSpan pause, CancellationToken cancel) => Timer.PauseAsync(pause, cancel);
 
     /// <summary>Runs jobs until they are done or cancelled. Never throws.</summary>
     public Task RunAsync(IEnumerable<Job> jobs, CancellationToken cancel) => Task.WhenAll(jobs.Select(job => RunAsync(job, cancel)));

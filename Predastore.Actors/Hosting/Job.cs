@@ -60,6 +60,15 @@ public sealed class JobRound(CancellationToken cancel)
     /// <summary>The pause after this round, if it is not that of the job.</summary>
     public TimeSpan? Pause { get; set; }
 
+    /// <summary>Ends the pause after this round early.</summary>
+    public Task? Wake { get; set; }
+
+    /// <summary>
+    /// True if only a change of the metadata can give the job work. Until then it has one round a minute, because each query
+    /// wakes all replicas.
+    /// </summary>
+    public bool AwaitsChange { get; set; }
+
     /// <summary>True if the job is done for good.</summary>
     public bool IsLast { get; set; }
 

@@ -6,7 +6,7 @@ namespace Predastore.Actors.Hosting;
 internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, TimeProvider time)
 {
     private static readonly TimeSpan LogAgainAfter = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan LookAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AwaitChangeMax = TimeSpan.FromMinutes(1);
 
     // A loop has no rounds that could succeed. It works again once it has run this long.
     private static readonly TimeSpan ProvenAfter = TimeSpan.FromMinutes(2);
@@ -14,6 +14,11 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
     private volatile JobState _state = new(job.Name, job.Place);
     private readonly HashSet<Type> _loggedTypes = [];
     private long _loggedAt;
+    private (ulong Changes, long Since)? _awaited;
+    private Task? _wake;
+
+    // How long the last round held its thread before its first wait. Null until a round has run.
+    private TimeSpan? _blocked;
 
     public JobState State => _state;
 
@@ -25,32 +30,48 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
 
     private bool MayRun => IsMine && !(CanPause && IsHeld);
 
+    private bool AwaitsChange
+        => _awaited is (var changes, var since) && changes == host.Changes() && time.GetElapsedTime(since) < AwaitChangeMax;
+
     /// <summary>Runs until the job is done or cancelled. A job without a first pause always gets its first round.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
-        bool goesOn = job.FirstPause == TimeSpan.Zero || await PauseAsync(job.FirstPause, cancel).ConfigureAwait(false);
-        while (goesOn)
+        TimeSpan pause = job.FirstPause;
+        bool goesOn = pause == TimeSpan.Zero || await PauseAsync(pause, cancel).ConfigureAwait(false);
+        for (; goesOn; goesOn = await PauseAsync(pause, cancel).ConfigureAwait(false))
         {
-            TimeSpan? pause = MayRun ? await RoundAsync(cancel).ConfigureAwait(false) : StandBy();
-            goesOn = pause is not null && await PauseAsync(pause.Value, cancel).ConfigureAwait(false);
+            if (!MayRun)
+                pause = StandBy();
+            else if (AwaitsChange)
+                pause = job.Pause;
+            else if (await RoundAsync(pause, cancel).ConfigureAwait(false) is { } next)
+                pause = next;
+            else
+                return;
         }
     }
 
     private TimeSpan StandBy()
     {
         _state = _state with { Phase = IsMine ? JobState.Paused : JobState.Standby, IsFailing = false, Round = null };
-        return LookAfter;
+        _awaited = null;
+        return JobTimer.Interval;
     }
 
     // Returns the pause before the next round; null if there is none.
-    private async Task<TimeSpan?> RoundAsync(CancellationToken cancel)
+    private async Task<TimeSpan?> RoundAsync(TimeSpan paused, CancellationToken cancel)
     {
         using var mine = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var round = new JobRound(mine.Token) { Progress = _state.Progress };
         _state = _state with { Phase = JobState.Running, Round = round };
+        ulong? changes = host.Changes();
+        _awaited = null;
         try
         {
-            await WatchAsync(round, mine).ConfigureAwait(false);
+            await WatchAsync(round, mine, JobTimer.Shares(paused) && _blocked < JobTimer.QuickMax).ConfigureAwait(false);
+            _wake = round.Wake;
+            if (round.AwaitsChange && changes is not null)
+                _awaited = (changes.Value, time.GetTimestamp());
             Succeed();
             _state = _state.After(round.Fault, time);
         }
@@ -69,16 +90,30 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
         return round.IsLast ? null : round.Pause ?? job.Pause;
     }
 
-    private async Task WatchAsync(JobRound round, CancellationTokenSource mine)
+    private async Task WatchAsync(JobRound round, CancellationTokenSource mine, bool sharesThread)
     {
         long began = time.GetTimestamp();
-        bool needsLooks = job.Place == JobPlace.Leader || CanPause || (job.IsLoop && _state.IsFailing);
-        await using ITimer? looks = needsLooks ? time.CreateTimer(_ => Look(), null, LookAfter, LookAfter) : null;
-        await Task.Run(RunRoundAsync, CancellationToken.None).ConfigureAwait(false);
+        Action look = Look;
+        if (job.Place == JobPlace.Leader || CanPause || (job.IsLoop && _state.IsFailing))
+            host.Timer.Add(look);
+        try
+        {
+            await (sharesThread ? RunRoundAsync() : Task.Run(RunRoundAsync, CancellationToken.None)).ConfigureAwait(false);
+        }
+        finally
+        {
+            host.Timer.Remove(look);
+        }
 
-        Task RunRoundAsync() => job.CursorName is { } name && host.Cursors is { } cursors
-            ? new JobWalk(name, cursors, time).RunAsync(job.Round, round)
-            : job.Round(round);
+        Task RunRoundAsync()
+        {
+            _blocked = null;
+            Task running = job.CursorName is { } name && host.Cursors is { } cursors
+                ? new JobWalk(name, cursors, time).RunAsync(job.Round, round)
+                : job.Round(round);
+            _blocked = time.GetElapsedTime(began);
+            return running;
+        }
 
         void Look()
         {
@@ -111,10 +146,9 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
 
     private async Task<bool> PauseAsync(TimeSpan pause, CancellationToken cancel)
     {
-        // Short pauses end on whole seconds, so that the jobs of an idle node share one wake-up.
-        if (pause.TotalSeconds is >= 1 and <= 10)
-            pause -= TimeSpan.FromMilliseconds((time.GetUtcNow().Add(pause).Millisecond + 500) % 1000 - 500);
-        await Task.Delay(pause, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task paused = _wake?.WaitAsync(pause, time, cancel) ?? host.Timer.PauseAsync(pause, cancel);
+        _wake = null;
+        await paused.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !cancel.IsCancellationRequested;
     }
 

@@ -13,7 +13,7 @@ namespace Predastore.Actors.Hosting;
 /// </summary>
 internal sealed class SleepingScheduler : SchedulerBase, IDisposable
 {
-    private const long OnceStepMs = 50, RepeatedStepMs = 100;
+    private const long OnceStepMs = 50, RepeatedStepMs = 100, SecondMs = 1000;
     private const int SweepAtMin = 1024;
 
     private readonly object _lock = new();
@@ -29,6 +29,9 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
     public SleepingScheduler(Config config, ILoggingAdapter log)
         : base(config, log)
         => new Thread(Run) { IsBackground = true, Name = "scheduler" }.Start();
+
+    /// <summary>Takes the type of a repeated message and the time, and returns true to leave it out. Must not block.</summary>
+    public Func<string, TimeSpan, bool>? Skips { get; set; }
 
     public override TimeSpan MonotonicClock => _clock.Elapsed;
 
@@ -53,7 +56,16 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
 
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable)
-        => Add(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
+    {
+        string type = message.GetType().ToString();
+        Add(initialDelay, interval, Tell, cancelable);
+
+        void Tell()
+        {
+            if (Skips?.Invoke(type, _clock.Elapsed) != true)
+                receiver.Tell(message, sender);
+        }
+    }
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable)
         => Add(delay, TimeSpan.Zero, action, cancelable);
@@ -70,6 +82,13 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
         => Add(initialDelay, interval, action.Run, cancelable);
 
     private static long RoundUp(long ms, long step) => (ms + step - 1) / step * step;
+
+    // Timers of whole seconds move to the same phase, in steps too small for a failure detector to take them for jitter.
+    private static long NextDue(long lastMs, long intervalMs)
+    {
+        long dueMs = RoundUp(lastMs + intervalMs, OnceStepMs);
+        return intervalMs % SecondMs == 0 ? dueMs - Math.Min(dueMs % SecondMs, intervalMs / SecondMs * OnceStepMs) : dueMs;
+    }
 
     private void Add(TimeSpan delay, TimeSpan interval, Action action, ICancelable? cancelable)
     {
@@ -139,7 +158,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
 
                 // After a pause of the process a timer fires once. A burst of ticks would look like a long silence of the peers.
                 if (entry.IntervalMs > 0)
-                    Enqueue(entry, RoundUp(now - ((now - at.DueMs) % RepeatedStepMs) + entry.IntervalMs, OnceStepMs));
+                    Enqueue(entry, NextDue(now - ((now - at.DueMs) % RepeatedStepMs), entry.IntervalMs));
                 return entry;
             }
 

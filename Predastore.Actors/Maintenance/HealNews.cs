@@ -20,6 +20,9 @@ internal sealed class HealNews(MaintenanceProgress progress, MaintenancePace pac
     private bool _under;
     private long _began, _worked, _said;
 
+    /// <summary>True until the end of a healing has been logged.</summary>
+    public bool IsHealing => Volatile.Read(ref _under);
+
     /// <summary>Looks at what was done since the last look, and says what there is to say.</summary>
     public void Look()
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Client;
 using Predastore.Actors.Hosting.Partitions;
 using Predastore.Actors.Metadata;
 
@@ -20,6 +21,7 @@ internal sealed class PartitionWork : IPartitionWork
     private readonly ILogger _log;
     private readonly ConcurrentDictionary<int, bool> _running = [];
     private readonly ConcurrentDictionary<int, bool> _hasMore = [];
+    private readonly ConcurrentDictionary<int, ClusterView> _settledAt = [];
 
     public PartitionWork(MaintenanceParts parts, RewriteWork rewrite, ILogger log)
     {
@@ -37,6 +39,7 @@ internal sealed class PartitionWork : IPartitionWork
     public async Task RunAsync(int partition, CancellationToken cancellation)
     {
         _hasMore[partition] = false;
+        _settledAt.TryRemove(partition, out _);
         // The round of an earlier keeper may not have ended yet.
         if (_parts.Cluster.Current is not { } cluster || _parts.Proposer.Sessions.Current is not { Closed: false }
             || !_running.TryAdd(partition, true))
@@ -46,6 +49,7 @@ internal sealed class PartitionWork : IPartitionWork
 
         try
         {
+            bool wasHealthy = IsHealthy(cluster);
             await _parts.Away.AskAllAsync(cluster.NodesOfStorages, _parts.Shards, cancellation).ConfigureAwait(false);
             await _parts.Away.AskAsync(_parts.Shards, cancellation).ConfigureAwait(false);
             _news.Look();
@@ -60,6 +64,8 @@ internal sealed class PartitionWork : IPartitionWork
             more |= !_parts.Cluster.Require().Holds.PausesDeletions && _parts.Metadata.News is not { HasGarbage: false }
                 && await _garbage.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             _hasMore[partition] = more;
+            if (wasHealthy && !more && !_news.IsHealing && _rebalance.IsDone((uint)partition, cluster))
+                _settledAt[partition] = cluster;
         }
         catch (StoreException error) when (error.Failure is StoreFailure.Unavailable or StoreFailure.Unknown or StoreFailure.Busy)
         {
@@ -79,10 +85,18 @@ internal sealed class PartitionWork : IPartitionWork
     public bool ExpectsWork(int partition) => _parts.Metadata.News?.HasGarbage ?? _garbage.FoundRows((uint)partition);
 
     /// <inheritdoc/>
+    public bool IsSettled(int partition) => _settledAt.TryGetValue(partition, out ClusterView? cluster)
+        && ReferenceEquals(cluster, _parts.Cluster.Current) && IsHealthy(cluster);
+
+    /// <inheritdoc/>
     public void HandOver(int partition)
     {
         _heal.Forget((uint)partition);
         _disks.Forget((uint)partition);
         _rebalance.Forget((uint)partition);
     }
+
+    private bool IsHealthy(ClusterView cluster) => _parts.Metadata.News is { HasHeals: false, HasGarbage: false }
+        && cluster.Storages.Values.All(disk => disk.State == StorageState.StorageRemoved
+            || (disk.State == StorageState.StorageNormal && _parts.Away.Look(disk.Id) == TimeSpan.Zero));
 }

@@ -53,6 +53,11 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, Re
         return !tidy.HasEnded;
     }
 
+    /// <summary>True if no walk of a partition has rows left, or will begin again by itself. Not during its round.</summary>
+    public bool IsDone(uint partition, ClusterView cluster)
+        => _tidies.GetValueOrDefault(partition) is { IsWhole: true } && !_empties.ContainsKey(partition)
+            && Redundancy.CrowdedRows(cluster) == 0 && Redundancy.OfOtherCodes(cluster).Rows == 0;
+
     /// <summary>Forgets the walks of a partition, because another node may go on with them.</summary>
     public void Forget(uint partition)
     {

@@ -22,8 +22,11 @@ internal sealed class FetchWorker(MigrationMetadata metadata, VersionFetcher fet
     /// <summary>Makes one pass over the pending fetches of each migration.</summary>
     public async Task RunAsync(JobRound round)
     {
+        round.AwaitsChange = true;
         await foreach (MigrationRow migration in metadata.RunningAsync(round.Cancel).ConfigureAwait(false))
         {
+            round.AwaitsChange = false;
+
             // The first scan goes first, so that clients can switch to this cluster early.
             if (migration.Scans == 0 || migration.Move.Phase > MigrationPhase.CutOver)
                 continue;

@@ -41,6 +41,7 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
             }
         }
 
+        round.AwaitsChange = count == 0;
         round.Progress = count == 0 ? null : new JobProgress($"migrating {Plural.Count(count, "bucket")}");
     }
 

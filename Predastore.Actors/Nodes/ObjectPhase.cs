@@ -31,6 +31,7 @@ internal sealed class ObjectPhase
             Leads = () => metadata.Replica is { Leads: true },
             IsPaused = () => !Readiness.Joined || local.Cluster.Current is not { Holds.PausesJobs: false },
             PausesDeletions = () => local.Cluster.Current is { Holds.PausesDeletions: true },
+            Changes = () => metadata.Access.News?.Changes,
             Cursors = new JobCursors(metadata.Access, () => local.FeatureLevel, TimeProvider.System),
         };
     }

@@ -64,6 +64,8 @@ public sealed class ReplicationSender(IReplicationStore store, Func<RemoteRow, I
                 var interval = TimeSpan.FromMilliseconds(Math.Max(PollIntervalMinMs, streamCount / 10));
                 await time.PauseAsync(interval, round.Cancel).ConfigureAwait(false);
             }
+
+            round.AwaitsChange = true;
         }
         finally
         {

@@ -30,7 +30,9 @@ public static class RestoreJob
     private static async Task RunAsync(ILeaderRows rows, Execute execute, JobRound round)
     {
         round.Progress = null;
-        if (rows.Counters()?.Rewind is not { RunningRestores: > 0 }
+        Counters? counters = rows.Counters();
+        round.AwaitsChange = counters is { Rewind: null or { RunningRestores: 0 } };
+        if (counters?.Rewind is not { RunningRestores: > 0 }
             || rows.Ask(new Query { Rewind = new QueryRewind { Restores = true } })?.Rewind is not { } page)
             return;
 

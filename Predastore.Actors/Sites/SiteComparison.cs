@@ -104,6 +104,7 @@ public sealed class SiteComparison(SiteContext context)
             return;
         }
 
+        round.AwaitsChange = true;
         foreach (string slot in view.Flags.Differences.Keys)
             await StoreAsync(view, slot, [], round.Cancel).ConfigureAwait(false);
     }

@@ -39,6 +39,7 @@ public sealed class SiteSender(SiteContext context)
 
         SiteView view = await context.ReadAsync(new GetSite(), round.Cancel).ConfigureAwait(false);
         round.Pause = view.Row.Role == SiteRole.SiteNone ? UnpairedPause : NormalPause;
+        round.AwaitsChange = view is { Row.Role: SiteRole.SiteNone, Page.Dropped: null };
         PeerHealth health;
         try
         {

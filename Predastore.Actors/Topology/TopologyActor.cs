@@ -89,6 +89,8 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
         Context.System.EventStream.Subscribe<QuarantinedEvent>(Self);
         Timers.StartPeriodicTimer(ProbeTick.Instance, ProbeTick.Instance, ProbeInterval);
         WatchLeaving();
+        if (Context.System.Scheduler is SleepingScheduler scheduler)
+            scheduler.Skips = new MembershipTicks(() => _cluster.State, _cluster.FailureDetector.IsAvailable).Skips;
     }
 
     protected override void PostStop()

@@ -72,7 +72,7 @@ internal sealed class BackupMonitor : IDisposable
             try
             {
                 while (_table() == table)
-                    await Task.Delay(ChangePause, _time, cancel);
+                    await _node.Jobs.PauseAsync(ChangePause, cancel);
             }
             finally
             {

@@ -36,7 +36,7 @@ public sealed class SiteService
         if (isReady())
         {
             await _startupCheck.EnsureDoneAsync(round.Cancel);
-            await RefreshRoleAsync(round.Cancel);
+            round.AwaitsChange = await RefreshRoleAsync(round.Cancel) is not null;
         }
         else
         {

@@ -18,6 +18,9 @@ public interface IPartitionWork
     /// <summary>True if the next round will probably send requests to disks, so that the partitions should take turns.</summary>
     bool ExpectsWork(int partition) => false;
 
+    /// <summary>True if the last round left nothing to do, and nothing has changed since. Thread-safe; must not block.</summary>
+    bool IsSettled(int partition) => false;
+
     /// <summary>Says that the partition has left this node. Another node may work on it from now on.</summary>
     void HandOver(int partition)
     {

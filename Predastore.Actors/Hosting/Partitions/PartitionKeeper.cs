@@ -44,6 +44,8 @@ internal sealed record PartitionTimes(TimeSpan Tick, TimeSpan Deadline, TimeSpan
 [SuppressMessage("Reliability", "CA1001", Justification = "Akka ends actors by PostStop; a round may hold the token for longer")]
 internal sealed class PartitionKeeper : UntypedActor, IWithTimers
 {
+    private static readonly TimeSpan SettledPauseMax = TimeSpan.FromSeconds(30);
+
     private readonly int _partition;
     private readonly IPartitionWork _work;
     private readonly PartitionTimes _times;
@@ -114,9 +116,21 @@ internal sealed class PartitionKeeper : UntypedActor, IWithTimers
 
         if (error is null && _work.HasMore(_partition))
             Self.Tell(Tick.Instance);
+        else if (error is null && _work.IsSettled(_partition))
+            Rest(Context.System.Scheduler, Self, Context.System.Scheduler.MonotonicClock + SettledPauseMax);
         else
             Timers.StartSingleTimer(Tick.Instance, Tick.Instance, error is null ? UntilNextRound() : _times.After(_failures));
     }
+
+    // The scheduler's thread looks for work at every tick, because a timer of the actor would wake a thread for each partition.
+    private void Rest(IScheduler scheduler, IActorRef self, TimeSpan until)
+        => scheduler.Advanced.ScheduleOnce(_times.UntilBeat(scheduler.MonotonicClock), () =>
+        {
+            if (scheduler.MonotonicClock < until && _work.IsSettled(_partition))
+                Rest(scheduler, self, until);
+            else
+                self.Tell(Tick.Instance, ActorRefs.NoSender);
+        });
 
     private TimeSpan UntilNextRound()
     {

@@ -14,6 +14,7 @@ internal sealed class FileInput
     private const int CaCharsMax = 32 << 10;
 
     private readonly ConcurrentDictionary<(string Path, uint? Disk), bool> _holds = [];
+    private volatile Viewed? _viewed;
     private volatile ClusterFile _file;
     private volatile FileProposal _proposal;
     private ImmutableHashSet<uint> _heard = [];
@@ -43,7 +44,14 @@ internal sealed class FileInput
     public bool Hear(uint node, bool isHeard)
         => ImmutableInterlocked.Update(ref _heard, heard => isHeard ? heard.Add(node) : heard.Remove(node));
 
-    public ClusterDefinition View(ClusterDefinition definition) => _proposal.View(definition, _heard);
+    public ClusterDefinition View(ClusterDefinition definition)
+    {
+        (FileProposal proposal, IReadOnlySet<uint> heard) = (_proposal, _heard);
+        if (_viewed is { } last && ReferenceEquals(last.Definition, definition) && ReferenceEquals(last.Proposal, proposal)
+            && last.Heard == heard)
+            return last.View;
+        return (_viewed = new Viewed(definition, proposal, heard, proposal.View(definition, heard))).View;
+    }
 
     /// <summary>The CA certificates as PEM; null if they cannot be read now, or are too many for the definition.</summary>
     public string? ReadCa()
@@ -67,4 +75,8 @@ internal sealed class FileInput
         return Path.Exists(Path.Combine(folder, IdentityFile.Name))
             && (entry.Disk is null || (StoreFolders.IdentityOf(folder)?.Number ?? entry.Disk) == entry.Disk);
     }
+
+    // Several jobs ask for the view in each round.
+    private sealed record Viewed(
+        ClusterDefinition Definition, FileProposal Proposal, IReadOnlySet<uint> Heard, ClusterDefinition View);
 }

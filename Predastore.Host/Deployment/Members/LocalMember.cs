@@ -15,6 +15,7 @@ internal sealed class LocalMember(
     private volatile MemberState _state = state;
     private volatile ClusterSecrets _secrets = secrets;
     private volatile ClusterAuthority[]? _authorities;
+    private TaskCompletionSource _nextState = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Raised under a lock, so that handlers see the definitions in order.</summary>
     public event Action? Changed;
@@ -37,6 +38,9 @@ internal sealed class LocalMember(
     public bool IsRemoved => View.Find(Node) is not { } own || (File is not null && !own.Location.IsFromFile);
 
     public MemberState State => _state;
+
+    /// <summary>Ends at the next change of <see cref="State"/>.</summary>
+    public Task NextState => Volatile.Read(ref _nextState).Task;
 
     public ClusterSecrets Secrets => _secrets;
 
@@ -75,6 +79,7 @@ internal sealed class LocalMember(
             if (next == _state || next.Encode().AsSpan().SequenceEqual(_state.Encode()))
                 return;
             _state = next with { Serial = next.Serial + 1 };
+            Interlocked.Exchange(ref _nextState, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
             Changed?.Invoke();
         }
 

@@ -14,6 +14,8 @@ namespace Predastore.Host.Deployment.Members;
 /// </summary>
 internal sealed class RecoveryWatch(LocalMember member, ClusterNode node, MemberGossip gossip, Func<string, Task> restartAsync)
 {
+    private static readonly TimeSpan IdlePause = TimeSpan.FromMinutes(1);
+
     private Task? _greeting;
 
     /// <summary>What a running node does when it hears of a recovery.</summary>
@@ -71,9 +73,12 @@ internal sealed class RecoveryWatch(LocalMember member, ClusterNode node, Member
         // Old replicas must hear of a recovery before they elect a leader. Each host is asked alone, as some are dead.
         _greeting ??= Task.WhenAll(member.Definition.Members.Where(_ => !member.IsProvisional)
             .Select(other => gossip.ExchangeAsync([other], [], round.Cancel)));
+        Task changed = member.NextState;
         if (member.State is { PredatesRecovery: true, Definition.Recovery: { } recovery })
             round.IsLast = await HearAsync(recovery);
-        else if (member.State.NeedsScrub && node.IsReady)
+        else if (!member.State.NeedsScrub)
+            (round.Pause, round.Wake) = (IdlePause, changed);
+        else if (node.IsReady)
             await ScrubAsync(round.Cancel);
     }
 

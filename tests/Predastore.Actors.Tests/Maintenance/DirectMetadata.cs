@@ -20,6 +20,11 @@ internal sealed class DirectMetadata : IMetadata, IDisposable
     /// <summary>Commands applied, by kind.</summary>
     public List<Command> Applied { get; } = [];
 
+    /// <summary>True for a node with a replica of its own.</summary>
+    public bool HasNews { get; set; }
+
+    public MetadataNews? News => HasNews ? _store.News : null;
+
     public Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
     {
         Before?.Invoke(command);

@@ -237,6 +237,8 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
         await _work.RunAsync(partition, CancellationToken.None);
     }
 
+    public bool IsSettled(int partition) => _work.IsSettled(partition);
+
     /// <summary>Another node keeps all partitions for one round, and hands them back.</summary>
     public async Task RoundElsewhereAsync()
     {

@@ -30,6 +30,24 @@ public sealed class PartitionKeeperSpecs() : TestKit(StrictMessages.Setup("akka.
     }
 
     [Fact]
+    public async Task Settled_partition_should_get_no_round_until_that_ends()
+    {
+        int looks = 0;
+        List<int> looksAtRounds = [];
+        var work = new Work((round, _) =>
+        {
+            if (round < 2) looksAtRounds.Add(looks);
+            return Task.CompletedTask;
+        })
+        { Settled = () => ++looks < 5 };
+        Sys.ActorOf(PartitionKeeper.Props(1, work, Quick));
+
+        await work.RoundsAsync(2);
+
+        Assert.Equal([0, 5], looksAtRounds);
+    }
+
+    [Fact]
     public async Task Failing_round_should_be_tried_again()
     {
         var work = new Work((round, _) => round < 3 ? throw new InvalidOperationException("no") : Task.CompletedTask);
@@ -160,6 +178,10 @@ public sealed class PartitionKeeperSpecs() : TestKit(StrictMessages.Setup("akka.
         public int AtOnceMax { get; private set; }
 
         public IReadOnlyCollection<int> Partitions => _partitions;
+
+        public Func<bool> Settled { get; init; } = static () => false;
+
+        public bool IsSettled(int partition) => Settled();
 
         public async Task RunAsync(int partition, CancellationToken cancellation)
         {
