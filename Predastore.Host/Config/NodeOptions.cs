@@ -3,6 +3,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
 using Predastore.Http.Migration.Volume;
 using Predastore.Http.Server;
+using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Config;
 
@@ -135,6 +136,9 @@ public sealed record NodeOptions
 
     /// <summary>False to write all shards through the page cache.</summary>
     public bool DirectWrites { get; init; } = true;
+
+    /// <summary>What runs TLS for clients and for shard transfers.</summary>
+    public TlsEngine TlsEngine { get; init; } = TlsEngines.Default;
 
     /// <summary>Finds more buckets to create while the node runs; null if only the cluster file has some.</summary>
     public Func<IEnumerable<BucketEntry>>? FindBuckets { get; init; }

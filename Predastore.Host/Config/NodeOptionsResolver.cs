@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Http.Logs;
+using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Config;
 
@@ -40,6 +41,8 @@ public static class NodeOptionsResolver
         {
             HoconFile = hocon,
             DirectWrites = DirectWritesSetting.Parse(environment(DirectWritesSetting.Variable)),
+            TlsEngine = TlsEngines.Parse(environment(TlsEngines.Variable)) ?? throw new StartupException(
+                $"{TlsEngines.Variable} is '{environment(TlsEngines.Variable)}'; set it to 'auto' or 'dotnet'"),
             PushesTraces = MetricsOptions.HasCollector(environment, "TRACES"),
             Metrics = new MetricsOptions(
                 MetricsAddress.Find(file, node, flags.Metrics, environment), file.Metrics?.Token, MetricsOptions.HasCollector(environment)),

@@ -33,6 +33,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
         ClusterTrust? trust = options.Tls is { } tls
             ? ClusterTrust.LoadFiles(tls.CaFile, tls.CertFile, tls.KeyFile)
             : membership.IssueCertificate();
+        trust?.Engine = options.TlsEngine;
         trust?.AlsoTrust(membership.OtherCas);
         trust?.Members = options.Cluster.Nodes.ToHashSet();
         try

@@ -137,6 +137,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                     Plain = options.S3Plain is { } plain ? await ListenAsync(plain, cancel) : null,
                     Console = options.Console is { } console ? await ListenAsync(console, cancel) : null,
                     IsConsolePlain = options.IsConsolePlain,
+                    TlsEngine = options.TlsEngine,
                     CertificateFor = host => running._certificate?.For(host, trust?.CertificateContext) ?? trust!.CertificateContext,
                     Authority = options is { Certificate: null, IsConsolePlain: false, Tls.CaFile: var ca }
                         ? () => PemText.Certificates(PemText.Read(ca), ca).ExportCertificatePems() + "\n"

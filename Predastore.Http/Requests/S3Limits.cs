@@ -67,7 +67,14 @@ public sealed record S3Limits
     internal const int UnsentBytesMax = 128 << 10;
 
     /// <summary>Bytes that an HTTP/2 client may send ahead in one request.</summary>
-    internal int StreamWindowBytes => Math.Max(64 << 10, Machine.BodyBufferBytes);
+    internal int StreamWindowBytes => Math.Max(64 << 10, UnreadBodyBytes(Machine));
+
+    /// <summary>
+    /// The most that one request holds unread. The HTTP/2 window bounds the rate on a long link, so it grows further than the
+    /// buffer of a connection: up to 4 MiB, with which the window of the whole connection still fits into 31 bits.
+    /// </summary>
+    internal static int UnreadBodyBytes(MachineLimits machine)
+        => Math.Max(machine.BodyBufferBytes, (int)Math.Min(machine.SpareBytes >> 33, 4) << 20);
 
     /// <summary>Time between two looks at a node that is not ready.</summary>
     internal static readonly TimeSpan ReadyInterval = TimeSpan.FromMilliseconds(20);

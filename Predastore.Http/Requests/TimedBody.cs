@@ -136,7 +136,7 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
     }
 
     private ValueTask<ReadResult> ReadUnpacedAsync(CancellationToken cancel)
-        => TryRead(out ReadResult ready) ? new ValueTask<ReadResult>(ready) : WaitAsync(cancel);
+        => TryRead(out ReadResult ready) ? new ValueTask<ReadResult>(ready) : StartRead(cancel);
 
     // Bytes count before the caller gets them, because no further read may follow.
     private async ValueTask<ReadResult> ReadPacedAsync(CancellationToken cancel)
@@ -154,7 +154,20 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
         }
     }
 
-    private async ValueTask<ReadResult> WaitAsync(CancellationToken cancel)
+    // TLS decrypts only when it is asked to read, so most reads complete at once, and need no timer.
+    private ValueTask<ReadResult> StartRead(CancellationToken cancel)
+    {
+        if (cancel.IsCancellationRequested)
+            return ValueTask.FromCanceled<ReadResult>(cancel);
+        ValueTask<ReadResult> reading = inner.ReadAsync(CancellationToken.None);
+        if (!reading.IsCompletedSuccessfully)
+            return WaitAsync(reading, cancel);
+        ReadResult read = reading.Result;
+        _read = read.Buffer;
+        return read.IsCanceled ? WaitAsync(new(read), cancel) : new(read);
+    }
+
+    private async ValueTask<ReadResult> WaitAsync(ValueTask<ReadResult> reading, CancellationToken cancel)
     {
         using Phase? phase = Trace?.Time("wait client");
         if (!_idle.TryReset())
@@ -173,7 +186,7 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
         {
             while (true)
             {
-                ReadResult read = await inner.ReadAsync(CancellationToken.None);
+                ReadResult read = await reading;
                 if (!read.IsCanceled)
                 {
                     _read = read.Buffer;
@@ -184,6 +197,7 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
                 cancel.ThrowIfCancellationRequested();
                 if (idle.IsCancellationRequested)
                     throw new S3Exception(S3Error.RequestTimeout);
+                reading = inner.ReadAsync(CancellationToken.None);
             }
         }
         catch (IOException error) when (error is not (BadHttpRequestException or ConnectionResetException))

@@ -1,5 +1,6 @@
 using Predastore.Actors.Objects;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
 using Predastore.Shards;
 
 namespace Predastore.Http.Server;
@@ -36,7 +37,7 @@ internal sealed class RequestAdmission(MachineLimits machine, int divisor)
         (Permits share, long bytes) = operation switch
         {
             S3Operation.PutObject or S3Operation.PostObject or S3Operation.UploadPart
-                => (_uploads, Math.Min(length ?? long.MaxValue, machine.BodyBufferBytes)),
+                => (_uploads, Math.Min(length ?? long.MaxValue, S3Limits.UnreadBodyBytes(machine))),
             S3Operation.GetObject => (_downloads, ResponseBytes),
             S3Operation.CopyObject or S3Operation.UploadPartCopy => (_bulk, CopyBytes),
             S3Operation.CompleteMultipartUpload or S3Operation.DeleteObjects

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Security;
 using System.Text;
@@ -7,8 +8,8 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
@@ -20,6 +21,7 @@ using Predastore.Http.Protocol;
 using Predastore.Http.Replication;
 using Predastore.Http.Requests;
 using Predastore.Http.Sites;
+using Predastore.Shards.Transport;
 
 namespace Predastore.Http.Server;
 
@@ -81,17 +83,9 @@ public sealed class S3Endpoint : IAsyncDisposable
         builder.Services.AddSingleton<IHostLifetime, QuietLifetime>();
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
 
-        // Kestrel has registered its own pools, and the last ones count.
-        builder.Services.AddSingleton<IMemoryPoolFactory<byte>, BlockPools>();
         var sockets = new DoorSockets(options.ReservedPorts);
-        builder.Services.Configure<SocketTransportOptions>(transport =>
-        {
-            transport.CreateBoundListenSocket = sockets.Listen;
-            transport.MaxReadBufferSize = options.Limits.Machine.BodyBufferBytes;
-
-            // A request goes on in the thread that received its bytes. That is a thread of the pool, so it holds up no other connection.
-            transport.UnsafePreferInlineScheduling = true;
-        });
+        builder.Services.RemoveAll<IConnectionListenerFactory>()
+            .AddSingleton<IConnectionListenerFactory>(_ => new ClientTransport(sockets, options.Limits.Machine));
         var idle = new IdleConnections(options.Limits.IdleConnectionsMax);
         var closing = new PoliteClosing(options.Time, options.IsAlone);
         ListenOptions? s3 = null, consolePort = null;
@@ -219,20 +213,38 @@ public sealed class S3Endpoint : IAsyncDisposable
             ? SslStreamCertificateContext.Create(options.Certificate!, additionalCertificates: null, offline: true)
             : null;
         listen.Protocols = HttpProtocols.Http1AndHttp2;
-        listen.Use(RecordWriter.Before);
+        if (options.TlsEngine == TlsEngine.OpenSsl)
+        {
+            Meter meter = listen.ApplicationServices.GetRequiredService<IMeterFactory>()
+                .Create("Microsoft.AspNetCore.Server.Kestrel");
+            listen.Use(next =>
+            {
+                var https = new OpenSslHttps(CertificateFor, options.Limits, meter, options.Loggers.CreateLogger<OpenSslHttps>());
+                return connection => https.ServeAsync(connection, next);
+            });
+        }
+        else
+        {
+            listen.Use(RecordWriter.Before);
+        }
+
+        // This step passes on a connection that already has TLS. Without it, Kestrel would not serve HTTP/2 on the port.
         listen.UseHttps(new TlsHandshakeCallbackOptions
         {
             HandshakeTimeout = options.Limits.Handshake,
             OnConnection = hello => ValueTask.FromResult(new SslServerAuthenticationOptions
             {
-                ServerCertificateContext = only ?? options.CertificateFor!(DialledBy(hello)),
+                ServerCertificateContext = CertificateFor(hello.Connection, hello.ClientHelloInfo.ServerName),
             }),
         });
+
+        SslStreamCertificateContext CertificateFor(ConnectionContext connection, string? name)
+            => only ?? options.CertificateFor!(DialledBy(connection, name));
     }
 
     // A client that dials an address sends no name.
-    private static string DialledBy(TlsHandshakeCallbackContext hello) => hello.ClientHelloInfo.ServerName is { Length: > 0 } name ? name
-        : hello.Connection.LocalEndPoint is IPEndPoint { Address: var own } ? $"{(own.IsIPv4MappedToIPv6 ? own.MapToIPv4() : own)}"
+    private static string DialledBy(ConnectionContext connection, string? name) => name is { Length: > 0 } ? name
+        : connection.LocalEndPoint is IPEndPoint { Address: var own } ? $"{(own.IsIPv4MappedToIPv6 ? own.MapToIPv4() : own)}"
         : "";
 
     private static void SetLimits(KestrelServerLimits kestrel, S3Limits limits)

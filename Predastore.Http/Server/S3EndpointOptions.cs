@@ -13,6 +13,7 @@ using Predastore.Http.Replication;
 using Predastore.Http.Requests;
 using Predastore.Http.Sites;
 using Predastore.Shards.Metrics;
+using Predastore.Shards.Transport;
 
 namespace Predastore.Http.Server;
 
@@ -27,6 +28,9 @@ public sealed record S3EndpointOptions : GateOptions
 
     /// <summary>Certificate of HTTPS, with its key. <see cref="CertificateFor"/> replaces it.</summary>
     public X509Certificate2? Certificate { get; init; }
+
+    /// <summary>What runs TLS.</summary>
+    public TlsEngine TlsEngine { get; init; } = TlsEngines.Default;
 
     /// <summary>The proxies whose <c>X-Forwarded-For</c> and <c>X-Forwarded-Proto</c> count.</summary>
     public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];

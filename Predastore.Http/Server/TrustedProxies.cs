@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Authentication;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
@@ -55,7 +54,7 @@ public sealed class TrustedProxies(IReadOnlyList<IPNetwork> ranges)
         if (schemes.Length > 0)
             http.Request.Scheme = schemes.Contains("http") ? "http" : "https";
         if (hops.Length + schemes.Length > 0)
-            http.Features.Set<ITlsHandshakeFeature>(UnknownTls.Instance);
+            http.Features.Set<ITlsHandshakeFeature>(TlsFeatures.Unknown);
         http.Connection.RemoteIpAddress = client;
         return null;
     }
@@ -90,27 +89,5 @@ public sealed class TrustedProxies(IReadOnlyList<IPNetwork> ranges)
         http.Response.ContentType = ErrorDocument.ContentType;
         ErrorDocument.Write(new S3XmlWriter(http.Response.BodyWriter), refusal, http.Request.Path.ToUriComponent(), "", "");
         await http.Response.BodyWriter.FlushAsync(http.RequestAborted);
-    }
-
-    /// <summary>The version and cipher of the proxy's connection say nothing of the client's.</summary>
-    private sealed class UnknownTls : ITlsHandshakeFeature
-    {
-        public static readonly UnknownTls Instance = new();
-
-        public SslProtocols Protocol => SslProtocols.None;
-
-#pragma warning disable SYSLIB0058 // The interface still demands these members.
-        public CipherAlgorithmType CipherAlgorithm => default;
-
-        public HashAlgorithmType HashAlgorithm => default;
-
-        public ExchangeAlgorithmType KeyExchangeAlgorithm => default;
-#pragma warning restore SYSLIB0058
-
-        public int CipherStrength => 0;
-
-        public int HashStrength => 0;
-
-        public int KeyExchangeStrength => 0;
     }
 }

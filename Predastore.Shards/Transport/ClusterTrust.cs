@@ -44,7 +44,7 @@ public sealed class ClusterTrust : IDisposable
     public IReadOnlySet<uint>? Members { get; set; }
 
     /// <summary>What runs TLS on the shard connections that begin from now on.</summary>
-    internal TlsEngine Engine { get; set; } = TlsEngines.Default;
+    public TlsEngine Engine { get; set; } = TlsEngines.Default;
 
     /// <summary>True once a node has shown a valid certificate with a higher number than all <see cref="Members"/>.</summary>
     public bool HasMetUnknownNode { get; private set; }

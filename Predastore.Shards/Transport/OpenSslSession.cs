@@ -52,7 +52,7 @@ public sealed unsafe class OpenSslSession : IDisposable
     /// <summary>True once the peer has sent close_notify.</summary>
     internal bool HasEnded { get; private set; }
 
-    /// <summary>A server for clients without certificates. It chooses its certificate by the host name, which may be empty.</summary>
+    /// <summary>A server for clients without certificates. The host name, which may be empty, selects its own.</summary>
     public static OpenSslSession ForClient(
         IReadOnlyList<SslApplicationProtocol> protocols, Func<string, SslStreamCertificateContext> certificateFor)
     {
@@ -68,7 +68,7 @@ public sealed unsafe class OpenSslSession : IDisposable
             _handle.Dispose();
     }
 
-    /// <summary>One end of mutual TLS 1.3 without resumption: the client if it has dialled a name, otherwise the server.</summary>
+    /// <summary>One end of mutual TLS 1.3 without resumption: the client if it dialled a name, else the server.</summary>
     internal static OpenSslSession ForNode(
         SslStreamCertificateContext own, IReadOnlyList<SslApplicationProtocol> protocols, string? dialled, Validator validate)
     {
@@ -147,7 +147,7 @@ public sealed unsafe class OpenSslSession : IDisposable
     }
 
     /// <summary>Appends the records for at least one byte to the output.</summary>
-    internal void Encrypt(ReadOnlySpan<byte> bytes, SocketGatherer output)
+    public void Encrypt(ReadOnlySpan<byte> bytes, SocketGatherer output)
     {
         lock (_lock)
         {

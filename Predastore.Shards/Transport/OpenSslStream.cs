@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 
 namespace Predastore.Shards.Transport;
@@ -12,10 +11,7 @@ public sealed class OpenSslStream(OpenSslSession session, IReceiveBuffer input, 
     private const int RecordBytes = 16 << 10, RecordOverheadBytes = 96;
 
     // A data frame of 256 KiB with the tags of its fragments leaves in one send.
-    private const int EncryptBytesMax = 17 * RecordBytes;
-
-    /// <summary>If set, it gets the errors of writes and flushes, which then do not throw.</summary>
-    public Action<Exception>? WriteFailed { get; init; }
+    private const int EncryptBytesMax = 18 * RecordBytes;
 
     /// <inheritdoc/>
     public override bool CanRead => true;
@@ -57,7 +53,8 @@ public sealed class OpenSslStream(OpenSslSession session, IReceiveBuffer input, 
     {
         while (!session.HasEnded)
         {
-            if (!session.HasPending && input.Received.IsEmpty && !await input.ReceiveAsync(cancellationToken).ConfigureAwait(false))
+            if (!session.HasPending && input.Received.IsEmpty
+                && !await input.ReceiveAsync(cancellationToken).ConfigureAwait(false))
             {
                 session.EndInput();
                 break;
@@ -77,42 +74,24 @@ public sealed class OpenSslStream(OpenSslSession session, IReceiveBuffer input, 
     /// <inheritdoc/>
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        try
+        while (!buffer.IsEmpty)
         {
-            while (!buffer.IsEmpty)
-            {
-                int count = Math.Min(buffer.Length, EncryptBytesMax);
-                int overhead = ((count / RecordBytes) + 1) * RecordOverheadBytes;
-                await output.ReserveAsync(count + overhead, cancellationToken).ConfigureAwait(false);
-                session.Encrypt(buffer.Span[..count], output);
-                buffer = buffer[count..];
-            }
-        }
-        catch (Exception error) when (WriteFailed is not null && IsBroken(error))
-        {
-            WriteFailed(error);
+            int count = Math.Min(buffer.Length, EncryptBytesMax);
+            int overhead = ((count / RecordBytes) + 1) * RecordOverheadBytes;
+            await output.ReserveAsync(count + overhead, cancellationToken).ConfigureAwait(false);
+            session.Encrypt(buffer.Span[..count], output);
+            buffer = buffer[count..];
         }
     }
 
     /// <inheritdoc/>
-    public override async Task FlushAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            await output.FlushAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception error) when (WriteFailed is not null && IsBroken(error))
-        {
-            WriteFailed(error);
-        }
-    }
+    public override Task FlushAsync(CancellationToken cancellationToken) => output.FlushAsync(cancellationToken).AsTask();
 
     /// <inheritdoc/>
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-    /// <summary>Blocks. A pipe writer calls this if it is completed with unflushed bytes.</summary>
-    public override void Write(byte[] buffer, int offset, int count)
-        => WriteAsync(buffer.AsMemory(offset, count)).AsTask().GetAwaiter().GetResult();
+    /// <inheritdoc/>
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     /// <inheritdoc/>
     public override void Flush() => FlushAsync(CancellationToken.None).GetAwaiter().GetResult();
@@ -147,8 +126,6 @@ public sealed class OpenSslStream(OpenSslSession session, IReceiveBuffer input, 
         session.Dispose();
         base.Dispose(disposing);
     }
-
-    private static bool IsBroken(Exception error) => error is IOException or SocketException or ObjectDisposedException;
 
     private TlsAgreement Agreed() => session.Agreement ?? throw new IOException("the connection ended during the TLS handshake");
 }

@@ -28,7 +28,8 @@ public sealed class SocketGatherer(Socket socket)
     /// <summary>Returns once the system has taken everything.</summary>
     public ValueTask FlushAsync(CancellationToken cancel)
     {
-        (_flushed, _gathered) = (_gathered, 0);
+        if (_gathered > 0)
+            (_flushed, _gathered) = (_gathered, 0);
         return SendAsync(cancel);
     }
 

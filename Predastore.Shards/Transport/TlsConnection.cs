@@ -160,10 +160,12 @@ internal sealed class TlsConnection : IDisposable
 
     // A peer that offers no ALPN protocol passes the negotiation, so refuse it here.
     private static byte VersionOf(SslApplicationProtocol agreed, AlpnVersions protocol)
-        => protocol.Of(agreed) is > 0 and var known ? known : throw new AuthenticationException($"the peer does not speak {protocol}");
+        => protocol.Of(agreed) is > 0 and var known
+            ? known
+            : throw new AuthenticationException($"the peer does not speak {protocol}");
 
     private static uint NodeOf(SslStream tls)
-        => tls is { IsMutuallyAuthenticated: true, RemoteCertificate: X509Certificate2 cert } && NodeName.TryRead(cert, out uint node)
+        => tls.IsMutuallyAuthenticated && tls.RemoteCertificate is X509Certificate2 leaf && NodeName.TryRead(leaf, out uint node)
             ? node
             : throw new AuthenticationException("the peer has no certificate of this cluster");
 

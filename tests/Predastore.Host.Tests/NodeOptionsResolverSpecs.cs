@@ -120,6 +120,17 @@ public class NodeOptionsResolverSpecs
         Assert.Contains("well-known", e.Message);
     }
 
+    [Fact]
+    public void Tls_engine_should_come_from_its_variable_and_a_typo_be_refused()
+    {
+        Assert.Equal(Shards.Transport.TlsEngine.SslStream, With("dotnet").TlsEngine);
+        Assert.Equal(
+            "S3D_TLS_ENGINE is 'net'; set it to 'auto' or 'dotnet'", Assert.Throws<StartupException>(() => With("net")).Message);
+
+        static NodeOptions With(string value)
+            => NodeOptionsResolver.Resolve(Three, Complete, name => name == "S3D_TLS_ENGINE" ? value : null)[0];
+    }
+
     private static IReadOnlyList<NodeOptions> Resolve(ClusterFile file, NodeFlags flags) => NodeOptionsResolver.Resolve(file, flags, _ => null);
 
     private static void AssertRefused(string words, Action resolve)

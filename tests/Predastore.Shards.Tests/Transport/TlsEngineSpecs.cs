@@ -18,7 +18,8 @@ public sealed class TlsEngineSpecs : IDisposable
 
     public static TheoryData<TlsEngine> Engines => [.. All];
 
-    public static IEnumerable<object[]> Pairs => All.SelectMany(_ => All, (dialer, listener) => new object[] { dialer, listener });
+    public static IEnumerable<object[]> Pairs
+        => All.SelectMany(_ => All, (dialer, listener) => new object[] { dialer, listener });
 
     public void Dispose()
     {
@@ -207,7 +208,8 @@ public sealed class TlsEngineSpecs : IDisposable
     }
 
     private Task<TlsConnection> DialAsync(ClusterTrust trust, TransportOptions? options = null) => TlsConnection.DialAsync(
-        new Peer(1, "127.0.0.1", ((IPEndPoint)_listener.LocalEndPoint!).Port), trust, Options.Protocol, options ?? Options, default);
+        new Peer(1, "127.0.0.1", ((IPEndPoint)_listener.LocalEndPoint!).Port),
+        trust, Options.Protocol, options ?? Options, default);
 
     private async Task<TlsConnection> AcceptAsync(ClusterTrust trust, TransportOptions? options = null)
         => await TlsConnection.AcceptAsync(
