@@ -19,6 +19,7 @@ public sealed class MetadataStore : IDisposable
     private readonly IOrderedKv _inner;
     private readonly uint _levelMax;
     private readonly RingHosts _hosts = new();
+    private readonly ParsedRows _parsed = new();
 
     /// <summary>Takes over an open database, also if it throws, and writes the schema version into an empty one.</summary>
     /// <param name="database">The database.</param>
@@ -84,7 +85,7 @@ public sealed class MetadataStore : IDisposable
     private int ApplyBatch(IReadOnlyList<MetadataEntry> entries, int first, CommandResult[] results)
     {
         using IKvView view = _database.View();
-        var rows = new MetadataWriter(view) { Listeners = Listeners, Hosts = _hosts };
+        var rows = new MetadataWriter(view) { Listeners = Listeners, Hosts = _hosts, Parsed = _parsed };
         ulong index = AppliedIndex;
         ulong term = AppliedTerm;
         int i = first;

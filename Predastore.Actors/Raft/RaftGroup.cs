@@ -141,7 +141,7 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
         CancellationToken stopped = Volatile.Read(ref _actorStopped).Token;
         if (_status.Phase != RaftPhase.Running)
             return ProposeResult.NotProposed($"the replica is {_status.Phase}");
-        var message = new RaftRequests.Propose(ByteString.CopyFrom(command.Span), grows);
+        var message = new RaftRequests.Propose(UnsafeByteOperations.UnsafeWrap(command), grows);
         long begun = _time.GetTimestamp();
         _post(message);
         try

@@ -30,7 +30,7 @@ internal static class RaftWire
         int type = 1 + Array.FindIndex(Types, known => known.Type == message.GetType());
         if (type == 0)
             throw new ArgumentException($"{message.Descriptor.Name} is no message between replicas");
-        byte[] bytes = new byte[1 + message.CalculateSize()];
+        byte[] bytes = GC.AllocateUninitializedArray<byte>(1 + message.CalculateSize());
         bytes[0] = (byte)type;
         message.WriteTo(bytes.AsSpan(1));
         return bytes;

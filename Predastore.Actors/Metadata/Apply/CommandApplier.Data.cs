@@ -34,7 +34,7 @@ internal sealed partial class CommandApplier
     {
         foreach (uint id in placement)
         {
-            if (_rows.Storage(id)?.State == StorageState.StorageRemoved)
+            if (_rows.Peek(KeySchema.Storage(id), StorageRow.Parser)?.State == StorageState.StorageRemoved)
                 return Refuse(ResultCode.ResultStalePlacement, $"storage id {id} was removed");
         }
 
@@ -42,13 +42,14 @@ internal sealed partial class CommandApplier
     }
 
     /// <summary>Stores a checked new write with one reference and queues what is missing of it.</summary>
-    private void AddData(DataRow data, IEnumerable<uint> missing, bool narrow)
+    private void AddData(DataRow data, IReadOnlyList<uint> missing, bool narrow)
     {
         data.DataId = data.ObjectHash;
         data.References = 1;
         data.Generation = 1;
         if (_context.HasFeature(Feature.Pins)) data.Written = _index;
-        Assign(data.Missing, Indexes(missing.Concat(data.Missing), data.Placement.Count));
+        if (missing.Count + data.Missing.Count > 0)
+            Assign(data.Missing, Indexes(missing.Concat(data.Missing), data.Placement.Count));
         Assess(data, null);
         _rows.PutData(data);
         _rows.CountUse(data.Placement, add: true);

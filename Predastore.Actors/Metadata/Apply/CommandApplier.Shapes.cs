@@ -40,7 +40,7 @@ internal sealed partial class CommandApplier
     private bool Assess(DataRow data, HealRow? heal)
     {
         if (_rows.Counters().ShapesCounted.IsEmpty) return false;
-        IEnumerable<uint> good = data.Placement
+        IEnumerable<uint> good = heal is null && data.Missing.Count == 0 ? data.Placement : data.Placement
             .Where((_, shard) => !data.Missing.Contains((uint)shard) && heal?.Shards.Contains((uint)shard) != true);
         var code = new Geometry((int)data.DataShards, (int)data.ParityShards);
         ByteString before = data.Shape;

@@ -108,7 +108,7 @@ internal sealed partial class CommandApplier
     private CommandResult Dispatch()
     {
         bool early = _command.OpCase is Command.OpOneofCase.InitCluster or Command.OpOneofCase.RegisterReplica;
-        ClusterRow? cluster = _rows.Cluster();
+        ClusterRow? cluster = _rows.Peek(KeySchema.Cluster, ClusterRow.Parser);
         if (!early && cluster is null)
             return Refuse(ResultCode.ResultRefused, "the cluster is not initialised");
         if (cluster is not null && LevelRefusal(cluster) is { } refusal) return refusal;

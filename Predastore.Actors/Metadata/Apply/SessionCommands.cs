@@ -25,7 +25,7 @@ internal readonly struct SessionCommands(MetadataWriter rows, ulong index)
     {
         if (Planted.Has(PlantedBug.ClosedSessionApplied)) return null;
         uint id = (uint)(writeId >> 32);
-        SessionRow? session = rows.Session(id);
+        SessionRow? session = rows.Peek(KeySchema.Session(id), SessionRow.Parser);
         if (session is null || session.Closed) return Refuse(ResultCode.ResultSessionClosed, $"session {id} is closed");
         return (uint)writeId < session.Low
             ? Refuse(ResultCode.ResultBelowLow, $"write ids below {session.Low} are decided")

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Google.Protobuf;
 
 namespace Predastore.Actors.Metadata.Replica;
@@ -11,17 +12,32 @@ internal static class BulkCommands
     // Larger commands are limited by their size.
     private const int BytesMax = 1024;
 
-    public static bool IsBulk(ReadOnlySpan<byte> entry)
+    public static bool IsBulk(ReadOnlyMemory<byte> entry)
     {
         try
         {
-            return entry.Length <= BytesMax && IsBulk(Command.Parser.ParseFrom(entry));
+            return entry.Length <= BytesMax && !IsPut(entry) && IsBulk(Command.Parser.ParseFrom(entry.Span));
         }
         catch (InvalidProtocolBufferException)
         {
             // Applying the entry reports this.
             return false;
         }
+    }
+
+    // Reads only the outer tags, so that the most frequent command is not parsed twice.
+    private static bool IsPut(ReadOnlyMemory<byte> entry)
+    {
+        if (!MemoryMarshal.TryGetArray(entry, out ArraySegment<byte> bytes))
+            return false;
+        using var input = new CodedInputStream(bytes.Array, bytes.Offset, bytes.Count);
+        for (uint tag; (tag = input.ReadTag()) != 0; input.SkipLastField())
+        {
+            if (WireFormat.GetTagFieldNumber(tag) == Command.PutVersionFieldNumber)
+                return true;
+        }
+
+        return false;
     }
 
     // Not ExpandGarbage: 64 workers propose it at once, mostly for a few rows, and clients would wait behind their commands.

@@ -8,7 +8,7 @@ namespace Predastore.Actors.Metadata.Replica;
 
 /// <summary>
 /// The state machine of one replica: the database <c>state-N</c> in its folder, snapshots out of it and into a new one. The Raft
-/// replica calls <see cref="IStateMachine"/> members from one thread; <see cref="Answer"/> and <see cref="Flush"/> run from
+/// replica calls <see cref="IStateMachine"/> members as that interface says; <see cref="Answer"/> and <see cref="Flush"/> run from
 /// any, and a database that was replaced stays open until its last query or snapshot source is done.
 /// </summary>
 public sealed class MetadataMachine : IStateMachine
@@ -83,7 +83,7 @@ public sealed class MetadataMachine : IStateMachine
     public uint ClusterFeatureLevel { get; private set; }
 
     /// <inheritdoc/>
-    public bool IsBulk(ReadOnlyMemory<byte> command) => BulkCommands.IsBulk(command.Span);
+    public bool IsBulk(ReadOnlyMemory<byte> command) => BulkCommands.IsBulk(command);
 
     /// <inheritdoc/>
     public void Open(string folder) => Open(folder, 0);

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Metadata.Storage;
@@ -21,8 +22,8 @@ internal sealed class KvOverlay(IKvView below) : IKvView
     /// <summary>Sets a key, or removes it when the value is null.</summary>
     public void Set(byte[] key, byte[]? value)
     {
-        if (!_values.ContainsKey(key)) _keys.Add(key);
-        _values[key] = value;
+        CollectionsMarshal.GetValueRefOrAddDefault(_values, key, out bool existed) = value;
+        if (!existed) _keys.Add(key);
     }
 
     /// <summary>Everything written, in key order: one put or delete a key.</summary>

@@ -33,7 +33,10 @@ internal sealed partial class MetadataWriter : MetadataReader
     public BucketListeners? Listeners { get; init; }
 
     /// <summary>Knows the hosts of the ring. It outlives the batch.</summary>
-    public RingHosts Hosts { get; init; } = new();
+    public RingHosts Hosts { get => field ??= new(); init; }
+
+    /// <summary>Serves <see cref="Peek"/>. It outlives the batch.</summary>
+    public ParsedRows Parsed { private get => field ??= new(); init; }
 
     /// <summary>True if an outbox was written.</summary>
     public bool ChangedOutbox { get; private set; }
@@ -48,10 +51,14 @@ internal sealed partial class MetadataWriter : MetadataReader
     public ulong BootCounts { get; set; }
 
     /// <summary>That of the cluster, which must exist. Many rules ask for it, so it is read once.</summary>
-    public uint FeatureLevel => _featureLevel ??= Cluster()!.FeatureLevel;
+    public uint FeatureLevel => _featureLevel ??= Peek(KeySchema.Cluster, ClusterRow.Parser)!.FeatureLevel;
 
     /// <summary>The counters as they stand; changed in place.</summary>
     public override Counters Counters() => _counters;
+
+    /// <summary>A row that most commands read. It is shared, so the caller must not change it.</summary>
+    public T? Peek<T>(ReadOnlySpan<byte> key, MessageParser<T> parser)
+        where T : class, IMessage<T> => Parsed.Of(_overlay.Get(key), parser);
 
     /// <summary>All writes and the applied position, as one batch.</summary>
     public KvBatch ToBatch(ulong index, ulong term)

@@ -10,9 +10,9 @@ internal sealed class RingHosts
     private ulong _epoch;
 
     /// <summary>A number for each storage id, the same for those of one host.</summary>
-    public long[] Of(MetadataReader rows, IEnumerable<uint> storageIds)
+    public long[] Of(MetadataWriter rows, IEnumerable<uint> storageIds)
     {
-        ulong epoch = rows.Cluster()!.Epoch;
+        ulong epoch = rows.Peek(KeySchema.Cluster, ClusterRow.Parser)!.Epoch;
         if (epoch != _epoch)
             Read(rows.Ring(epoch)!);
         return [.. storageIds.Select(id => _ofStorage.TryGetValue(id, out long host) ? host : OutsideTheRing(id))];

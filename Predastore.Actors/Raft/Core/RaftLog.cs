@@ -7,7 +7,7 @@ namespace Predastore.Actors.Raft.Core;
 public sealed class RaftLog
 {
     private readonly List<Entry> _entries = [];
-    private readonly SortedDictionary<ulong, Membership> _memberships = [];
+    private readonly SortedList<ulong, Membership> _memberships = [];
 
     /// <summary>A log that starts after a position.</summary>
     public RaftLog(ulong index, ulong term, Membership membership) => Reset(index, term, membership);
@@ -31,10 +31,10 @@ public sealed class RaftLog
     public long Bytes { get; private set; }
 
     /// <summary>The newest configuration in the log, committed or not: the one that counts.</summary>
-    public Membership Membership => _memberships.Values.Last();
+    public Membership Membership => _memberships.GetValueAtIndex(_memberships.Count - 1);
 
     /// <summary>Index of the entry that set it.</summary>
-    public ulong MembershipIndex => _memberships.Keys.Last();
+    public ulong MembershipIndex => _memberships.GetKeyAtIndex(_memberships.Count - 1);
 
     /// <summary>Configuration as of an index.</summary>
     public Membership MembershipAt(ulong index) => _memberships.Last(pair => pair.Key <= index).Value;

@@ -66,7 +66,7 @@ internal static class JournalRows
     public static byte[] EventValue(ReadOnlySpan<byte> chainBefore, int serializerId, string manifest, ReadOnlySpan<byte> payload)
     {
         int manifestLength = Encoding.UTF8.GetByteCount(manifest);
-        byte[] value = new byte[FixedBytes + manifestLength + payload.Length];
+        byte[] value = GC.AllocateUninitializedArray<byte>(FixedBytes + manifestLength + payload.Length);
         BinaryPrimitives.WriteInt32BigEndian(value.AsSpan(ChainBytes), serializerId);
         BinaryPrimitives.WriteUInt16BigEndian(value.AsSpan(ChainBytes + 4), checked((ushort)manifestLength));
         Encoding.UTF8.GetBytes(manifest, value.AsSpan(FixedBytes));

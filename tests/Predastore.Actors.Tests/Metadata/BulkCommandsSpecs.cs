@@ -23,6 +23,6 @@ public sealed class BulkCommandsSpecs
 
         Assert.All(steps, step => Assert.True(BulkCommands.IsBulk(step.ToByteArray())));
         Assert.All(others, other => Assert.False(BulkCommands.IsBulk(other.ToByteArray())));
-        Assert.False(BulkCommands.IsBulk([0xFF]));
+        Assert.False(BulkCommands.IsBulk((byte[])[0xFF]));
     }
 }
