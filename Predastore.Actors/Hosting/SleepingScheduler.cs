@@ -39,6 +39,10 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
 
     protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
+    /// <summary>The interval at which a repeated timer really fires.</summary>
+    public static TimeSpan Rounded(TimeSpan interval)
+        => TimeSpan.FromMilliseconds(RoundUp((long)Math.Ceiling(interval.TotalMilliseconds), OnceStepMs));
+
     /// <summary>Ends the thread. Timers that are not due yet never fire.</summary>
     public void Dispose()
     {

@@ -6,7 +6,7 @@ namespace Predastore.Actors.Raft;
 public interface IStateCopy
 {
     /// <summary>
-    /// Takes committed entries that the state holds, on the replica's thread: it must return at once. Each start of the replica
+    /// Takes committed entries that the state holds, on the applier's thread: it must return at once. Each start of the replica
     /// repeats those that the journal still has, and an installed snapshot leaves a gap.
     /// </summary>
     void Applied(IReadOnlyList<Entry> entries);

@@ -15,7 +15,8 @@ public readonly record struct CommittedEntry(LogPosition Position, bool IsComman
 
 /// <summary>
 /// What the group replicates: one per replica, called by one thread at a time, except for <see cref="Flush"/>
-/// and the sources and sinks of snapshots, each of which has a thread of its own.
+/// and the sources and sinks of snapshots, each of which has a thread of its own. During <see cref="Apply"/>, another thread
+/// may use <see cref="IsStalled"/>, <see cref="Scale"/> and <see cref="StartOf"/>, and take or discard a snapshot.
 /// The replica serves no reads while <see cref="Applied"/> is before the log's start.
 /// </summary>
 public interface IStateMachine : IDisposable

@@ -74,7 +74,8 @@ internal sealed class LoopTurns(IRaftPeers peers, Action<object> post)
     }
 
     private static bool NeedsNoDisk(object message) => message is RaftMessage or RaftRequests.Propose or RaftRequests.Read
-        or ProposeRequest or ProposeReply or ReadRequest or ReadReply or ReachPing or ReachPong || message == ReplicaLoop.Tick;
+        or ProposeRequest or ProposeReply or ReadRequest or ReadReply or ReachPing or ReachPong or LogApplier.Finished
+        || message == ReplicaLoop.Tick;
 
     private bool TryHandle(object message)
     {

@@ -1,6 +1,8 @@
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Raft.Journal;
 using Predastore.Actors.Raft.Repair;
@@ -11,6 +13,7 @@ namespace Predastore.Actors.Raft;
 /// Hosts the <see cref="ReplicaLoop"/> of a node with a mailbox, a timer and the journal. After a failed write the actor stops, and the next one
 /// recovers before it sends anything.
 /// </summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "PostStop ends the thread")]
 public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
 {
     /// <summary>Name under <c>/user</c>, the same on every node with a replica.</summary>
@@ -24,8 +27,9 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
     private readonly IActorRef _self;
     private readonly LoopTurns _turns;
     private readonly JournalFold _journal;
+    private readonly SerialThread _applier = new("raft-apply");
     private ReplicaLoop? _loop;
-    private ICancelable? _ticks;
+    private TickTimer? _ticks;
     private string _failure = "";
 
     /// <summary>Creates the actor; it attaches itself to the group.</summary>
@@ -57,6 +61,8 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
 
     void IReplicaHost.RunAside(Func<Task> work) => _ = Task.Run(work);
 
+    void IReplicaHost.RunOnApplier(Action work) => _ = _applier.Start(work);
+
     /// <inheritdoc/>
     protected override void OnRecover(object message)
     {
@@ -80,9 +86,10 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
     /// <inheritdoc/>
     protected override void PostStop()
     {
-        _ticks?.Cancel();
         _turns.Serve(null);
+        _ticks?.Stop();
         _loop?.Stop();
+        _applier.Dispose();
         _group.Publish(_group.Status with
         {
             Phase = _loop?.HaltReason is null ? RaftPhase.Recovering : RaftPhase.Halted,
@@ -141,18 +148,23 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
         }
 
         _group.Report(null);
-        _turns.Serve(_loop.Receive);
+        _ticks = StartTicks(Context.System.Scheduler.Advanced);
+        _turns.Serve(message => _ticks.Deliver(_loop, message));
 
         // A single server elects itself at its first tick, and its start waits for that.
         if (settings.Nodes.Count == 1)
             _self.Tell(ReplicaLoop.Tick);
-
-        // A timer of the actor would wake its thread for every tick.
-        _ticks = Context.System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(
-            settings.TickInterval, settings.TickInterval, OnTimer);
     }
 
-    // A loop that is blocked in a long apply cannot report that itself. It publishes its status again after this tick.
+    // A timer of the actor would wake its thread for every tick. The scheduler rounds times up, so ask for half a tick less.
+    private TickTimer StartTicks(IActionScheduler scheduler)
+    {
+        TimeSpan tick = SleepingScheduler.Rounded(_settings.TickInterval);
+        return new TickTimer(tick, _settings.Time,
+            delay => scheduler.ScheduleRepeatedlyCancelable(delay > tick / 2 ? delay - (tick / 2) : default, tick, OnTimer));
+    }
+
+    // A loop that is blocked in a disk call cannot report that itself. It publishes its status again after this tick.
     private void OnTimer()
     {
         // A leader waits until the others have had the time to replace it. A sole voter is never replaced.

@@ -213,7 +213,14 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     }
 
     private static void Abandon(ref CancellationTokenSource waiting)
-        => _ = Interlocked.Exchange(ref waiting, new()).CancelAsync();
+    {
+        // The simulation must stay on its thread.
+        CancellationTokenSource abandoned = Interlocked.Exchange(ref waiting, new());
+        if (AnswerOptions.Current == TaskCreationOptions.None)
+            abandoned.Cancel();
+        else
+            _ = abandoned.CancelAsync();
+    }
 }
 
 /// <summary>What the door asks its actor, inside one process; answers come through the task.</summary>

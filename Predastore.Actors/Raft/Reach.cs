@@ -14,6 +14,9 @@ internal sealed class Reach
     /// <summary>Time between two pings of a voter.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
+    /// <summary>The same for an idle follower with fast links. It must be shorter than <see cref="Window"/>.</summary>
+    public static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(3);
+
     /// <summary>For how long a round trip counts: a leader goes once its links have been slow for as long.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromSeconds(5);
 
@@ -40,6 +43,18 @@ internal sealed class Reach
         peer.Trips.RemoveAll(trip => now - trip.At >= Window);
         peer.Trips.Add((now, roundTrip));
         peer.Reach = reach;
+    }
+
+    /// <summary>True if the last round trip to some voter was slow, and is recent.</summary>
+    public bool HasSlowLink(TimeSpan now)
+    {
+        foreach (Peer peer in _peers.Values)
+        {
+            if (peer.Trips[^1].RoundTrip >= Slow && now - peer.Trips[^1].At < Window)
+                return true;
+        }
+
+        return false;
     }
 
     /// <summary>Reach of this replica, or null while it knows the round trips to too few.</summary>

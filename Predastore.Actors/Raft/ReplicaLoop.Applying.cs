@@ -8,33 +8,84 @@ internal sealed partial class ReplicaLoop
 {
     // Where the journal ended at the start, if there was much to apply again; else 0.
     private ulong _replayTo;
-
-    // The Ready that is out, until its entries are applied.
-    private Ready? _unapplied;
     private int _stallTicks;
 
     /// <summary>Why the replica has stopped for good; null while it runs.</summary>
     public string? HaltReason { get; private set; }
 
-    // Entries that follow a snapshot wait until the snapshot is installed.
-    private void OnApplyDue()
+    private bool IsSoleLeader => _node.Role == RaftRole.Leader && _node.Log.Membership.Voters.Length == 1;
+
+    // Other replicas can serve the reads meanwhile. A leader waits longer, because its followers apply the same batch.
+    private bool IsApplierBlocked => !IsSoleLeader
+        && _applier.BusyTicks > (_node.Role == RaftRole.Leader ? 3 : 1) * _settings.Core.ElectionTicks;
+
+    private void FeedApplier()
     {
-        if (_unapplied is not { Install: null })
-            return;
-        ApplyCommitted();
-        if (HaltReason is null)
-            Publish();
+        ApplyBackPressure();
+        if (_node.HasCommitted)
+            WatchStall(ticked: false);
+        while (_node.HasCommitted)
+            Apply(_node.TakeCommitted());
     }
 
-    private void ApplyCommitted()
+    private void Apply(IReadOnlyList<Entry> entries)
     {
-        if (_unapplied is not { } ready)
-            return;
-        _unapplied = null;
-        if (!TryApply(ready.Committed))
-            return;
-        _book.Confirm(ready.Reads);
+        _applier.Enqueue(entries);
+        ApplyBackPressure();
         RefuseReadsIfBehind();
+    }
+
+    // A snapshot must not replace the state under a batch. A batch that hangs must end the heartbeats, even if no other follows.
+    private void ApplyBackPressure()
+    {
+        bool drains = _node.IsInstalling || _node.HasBulkBacklog || _applier.BusyTicks > _settings.Core.ElectionTicks / 2;
+        _node.AwaitsApplier = _applier.Pending >= (drains ? 1 : LogApplier.BatchesMax);
+    }
+
+    // A single server with one client has nothing else to do, and waking the applier would only add latency.
+    private void ApplyLoneEntry()
+    {
+        if (HaltReason is not null || !IsSoleLeader || _node.Log.LastIndex != Applied + 1)
+            return;
+        WatchStall(ticked: false);
+        if (!_node.HasCommitted)
+            return;
+        _applier.ApplyNow(_node.TakeCommitted());
+        OnApplied();
+    }
+
+    private void OnApplied()
+    {
+        try
+        {
+            while (_applier.TryTake(out LogApplier.Batch? batch))
+                _book.Applied(batch.Entries, batch.Results);
+        }
+        catch (UnknownCommandException unknown)
+        {
+            Halt(unknown.Message);
+            return;
+        }
+
+        if (_node.IsInstalling)
+            return;
+        FlushIfDue();
+        Publish();
+    }
+
+    private void WatchApplier()
+    {
+        _applier.Tick();
+        if (IsApplierBlocked)
+            _group.LeaveReadsToOthers();
+    }
+
+    private void StopApplier()
+    {
+        // The wait is long if the disk hangs.
+        if (_applier.Pending > 0)
+            _group.LeaveReadsToOthers();
+        _applier.Stop(AsideTimeout);
     }
 
     // A backlog can take minutes, and other replicas can serve these reads now.
@@ -47,28 +98,6 @@ internal sealed partial class ReplicaLoop
         if (_group.Status.Readable)
             _group.Publish(_group.Status with { Readable = false });
         _book.RefuseWaitingReads(RequestBook.CatchingUp);
-    }
-
-    private bool TryApply(IReadOnlyList<Entry> entries)
-    {
-        if (entries.Count == 0)
-            return true;
-        _group.Metrics?.Timeline.Applying(entries[^1].Index);
-        ReadOnlyMemory<byte>[] results;
-        try
-        {
-            results = _state.Apply([.. entries.Select(entry => new CommittedEntry(
-                new LogPosition(entry.Index, entry.Term), entry.Kind == EntryKind.EntryCommand, entry.Data.Memory))]);
-        }
-        catch (UnknownCommandException unknown)
-        {
-            Halt(unknown.Message);
-            return false;
-        }
-
-        _book.Applied(entries, results);
-        _settings.Copy?.Applied(entries);
-        return true;
     }
 
     // An apply that waits for the disk would stop the heartbeats. So committed entries wait in the log instead, within limits.

@@ -45,6 +45,14 @@ internal sealed partial class ReplicaLoop
             _host.Persist(whole, static () => { });
         }
 
+        FlushIfDue();
+    }
+
+    // It writes no event, so any thread that has the turn may call it.
+    private void FlushIfDue()
+    {
+        if (_node.AwaitsState || _compacting)
+            return;
         ulong? to = _settings.Compaction.Times(_state.Scale).Due(_node.Log, Applied, LastUnneededInMemory());
         if (to is null && (_replayTo == 0 || Applied < _replayTo))
             return;

@@ -94,10 +94,23 @@ internal sealed partial class ReplicaLoop
             heir, disk == DiskCondition.Full ? "full" : "failing");
     }
 
+    private TimeSpan PingInterval()
+    {
+        if (!_node.IsIdle)
+            return Reach.Interval;
+
+        // The reach of a follower matters only beside a slow link.
+        if (_node.Role != RaftRole.Leader && !_reach.HasSlowLink(Now))
+            return Reach.IdleInterval;
+
+        // An idle replica sleeps between two heartbeats, so a ping that is almost due would be late by that much.
+        return Reach.Interval * 0.9;
+    }
+
     private void PingVoters()
     {
         Membership members = _node.Log.Membership;
-        if (Now - _pingedAt < Reach.Interval || !members.IsVoter(_settings.Self))
+        if (Now - _pingedAt < PingInterval() || !members.IsVoter(_settings.Self))
             return;
         _pingedAt = Now;
         var ping = new ReachPing { From = _settings.Self.ToWire(), Sent = (ulong)_pingedAt.Ticks };

@@ -140,7 +140,7 @@ internal sealed partial class ReplicaLoop
     {
         _log.Info("Replacing the state at {1} by a received snapshot at {0}", snapshot.Index, Applied);
         _folder = snapshot.Folder;
-        _state.Install(_folder);
+        _applier.Install(_folder);
         _book.AnswerApplied();
     }
 

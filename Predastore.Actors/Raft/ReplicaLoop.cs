@@ -9,9 +9,9 @@ using Predastore.Actors.Raft.Repair;
 namespace Predastore.Actors.Raft;
 
 /// <summary>
-/// Runs one replica: gives messages and ticks to the core, and carries out the result in the order send, persist, send, apply, compact. Everything that
+/// Runs one replica: gives messages and ticks to the core, and carries out the result in the order send, persist, send, compact. Everything that
 /// waits goes into one Ready, and that into one event. Votes and replies leave only after the event is durable, and heartbeats do not wait for it.
-/// Nodes and the simulation run this same class. Not thread-safe.
+/// Committed entries go to the <see cref="LogApplier"/>. Nodes and the simulation run this same class. Not thread-safe.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "Its token source has no timer, and snapshots under way outlive the loop")]
 internal sealed partial class ReplicaLoop
@@ -23,6 +23,7 @@ internal sealed partial class ReplicaLoop
     private readonly RaftNode _node;
     private readonly RequestBook _book;
     private readonly IStateMachine _state;
+    private readonly LogApplier _applier;
     private string _folder;
     private string _whyStateless = "";
     private bool _pumping;
@@ -37,6 +38,7 @@ internal sealed partial class ReplicaLoop
         RaftState recovered = journal.State;
         RaftLog entries = recovered.Log;
         _state.Open(_folder, entries.BaseIndex);
+        _applier = new LogApplier(_state, settings.Copy, host, group.Metrics?.Timeline);
         RequireJournalOfState(entries);
         SnapshotMeta? rebuilt = Applied < entries.BaseIndex ? RebuildState(entries) : null;
         if (Applied > entries.BaseIndex)
@@ -66,7 +68,10 @@ internal sealed partial class ReplicaLoop
     /// <summary>The core, for those who only look.</summary>
     public RaftNode Node => _node;
 
-    private ulong Applied => _state.Applied.Index;
+    /// <summary>How many of the next ticks may come late, because the replica waits for nothing.</summary>
+    public int IdleTicks => Applied == _node.Log.LastIndex && !_late ? _node.IdleTicks : 0;
+
+    private ulong Applied => _applier.Applied.Index;
 
     private TimeSpan Now => _settings.Time.GetElapsedTime(0);
 
@@ -81,7 +86,7 @@ internal sealed partial class ReplicaLoop
         {
             case RaftMessage raft: OnMessage(raft); break;
             case PumpDue: OnPump(); break;
-            case ApplyDue: OnApplyDue(); break;
+            case LogApplier.Finished: OnApplied(); break;
             case TickDue: OnTick(); break;
             case RaftRequests.Propose propose: _book.OnPropose(propose); break;
             case RaftRequests.Read read: _book.OnRead(read); break;
@@ -121,6 +126,7 @@ internal sealed partial class ReplicaLoop
         _ending.Cancel();
         FailPending(RequestBook.Stopped);
         _cut.Dispose();
+        StopApplier();
         AwaitAside();
     }
 
@@ -169,12 +175,13 @@ internal sealed partial class ReplicaLoop
         }
         while (AskGatheredReads(overdue: false));
         ReadHistory();
+        FeedApplier();
         if (_pumping)
             return;
         if (!_node.HasReady)
         {
             // Heartbeats need no Ready, and after a start the first one names the leader.
-            if (_unapplied is null && (ticked || _announced != (_node.Role, _node.Term, _node.Leader)))
+            if (!_node.IsInstalling && (ticked || _announced != (_node.Role, _node.Term, _node.Leader)))
                 Publish();
             return;
         }
@@ -204,6 +211,7 @@ internal sealed partial class ReplicaLoop
         AskGatheredReads(overdue: true);
         WatchMembership();
         WatchLag();
+        WatchApplier();
         RefuseReadsIfBehind();
         PingVoters();
         FetchState();
@@ -221,7 +229,11 @@ internal sealed partial class ReplicaLoop
         Ready ready = _node.TakeReady();
         foreach (RaftMessage message in ready.SendNow)
             Send(message);
-        _unapplied = ready;
+        _book.Confirm(ready.Reads);
+
+        // What is committed is durable already, so its clients need not wait for this write.
+        if (ready.Install is null)
+            Apply(ready.Committed);
         if (ready.Persist is not { } saved)
         {
             Carry(ready);
@@ -239,12 +251,9 @@ internal sealed partial class ReplicaLoop
             _group.Metrics?.Timeline.Synced(ready.LastIndex, from);
             Measure(ready.LastIndex, took);
             Carry(ready);
+            ApplyLoneEntry();
             Wake();
         });
-
-        // What is committed is durable already, so its clients need not wait for this write.
-        if (ready.Committed.Count + ready.Reads.Count > 0)
-            _host.Post(new ApplyDue());
     }
 
     private void Carry(Ready ready)
@@ -253,12 +262,13 @@ internal sealed partial class ReplicaLoop
             return;
         _node.Persisted(ready);
         if (ready.Install is { } install)
+        {
             Install(install);
+            Apply(ready.Committed);
+        }
+
         foreach (RaftMessage message in ready.SendAfterPersist)
             Send(message);
-        ApplyCommitted();
-        if (HaltReason is not null)
-            return;
 
         // Leadership may have been lost while the event was written. A snapshot names the leader of its term, so send none then.
         if (_node.Role == RaftRole.Leader)
@@ -300,8 +310,8 @@ internal sealed partial class ReplicaLoop
             Abstains = _node.Abstains,
             HasForgotten = _node.HasForgotten,
             Reason = _node.AwaitsState ? _whyStateless : "",
-            Readable = !IsOutside && !IsBehind && !_node.AwaitsState,
-            IsCaughtUpLeader = _node.Role == RaftRole.Leader && _state.Applied.Term == _node.Term,
+            Readable = !IsOutside && !IsBehind && !IsApplierBlocked && !_node.AwaitsState,
+            IsCaughtUpLeader = _node.Role == RaftRole.Leader && _applier.Applied.Term == _node.Term,
             Outside = IsOutside,
             Members = _node.Log.Membership,
             Matches = _node.Matches,
@@ -315,6 +325,4 @@ internal sealed partial class ReplicaLoop
     private sealed class TickDue : INoSerializationVerificationNeeded;
 
     private sealed class PumpDue : INoSerializationVerificationNeeded;
-
-    private sealed class ApplyDue : INoSerializationVerificationNeeded;
 }

@@ -66,7 +66,8 @@ public sealed partial class RaftNode
             throw new InvalidOperationException($"Two leaders in term {Term}: {Id} and {from}.");
         if (Role != RaftRole.Follower || Leader != from)
             BecomeFollower(Term, from);
-        _electionElapsed = -(int)Math.Min(message.PauseTicks, _settings.ElectionTicks);
+        _pauseTicks = (int)Math.Min(message.PauseTicks, _settings.ElectionTicks);
+        _electionElapsed = -_pauseTicks;
         switch (message.Type)
         {
             case MessageType.MessageAppend:
@@ -123,7 +124,8 @@ public sealed partial class RaftNode
             _firstUnsaved = first;
         ulong last = message.LogIndex + (ulong)message.Entries.Count;
         AdvanceCommitTo(Math.Min(message.Commit, last));
-        Reply(from, new RaftMessage { Type = MessageType.MessageAppendReply, LogIndex = last });
+        if (!UnsentMessages.TryRaiseAcknowledgement(_replies, from, Term, last))
+            Reply(from, new RaftMessage { Type = MessageType.MessageAppendReply, LogIndex = last });
     }
 
     private void AdvanceCommitTo(ulong index) => Commit = Math.Max(Commit, index);

@@ -9,6 +9,23 @@ public sealed partial class RaftNode
     private int _pauseTicks;
     private bool _asked;
 
+    /// <summary>How many of the next ticks begin no heartbeat and no election; 0 unless the group is idle.</summary>
+    public int IdleTicks
+    {
+        get
+        {
+            if (Leader == ReplicaId.None || _readyOut || HasOutput)
+                return 0;
+            int dueTicks = Role == RaftRole.Leader
+                ? _settings.HeartbeatTicks + _pauseTicks - _heartbeatElapsed
+                : _electionTimeout - _electionElapsed;
+            return Math.Clamp(dueTicks - 1, 0, _pauseTicks);
+        }
+    }
+
+    /// <summary>True while the leader sends fewer heartbeats.</summary>
+    public bool IsIdle => _pauseTicks > 0 && Leader != ReplicaId.None;
+
     /// <summary>Ends the pause: a leader goes back to its usual heartbeats, and a follower to its usual patience.</summary>
     public void Wake() => (_asked, _pauseTicks, _electionElapsed) = (true, 0, Math.Max(0, _electionElapsed));
 

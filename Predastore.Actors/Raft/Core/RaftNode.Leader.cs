@@ -5,7 +5,7 @@ namespace Predastore.Actors.Raft.Core;
 /// <content>Leading: proposals, commitment, heartbeats, quorum check, transfer.</content>
 public sealed partial class RaftNode
 {
-    private readonly SortedDictionary<ReplicaId, Progress> _progress = [];
+    private readonly SortedList<ReplicaId, Progress> _progress = [];
     private readonly List<ReplicaId> _snapshotsWanted = [];
     private ReplicaId _transferTo;
     private int _transferElapsed;
@@ -196,14 +196,20 @@ public sealed partial class RaftNode
 
     private void SendAppend(ReplicaId to, Progress progress, ulong termBefore, IReadOnlyList<Entry> entries)
     {
-        _appends.Add(Address(to, new RaftMessage
+        // A probe stays apart, because its rejection is recognized by its index.
+        if (progress.Mode == ProgressMode.Probe
+            || !UnsentMessages.TryExtendAppend(_appends, to, Term, Commit, entries, _settings.MessageBytesMax))
         {
-            Type = MessageType.MessageAppend,
-            LogIndex = progress.Next - 1,
-            LogTerm = termBefore,
-            Commit = Commit,
-            Entries = { entries },
-        }));
+            _appends.Add(Address(to, new RaftMessage
+            {
+                Type = MessageType.MessageAppend,
+                LogIndex = progress.Next - 1,
+                LogTerm = termBefore,
+                Commit = Commit,
+                Entries = { entries },
+            }));
+        }
+
         if (progress.Mode == ProgressMode.Probe)
         {
             progress.Waiting = true;

@@ -25,10 +25,10 @@ public sealed partial class RaftNode
     private ulong _durableTerm;
     private ReplicaId _durableVote;
     private ulong _firstUnsaved;
-    private ulong _handedOut;
     private SnapshotMeta? _install;
     private bool _readyOut;
     private bool _voteOut;
+    private bool _installOut;
     private int _writeTicks;
     private int _signs;
     private int _electionElapsed;
@@ -95,9 +95,6 @@ public sealed partial class RaftNode
     /// </summary>
     public bool AwaitsState { get; private set; }
 
-    /// <summary>While this is set, no entries are handed out to be applied.</summary>
-    public bool HoldsCommitted { get; set; }
-
     /// <summary>True between <see cref="TakeReady"/> and <see cref="Persisted"/>.</summary>
     public bool IsReadyOut => _readyOut;
 
@@ -120,8 +117,7 @@ public sealed partial class RaftNode
     public void Tick()
     {
         _electionElapsed++;
-        if (_readyOut)
-            _writeTicks++;
+        _writeTicks = _readyOut || AwaitsApplier ? _writeTicks + 1 : 0;
         if (Role == RaftRole.Leader)
             TickLeader();
         else if (_electionElapsed >= _electionTimeout + BacklogTicks && MayCampaign)
@@ -169,35 +165,17 @@ public sealed partial class RaftNode
     }
 
     /// <summary>True if <see cref="TakeReady"/> has something to do and none is out.</summary>
-    public bool HasReady => !_readyOut && (_appends.Count > 0 || _replies.Count > 0 || _reads.Count > 0
-        || _snapshotsWanted.Count > 0 || _install is not null || Term != _durableTerm || VotedFor != _durableVote
-        || _firstUnsaved != 0 || Applicable > _handedOut);
+    public bool HasReady => !_readyOut && !AwaitsApplier && (HasOutput || Applicable > _handedOut);
 
     /// <summary>True if <see cref="TakeSigns"/> has something: news that need wait for no write.</summary>
     public bool HasSigns => !(_readyOut && _voteOut) && Term == _durableTerm && _writeTicks <= _settings.WriteTicksMax
         && (_signs > 0 || _reads.Count > 0);
 
-    /// <summary>True if the last Ready has left committed entries for later, because it had many bulk entries.</summary>
-    public bool HasBulkBacklog { get; private set; }
+    private bool HasOutput => _appends.Count > 0 || _replies.Count > 0 || _reads.Count > 0 || _snapshotsWanted.Count > 0
+        || _install is not null || Term != _durableTerm || VotedFor != _durableVote || _firstUnsaved != 0;
 
     // With many short writes one is under way at every tick. Only a write that lasts from one tick to the next is slow.
     private bool WritesLong => _writeTicks > 1;
-
-    private ulong Applicable => AwaitsState || HoldsCommitted ? 0 : Math.Min(Commit, Log.Persisted);
-
-    private int CountWithinBulkLimit(IReadOnlyList<Entry> entries)
-    {
-        if (entries.Count <= _settings.BulkEntriesMax)
-            return entries.Count;
-        for (int count = 0, bulk = 0; count < entries.Count; count++)
-        {
-            if (entries[count] is { Kind: EntryKind.EntryCommand } entry && _settings.IsBulk(entry.Data.Memory)
-                && ++bulk > _settings.BulkEntriesMax)
-                return count;
-        }
-
-        return entries.Count;
-    }
 
     /// <summary>Takes everything that is to be done. <see cref="Persisted"/> must follow before the next one.</summary>
     public Ready TakeReady()
@@ -219,9 +197,6 @@ public sealed partial class RaftNode
 
         // Apply at least twice as many bytes as are written meanwhile. A replica that applies less than it receives would fall behind for ever.
         long bytes = Math.Max(_settings.AppliedBytesMax, persist?.Entries.Sum(entry => 2L * entry.Data.Length) ?? 0);
-        IReadOnlyList<Entry> committed = Applicable > _handedOut ? Log.Slice(_handedOut + 1, Applicable, bytes) : [];
-        int fitting = CountWithinBulkLimit(committed);
-        HasBulkBacklog = fitting < committed.Count;
         var ready = new Ready
         {
             Persist = persist,
@@ -229,17 +204,16 @@ public sealed partial class RaftNode
             // term.
             SendNow = Has(RaftFault.AckBeforePersist) ? [.. _appends, .. _replies] : voteChanged ? [] : [.. _appends],
             SendAfterPersist = Has(RaftFault.AckBeforePersist) ? [] : voteChanged ? [.. _appends, .. _replies] : [.. _replies],
-            Committed = HasBulkBacklog ? [.. committed.Take(fitting)] : committed,
+            Committed = TakeCommitted(bytes),
             Reads = [.. _reads],
             SnapshotsWanted = [.. _snapshotsWanted],
             Install = _install,
             LastIndex = _firstUnsaved != 0 ? Log.LastIndex : 0,
             LastTerm = Log.LastTerm,
         };
-        _handedOut += (ulong)fitting;
         (_durableTerm, _durableVote) = (Term, VotedFor);
         _firstUnsaved = 0;
-        _install = null;
+        (_installOut, _install) = (_install is not null, null);
         _appends.Clear();
         _replies.Clear();
         _reads.Clear();
@@ -270,7 +244,7 @@ public sealed partial class RaftNode
     /// <summary>The event of the Ready that is out is durable (or it had none).</summary>
     public void Persisted(Ready ready)
     {
-        (_readyOut, _writeTicks) = (false, 0);
+        (_readyOut, _installOut, _writeTicks) = (false, false, 0);
         EndAbstentionIfDurable();
         if (ready.LastIndex == 0)
             return;

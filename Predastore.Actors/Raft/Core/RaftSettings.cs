@@ -21,7 +21,7 @@ public sealed record RaftSettings
     /// <summary>Entry bytes in one message.</summary>
     public int MessageBytesMax { get; init; } = 1 << 20;
 
-    /// <summary>Entry bytes handed out at once to be applied. The replica handles no messages while it applies these, so keep it small.</summary>
+    /// <summary>Entry bytes handed out at once to be applied. A full applier delays the next Ready by one such batch.</summary>
     public int AppliedBytesMax { get; init; } = 128 << 10;
 
     /// <summary>Entries handed out at once for which <see cref="IsBulk"/> holds, however short they are.</summary>

@@ -10,7 +10,7 @@ namespace Predastore.Actors.Raft.Mirror;
 /// <param name="disk">The folder of the storage disk that it lies on; null if it lies on none.</param>
 internal sealed class MirrorPlace(string folder, string? disk) : IDisposable
 {
-    private readonly MirrorThread _thread = new("metadata-copy");
+    private readonly SerialThread _thread = new("metadata-copy");
     private readonly Lock _lock = new();
     private volatile Task _abandoned = Task.CompletedTask;
 

@@ -11,7 +11,7 @@ internal sealed class PrimaryCalls(MirrorSet set, MirrorPlace place, TimeSpan pa
     // The wait is counted in steps, because a machine that stands still says nothing about its disks.
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(500);
 
-    private readonly MirrorThread _thread = new("metadata-apply");
+    private readonly SerialThread _thread = new("metadata-apply");
 
     /// <summary>Runs short work, and drops the primary if that takes too long.</summary>
     public void RunShort(Action work) => Run(work, _thread.Start, patience);

@@ -3,7 +3,7 @@ using Predastore.Actors.Raft;
 
 namespace Predastore.Actors.Tests.Raft;
 
-/// <summary>One apply takes long, as a batch of large deletions does, so the loop handles no message meanwhile.</summary>
+/// <summary>One apply takes long, as a batch of large deletions does.</summary>
 [Trait("Tier", "CI")]
 public sealed class BlockedReplicaSpecs
 {

@@ -77,7 +77,7 @@ public sealed class BulkBacklogSpecs : IDisposable
         Task[] steps = [.. Enumerable.Range(0, Backlog).Select(_ => leader.Propose("bulk"))];
         _group.RunUntil(
             2000, () => steps[^1].IsCompleted && followers.All(one => one.Group.Status.Commit == leader.Log.LastIndex));
-        Array.ForEach(followers, one => (one.Machine.IsStalled, one.PostMs) = (false, 80));
+        Array.ForEach(followers, one => (one.Machine.IsStalled, one.ApplyMs) = (false, 80));
         _group.RunUntil(1000, () => followers.All(one => one.Machine.Lines.Count > 0));
     }
 

@@ -19,6 +19,8 @@ internal sealed class ListMachine(string root) : IStateMachine
 
     public int Snapshots { get; private set; }
 
+    public int Batches { get; private set; }
+
     public int Flushes { get; private set; }
 
     /// <summary>While it is not set, snapshots are read no further.</summary>
@@ -58,6 +60,7 @@ internal sealed class ListMachine(string root) : IStateMachine
         Assert(AppliesFlow.Wait(TimeSpan.FromMinutes(1)));
         lock (_gate)
         {
+            Batches++;
             var results = new ReadOnlyMemory<byte>[entries.Length];
             for (int i = 0; i < entries.Length; i++)
             {

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Event;
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
@@ -8,7 +9,7 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Raft;
 
-/// <summary>Three replica loops on one thread and on virtual time, so that the load of the machine causes no election.</summary>
+/// <summary>Replica loops on one thread and on virtual time, so that the load of the machine causes no election.</summary>
 internal sealed class LoopGroup : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("raft-loops-").FullName;
@@ -18,10 +19,10 @@ internal sealed class LoopGroup : IDisposable
     private long _order;
 
     /// <summary>Makes the group, and runs it until it has a leader.</summary>
-    public LoopGroup(Func<RaftShellSettings, RaftShellSettings>? shell = null)
+    public LoopGroup(Func<RaftShellSettings, RaftShellSettings>? shell = null, int replicas = 3)
     {
         _shell = shell ?? (settings => settings);
-        ReplicaId[] ids = [new(1, 1), new(2, 1), new(3, 1)];
+        ReplicaId[] ids = [.. Enumerable.Range(1, replicas).Select(node => new ReplicaId((uint)node, 1))];
         Members = [.. ids.Select(id => new Member(this, id, new Membership([.. ids], [])))];
         RunUntil(10_000, () => Members.All(member => member.Group.Status is { Leader: not null, Applied: > 0 }));
     }
@@ -47,6 +48,13 @@ internal sealed class LoopGroup : IDisposable
         }
     }
 
+    public void RunFor(int ms)
+    {
+        bool isOver = false;
+        After(ms, () => isOver = true);
+        RunUntil(ms, () => isOver);
+    }
+
     public void Every(int ms, Action step) => After(ms, () =>
     {
         step();
@@ -62,6 +70,8 @@ internal sealed class LoopGroup : IDisposable
     {
         private readonly LoopGroup _all;
         private readonly ReplicaLoop _loop;
+        private readonly TickTimer _ticks;
+        private long _applierBusyUntil;
 
         public Member(LoopGroup all, ReplicaId id, Membership members)
         {
@@ -69,7 +79,12 @@ internal sealed class LoopGroup : IDisposable
             Machine = new ListMachine(Path.Combine(all._root, $"{id.Node}"));
             var settings = new RaftShellSettings(id, ByteString.CopyFrom(new byte[16]), members, static () => default, Machine, this, id.Node) { Time = all._time };
             _loop = new ReplicaLoop(all._shell(settings), Group, new JournalFold(members), this, NoLogger.Instance);
-            all.Every((int)settings.TickInterval.TotalMilliseconds, () => _loop.Receive(ReplicaLoop.Tick));
+            _ticks = new TickTimer(settings.TickInterval, all._time, delay =>
+            {
+                var timer = new Cancelable((IActionScheduler)null!);
+                TickAfter(delay, settings.TickInterval, timer);
+                return timer;
+            });
         }
 
         public RaftGroup Group { get; }
@@ -84,12 +99,15 @@ internal sealed class LoopGroup : IDisposable
         /// <summary>How long a flush and other work beside the loop take.</summary>
         public int AsideMs { get; set; } = 1;
 
+        /// <summary>How often its timer has fired.</summary>
+        public int WakeUps { get; private set; }
+
         public int WriteMs { get; set; } = 1;
 
         public int LinkMs { get; set; } = 1;
 
-        /// <summary>Delays the steps of the loop, as a slow apply does.</summary>
-        public int PostMs { get; set; }
+        /// <summary>How long the applier takes for one batch.</summary>
+        public int ApplyMs { get; set; }
 
         public Task<ProposeResult> Propose(string command = "x")
         {
@@ -98,7 +116,9 @@ internal sealed class LoopGroup : IDisposable
             return request.Answer.Task;
         }
 
-        public void Post(object message) => _all.After(PostMs, () => _loop.Receive(message));
+        public void Post(object message) => _all.After(0, () => Receive(message));
+
+        public void Stop() => _loop.Stop();
 
         void IReplicaHost.Persist(JournalEvent saved, Action durable) => _all.After(WriteMs, () =>
         {
@@ -112,13 +132,30 @@ internal sealed class LoopGroup : IDisposable
 
         void IReplicaHost.RunAside(Func<Task> work) => _all.After(AsideMs, () => work());
 
+        void IReplicaHost.RunOnApplier(Action work)
+        {
+            _applierBusyUntil = Math.Max(_applierBusyUntil, _all.NowMs) + ApplyMs;
+            _all.After((int)(_applierBusyUntil - _all.NowMs), work);
+        }
+
         void IRaftPeers.Send(uint node, IMessage message)
         {
             Member to = _all.Members[node - 1];
             if (!_all.Loses(message))
-                _all.After(Math.Max(LinkMs, to.LinkMs), () => to._loop.Receive(message));
+                _all.After(Math.Max(LinkMs, to.LinkMs), () => to.Receive(message));
         }
 
         Task<bool> IRaftPeers.SendSnapshotAsync(uint node, RaftMessage message, ISnapshotSource snapshot, CancellationToken cancel) => throw new NotSupportedException();
+
+        private void Receive(object message) => _ticks.Deliver(_loop, message);
+
+        private void TickAfter(TimeSpan delay, TimeSpan step, Cancelable timer) => _all.After((int)delay.TotalMilliseconds, () =>
+        {
+            if (timer.IsCancellationRequested)
+                return;
+            WakeUps++;
+            Receive(ReplicaLoop.Tick);
+            TickAfter(step, step, timer);
+        });
     }
 }

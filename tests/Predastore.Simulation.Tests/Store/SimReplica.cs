@@ -25,12 +25,15 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     private readonly IOrderedKv _journal;
     private readonly JournalFold _durable = new();
     private readonly ReplicaLoop _loop;
+    private readonly bool _hasSlowApplier;
+    private long _applierBusyUntil;
     private long _sequence;
     private long _diskBusyUntil;
 
     public SimReplica(SimProcess process, SimWorld simulation, RaftSettings raft, ulong seed)
     {
         (_process, _simulation) = (process, simulation);
+        _hasSlowApplier = seed % 2 == 0;
         Id = new ReplicaId(process.Node, 1);
         SimHost host = process.Host;
         Machine = new MetadataMachine($"{SimHost.ReplicaPath}/state", host.ReplicaDisk, host.Databases);
@@ -60,7 +63,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
 
         var settings = new RaftShellSettings(
             Id, simulation.ClusterId, simulation.Founding, static () => default,
-            new ObservedMachine(Machine, (entry, result) => simulation.ObserveApply(this, entry, result.Span)), this, seed)
+            new ObservedMachine(Machine, OnApplied), this, seed)
         {
             Core = raft,
             Copy = host.RepairSource,
@@ -160,6 +163,17 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     // Such work waits for the disk, so entries and snapshots arrive during a flush.
     void IReplicaHost.RunAside(Func<Task> work) => _process.After(_simulation.DiskDelay(_process.Host), () => work());
 
+    // A slow applier lags behind the commit index, so reads, elections, snapshots and crashes meet pending batches.
+    void IReplicaHost.RunOnApplier(Action work)
+    {
+        long now = _simulation.Clock.Now;
+        int delayMs = _hasSlowApplier ? _simulation.DiskDelay(_process.Host) : 0;
+        if (_hasSlowApplier && _simulation.ClockRandom.Next(100) == 0)
+            delayMs += _simulation.ClockRandom.Next(8 * TickMs);
+        _applierBusyUntil = Math.Max(_applierBusyUntil, now + delayMs);
+        _process.After(_applierBusyUntil - now, work);
+    }
+
     void IRaftPeers.Send(uint node, IMessage message)
     {
         if (message is RaftMessage raft)
@@ -181,6 +195,14 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
         var delivered = new TaskCompletionSource<bool>();
         _simulation.SendSnapshot(_process, ReplicaId.From(message.To), message, chunks, delivered.SetResult);
         return delivered.Task;
+    }
+
+    // A single server commits and applies an entry in one step, so the oracles check that commit first.
+    private void OnApplied(CommittedEntry entry, ReadOnlyMemory<byte> result)
+    {
+        if (Node.Log.Membership.Voters.Length == 1)
+            _simulation.Oracles?.Observe(this);
+        _simulation.ObserveApply(this, entry, result.Span);
     }
 
     private void Tick()

@@ -1,9 +1,9 @@
 using Predastore.Actors.Hosting;
 
-namespace Predastore.Actors.Raft.Mirror;
+namespace Predastore.Actors.Raft;
 
 /// <summary>A thread for calls to one disk, started by the first of them. Thread-safe.</summary>
-internal sealed class MirrorThread(string name) : IDisposable
+internal sealed class SerialThread(string name) : IDisposable
 {
     private readonly ParkingQueue<Task> _queue = new();
     private readonly Lock _lock = new();
