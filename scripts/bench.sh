@@ -7,6 +7,7 @@
 #   scripts/bench.sh server                    one server with 12 disks and 64 clients beside MinIO, and listings
 #   scripts/bench.sh reads                     GETs of 8 MiB beside MinIO: healthy, with plain reads, and with a node dead
 #   scripts/bench.sh copies                    objects of 64 KiB and 1 MiB as shards and as copies
+#   scripts/bench.sh links                     QUIC beside TLS on BENCH_LINKS="0/0 10/0 0/1" (round trip ms/loss %); needs root
 #   scripts/bench.sh ceph [--quick]            three nodes beside the Ceph gateway that runs at CEPH_URL; docs/internals/testing.md says what it needs
 #   scripts/bench.sh other URL PID,PID...      another store on this machine beside the bare server; set its key and region in AWS_*
 #   scripts/bench.sh features                  what metrics with the access log cost, and what 10,000 users with a bucket policy cost
@@ -179,8 +180,8 @@ for program in "${S3D_PROGRAM:-}" "${BENCH_BASELINE:-}"; do
   [[ -z $program || (-f $program && (-x $program || $program == *.dll)) ]] ||
     die "$program is neither an executable nor an s3d.dll; correct S3D_PROGRAM or BENCH_BASELINE"
 done
-[[ -z ${BENCH_BASELINE:-} || $1 == minio || $1 == loads || $1 == server || -f $ROOT/config/$1.toml ]] ||
-  die "'$1' measures no baseline; unset BENCH_BASELINE, or use minio, loads, server or the name of a cluster"
+[[ -z ${BENCH_BASELINE:-} || $1 == minio || $1 == loads || $1 == server || $1 == links || -f $ROOT/config/$1.toml ]] ||
+  die "'$1' measures no baseline; unset BENCH_BASELINE, or use minio, loads, server, links or the name of a cluster"
 require_dotnet
 export PREDASTORE_SPEED_GOALS=1
 if [[ $1 == goals ]]; then
@@ -236,6 +237,12 @@ case $1 in
     ;;
   scale)
     dotnet "$BENCHMARKS" scale --folder "$WORK" "${@:2}"
+    exit
+    ;;
+  links)
+    # shellcheck source=scripts/links.sh
+    source "$ROOT/scripts/links.sh"
+    compare_links
     exit
     ;;
   policies)

@@ -1,4 +1,5 @@
 using Predastore.Benchmarks.Fill;
+using Predastore.Benchmarks.Links;
 using Predastore.Benchmarks.Listing;
 using Predastore.Benchmarks.Load;
 using Predastore.Benchmarks.Policies;
@@ -9,6 +10,8 @@ if (args is ["load", .. string[] load])
     return LoadProgram.Run(load);
 if (args is ["bare", string address, string certificate, string key, string folder])
     return await BareServer.RunAsync(address, certificate, key, folder);
+if (args is ["link", string device, string roundTripMs, string lossPercent])
+    return LinkProgram.Run(device, roundTripMs, lossPercent);
 if (args is ["listing", .. string[] listing])
     return ListingProgram.Run(listing);
 if (args is ["scale", .. string[] scale])
