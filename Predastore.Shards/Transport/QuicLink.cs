@@ -33,6 +33,10 @@ internal sealed class QuicLink
         _sign = options.Time.GetTimestamp();
     }
 
+    /// <summary>True if it has streams, and has been silent for too long.</summary>
+    public bool IsSuspect
+        => Volatile.Read(ref _active) > 0 && _options.Time.GetElapsedTime(Volatile.Read(ref _sign)) > SuspectAfter;
+
     /// <summary>Dials, authenticates, and makes sure that it is the node that was meant.</summary>
     /// <exception cref="TransportException">It cannot be reached in time, or is somebody else.</exception>
     public static async Task<QuicLink> DialAsync(Peer peer, ClusterTrust trust, TransportOptions options, IdleWatch watch, CancellationToken cancel)
@@ -44,6 +48,8 @@ internal sealed class QuicLink
             HandshakeTimeout = options.DialTimeout,
         };
         Common(dial, options);
+        if (QuicLibrary.X("AES", 256) == 128 && OperatingSystem.IsLinux()) // TEMP
+            dial.ClientAuthenticationOptions.CipherSuitesPolicy = new([System.Net.Security.TlsCipherSuite.TLS_AES_128_GCM_SHA256]); // TEMP
         // The peer opens no streams: every exchange is the dialer's.
         dial.MaxInboundBidirectionalStreams = 0;
         try
@@ -67,13 +73,12 @@ internal sealed class QuicLink
         connection.KeepAliveInterval = connection.IdleTimeout / 3;
         connection.InitialReceiveWindowSizes = new QuicReceiveWindowSizes
         {
-            // Bytes that a sender may send before the reader takes them. This limits both speed and memory.
-            LocallyInitiatedBidirectionalStream = 1 << 20,
-            RemotelyInitiatedBidirectionalStream = 1 << 20,
+            LocallyInitiatedBidirectionalStream = options.QuicStreamWindowBytes,
+            RemotelyInitiatedBidirectionalStream = options.QuicStreamWindowBytes,
             UnidirectionalStream = 64 << 10,
 
             // The streams of downloads wait with full windows while their clients read. Other exchanges need room beside them.
-            Connection = 128 << 20,
+            Connection = (int)Math.Min(1024L * options.QuicStreamWindowBytes, 1 << 30),
         };
     }
 
@@ -82,8 +87,7 @@ internal sealed class QuicLink
     {
         lock (_lock)
         {
-            if (_retired) return false;
-            if (_active > 0 && _options.Time.GetElapsedTime(Volatile.Read(ref _sign)) > SuspectAfter) return false;
+            if (_retired || IsSuspect) return false;
             if (_active == 0) Heard();
             _active++;
             return true;

@@ -2,7 +2,7 @@ using System.Runtime.Versioning;
 
 namespace Predastore.Shards.Transport;
 
-/// <summary>The connections to one peer: a few long-lived ones, used in turn, dialled when first needed. Thread-safe.</summary>
+/// <summary>The connections to one peer: long-lived ones, dialled when the earlier ones are busy. Thread-safe.</summary>
 [SupportedOSPlatform("linux")]
 [SupportedOSPlatform("macos")]
 [SupportedOSPlatform("windows")]
@@ -10,6 +10,7 @@ internal sealed class QuicPool : IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private readonly Task<QuicLink>?[] _links;
+    private readonly int[] _streams;
     private readonly StreamPermits _permits;
     private readonly DialBackoff _backoff;
     private readonly Peer _peer;
@@ -17,7 +18,6 @@ internal sealed class QuicPool : IAsyncDisposable
     private readonly TransportOptions _options;
     private readonly IdleWatch _watch;
     private readonly CancellationToken _stop;
-    private uint _turn;
 
     public QuicPool(Peer peer, ClusterTrust trust, TransportOptions options, IdleWatch watch, CancellationToken stop)
     {
@@ -27,6 +27,7 @@ internal sealed class QuicPool : IAsyncDisposable
         _watch = watch;
         _stop = stop;
         _links = new Task<QuicLink>?[options.QuicConnectionsPerPeer];
+        _streams = new int[_links.Length];
         _permits = new StreamPermits(peer, options);
         _backoff = new DialBackoff(options);
     }
@@ -34,9 +35,9 @@ internal sealed class QuicPool : IAsyncDisposable
     public async ValueTask<ITransportStream> OpenAsync(CancellationToken cancel)
     {
         await _permits.TakeAsync(cancel).ConfigureAwait(false);
+        uint slot = TakeSlot();
         try
         {
-            uint slot = Interlocked.Increment(ref _turn) % (uint)_links.Length;
             (QuicLink link, bool dialled) = await EnterAsync(slot, cancel).ConfigureAwait(false);
             try
             {
@@ -52,8 +53,14 @@ internal sealed class QuicPool : IAsyncDisposable
         }
         catch
         {
-            _permits.Release();
+            Release();
             throw;
+        }
+
+        void Release()
+        {
+            lock (_lock) _streams[slot]--;
+            _permits.Release();
         }
     }
 
@@ -61,6 +68,25 @@ internal sealed class QuicPool : IAsyncDisposable
     {
         foreach (Task<QuicLink>? dial in _links)
             if (dial is { IsCompletedSuccessfully: true }) await (await dial.ConfigureAwait(false)).CloseAsync().ConfigureAwait(false);
+    }
+
+    // The connection with the fewest streams. A suspect one goes first, because replacing it shows whether the peer is alive.
+    private uint TakeSlot()
+    {
+        lock (_lock)
+        {
+            int slot = Array.FindIndex(_links, static dial => dial is { IsCompletedSuccessfully: true, Result.IsSuspect: true });
+            if (slot < 0) slot = Array.IndexOf(_streams, _streams.Min());
+            _streams[slot]++;
+            return (uint)slot;
+        }
+    }
+
+    // Otherwise requests would have to find out for each connection that it is dead. Running streams continue.
+    private void ForgetAll()
+    {
+        for (uint slot = 0; slot < _links.Length; slot++)
+            if (Volatile.Read(ref _links[slot]) is { IsCompletedSuccessfully: true } dial) Forget(slot, dial.Result);
     }
 
     private async Task<(QuicLink Link, bool Dialled)> EnterAsync(uint slot, CancellationToken cancel)
@@ -106,9 +132,8 @@ internal sealed class QuicPool : IAsyncDisposable
         catch (TransportException e)
         {
             _backoff.Failed(e.Message);
+            ForgetAll();
             throw;
         }
     }
-
-    private void Release() => _permits.Release();
 }

@@ -48,6 +48,8 @@ public sealed class QuicShardListener : ITransportListener
     {
         if (!QuicSupport.IsSupported) throw new PlatformNotSupportedException(QuicSupport.MissingLibrary);
         options ??= new TransportOptions();
+        QuicLibrary.Tune();
+        QuicLibrary.SetResetKey(trust.Certificate, endpoint);
         QuicListener listener = await QuicListener.ListenAsync(
             new QuicListenerOptions
             {

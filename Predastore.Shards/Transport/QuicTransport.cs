@@ -21,6 +21,7 @@ public sealed class QuicTransport : ITransport
     public QuicTransport(ClusterTrust trust, TransportOptions? options = null)
     {
         if (!QuicSupport.IsSupported) throw new PlatformNotSupportedException(QuicSupport.MissingLibrary);
+        QuicLibrary.Tune();
         _trust = trust;
         _options = options ?? new TransportOptions();
         _watch = new IdleWatch(_options);

@@ -1,3 +1,5 @@
+using System.Numerics;
+
 namespace Predastore.Shards.Transport;
 
 /// <summary>Limits and times of the transports. The defaults suit a data centre and a loopback cluster alike.</summary>
@@ -52,11 +54,20 @@ public sealed record TransportOptions
     /// <see cref="HandshakesPerListenerMax"/>.</summary>
     public int DialsPerPeerMax { get; init; } = 16;
 
-    /// <summary>Idle TLS connections kept per peer.</summary>
-    public int PooledPerPeerMax { get; init; } = 64;
+    /// <summary>Idle TLS connections kept per peer: as many as uploads use, so that no burst repeats handshakes.</summary>
+    public int PooledPerPeerMax { get; init; } = Math.Max(64, MachineLimits.Current.ShardsPerPeer(peers: 1));
 
-    /// <summary>QUIC connections per peer. One is run by one thread of the library at a time, so one would bound a fast link.</summary>
-    public int QuicConnectionsPerPeer { get; init; } = 2;
+    /// <summary>The most QUIC connections per peer. Each has one thread, one send buffer and one congestion window.</summary>
+    public int QuicConnectionsPerPeer { get; init; } =
+        QuicLibrary.X("CONNS", 0) is > 0 and int x ? x : // TEMP
+        MachineLimits.Current.Scaled(Math.Clamp(MachineLimits.Current.Cores / 2, 4, 16), least: 2);
+
+    /// <summary>
+    /// The unread bytes that a new QUIC stream accepts; a power of two. The library doubles it while it limits a fast reader.
+    /// </summary>
+    public int QuicStreamWindowBytes { get; init; } =
+        QuicLibrary.X("WINDOW", 0) is > 0 and int x ? x << 10 : // TEMP
+        1 << BitOperations.Log2((uint)MachineLimits.Current.Scaled(1 << 20, least: 128 << 10));
 
     /// <summary>Streams that one QUIC connection may have open at once.</summary>
     public int QuicStreamsPerConnectionMax { get; init; } = 2 * MachineLimits.ShardsPerPeerMax;
