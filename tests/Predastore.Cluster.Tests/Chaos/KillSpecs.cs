@@ -24,9 +24,14 @@ public sealed class KillSpecs(ITestOutputHelper output)
     private readonly ChaosOptions _options = new();
 
     [Fact]
-    public async Task Acknowledged_writes_should_survive_kill_rounds()
+    public Task Acknowledged_writes_should_survive_kill_rounds() => KillRoundsAsync(_options.Shape);
+
+    [SkippableFact]
+    public Task Acknowledged_writes_should_survive_kills_over_quic() => KillRoundsAsync(QuicOnly.Of(_options.Shape));
+
+    private async Task KillRoundsAsync(ClusterShape shape)
     {
-        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(_options.Shape, _options, output);
+        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(shape, _options, output);
         await chaos.Nodes.RunAsync(async () =>
         {
             var random = new Random(_options.Seed);
@@ -41,6 +46,8 @@ public sealed class KillSpecs(ITestOutputHelper output)
             TimeSpan rounds = Stopwatch.GetElapsedTime(started);
             int[] before = Descriptors(chaos.Nodes);
             await LoadAsync(chaos, LeakOperations);
+            if (shape.Transport == "quic")
+                await QuicOnly.WaitConnectedAsync(chaos.Nodes);
             TimeSpan exact = await chaos.Nodes.WaitExactAsync(_options.OrphanLimit);
             await chaos.CheckAsync("after the last load", settle: false);
             TimeSpan empty = await chaos.EmptyAsync(_options.OrphanLimit);

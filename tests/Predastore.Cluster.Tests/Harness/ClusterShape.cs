@@ -21,8 +21,8 @@ public sealed record ClusterShape(int Nodes, int Data, int Parity)
     /// <summary>Storage ids a node has: N, N+100, N+200...</summary>
     public int DisksPerNode { get; init; } = 1;
 
-    /// <summary><c>auto</c>, <c>quic</c> or <c>tls</c>.</summary>
-    public string Transport { get; init; } = "auto";
+    /// <summary><c>auto</c>, <c>quic</c> or <c>tls</c>. CHAOS_TRANSPORT sets the default.</summary>
+    public string Transport { get; init; } = System.Environment.GetEnvironmentVariable("CHAOS_TRANSPORT") ?? "auto";
 
     /// <summary>The port for plain reads on each node's address; null for none.</summary>
     public int? PlainReadsPort { get; init; }

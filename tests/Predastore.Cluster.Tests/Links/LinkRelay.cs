@@ -30,7 +30,7 @@ public sealed class LinkRelay(LinkTable links, Func<IEnumerable<(int Node, int P
         _ = AcceptAsync(node, listener, listening);
         if (!datagrams)
             return;
-        var udp = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+        Socket udp = DatagramSocket();
         udp.Bind(dialled);
         _open.Add(udp);
         _ = ReceiveAsync(node, udp, listening);
@@ -43,6 +43,10 @@ public sealed class LinkRelay(LinkTable links, Func<IEnumerable<(int Node, int P
             socket.Dispose();
         _stopping.Dispose();
     }
+
+    // The default buffer would lose part of each burst, on a healthy link too.
+    private static Socket DatagramSocket()
+        => new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { ReceiveBufferSize = 4 << 20 };
 
     private async Task AcceptAsync(int node, TcpListener listener, IPEndPoint listening)
     {
@@ -118,10 +122,14 @@ public sealed class LinkRelay(LinkTable links, Func<IEnumerable<(int Node, int P
                 SocketReceiveFromResult got = await dialled.ReceiveFromAsync(datagram, new IPEndPoint(IPAddress.Any, 0), _stopping.Token);
                 if (!senders.TryGetValue(got.RemoteEndPoint, out (Socket Socket, int Dialler) sender))
                 {
-                    var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+                    // No partition would apply to a sender that is not known.
+                    int dialler = SocketOwner.Find("udp", ((IPEndPoint)got.RemoteEndPoint).Port, processes());
+                    if (dialler == 0)
+                        continue;
+                    Socket socket = DatagramSocket();
                     socket.Connect(listening);
                     _open.Add(socket);
-                    sender = (socket, SocketOwner.Find("udp", ((IPEndPoint)got.RemoteEndPoint).Port, processes()));
+                    sender = (socket, dialler);
                     senders.Add(got.RemoteEndPoint, sender);
                     _ = ReturnAsync(node, sender.Dialler, socket, dialled, got.RemoteEndPoint);
                 }
@@ -159,7 +167,7 @@ public sealed class LinkRelay(LinkTable links, Func<IEnumerable<(int Node, int P
 
     private async Task PassAsync(Link link, Func<Task> send)
     {
-        if (link.Cut || link.Loses())
+        if (links.Drops(link))
             return;
         try
         {

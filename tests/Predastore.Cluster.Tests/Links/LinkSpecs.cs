@@ -40,19 +40,21 @@ public sealed class LinkSpecs(ITestOutputHelper output)
     [InlineData("mute", true)]
     [InlineData("deaf", false)]
     [Trait("Speed", "Goal")]
-    public async Task Partitioned_node_should_stop_nobody_and_rejoin(string how, bool leader)
-    {
-        await RunAsync(leader, TermsMax, async (chaos, links, victim) =>
+    public Task Partitioned_node_should_stop_nobody_and_rejoin(string how, bool leader)
+        => RunAsync(leader, TermsMax, (chaos, links, victim) => PartitionAsync(chaos, links, victim, how, leader));
+
+    [SkippableTheory]
+    [InlineData("isolated", true)]
+    [InlineData("deaf", false)]
+    public Task Partitioned_node_should_rejoin_over_quic(string how, bool leader)
+        => RunAsync(QuicOnly.Of(ClusterShape.Three), leader, TermsMax, async (chaos, links, victim) =>
         {
-            links.SetAll(victim, how == "deaf" ? default : Link.Dead, how == "mute" ? default : Link.Dead);
-            TimeSpan resumed = await WritableAsync(chaos.Nodes, Others(victim));
-            await Task.Delay(CutTime);
-            if (how == "isolated")
-                Assert.False(await ChaosCluster.TakesWriteAsync(chaos.Clients[victim - 1]), "a node without a majority acknowledged a write");
-            TimeSpan healed = await HealedAsync(chaos, links);
-            return $"{how}, {Name(leader)}: writes go on after {resumed.TotalSeconds:0.0} s, healed after {healed.TotalSeconds:0.0} s";
+            await QuicOnly.WaitConnectedAsync(chaos.Nodes);
+            string figures = await PartitionAsync(chaos, links, victim, how, leader);
+            Assert.True(links.DroppedDatagrams > 0, "the partition dropped no UDP");
+            await QuicOnly.WaitConnectedAsync(chaos.Nodes);
+            return $"QUIC, {figures}, {links.DroppedDatagrams} datagrams dropped";
         });
-    }
 
     [SkippableTheory]
     [InlineData(true)]
@@ -191,6 +193,19 @@ public sealed class LinkSpecs(ITestOutputHelper output)
             chaos.Say($"links: {figures}; {terms} new terms; {chaos.Workload.Acked} acknowledged, 0 lost, census exact after {exact.TotalSeconds:0} s");
             Assert.True(terms <= termsMax, $"{figures}: {terms} new terms");
         });
+    }
+
+    private static async Task<string> PartitionAsync(ChaosCluster chaos, LinkTable links, int victim, string how, bool leader)
+    {
+        links.SetAll(victim, how == "deaf" ? default : Link.Dead, how == "mute" ? default : Link.Dead);
+        TimeSpan resumed = await WritableAsync(chaos.Nodes, Others(victim));
+        await Task.Delay(CutTime);
+        if (how == "isolated")
+            Assert.False(
+                await ChaosCluster.TakesWriteAsync(chaos.Clients[victim - 1]), "a node without a majority acknowledged a write");
+        TimeSpan healed = await HealedAsync(chaos, links);
+        return $"{how}, {Name(leader)}: writes go on after {resumed.TotalSeconds:0.0} s, "
+            + $"healed after {healed.TotalSeconds:0.0} s";
     }
 
     private static int[] Others(int node) => [(node % 3) + 1, ((node + 1) % 3) + 1];

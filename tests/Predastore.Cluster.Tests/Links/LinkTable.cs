@@ -6,6 +6,9 @@ public sealed class LinkTable(int nodes)
     private readonly Lock _gate = new();
     private readonly Link[,] _links = new Link[nodes + 1, nodes + 1];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long _droppedDatagrams;
+
+    public long DroppedDatagrams => Interlocked.Read(ref _droppedDatagrams);
 
     public Link this[int from, int to]
     {
@@ -38,6 +41,15 @@ public sealed class LinkTable(int nodes)
                 Set(node, other, outgoing);
                 Set(other, node, incoming);
             }
+    }
+
+    /// <summary>Decides whether a link drops a datagram, and counts it.</summary>
+    public bool Drops(Link link)
+    {
+        bool drops = link.Cut || link.Loses();
+        if (drops)
+            Interlocked.Increment(ref _droppedDatagrams);
+        return drops;
     }
 
     /// <summary>All healthy.</summary>

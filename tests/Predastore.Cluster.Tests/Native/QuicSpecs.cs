@@ -1,6 +1,5 @@
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Shards.Transport;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Native;
@@ -11,8 +10,7 @@ public sealed class QuicSpecs(ITestOutputHelper output)
     [SkippableFact]
     public async Task Object_should_travel_over_quic_and_survive_the_loss_of_a_node()
     {
-        Skip.IfNot(QuicSupport.IsSupported, "the native library libmsquic is not on this machine");
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three with { Transport = "quic" }, output);
+        await using S3Cluster cluster = await S3Cluster.StartAsync(QuicOnly.Of(ClusterShape.Three), output);
         await cluster.RunAsync(async () =>
         {
             string text = string.Join(' ', Enumerable.Range(0, 1_000_000));

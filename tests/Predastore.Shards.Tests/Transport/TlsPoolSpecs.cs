@@ -73,6 +73,35 @@ public sealed class TlsPoolSpecs
         Assert.True(used.Reused);
     }
 
+    [Fact]
+    public async Task Second_burst_should_repeat_no_handshake()
+    {
+        await using var harness = new TransportHarness(TransportKind.Tls, async (stream, _, cancel) =>
+        {
+            await stream.ReadAsync(new byte[1], cancel);
+            stream.CompleteReads();
+            await stream.WriteAsync(new byte[1], last: true, cancel);
+        }, new TransportOptions { DialTimeout = Patience, HandshakeTimeout = Patience });
+
+        await BurstAsync();
+        Assert.Equal(0, await BurstAsync());
+
+        async Task<int> BurstAsync()
+        {
+            List<ITransportStream> streams = [];
+            while (streams.Count < 70) streams.Add(await harness.Transport.OpenAsync(harness.Peer, CancellationToken.None));
+            int dialled = streams.Count(stream => !stream.Reused);
+            foreach (ITransportStream stream in streams)
+            {
+                await stream.WriteAsync(new byte[1], last: true, CancellationToken.None);
+                await stream.ReadAsync(new byte[1], CancellationToken.None);
+                stream.CompleteReads();
+                await stream.DisposeAsync();
+            }
+            return dialled;
+        }
+    }
+
     /// <summary>Node 1, which shakes hands only when it is told to, and a transport that dials it.</summary>
     private sealed class SlowNode : IAsyncDisposable
     {

@@ -1,0 +1,18 @@
+using Predastore.Shards.Transport;
+
+namespace Predastore.Cluster.Tests.Harness;
+
+/// <summary>Clusters whose data port has no TCP listener, so that a fault of QUIC cannot hide behind the fallback.</summary>
+internal static class QuicOnly
+{
+    /// <summary>Skips the test if the library is missing.</summary>
+    public static ClusterShape Of(ClusterShape shape)
+    {
+        Skip.IfNot(QuicSupport.IsSupported, "the native library libmsquic is not on this machine");
+        return shape with { Transport = "quic" };
+    }
+
+    public static Task WaitConnectedAsync(S3Cluster cluster) => Task.WhenAll(cluster.Nodes.Select(node => S3Cluster.WaitUntilAsync(
+        async () => (await cluster.StatusAsync(node)).Transports.Count(peer => peer.Kind == "quic") == cluster.Shape.Nodes - 1,
+        TimeSpan.FromMinutes(1), $"node {node} reaches all others over QUIC")));
+}
