@@ -12,7 +12,7 @@ internal sealed class FrameWriter(ITransportStream stream) : IDisposable
     /// <summary>Room that <see cref="WriteInPlaceAsync"/> needs before the body.</summary>
     public const int InPlaceRoom = 64;
 
-    // A write to a QUIC stream returns only once the peer has acknowledged it, so every small write would cost a round trip.
+    // Each QUIC write waits for a thread of the library, and for a round trip if the send buffer is full.
     private const int QuicBufferBytes = 256 << 10;
     private const int OtherBufferBytes = 64 << 10;
 

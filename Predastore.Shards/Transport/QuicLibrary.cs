@@ -66,10 +66,13 @@ internal static unsafe class QuicLibrary
         // MaxWorkerQueueDelayUs, default 250 ms. Above it, a busy node refuses connections, and looks dead.
         Field(bit: 9, offset: 60, 5_000_000);
 
+        // CongestionControlAlgorithm: BBR. With CUBIC, 1 % loss leaves a window of about a dozen packets.
+        Field(bit: 17, offset: 92, 1);
+
         Field(14, 80, X("ACK", 1)); // TEMP
         Field(11, 68, X("IW", 10)); // TEMP
         Field(7, 52, X("RB", 4) << 10); // TEMP
-        Field(17, 92, X("BBR", 0)); // TEMP
+        Field(17, 92, X("BBR", 1)); // TEMP
         Field(24, 106, 0); // TEMP
         Field(25, 106, X("BUF", 1) | (X("PACE", 1) << 1)); // TEMP
         return Set(GlobalSettings, settings);

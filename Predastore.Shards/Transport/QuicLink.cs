@@ -33,9 +33,9 @@ internal sealed class QuicLink
         _sign = options.Time.GetTimestamp();
     }
 
-    /// <summary>True if it has streams, and has been silent for too long.</summary>
-    public bool IsSuspect
-        => Volatile.Read(ref _active) > 0 && _options.Time.GetElapsedTime(Volatile.Read(ref _sign)) > SuspectAfter;
+    /// <summary>True if it has streams, and will be suspect unless it hears from the peer soon.</summary>
+    public bool IsQuiet
+        => Volatile.Read(ref _active) > 0 && _options.Time.GetElapsedTime(Volatile.Read(ref _sign)) > SuspectAfter / 2;
 
     /// <summary>Dials, authenticates, and makes sure that it is the node that was meant.</summary>
     /// <exception cref="TransportException">It cannot be reached in time, or is somebody else.</exception>
@@ -87,7 +87,8 @@ internal sealed class QuicLink
     {
         lock (_lock)
         {
-            if (_retired || IsSuspect) return false;
+            if (_retired) return false;
+            if (_active > 0 && _options.Time.GetElapsedTime(Volatile.Read(ref _sign)) > SuspectAfter) return false;
             if (_active == 0) Heard();
             _active++;
             return true;

@@ -46,7 +46,7 @@ internal sealed class QuicPool : IAsyncDisposable
             catch (TransportException) when (!dialled)
             {
                 // The connection died while nobody used it. Nothing was written yet, so a new one can replace it.
-                Forget(slot, link);
+                if (Forget(slot, link)) ForgetAll();
             }
             (link, _) = await EnterAsync(slot, cancel).ConfigureAwait(false);
             return await link.OpenEnteredAsync(Release, cancel).ConfigureAwait(false);
@@ -70,12 +70,12 @@ internal sealed class QuicPool : IAsyncDisposable
             if (dial is { IsCompletedSuccessfully: true }) await (await dial.ConfigureAwait(false)).CloseAsync().ConfigureAwait(false);
     }
 
-    // The connection with the fewest streams. A suspect one goes first, because replacing it shows whether the peer is alive.
+    // The connection with the fewest streams. A quiet one goes first, which shows whether it is dead or only has slow clients.
     private uint TakeSlot()
     {
         lock (_lock)
         {
-            int slot = Array.FindIndex(_links, static dial => dial is { IsCompletedSuccessfully: true, Result.IsSuspect: true });
+            int slot = Array.FindIndex(_links, static dial => dial is { IsCompletedSuccessfully: true, Result.IsQuiet: true });
             if (slot < 0) slot = Array.IndexOf(_streams, _streams.Min());
             _streams[slot]++;
             return (uint)slot;
@@ -112,13 +112,17 @@ internal sealed class QuicPool : IAsyncDisposable
         }
     }
 
-    private void Forget(uint slot, QuicLink link)
+    // False if another caller was first.
+    private bool Forget(uint slot, QuicLink link)
     {
+        bool current;
         lock (_lock)
         {
-            if (_links[slot] is { IsCompletedSuccessfully: true } dial && dial.Result == link) _links[slot] = null;
+            current = _links[slot] is { IsCompletedSuccessfully: true } dial && dial.Result == link;
+            if (current) _links[slot] = null;
         }
         link.Retire();
+        return current;
     }
 
     private async Task<QuicLink> DialAsync()

@@ -54,8 +54,9 @@ public sealed record TransportOptions
     /// <see cref="HandshakesPerListenerMax"/>.</summary>
     public int DialsPerPeerMax { get; init; } = 16;
 
-    /// <summary>Idle TLS connections kept per peer: as many as uploads use, so that no burst repeats handshakes.</summary>
-    public int PooledPerPeerMax { get; init; } = Math.Max(64, MachineLimits.Current.ShardsPerPeer(peers: 1));
+    /// <summary>Idle TLS connections kept per peer: as many as transfers use, so that no burst repeats handshakes.</summary>
+    public int PooledPerPeerMax { get; init; } =
+        Math.Max(64, MachineLimits.Current.ShardsPerPeer(peers: 1) + MachineLimits.Current.StreamsPerPeer);
 
     /// <summary>The most QUIC connections per peer. Each has one thread, one send buffer and one congestion window.</summary>
     public int QuicConnectionsPerPeer { get; init; } =

@@ -11,7 +11,8 @@ internal static class PacketBatch
     // A batch is a virtio_net_hdr, the IPv4 header, the TCP or UDP header, and the payloads of all packets.
     private const int GsoType = 1, HeaderLength = 2, GsoSize = 4, Ip = 10, Transport = Ip + 20;
     private const int IpLength = Ip + 2, IpProtocol = Ip + 9, IpChecksum = Ip + 10;
-    private const int UdpLength = Transport + 4, TcpSequence = Transport + 4, TcpWords = Transport + 12, TcpFlags = Transport + 13;
+    private const int UdpLength = Transport + 4;
+    private const int TcpSequence = Transport + 4, TcpWords = Transport + 12, TcpFlags = Transport + 13;
     private const byte Tcp = 6, FinAndPush = 0x09;
 
     /// <summary>Delivers each run of surviving packets as a batch. Overwrites <paramref name="batch"/>.</summary>

@@ -1,5 +1,8 @@
+using System.Net.Quic;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Shards.Protocol;
+using Predastore.Shards.Transport;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Native;
@@ -24,5 +27,32 @@ public sealed class QuicSpecs(ITestOutputHelper output)
             using var body = new StreamReader(read.ResponseStream);
             Assert.Equal(text, await body.ReadToEndAsync());
         });
+    }
+
+    [SkippableFact]
+    public async Task Restarted_node_should_reset_its_old_connections()
+    {
+        await using S3Cluster cluster = await S3Cluster.StartAsync(QuicOnly.Of(ClusterShape.Three), output);
+        if (!QuicSupport.IsSupported)
+            throw new PlatformNotSupportedException();
+        ClusterFolder files = cluster.Files;
+        using var trust = ClusterTrust.LoadFiles(files.CaFile, files["certs/node-2.pem"], files["certs/node-2-key.pem"]);
+        TimeSpan timeout = TimeSpan.FromMinutes(2);
+        await using var transport =
+            new QuicTransport(trust, new() { QuicConnectionsPerPeer = 1, DialTimeout = timeout, StreamIdle = timeout });
+        var peer = new Peer(1, cluster.Host(1), cluster.DataPort(1));
+        await new ShardClient(transport).PingAsync(peer);
+        await using ITransportStream old = await transport.OpenAsync(peer, CancellationToken.None);
+
+        await cluster.RestartAsync(1);
+        await cluster.WaitReadyAsync();
+
+        TransportException error = await Assert.ThrowsAsync<TransportException>(async () =>
+        {
+            await old.WriteAsync(new byte[100], last: true, CancellationToken.None);
+            await old.ReadAsync(new byte[1], CancellationToken.None);
+        });
+        Assert.NotEqual(QuicError.ConnectionTimeout, Assert.IsType<QuicException>(error.InnerException).QuicError);
+        await new ShardClient(transport).PingAsync(peer);
     }
 }
