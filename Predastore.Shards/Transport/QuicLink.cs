@@ -78,7 +78,7 @@ internal sealed class QuicLink
             UnidirectionalStream = 64 << 10,
 
             // The streams of downloads wait with full windows while their clients read. Other exchanges need room beside them.
-            Connection = (int)Math.Min(1024L * options.QuicStreamWindowBytes, 1 << 30),
+            Connection = 1 << 30,
         };
     }
 

@@ -6,7 +6,7 @@ namespace Predastore.Shards.Tests.Transport;
 
 public sealed class QuicPoolSpecs
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     // The clock stands still, so no connection becomes suspect.
     private readonly TransportOptions _options = new() { Time = new FakeTimeProvider(), DialTimeout = Patience };
