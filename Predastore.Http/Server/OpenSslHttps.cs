@@ -6,6 +6,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using System.Security.Authentication;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -94,10 +95,11 @@ internal sealed partial class OpenSslHttps(
             outcome.Add("tls.protocol.version", $"{agreed.Version}" is [.., '1', var minor] ? $"1.{minor}" : "1.0");
             return agreed;
         }
-        catch (Exception error)
-            when (error is IOException or SocketException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception error) when (error is AuthenticationException or IOException or SocketException
+            or OperationCanceledException or ObjectDisposedException)
         {
             outcome.Add("error.type", error.GetType().FullName);
+            connection.Features.Get<IConnectionMetricsTagsFeature>()?.Tags.Add(new("error.type", "tls_handshake_failed"));
             LogRefused(log, connection.RemoteEndPoint, error.Message);
             return null;
         }

@@ -52,6 +52,8 @@ public sealed unsafe class OpenSslSession : IDisposable
     /// <summary>True once the peer has sent close_notify.</summary>
     internal bool HasEnded { get; private set; }
 
+    private string FailureMessage => $"TLS failed: {_callbacks.Error?.Message ?? _failure}";
+
     /// <summary>A server for clients without certificates. The host name, which may be empty, selects its own.</summary>
     public static OpenSslSession ForClient(
         IReadOnlyList<SslApplicationProtocol> protocols, Func<string, SslStreamCertificateContext> certificateFor)
@@ -106,7 +108,8 @@ public sealed unsafe class OpenSslSession : IDisposable
                     Agreement = ReadAgreement();
                 else
                     _failure = "the peer's certificate is refused";
-                ThrowIfUnusable();
+                if (_failure is not null)
+                    throw new AuthenticationException(FailureMessage, _callbacks.Error);
                 return input.Length - _callbacks.InputLeft;
             }
         }
@@ -179,7 +182,7 @@ public sealed unsafe class OpenSslSession : IDisposable
     {
         ObjectDisposedException.ThrowIf(_handle.IsClosed, this);
         if (_failure is not null)
-            throw new IOException($"TLS failed: {_callbacks.Error?.Message ?? _failure}", _callbacks.Error);
+            throw new IOException(FailureMessage, _callbacks.Error);
     }
 
     // SSL_read and SSL_write would finish a handshake by themselves, without the validation.

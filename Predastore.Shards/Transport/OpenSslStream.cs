@@ -29,7 +29,8 @@ public sealed class OpenSslStream(OpenSslSession session, IReceiveBuffer input, 
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <summary>Runs the handshake.</summary>
-    /// <exception cref="IOException">The peer is refused, or has closed.</exception>
+    /// <exception cref="System.Security.Authentication.AuthenticationException">One end refuses the other.</exception>
+    /// <exception cref="IOException">The peer has closed.</exception>
     public async Task<TlsAgreement> HandshakeAsync(CancellationToken cancel)
     {
         do
