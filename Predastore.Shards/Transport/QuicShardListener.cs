@@ -49,7 +49,6 @@ public sealed class QuicShardListener : ITransportListener
         if (!QuicSupport.IsSupported) throw new PlatformNotSupportedException(QuicSupport.MissingLibrary);
         options ??= new TransportOptions();
         QuicLibrary.Tune();
-        QuicLibrary.SetResetKey(trust.Certificate, endpoint);
         QuicListener listener = await QuicListener.ListenAsync(
             new QuicListenerOptions
             {
@@ -59,6 +58,8 @@ public sealed class QuicShardListener : ITransportListener
                 ConnectionOptionsCallback = (_, _, _) => ValueTask.FromResult(ServerOptions(trust, options)),
             },
             cancel).ConfigureAwait(false);
+        // The library refuses the key until it has started its threads, which the first listener causes.
+        QuicLibrary.SetResetKey(trust.Certificate, listener.LocalEndPoint);
         return new QuicShardListener(listener, handler, options, refused);
     }
 
