@@ -9,6 +9,15 @@ internal sealed class DialBackoff(TransportOptions options)
     private readonly GrowingPause _pause = new(options.BackoffMin, options.BackoffMax, options.Time);
     private string _reason = "";
 
+    /// <summary>True while the last failed dial is too recent.</summary>
+    public bool IsOn
+    {
+        get
+        {
+            lock (_lock) return _pause.IsOn;
+        }
+    }
+
     /// <summary>Fails at once while the last failed dial is too recent.</summary>
     /// <exception cref="TransportException">With the reason of that failure.</exception>
     public void ThrowIfTooEarly(Peer peer)

@@ -37,6 +37,9 @@ internal sealed class QuicLink
     public bool IsQuiet
         => Volatile.Read(ref _active) > 0 && _options.Time.GetElapsedTime(Volatile.Read(ref _sign)) > SuspectAfter / 2;
 
+    /// <summary>The timestamp from which its silence counts.</summary>
+    public long HeardAt => Volatile.Read(ref _sign);
+
     /// <summary>Dials, authenticates, and makes sure that it is the node that was meant.</summary>
     /// <exception cref="TransportException">It cannot be reached in time, or is somebody else.</exception>
     public static async Task<QuicLink> DialAsync(Peer peer, ClusterTrust trust, TransportOptions options, IdleWatch watch, CancellationToken cancel)

@@ -76,17 +76,30 @@ internal sealed class QuicPool : IAsyncDisposable
         lock (_lock)
         {
             int slot = Array.FindIndex(_links, static dial => dial is { IsCompletedSuccessfully: true, Result.IsQuiet: true });
-            if (slot < 0) slot = Array.IndexOf(_streams, _streams.Min());
+            if (slot < 0) slot = LeastBusy();
             _streams[slot]++;
             return (uint)slot;
         }
     }
 
+    // Called under the lock. No exchange waits for an additional connection, or fails with it: a busy peer would look dead.
+    private int LeastBusy()
+    {
+        int best = -1;
+        for (int slot = 0; slot < _links.Length; slot++)
+            if (_links[slot] is { IsCompletedSuccessfully: true } && (best < 0 || _streams[slot] < _streams[best])) best = slot;
+        if (best < 0) return 0;
+        int free = Array.FindIndex(_links, static dial => dial is null || dial.Exception is not null);
+        if (_streams[best] > 0 && free >= 0 && !_backoff.IsOn) _links[free] = Task.Run(() => DialAsync(additional: true));
+        return best;
+    }
+
     // Otherwise requests would have to find out for each connection that it is dead. Running streams continue.
-    private void ForgetAll()
+    private void ForgetAll(long silentSince = long.MaxValue)
     {
         for (uint slot = 0; slot < _links.Length; slot++)
-            if (Volatile.Read(ref _links[slot]) is { IsCompletedSuccessfully: true } dial) Forget(slot, dial.Result);
+            if (Volatile.Read(ref _links[slot]) is { IsCompletedSuccessfully: true } dial && dial.Result.HeardAt <= silentSince)
+                Forget(slot, dial.Result);
     }
 
     private async Task<(QuicLink Link, bool Dialled)> EnterAsync(uint slot, CancellationToken cancel)
@@ -102,7 +115,7 @@ internal sealed class QuicPool : IAsyncDisposable
                 {
                     _backoff.ThrowIfTooEarly(_peer);
                     // All waiting callers share this dial, so it must not end when the first of them gives up.
-                    _links[slot] = dial = DialAsync();
+                    _links[slot] = dial = DialAsync(additional: false);
                     mine = true;
                 }
             }
@@ -125,8 +138,9 @@ internal sealed class QuicPool : IAsyncDisposable
         return current;
     }
 
-    private async Task<QuicLink> DialAsync()
+    private async Task<QuicLink> DialAsync(bool additional)
     {
+        long began = _options.Time.GetTimestamp();
         try
         {
             QuicLink link = await QuicLink.DialAsync(_peer, _trust, _options, _watch, _stop).ConfigureAwait(false);
@@ -136,7 +150,7 @@ internal sealed class QuicPool : IAsyncDisposable
         catch (TransportException e)
         {
             _backoff.Failed(e.Message);
-            ForgetAll();
+            if (!additional) ForgetAll(silentSince: began);
             throw;
         }
     }

@@ -1,5 +1,7 @@
+using System.Net;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Transport;
@@ -23,10 +25,31 @@ public sealed class QuicPoolSpecs
     {
         await using TransportHarness harness = Start(_options with { QuicConnectionsPerPeer = 3 });
         List<ITransportStream> streams = [];
-        while (streams.Count < 5) streams.Add(await harness.Transport.OpenAsync(harness.Peer, CancellationToken.None));
+        async Task<int> OpenAsync()
+        {
+            streams.Add(await harness.Transport.OpenAsync(harness.Peer, CancellationToken.None));
+            return streams.Count(stream => !stream.Reused);
+        }
 
-        Assert.Equal([false, false, false, true, true], streams.Select(stream => stream.Reused));
+        await Poll.UntilAsync(async () => await OpenAsync() == 3, Patience, "three connections");
+
+        Assert.Equal(3, await OpenAsync());
         foreach (ITransportStream stream in streams) await stream.DisposeAsync();
+    }
+
+    [SkippableFact]
+    public async Task Failed_additional_connection_should_fail_no_exchange()
+    {
+        var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using TransportHarness harness = Start(_options, (_, _) => refused.TrySetResult());
+        await using ITransportStream first = await harness.Transport.OpenAsync(harness.Peer, CancellationToken.None);
+        harness.ClientTrust.Members = new HashSet<uint>();
+
+        await using ITransportStream second = await harness.Transport.OpenAsync(harness.Peer, CancellationToken.None);
+        await refused.Task.WaitAsync(Patience);
+        await using ITransportStream third = await harness.Transport.OpenAsync(harness.Peer, CancellationToken.None);
+
+        Assert.True(second.Reused && third.Reused);
     }
 
     [SkippableFact]
@@ -47,13 +70,13 @@ public sealed class QuicPoolSpecs
     }
 
     // Its handler sends until the reader aborts.
-    private static TransportHarness Start(TransportOptions options)
+    private static TransportHarness Start(TransportOptions options, Action<EndPoint?, string>? refused = null)
     {
         TransportHarness.SkipWithoutLibrary(TransportKind.Quic);
         byte[] bytes = new byte[256 << 10];
         return new TransportHarness(TransportKind.Quic, async (stream, _, cancel) =>
         {
             while (true) await stream.WriteAsync(bytes, last: false, cancel);
-        }, options);
+        }, options, refused);
     }
 }
