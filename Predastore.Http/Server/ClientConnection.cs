@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Predastore.Http.Requests;
@@ -71,14 +70,6 @@ internal sealed class ClientConnection : DefaultConnectionContext, IDuplexPipe, 
     private static Exception ForKestrel(Exception error)
         => error is SocketException ? new ConnectionResetException(error.Message, error) : error;
 
-    private static List<ArraySegment<byte>> SegmentsOf(ReadOnlySequence<byte> bytes)
-    {
-        List<ArraySegment<byte>> segments = [];
-        foreach (ReadOnlyMemory<byte> memory in bytes)
-            segments.Add(MemoryMarshal.TryGetArray(memory, out ArraySegment<byte> segment) ? segment : memory.ToArray());
-        return segments;
-    }
-
     private async Task ReceiveAsync()
     {
         PipeWriter pipe = _received.Writer;
@@ -115,15 +106,14 @@ internal sealed class ClientConnection : DefaultConnectionContext, IDuplexPipe, 
     private async Task SendAsync()
     {
         PipeReader pipe = _unsent.Reader;
+        using var sender = new BlockSender(Socket);
         Exception? failure = null;
         try
         {
             while (await pipe.ReadAsync() is { IsCanceled: false, Buffer: var bytes } read
                 && !(read.IsCompleted && bytes.IsEmpty))
             {
-                int count = bytes.IsSingleSegment
-                    ? await Socket.SendAsync(bytes.First)
-                    : await Socket.SendAsync(SegmentsOf(bytes));
+                int count = await sender.SendAsync(bytes);
                 pipe.AdvanceTo(bytes.GetPosition(count));
             }
         }

@@ -55,7 +55,10 @@ internal sealed class BulkSocketStream(Socket socket) : NetworkStream(socket, ow
         if (_drained && _nextBytes == LargeBytes)
             _ = await base.ReadAsync(Memory<byte>.Empty, cancel).ConfigureAwait(false);
         byte[] buffer = TransferArrays.Pool.Rent(_nextBytes);
-        return Keep(buffer, await base.ReadAsync(buffer, cancel).ConfigureAwait(false));
+        var lent = new SocketMemory(buffer);
+        int count = await base.ReadAsync(lent.Memory, cancel).ConfigureAwait(false);
+        lent.Clear();
+        return Keep(buffer, count);
     }
 
     /// <summary>As <see cref="ReceiveAsync"/>, but blocks.</summary>

@@ -14,9 +14,14 @@ public sealed class SocketGatherer(Socket socket)
     private byte[]? _buffer;
     private int _used;
 
+    // The buffers before the current one, for a response that is written whole before its flush.
+    private Queue<(byte[] Buffer, int Used)>? _full;
+
     // Bytes of the last flush and of the next one. They size the buffer, so that a slow receiver holds a small one.
     private long _flushed;
     private long _gathered;
+
+    internal TransferArrays Pool { get; init; } = TransferArrays.Pool;
 
     /// <summary>Takes bytes, and sends those before them if the buffer is full.</summary>
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
@@ -56,23 +61,40 @@ public sealed class SocketGatherer(Socket socket)
         if (_used + bytes <= old?.Length)
             return;
         int size = (int)Math.Clamp(Math.Max(_flushed, (2 * _gathered) + bytes), BufferBytesMin, BufferBytesMax);
-        _buffer = TransferArrays.Pool.Rent(Math.Max(size, _used + bytes));
+        if (old is not null && _used + bytes > BufferBytesMax)
+        {
+            (_full ??= new()).Enqueue((old, _used));
+            (old, _buffer, _used) = (null, null, 0);
+        }
+
+        _buffer = Pool.Rent(Math.Max(size, _used + bytes));
         if (old is null)
             return;
         old.AsSpan(0, _used).CopyTo(_buffer);
-        TransferArrays.Pool.Return(old);
+        Pool.Return(old);
     }
 
     private async ValueTask SendAsync(CancellationToken cancel)
     {
-        if (_buffer is not { } buffer)
-            return;
-        ReadOnlyMemory<byte> rest = buffer.AsMemory(0, _used);
-        (_buffer, _used) = (null, 0);
-        while (!rest.IsEmpty)
-            rest = rest[await socket.SendAsync(rest, cancel).ConfigureAwait(false)..];
+        while (TakeOldest() is ({ } buffer, int used))
+        {
+            var lent = new SocketMemory(buffer);
+            ReadOnlyMemory<byte> rest = lent.Memory[..used];
+            while (!rest.IsEmpty)
+                rest = rest[await socket.SendAsync(rest, cancel).ConfigureAwait(false)..];
 
-        // Do not do this in a finally block: after a failed send the buffer may still be in use.
-        TransferArrays.Pool.Return(buffer);
+            // Do not do this in a finally block: after a failed send the buffer may still be in use.
+            lent.Clear();
+            Pool.Return(buffer);
+        }
+    }
+
+    private (byte[]? Buffer, int Used) TakeOldest()
+    {
+        if (_full is { Count: > 0 })
+            return _full.Dequeue();
+        (byte[]? Buffer, int Used) current = (_buffer, _used);
+        (_buffer, _used) = (null, 0);
+        return current;
     }
 }
