@@ -52,12 +52,15 @@ internal sealed class Drives : IDisposable
     public IEnumerable<string> Find(int drive, string name)
         => Directory.EnumerateDirectories($"/proc/{_holder.Id}/root{PathOf(drive)}", name, SearchOption.AllDirectories);
 
-    /// <summary>The kernel's counters of the reads, writes and flushes that have reached a drive.</summary>
-    public string IoCounts(int drive)
+    /// <summary>The kernel's count of the sectors that a drive has read and written, including dirty blocks.</summary>
+    public async Task<string> SectorsAsync(int drive)
     {
+        await NetworkNamespace.RunAsync(Enter, $"sync -f {PathOf(drive)}");
         string[] mount = File.ReadLines($"/proc/{_holder.Id}/mountinfo").Select(line => line.Split(' '))
             .Last(fields => fields[4] == PathOf(drive));
-        return File.ReadAllText($"/sys/dev/block/{mount[2]}/stat");
+        string[] counts = (await File.ReadAllTextAsync($"/sys/dev/block/{mount[2]}/stat"))
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return $"{counts[2]}/{counts[6]}";
     }
 
     public Task BeginAsync(int drive, DriveFault fault) => RunAsync("begin", $"{drive}", $"{fault}");

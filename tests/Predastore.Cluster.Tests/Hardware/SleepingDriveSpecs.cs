@@ -34,7 +34,7 @@ public sealed class SleepingDriveSpecs
         await Poll.UntilAsync(HasSleptAsync, Quiet + SettleMax, () => $"more than {quiet.Elapsed} without I/O", Quiet / 60);
 
         await Task.WhenAll(Stores.Select(host => WriteAsync(hosts, host)));
-        Assert.NotEqual(counts, Counts());
+        Assert.NotEqual(counts, await CountsAsync());
 
         void Start(int host, IEnumerable<string> directories) => hosts.Start(
             host,
@@ -44,7 +44,8 @@ public sealed class SleepingDriveSpecs
             ],
             prefix: drives.Enter);
 
-        string Counts() => string.Concat(Enumerable.Range(1, 6).Select(drives.IoCounts));
+        async Task<string> CountsAsync()
+            => string.Join(' ', await Task.WhenAll(Enumerable.Range(1, 6).Select(drives.SectorsAsync)));
 
         async Task<bool> HasSleptAsync()
         {
@@ -55,7 +56,7 @@ public sealed class SleepingDriveSpecs
                 await http.GetStringAsync(new Uri($"http://{hosts.Address(host)}:9464/metrics"));
             }
 
-            if (Counts() is var now && now != counts)
+            if (await CountsAsync() is var now && now != counts)
                 (counts, quiet) = (now, Stopwatch.StartNew());
             return quiet.Elapsed >= Quiet;
         }
