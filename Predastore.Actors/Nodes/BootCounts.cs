@@ -67,15 +67,7 @@ internal sealed class BootCounts(
                 && objects.Store.FeatureLevel >= Feature.RollbackDetection)
                 return identity;
             last = new LastCount(state, TimeProvider.System.GetTimestamp());
-            try
-            {
-                return IdentityFile.CountBoot(disk, folder, identity);
-            }
-            catch (IOException error)
-            {
-                open.Health.NoteError(error, folder);
-                throw;
-            }
+            return IdentityFile.CountBoot(disk, folder, identity);
         }
     }
 
