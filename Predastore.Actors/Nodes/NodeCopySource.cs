@@ -50,7 +50,7 @@ internal sealed class NodeCopySource : ICopySource
 
     public bool IsOn(DataDisk disk) => _replica?.IsOn(disk.Directory) == true;
 
-    /// <summary>Takes entries that the replica has just applied, on its thread.</summary>
+    /// <summary>Takes entries that the replica has just applied, on the applier's thread.</summary>
     public void Add(IReadOnlyList<Entry> entries)
     {
         ulong? changes = _replica!.Machine.News?.Changes;

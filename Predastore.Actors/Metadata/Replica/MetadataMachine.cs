@@ -140,12 +140,21 @@ public sealed class MetadataMachine : IStateMachine
                 throw new UnknownCommandException($"log entry {entry.Position.Index} is an empty command");
         }
 
-        StateLease lease = _current.Lease;
+        // A replica that stops waits only so long for a batch that hangs, and then closes the state.
+        StateLease lease = _current.Rent();
         CommandResult[] results = [];
         void Run() => results = Watch(lease, () => lease.Store.Apply(batch));
-        if (Guard is null) Run();
-        else Guard(Run);
-        Applied = new LogPosition(lease.Store.AppliedIndex, lease.Store.AppliedTerm);
+        try
+        {
+            if (Guard is null) Run();
+            else Guard(Run);
+            Applied = new LogPosition(lease.Store.AppliedIndex, lease.Store.AppliedTerm);
+        }
+        finally
+        {
+            lease.Return();
+        }
+
         var bytes = new ReadOnlyMemory<byte>[entries.Length];
         for (int i = 0; i < bytes.Length; i++)
         {

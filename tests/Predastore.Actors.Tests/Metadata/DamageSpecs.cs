@@ -49,6 +49,27 @@ public sealed class DamageSpecs
     }
 
     [Fact]
+    public void Damaged_state_should_stay_in_place_until_a_hung_batch_has_ended()
+    {
+        Action meanwhile = () => { };
+        using var machine = new MetadataMachine("/replica", new MemoryDisk(), new MemoryKvFactory())
+        {
+            Guard = apply => (apply + meanwhile)(),
+        };
+        machine.Open("");
+        meanwhile = () =>
+        {
+            machine.ReportDamage(machine.Name, "a bad block");
+            Assert.Equal(KvFailure.Locked, Assert.Throws<KvException>(() => machine.Open("")).Failure);
+        };
+
+        machine.Apply(Log());
+
+        machine.Open("");
+        Assert.Equal((true, 0UL), (machine.WasDamaged, machine.Applied.Index));
+    }
+
+    [Fact]
     public void Damage_met_by_a_flush_should_be_told()
     {
         var factory = new MemoryKvFactory();
