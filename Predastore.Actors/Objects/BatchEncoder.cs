@@ -12,7 +12,8 @@ namespace Predastore.Actors.Objects;
 /// </summary>
 internal sealed class BatchEncoder(Stream body, BatchScope scope, FragmentSealer sealer, TimeProvider time) : IDisposable
 {
-    // A client that takes longer for a batch would hold a large one for long, and gain nothing from it.
+    // A client that takes longer for a batch would hold a large one for long, and gain nothing from it. If the sinks
+    // take longer, the network or a disk is saturated, and a large batch might time out.
     private static readonly TimeSpan FastBatchMax = TimeSpan.FromMilliseconds(500);
 
     private readonly Geometry _geometry = scope.Shape.Geometry;
@@ -23,6 +24,7 @@ internal sealed class BatchEncoder(Stream body, BatchScope scope, FragmentSealer
     private int _filled;
     private bool _ended;
     private bool _isFast;
+    private long _lastBatchAt;
 
     /// <summary>Plain bytes in all batches so far.</summary>
     public long PlainBytes { get; private set; }
@@ -34,7 +36,8 @@ internal sealed class BatchEncoder(Stream body, BatchScope scope, FragmentSealer
     /// <exception cref="ArgumentException">The body is empty.</exception>
     public async Task<ShardBatch> NextAsync(CancellationToken cancel)
     {
-        ShardBatch batch = await scope.RentAsync(preferLarge: _isFast, cancel).ConfigureAwait(false);
+        bool preferLarge = _isFast && time.GetElapsedTime(_lastBatchAt) <= FastBatchMax;
+        ShardBatch batch = await scope.RentAsync(preferLarge, cancel).ConfigureAwait(false);
         long started = time.GetTimestamp();
 
         // A full batch waits for the first bytes of the next one, because the last fragment of a shard carries an end flag.
@@ -60,7 +63,8 @@ internal sealed class BatchEncoder(Stream body, BatchScope scope, FragmentSealer
             batch.MarkLast();
         }
 
-        _isFast = time.GetElapsedTime(started) <= FastBatchMax;
+        _lastBatchAt = time.GetTimestamp();
+        _isFast = time.GetElapsedTime(started, _lastBatchAt) <= FastBatchMax;
         Digests.Append(batch);
         return batch;
     }

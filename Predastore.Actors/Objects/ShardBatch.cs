@@ -13,6 +13,8 @@ namespace Predastore.Actors.Objects;
 /// </summary>
 internal sealed class ShardBatch
 {
+    private const int FrameBytes = 32 * FragmentLayout.FragmentBytesMax;
+
     private readonly BatchScope _scope;
     private byte[]? _array;
     private int _references;
@@ -27,6 +29,9 @@ internal sealed class ShardBatch
 
     /// <summary>Sizes of this batch when it is full.</summary>
     public BatchShape Shape { get; }
+
+    /// <summary>The most that one timed write passes to a sink, so that a large batch needs no faster link.</summary>
+    public int WriteBytesMax => Math.Max(_scope.Shape.ShardArrayBytes, FrameBytes);
 
     /// <summary>Plain bytes of the object in this batch.</summary>
     public int PlainBytes { get; set; }

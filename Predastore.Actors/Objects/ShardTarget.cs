@@ -74,12 +74,16 @@ internal sealed class ShardTarget(
     private async Task SendCoreAsync(ShardBatch batch)
     {
         using Phase? phase = _trace?.Time("shard write", request.StorageId);
-        using var limit = new Deadline(limits.SilenceMax, limits.Time, cancel);
         try
         {
-            ReadOnlyMemory<byte> bytes = batch.Sealed(Shard);
-            await sink.WriteAsync(bytes, limit.Token).ConfigureAwait(false);
-            _length += bytes.Length;
+            for (ReadOnlyMemory<byte> rest = batch.Sealed(Shard); !rest.IsEmpty;)
+            {
+                int count = Math.Min(rest.Length, batch.WriteBytesMax);
+                using var limit = new Deadline(limits.SilenceMax, limits.Time, cancel);
+                await sink.WriteAsync(rest[..count], limit.Token).ConfigureAwait(false);
+                _length += count;
+                rest = rest[count..];
+            }
         }
         catch (Exception error)
         {

@@ -21,7 +21,7 @@ public sealed record UploadLimits
     /// <summary>Time for a storage id to accept a shard.</summary>
     public TimeSpan OpenMax { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Time for a storage id to take the bytes of one batch.</summary>
+    /// <summary>Time for a storage id to take one write; see <see cref="ShardBatch.WriteBytesMax"/>.</summary>
     public TimeSpan SilenceMax { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Time for a storage id to make a shard durable: a queue of fsyncs may stand before it.</summary>

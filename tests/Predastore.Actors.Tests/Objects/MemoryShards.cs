@@ -157,6 +157,7 @@ internal sealed class MemoryShards : IShardAccess
         {
             if (owner.OnWrite is { } wait)
                 await wait(request.StorageId, sealedBytes.Length).WaitAsync(cancel);
+            cancel.ThrowIfCancellationRequested();
             await Task.Yield();
             owner.Check(request.StorageId);
             _bytes.Write(sealedBytes.Span);

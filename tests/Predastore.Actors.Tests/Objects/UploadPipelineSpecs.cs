@@ -33,11 +33,11 @@ public sealed class UploadPipelineSpecs
         using var cancel = new CancellationTokenSource();
 
         Task<StagedShards> upload = fixture.Uploader.UploadAsync(fixture.Bucket, body, body.Length, cancel.Token);
-        await Poll.UntilAsync(() => body.Position > 7 * Batch && writes.Count >= 7, Timeout);
+        await Poll.UntilAsync(() => body.Position > 7 * Batch && writes.Count >= 11, Timeout);
 
-        // The first batch, three large ones, and a stripe.
+        // The first batch, three large ones, and a stripe. A large batch takes two writes.
         Assert.Equal((7 * Batch) + (128 << 10), body.Position);
-        Assert.Equal([1u, 2, 2, 2, 3, 3, 3], writes.Order().ToArray());
+        Assert.Equal([1u, 2, 2, 2, 2, 2, 3, 3, 3, 3, 3], writes.Order().ToArray());
         if (isCancelled)
         {
             await cancel.CancelAsync();
@@ -72,6 +72,43 @@ public sealed class UploadPipelineSpecs
         }
 
         Assert.NotNull(memory.TryTake(memoryMiB << 20));
+    }
+
+    [Fact]
+    public async Task Batches_should_shrink_while_the_sinks_are_slow()
+    {
+        var time = new FakeTimeProvider();
+        using var scope = new BatchScope(new Permits(1 << 30), new BatchShape(new Geometry(8, 3)));
+        using var key = DataKey.Generate();
+        using var sealer = new FragmentSealer(key, default, 1);
+        using var encoder = new BatchEncoder(new MemoryStream(new byte[10 * Batch]), scope, sealer, time);
+
+        foreach ((int waitSeconds, int shardKiB) in new[] { (0, 64), (0, 256), (1, 64), (0, 256) })
+        {
+            time.Advance(TimeSpan.FromSeconds(waitSeconds));
+            Assert.Equal(shardKiB << 10, (await encoder.NextAsync(default)).ShardBodyBytes);
+        }
+    }
+
+    [Fact]
+    public async Task Large_batch_should_not_time_out_on_a_link_that_is_fast_enough_for_small_ones()
+    {
+        var time = new FakeTimeProvider();
+        var limits = new UploadLimits { Time = time, Machine = new MachineLimits(8L << 30, 2, null) };
+        await using var fixture = new StreamFixture(1, 0, 1, limits);
+        using var body = new MemoryStream(new byte[3 * Batch]);
+        int writes = 0;
+        fixture.Shards.OnWrite = (_, bytes) =>
+        {
+            if (writes++ > 0)
+                time.Advance(limits.SilenceMax * 0.75 * bytes / Batch);
+            return Task.CompletedTask;
+        };
+
+        await using StagedShards staged =
+            await fixture.Uploader.UploadAsync(fixture.Bucket, body, body.Length, default).WaitAsync(Timeout);
+
+        Assert.Equal((3, true), (writes, staged.HasQuorum));
     }
 
     [Fact]

@@ -104,9 +104,6 @@ public sealed class MonitoredDiskSpecs : DiskConformance, IDisposable
 
         public void Write(long offset, ReadOnlySpan<byte> bytes) => throw new NotSupportedException();
 
-        public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
-            => throw new NotSupportedException();
-
         public void Allocate(long offset, long length) => throw new NotSupportedException();
 
         public bool PunchHole(long offset, long length) => throw new NotSupportedException();
