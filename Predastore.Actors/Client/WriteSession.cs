@@ -23,7 +23,6 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly Lock _lock = new();
     private readonly SortedSet<uint> _undecided = [];
-    private readonly SortedSet<uint> _held = [];
     private readonly HashSet<OpenRead> _reads = [];
     private int _pausedReads;
     private uint _next = first;
@@ -55,7 +54,7 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
         get
         {
             lock (_lock)
-                return Math.Min(_undecided.Count > 0 ? _undecided.Min : _next, _held.Count > 0 ? _held.Min : _next);
+                return _undecided.Count > 0 ? _undecided.Min : _next;
         }
     }
 
@@ -116,20 +115,6 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
             if (_undecided.Remove((uint)writeId))
                 End();
         }
-    }
-
-    /// <summary>Keeps <see cref="Low"/> from passing an undecided write id, even once it is decided.</summary>
-    public void Hold(ulong writeId)
-    {
-        lock (_lock)
-            _held.Add((uint)writeId);
-    }
-
-    /// <summary>Ends a <see cref="Hold"/>.</summary>
-    public void Release(ulong writeId)
-    {
-        lock (_lock)
-            _held.Remove((uint)writeId);
     }
 
     /// <summary>Marks the session as closed in Raft.</summary>

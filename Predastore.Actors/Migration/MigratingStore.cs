@@ -105,9 +105,6 @@ internal sealed class MigratingStore(IObjectStore store, ReadThrough readThrough
     public Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel)
         => store.SharePartAsync(source, target, put, cancel);
 
-    public IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version)
-        => store.OpenRefused(Inner(staged), bucket, version);
-
     public Task FetchAsync(GetVersion query, ClientKey key, CancellationToken cancel)
         => readThrough.RunLimitedAsync(deadline => readThrough.FetchDataAsync(query, key, deadline), cancel);
 

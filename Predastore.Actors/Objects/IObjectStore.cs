@@ -60,15 +60,6 @@ public interface IObjectStore
     Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel);
 
     /// <summary>
-    /// Reads the staged bytes of a refused write with <see cref="PutVersion.DecidedOn"/>. Such a write keeps its shards until
-    /// <paramref name="staged"/> is disposed. Not for inline objects.
-    /// </summary>
-    /// <param name="staged">The bytes.</param>
-    /// <param name="bucket">The bucket that they were staged for.</param>
-    /// <param name="version">Their plaintext size and their <see cref="InnerSeal"/>.</param>
-    IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version);
-
-    /// <summary>
     /// Opens a version for reading: its rows at a linearizable point, held against collection until the reader is disposed. A missing
     /// bucket, key or version is in <see cref="IObjectReader.Version"/>'s code, not an exception.
     /// </summary>

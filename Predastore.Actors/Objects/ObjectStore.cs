@@ -128,14 +128,6 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         return ExecuteAsync(new Command { PutPart = put }, cancel);
     }
 
-    /// <inheritdoc/>
-    public IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version)
-    {
-        var shards = (StagedShards)staged;
-        var rows = new QueryResult { Bucket = bucket, Version = new(version) { DataId = shards.Row.DataId }, Data = shards.Row };
-        return new ObjectReader(parts.Reads, rows, shards.Session, shards.Session.BeginRead());
-    }
-
     private async Task<CommandResult> CopyBytesAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
     {
         long size = (long)source.Version.Version.Size;
@@ -243,13 +235,11 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
 
             case StagedShards shards:
                 setShards(shards);
-                if (command.PutVersion?.DecidedOn is not null)
-                    shards.KeepUntilDisposed();
                 shards.HandOver();
                 CommandResult result = await parts.Proposer.RunAsync(command, shards.Session, shards.Row.WriteId, cancel)
                     .ConfigureAwait(false);
                 if (result.Code != ResultCode.ResultOk)
-                    await shards.RefuseAsync().ConfigureAwait(false);
+                    await shards.AbortAsync().ConfigureAwait(false);
                 return result;
 
             default:

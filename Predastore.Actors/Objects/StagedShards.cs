@@ -15,7 +15,6 @@ internal sealed class StagedShards(
     private static readonly TimeSpan AbortMax = TimeSpan.FromSeconds(5);
 
     private bool _settled;
-    private bool _kept;
 
     /// <inheritdoc/>
     public long Size => (long)row.Size;
@@ -36,22 +35,6 @@ internal sealed class StagedShards(
     /// Hands the write over to Raft: from here on only a definite refusal may undo it. Call before the command is proposed.
     /// </summary>
     public void HandOver() => _settled = !Planted.Has(PlantedBug.AbortAfterPropose);
-
-    /// <summary>Keeps the shards readable after a refusal, and safe from orphan collection. Call before the proposal.</summary>
-    public void KeepUntilDisposed()
-    {
-        session.Hold(row.WriteId);
-        _kept = true;
-    }
-
-    /// <summary>Takes a definite refusal. The shards are deleted now, or at disposal if they are kept.</summary>
-    public Task RefuseAsync()
-    {
-        if (!_kept)
-            return AbortAsync();
-        _settled = false;
-        return Task.CompletedTask;
-    }
 
     /// <summary>Deletes the shards after a definite refusal; best effort, orphan collection takes what is left.</summary>
     public async Task AbortAsync()
@@ -75,8 +58,6 @@ internal sealed class StagedShards(
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        if (_kept)
-            session.Release(row.WriteId);
         if (_settled)
             return;
         _settled = true;

@@ -77,10 +77,6 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
         => store.SharePartAsync(source, target, put, cancel);
 
     /// <inheritdoc/>
-    public IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version)
-        => store.OpenRefused(staged, bucket, version);
-
-    /// <inheritdoc/>
     public async Task AdmitAsync(GetVersion query, QueryResult found)
     {
         await request.HeedAsync(found);

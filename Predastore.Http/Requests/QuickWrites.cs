@@ -16,7 +16,7 @@ namespace Predastore.Http.Requests;
 public sealed class QuickWrites(TimeProvider time)
 {
     /// <summary>The largest body that stays in memory, to start again. There is room for the framing of aws-chunked.</summary>
-    internal const int BodyBytesMax = (1 << 20) + 512;
+    private const int BodyBytesMax = (1 << 20) + 512;
 
     private static readonly int KeptBytesMax = MachineLimits.Current.Scaled(32 << 20);
     private const int BucketsMax = 256;
@@ -96,13 +96,13 @@ public sealed class QuickWrites(TimeProvider time)
     }
 
     /// <summary>The cached answer for the bucket of a request; null if the request must read the metadata first.</summary>
-    internal QueryResult? Known(S3Request request)
+    private QueryResult? Known(S3Request request)
         => CanStartAgain(request) && _answers.TryGet(request.Bucket, out (QueryResult Answer, long At) known) && time.GetElapsedTime(known.At) <= Fresh
             ? known.Answer
             : null;
 
     /// <summary>Begins an attempt on a cached answer, and returns what its command must carry.</summary>
-    internal static async ValueTask<DecidedOn> BeginAsync(S3Request request, QueryResult known)
+    private static async ValueTask<DecidedOn> BeginAsync(S3Request request, QueryResult known)
     {
         request.BeginTrial();
         await request.HeedAsync(known);

@@ -9,7 +9,7 @@ public sealed class RefusedWriteSpecs
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Quick_write_should_keep_its_shards_until_disposal_and_lose_them_only_if_refused(bool outdated)
+    public async Task Quick_write_should_lose_its_shards_only_if_refused(bool outdated)
     {
         await using var fixture = new MaintenanceFixture(2, 1, 3);
         fixture.RaiseLevel();
@@ -24,15 +24,6 @@ public sealed class RefusedWriteSpecs
         {
             CommandResult result = await fixture.Store.PutAsync(staged, put, default);
             Assert.Equal(outdated ? ResultCode.ResultConflict : ResultCode.ResultOk, result.Code);
-
-            // Orphan collection spares the write ids from the session's low mark on.
-            Assert.Equal((uint)put.Data.WriteId, fixture.GateSession.Low);
-            await using IObjectReader reader = fixture.Store.OpenRefused(staged, known.Bucket, put.Version);
-            await reader.StartAsync(0, body.Length, default);
-            await using var stream = new CopyStream(reader, default);
-            byte[] read = new byte[body.Length];
-            await stream.ReadExactlyAsync(read);
-            Assert.Equal(body, read);
         }
 
         Assert.True(fixture.GateSession.Low > (uint)put.Data.WriteId);

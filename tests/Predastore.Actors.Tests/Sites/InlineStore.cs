@@ -75,9 +75,6 @@ internal class InlineStore(Bench bench, TimeProvider time) : IReplicationStore, 
     public Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel)
         => throw new NotSupportedException();
 
-    public IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version)
-        => throw new NotSupportedException();
-
     public Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
         => throw new NotSupportedException();
 }

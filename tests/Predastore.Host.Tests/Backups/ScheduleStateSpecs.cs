@@ -90,9 +90,6 @@ public sealed class ScheduleStateSpecs
         public Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel)
             => throw new NotSupportedException();
 
-        public IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version)
-            => throw new NotSupportedException();
-
         public Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
             => Unused();
 

@@ -103,10 +103,6 @@ internal sealed class RealDoor : IAsyncDisposable
             CancellationToken cancel)
             => throw new NotSupportedException();
 
-        public IObjectReader OpenRefused(
-            IStagedObject staged, Predastore.Actors.Metadata.BucketRow bucket, Predastore.Actors.Metadata.VersionRow version)
-            => throw new NotSupportedException();
-
         public Task<Predastore.Actors.Metadata.CommandResult> CopyAsync(
             IObjectReader source, Predastore.Actors.Metadata.BucketRow target, Predastore.Actors.Metadata.PutVersion put, CancellationToken cancel)
             => throw new NotSupportedException();

@@ -141,9 +141,6 @@ public sealed class ModelStore : IObjectStore, IDisposable
         return ExecuteAsync(new Command { PutPart = put }, cancel);
     }
 
-    public IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version)
-        => new Reader(this, new QueryResult { Bucket = bucket, Version = version, Data = ((Bytes)staged).Row });
-
     public async Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel)
     {
         await BeforeOpen(query);
@@ -173,7 +170,6 @@ public sealed class ModelStore : IObjectStore, IDisposable
                 };
                 row.DataId = row.ObjectHash;
                 _bytes[row.DataId] = bytes.Body;
-                bytes.Row = row;
                 set(row);
             }
 
@@ -243,8 +239,6 @@ public sealed class ModelStore : IObjectStore, IDisposable
     private sealed record Bytes(BucketRow Bucket, byte[] Body) : IStagedObject
     {
         public long Size => Body.Length;
-
-        public DataRow? Row { get; set; }
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }

@@ -31,7 +31,7 @@ public sealed class QuickWriteSpecs : IAsyncLifetime
     [Theory]
     [InlineData(2, 4096, 0)]
     [InlineData(2, 1 << 20, 0)]
-    [InlineData(2, Large, 0)]
+    [InlineData(2, Large, 1)]
     [InlineData(1, Large, 1)]
     [InlineData(1, 4096, 1)]
     public async Task Only_a_put_of_an_upgraded_cluster_should_ask_nothing(uint level, int bytes, int queries)
@@ -121,22 +121,22 @@ public sealed class QuickWriteSpecs : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Large_put_should_cost_one_command_and_no_query(bool signedChunks)
+    public async Task Large_put_should_cost_one_command_and_one_query(bool signedChunks)
     {
         (int queries, int commands) = (0, _door.Door.Store.Commands);
         _door.Door.Store.Bend = (query, _) => queries += query is { GetBucket: null, CheckQuota: null, GetVersion: null } ? 0 : 1;
 
         Assert.Equal(200, (await PutLargeAsync(signedChunks)).Status);
 
-        Assert.Equal((0, 1), (queries, _door.Door.Store.Commands - commands));
+        Assert.Equal((1, 1), (queries, _door.Door.Store.Commands - commands));
     }
 
     [Fact]
-    public async Task Put_of_32_MiB_should_be_denied_before_its_body_is_read()
+    public async Task Large_put_should_be_denied_before_its_body_is_read()
     {
         await ElsewhereAsync("PUT", "/quick?policy", DenyWrites);
         int bodies = _door.Door.Store.Bodies;
-        S3Call put = _door.Door.Call("PUT", "/quick/key") with { Length = 32 << 20, Unsigned = [("Expect", "100-continue")] };
+        S3Call put = _door.Door.Call("PUT", "/quick/key") with { Length = Large, Unsigned = [("Expect", "100-continue")] };
 
         Assert.Equal(403, (await (put with { Key = _ann }).SendAsync()).Status);
         Assert.Equal(bodies, _door.Door.Store.Bodies);

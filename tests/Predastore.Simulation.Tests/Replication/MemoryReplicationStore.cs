@@ -75,9 +75,6 @@ internal sealed class MemoryReplicationStore(ReplicationWorld world, SimNode nod
     public Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel)
         => throw new NotSupportedException();
 
-    public IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version)
-        => throw new NotSupportedException();
-
     public Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
         => ExecuteAsync(Cluster.Bytes.With(put, target, ((Reader)source).Body), cancel);
 

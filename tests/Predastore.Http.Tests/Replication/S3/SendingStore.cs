@@ -35,9 +35,6 @@ internal sealed class SendingStore(ModelStore store) : IReplicationStore
     public Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel)
         => throw new NotSupportedException();
 
-    public IObjectReader OpenRefused(IStagedObject staged, BucketRow bucket, VersionRow version)
-        => throw new NotSupportedException();
-
     public Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
         => throw new NotSupportedException();
 
