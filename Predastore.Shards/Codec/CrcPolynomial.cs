@@ -9,6 +9,7 @@ namespace Predastore.Shards.Codec;
 /// </summary>
 internal sealed class CrcPolynomial
 {
+    private const int PrefetchBytes = 2048;
     private const int FoldBytesMin = 128;
 
     private readonly int _width;
@@ -98,7 +99,7 @@ internal sealed class CrcPolynomial
 
     /// <summary>Carry-less multiply of four 16-byte lanes, folded forward by 64 bytes, then into one. Needs 64 bytes at least.</summary>
     [System.Runtime.CompilerServices.MethodImpl(System.Runtime.CompilerServices.MethodImplOptions.AggressiveOptimization)]
-    internal ulong AppendFolded(ulong register, ReadOnlySpan<byte> bytes)
+    internal unsafe ulong AppendFolded(ulong register, ReadOnlySpan<byte> bytes)
     {
         Vector128<ulong> a = Vector128.Create(bytes).AsUInt64() ^ Vector128.CreateScalar(register);
         Vector128<ulong> b = Vector128.Create(bytes[16..]).AsUInt64();
@@ -108,6 +109,8 @@ internal sealed class CrcPolynomial
         Vector128<ulong> fold = _fold512;
         while (bytes.Length >= 64)
         {
+            // The CPU's own prefetcher stops at each page. A prefetch of an invalid address has no effect.
+            Sse.Prefetch0((byte*)System.Runtime.CompilerServices.Unsafe.AsPointer(in bytes[0]) + PrefetchBytes);
             a = Fold(a, fold) ^ Vector128.Create(bytes).AsUInt64();
             b = Fold(b, fold) ^ Vector128.Create(bytes[16..]).AsUInt64();
             c = Fold(c, fold) ^ Vector128.Create(bytes[32..]).AsUInt64();
