@@ -11,7 +11,6 @@ internal sealed class PiecePrefetcher(ReadContext context, PieceList pieces)
 {
     private const int AheadMax = 4;
 
-    private static readonly int s_spare = int.Parse(Environment.GetEnvironmentVariable("X_READ_SPARE") ?? "-1", null); // TEMP
     private readonly Queue<(Task<IPiece?> Piece, IDisposable Permit)> _ahead = new();
     private Task _lastRead = Task.CompletedTask;
 
@@ -84,7 +83,6 @@ internal sealed class PiecePrefetcher(ReadContext context, PieceList pieces)
         // A simulation has only one thread, and must not depend on the machine.
         bool hasThreads = AnswerOptions.Current == TaskCreationOptions.RunContinuationsAsynchronously;
         int spareCores = hasThreads ? Math.Min(context.Cores.SpareForEach(), AheadMax) : 1;
-        spareCores = s_spare < 0 ? spareCores : s_spare; // TEMP
         while (_ahead.Count < spareCores && !pieces.IsAtEnd && context.TryPrefetch() is { } permit)
         {
             Task<IPiece?> read = ReadAsync(inBackground: hasThreads, cancel);

@@ -89,7 +89,6 @@ internal sealed record BatchShape
 
     private const int PlainBytesTarget = 512 << 10;
     private const int LargeStripesMin = 4;
-    private static readonly int XStripes = int.TryParse(Environment.GetEnvironmentVariable("X_STRIPES"), out int x) ? x : 0; // TEMP
 
     // Building a graph costs more than it gains for two batches.
     private const int WholeBytesMax = 2 * PlainBytesTarget;
@@ -127,7 +126,6 @@ internal sealed record BatchShape
     public BatchShape Enlarged()
     {
         int stripes = Math.Max(LargeStripesMin, WholeBytesMax / StripeLayout.StripeBytesOf(Geometry));
-        if (XStripes > 0) stripes = XStripes; // TEMP
         return this with { Stripes = Math.Max(Stripes, stripes) };
     }
 

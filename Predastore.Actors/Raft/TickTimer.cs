@@ -11,7 +11,6 @@ namespace Predastore.Actors.Raft;
 /// <param name="schedule">Starts a timer that first fires after the given time, and then at every interval.</param>
 internal sealed class TickTimer(TimeSpan interval, TimeProvider time, Func<TimeSpan, ICancelable> schedule)
 {
-    private static readonly bool Off = Environment.GetEnvironmentVariable("X_RAFT_ALL_TICKS") == "1"; // TEMP
     private ICancelable _timer = schedule(interval);
     private TimeSpan _tickedAt;
     private int _skipped;
@@ -21,7 +20,6 @@ internal sealed class TickTimer(TimeSpan interval, TimeProvider time, Func<TimeS
     /// <inheritdoc cref="ReplicaLoop.Receive"/>
     public bool Deliver(ReplicaLoop loop, object message)
     {
-        if (Off) return loop.Receive(message); // TEMP
         for (; _skipped > 0 && Now - _tickedAt >= interval; _skipped--)
         {
             _tickedAt += interval;

@@ -17,7 +17,6 @@ internal sealed class ClientConnection : DefaultConnectionContext, IDuplexPipe, 
 {
     private const int ReceiveBytesMin = 8 << 10, BurstBytesMin = 16 << 10, ReceiveBytesMax = 256 << 10;
 
-    private static readonly int Ahead = int.TryParse(Environment.GetEnvironmentVariable("X_AHEAD_KIB"), out int k) ? k << 10 : 0; // TEMP
     private static long s_count;
 
     private readonly CancellationTokenSource _closed = new();
@@ -35,7 +34,6 @@ internal sealed class ClientConnection : DefaultConnectionContext, IDuplexPipe, 
         Features.Set<IConnectionSocketFeature>(this);
         Features.Set<IMemoryPoolFeature>(this);
         var buffers = new BurstPool(blocks, Math.Min(ReceiveBytesMax, unreadBytesMax / 4), () => _isBurst);
-        unreadBytesMax = Ahead > 0 ? Ahead : unreadBytesMax; // TEMP
         (_received, _unsent) = (NewPipe(buffers, unreadBytesMax), NewPipe(blocks, S3Limits.AnswerBufferBytes));
         _running = Task.WhenAll(ReceiveAsync(), SendAsync());
     }

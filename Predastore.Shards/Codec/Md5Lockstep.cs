@@ -13,7 +13,6 @@ public sealed class Md5Lockstep
     // Uploads arrive in bursts, so the longer bytes may wait, the more of them find a partner.
     private const int LaneBytesMax = 4 << 20;
     private const int BackgroundLaneBytesMax = 1 << 20;
-    private static readonly int XLane = int.TryParse(Environment.GetEnvironmentVariable("X_MD5_KIB"), out int x) ? x << 10 : -1; // TEMP
 
     // The gap between two uploads of a busy client does not make a core spare.
     private const int BusyAfterMs = 250;
@@ -55,7 +54,6 @@ public sealed class Md5Lockstep
     internal int AllowedBytes(int held)
     {
         long room = HeldBytesMax - (HeldBytes - held);
-        if (XLane >= 0) return (int)Math.Clamp(room, 0, XLane); // TEMP
         return (int)Math.Clamp(room, 0, HasSpareCores ? BackgroundLaneBytesMax : LaneBytesMax);
     }
 

@@ -28,7 +28,6 @@ internal static unsafe class QuicLibrary
     /// </summary>
     public static bool SetResetKey(X509Certificate2 own, IPEndPoint endpoint)
     {
-        if (X("RESET", 1) == 0) return false; // TEMP
         using AsymmetricAlgorithm? key = own.GetECDsaPrivateKey() ?? (AsymmetricAlgorithm?)own.GetRSAPrivateKey();
         byte[] secret = [];
         try
@@ -48,9 +47,6 @@ internal static unsafe class QuicLibrary
         }
     }
 
-    internal static int X(string name, int usual) // TEMP
-        => int.TryParse(Environment.GetEnvironmentVariable("X_QUIC_" + name), out int value) ? value : usual; // TEMP
-
     private static bool ApplySettings()
     {
         // QUIC_SETTINGS begins with one bit for each field that is set.
@@ -69,12 +65,6 @@ internal static unsafe class QuicLibrary
         // CongestionControlAlgorithm: BBR. With CUBIC, 1 % loss leaves a window of about a dozen packets.
         Field(bit: 17, offset: 92, 1);
 
-        Field(14, 80, X("ACK", 1)); // TEMP
-        Field(11, 68, X("IW", 10)); // TEMP
-        Field(7, 52, X("RB", 4) << 10); // TEMP
-        Field(17, 92, X("BBR", 1)); // TEMP
-        Field(24, 106, 0); // TEMP
-        Field(25, 106, X("BUF", 1) | (X("PACE", 1) << 1)); // TEMP
         return Set(GlobalSettings, settings);
 
         void Field(int bit, int offset, int value)

@@ -51,8 +51,6 @@ internal sealed class QuicLink
             HandshakeTimeout = options.DialTimeout,
         };
         Common(dial, options);
-        if (QuicLibrary.X("AES", 256) == 128 && OperatingSystem.IsLinux()) // TEMP
-            dial.ClientAuthenticationOptions.CipherSuitesPolicy = new([System.Net.Security.TlsCipherSuite.TLS_AES_128_GCM_SHA256]); // TEMP
         // The peer opens no streams: every exchange is the dialer's.
         dial.MaxInboundBidirectionalStreams = 0;
         try

@@ -60,14 +60,12 @@ public sealed record TransportOptions
 
     /// <summary>The most QUIC connections per peer. Each has one thread, one send buffer and one congestion window.</summary>
     public int QuicConnectionsPerPeer { get; init; } =
-        QuicLibrary.X("CONNS", 0) is > 0 and int x ? x : // TEMP
         MachineLimits.Current.Scaled(Math.Clamp(MachineLimits.Current.Cores / 2, 4, 16), least: 2);
 
     /// <summary>
     /// The unread bytes that a new QUIC stream accepts; a power of two. The library doubles it while it limits a fast reader.
     /// </summary>
     public int QuicStreamWindowBytes { get; init; } =
-        QuicLibrary.X("WINDOW", 0) is > 0 and int x ? x << 10 : // TEMP
         1 << BitOperations.Log2((uint)MachineLimits.Current.Scaled(1 << 20, least: 128 << 10));
 
     /// <summary>Streams that one QUIC connection may have open at once.</summary>
