@@ -20,16 +20,18 @@ internal sealed class TlsPool : IDisposable
     private readonly ClusterTrust _trust;
     private readonly TransportOptions _options;
     private readonly IdleWatch _watch;
+    private readonly Func<int> _idleMax;
     private int _dials;
     private long _heard;
     private bool _disposed;
 
-    public TlsPool(Peer peer, ClusterTrust trust, TransportOptions options, IdleWatch watch)
+    public TlsPool(Peer peer, ClusterTrust trust, TransportOptions options, IdleWatch watch, Func<int> idleMax)
     {
         _peer = peer;
         _trust = trust;
         _options = options;
         _watch = watch;
+        _idleMax = idleMax;
         _permits = new StreamPermits(peer, options);
         _backoff = new DialBackoff(options);
     }
@@ -49,7 +51,7 @@ internal sealed class TlsPool : IDisposable
         }
     }
 
-    /// <summary>Closes what was not used for too long.</summary>
+    /// <summary>Closes what was not used for too long, or exceeds the share of this peer.</summary>
     public void Trim()
     {
         var old = new List<TlsConnection>();
@@ -57,6 +59,7 @@ internal sealed class TlsPool : IDisposable
         {
             int keep = _idle.FindIndex(c => _options.Time.GetElapsedTime(c.UsedAt) < _options.PooledIdle);
             if (keep < 0) keep = _idle.Count;
+            keep = Math.Max(keep, _idle.Count - _idleMax());
             old.AddRange(_idle[..keep]);
             _idle.RemoveRange(0, keep);
         }
@@ -177,7 +180,7 @@ internal sealed class TlsPool : IDisposable
                 first.Value.SetResult(connection);
                 return;
             }
-            if (!_disposed && _idle.Count < _options.PooledPerPeerMax)
+            if (!_disposed && _idle.Count < _idleMax())
             {
                 connection.UsedAt = _heard;
                 _idle.Add(connection);

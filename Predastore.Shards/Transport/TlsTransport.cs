@@ -13,6 +13,8 @@ public sealed class TlsTransport : ITransport
     private readonly TransportOptions _options;
     private readonly IdleWatch _watch;
     private readonly ITimer _trim;
+    private readonly Lock _adding = new();
+    private volatile int _idlePerPeerMax;
     private volatile bool _disposed;
 
     /// <summary>The trust stays the caller's and must outlive this.</summary>
@@ -32,7 +34,7 @@ public sealed class TlsTransport : ITransport
     public ValueTask<ITransportStream> OpenAsync(Peer peer, CancellationToken cancel)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
-        TlsPool pool = _pools.GetOrAdd(peer, static (p, self) => new TlsPool(p, self._trust, self._options, self._watch), this);
+        TlsPool pool = _pools.TryGetValue(peer, out TlsPool? known) ? known : AddPool(peer);
         return pool.OpenAsync(cancel);
     }
 
@@ -45,6 +47,14 @@ public sealed class TlsTransport : ITransport
         _watch.AbortAll();
         _watch.Dispose();
         foreach (TlsPool pool in _pools.Values) pool.Dispose();
+    }
+
+    private TlsPool AddPool(Peer peer)
+    {
+        TlsPool pool = _pools.GetOrAdd(peer, added => new TlsPool(added, _trust, _options, _watch, () => _idlePerPeerMax));
+        lock (_adding) _idlePerPeerMax = Math.Max(1, _options.PooledMax / _pools.Count);
+        Trim();
+        return pool;
     }
 
     private void Trim()

@@ -54,9 +54,12 @@ public sealed record TransportOptions
     /// <see cref="HandshakesPerListenerMax"/>.</summary>
     public int DialsPerPeerMax { get; init; } = 16;
 
-    /// <summary>Idle TLS connections kept per peer: as many as transfers use, so that no burst repeats handshakes.</summary>
-    public int PooledPerPeerMax { get; init; } =
-        Math.Max(64, MachineLimits.Current.ShardsPerPeer(peers: 1) + MachineLimits.Current.StreamsPerPeer);
+    /// <summary>
+    /// Idle TLS connections kept for all peers together. Each peer gets an equal share, so a listener holds about as many from
+    /// all its peers. That stays below the <see cref="ConnectionsPerListenerMax"/> of the smallest machine.
+    /// </summary>
+    public int PooledMax { get; init; } =
+        Math.Clamp(MachineLimits.Current.SentShards + MachineLimits.Current.DownloadStreams, 128, 3072);
 
     /// <summary>The most QUIC connections per peer. Each has one thread, one send buffer and one congestion window.</summary>
     public int QuicConnectionsPerPeer { get; init; } =

@@ -9,6 +9,14 @@ namespace Predastore.Shards.Tests.Transport;
 public sealed class TlsPoolSpecs
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TransportOptions Patient = new() { DialTimeout = Patience, HandshakeTimeout = Patience };
+
+    private static readonly StreamHandler Answer = async (stream, _, cancel) =>
+    {
+        await stream.ReadAsync(new byte[1], cancel);
+        stream.CompleteReads();
+        await stream.WriteAsync(new byte[1], last: true, cancel);
+    };
 
     [Fact]
     public async Task Dials_of_one_peer_should_be_few_at_once()
@@ -76,30 +84,39 @@ public sealed class TlsPoolSpecs
     [Fact]
     public async Task Second_burst_should_repeat_no_handshake()
     {
-        await using var harness = new TransportHarness(TransportKind.Tls, async (stream, _, cancel) =>
+        await using var harness = new TransportHarness(TransportKind.Tls, Answer, Patient);
+
+        await BurstAsync(harness.Transport, harness.Peer, 70);
+        Assert.Equal(0, await BurstAsync(harness.Transport, harness.Peer, 70));
+    }
+
+    [Fact]
+    public async Task Peers_should_share_the_limit_of_idle_connections()
+    {
+        TransportOptions options = Patient with { PooledMax = 4, DialsPerPeerMax = 1 };
+        await using var harness = new TransportHarness(TransportKind.Tls, Answer, options);
+        await using var listener = TlsListener.Start(new(IPAddress.Loopback, 0), harness.ServerTrust, Answer, Patient, null);
+        var second = new Peer(1, "127.0.0.1", listener.Endpoint!.Port);
+
+        Peer first = harness.Peer;
+        foreach ((Peer peer, int dials) in new[] { (first, 5), (first, 1), (second, 5), (first, 3), (second, 3) })
+            Assert.Equal(dials, await BurstAsync(harness.Transport, peer, 5));
+    }
+
+    // Returns how many connections were dialled.
+    private static async Task<int> BurstAsync(ITransport transport, Peer peer, int count)
+    {
+        List<ITransportStream> streams = [];
+        while (streams.Count < count) streams.Add(await transport.OpenAsync(peer, CancellationToken.None));
+        int dialled = streams.Count(stream => !stream.Reused);
+        foreach (ITransportStream stream in streams)
         {
-            await stream.ReadAsync(new byte[1], cancel);
+            await stream.WriteAsync(new byte[1], last: true, CancellationToken.None);
+            await stream.ReadAsync(new byte[1], CancellationToken.None);
             stream.CompleteReads();
-            await stream.WriteAsync(new byte[1], last: true, cancel);
-        }, new TransportOptions { DialTimeout = Patience, HandshakeTimeout = Patience });
-
-        await BurstAsync();
-        Assert.Equal(0, await BurstAsync());
-
-        async Task<int> BurstAsync()
-        {
-            List<ITransportStream> streams = [];
-            while (streams.Count < 70) streams.Add(await harness.Transport.OpenAsync(harness.Peer, CancellationToken.None));
-            int dialled = streams.Count(stream => !stream.Reused);
-            foreach (ITransportStream stream in streams)
-            {
-                await stream.WriteAsync(new byte[1], last: true, CancellationToken.None);
-                await stream.ReadAsync(new byte[1], CancellationToken.None);
-                stream.CompleteReads();
-                await stream.DisposeAsync();
-            }
-            return dialled;
+            await stream.DisposeAsync();
         }
+        return dialled;
     }
 
     /// <summary>Node 1, which shakes hands only when it is told to, and a transport that dials it.</summary>
