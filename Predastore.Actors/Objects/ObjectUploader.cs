@@ -96,7 +96,9 @@ internal sealed class ObjectUploader(
         // Read the first batch before opening any shard, so that a slow client holds nothing on other nodes.
         ShardBatch first = await encoder.NextAsync(cancel).ConfigureAwait(false);
         using IDisposable? permits = await _admission.TakeShardsAsync(write.Cluster, write.Plan, cancel).ConfigureAwait(false);
-        List<ShardTarget> targets = await OpenAsync(write, first.IsLast ? first.PlainBytes : sizeHint, cancel).ConfigureAwait(false);
+        var timeouts = new ShardTimeouts(write.Plan, write.Cluster, usable, limits, cancel);
+        List<ShardTarget> targets =
+            await OpenAsync(write, timeouts, first.IsLast ? first.PlainBytes : sizeHint, cancel).ConfigureAwait(false);
         try
         {
             if (targets.Count < write.Plan.Quorum)
@@ -112,6 +114,8 @@ internal sealed class ObjectUploader(
             if (first.IsLast)
                 first.Retain(1);
             int needed = !first.IsLast && tries.MayReadBack ? write.Plan.Geometry.K : write.Plan.Quorum;
+            if (!first.IsLast || tries.IsLast)
+                timeouts.Needed = needed;
             if (first.IsLast)
                 await SendOneAsync(first, targets).ConfigureAwait(false);
             else
@@ -146,10 +150,10 @@ internal sealed class ObjectUploader(
     }
 
     // Opens every shard; one that is refused goes to a spare storage id, and is left out where there is none.
-    private async Task<List<ShardTarget>> OpenAsync(Write write, long sizeHint, CancellationToken cancel)
+    private async Task<List<ShardTarget>> OpenAsync(Write write, ShardTimeouts timeouts, long sizeHint, CancellationToken cancel)
     {
         Task<ShardTarget?>[] opening = [.. Enumerable.Range(0, write.Plan.Geometry.Total)
-            .Select(shard => OpenOneAsync(write, shard, sizeHint, cancel))];
+            .Select(shard => OpenOneAsync(write, timeouts, shard, sizeHint, cancel))];
         Task all = Task.WhenAll(opening);
         await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         List<ShardTarget> open = [.. opening.Where(task => task.IsCompletedSuccessfully)
@@ -164,7 +168,8 @@ internal sealed class ObjectUploader(
         return open;
     }
 
-    private async Task<ShardTarget?> OpenOneAsync(Write write, int shard, long sizeHint, CancellationToken cancel)
+    private async Task<ShardTarget?> OpenOneAsync(
+        Write write, ShardTimeouts timeouts, int shard, long sizeHint, CancellationToken cancel)
     {
         long shardHint = sizeHint < 0 ? -1
             : FragmentLayout.SealedBytes(new StripeLayout(sizeHint, write.Plan.Geometry).ShardBytes);
@@ -173,17 +178,18 @@ internal sealed class ObjectUploader(
         {
             PutShardRequest request = write.Request(shard, storageId, shardHint);
             using Phase? phase = RequestTrace.Current?.TimeShard("shard open", storageId, request.Key);
-            using var limit = new Deadline(limits.OpenMax, limits.Time, cancel);
+            using ShardTimeouts.Call limit = timeouts.Start(shard, storageId, limits.OpenMax);
             try
             {
                 IShardSink sink = await shards.BeginPutAsync(request, limit.Token).ConfigureAwait(false);
                 write.Place(shard, storageId);
-                return new ShardTarget(request, sink, shards, limits, cancel);
+                return new ShardTarget(request, sink, shards, limits, timeouts, cancel);
             }
             catch (Exception error) when (!cancel.IsCancellationRequested)
             {
                 if (error is OperationCanceledException)
                     shards.Suspect(storageId);
+                timeouts.NoteFailure(shard);
                 write.Refused(storageId, error);
                 if (write.NextSpare(shard, usable) is not { } spare)
                     return null;

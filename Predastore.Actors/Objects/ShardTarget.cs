@@ -9,7 +9,8 @@ namespace Predastore.Actors.Objects;
 /// commit that returned, it aborts.
 /// </summary>
 internal sealed class ShardTarget(
-    PutShardRequest request, IShardSink sink, IShardAccess shards, UploadLimits limits, CancellationToken cancel) : IAsyncDisposable
+    PutShardRequest request, IShardSink sink, IShardAccess shards, UploadLimits limits, ShardTimeouts timeouts,
+    CancellationToken cancel) : IAsyncDisposable
 {
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly RequestTrace? _trace = RequestTrace.Current;
@@ -56,7 +57,7 @@ internal sealed class ShardTarget(
         if (Failure is not null || !Complete)
             return;
         using Phase? phase = _trace?.Time("shard commit", request.StorageId);
-        using var limit = new Deadline(limits.CommitMax, limits.Time, cancel);
+        using ShardTimeouts.Call limit = timeouts.Start(Shard, request.StorageId, limits.CommitMax);
         try
         {
             await sink.CommitAsync(_length, Digests.ToNumber(digest), limit.Token).ConfigureAwait(false);
@@ -79,7 +80,7 @@ internal sealed class ShardTarget(
             for (ReadOnlyMemory<byte> rest = batch.Sealed(Shard); !rest.IsEmpty;)
             {
                 int count = Math.Min(rest.Length, batch.WriteBytesMax);
-                using var limit = new Deadline(limits.SilenceMax, limits.Time, cancel);
+                using ShardTimeouts.Call limit = timeouts.Start(Shard, request.StorageId, limits.SilenceMax);
                 await sink.WriteAsync(rest[..count], limit.Token).ConfigureAwait(false);
                 _length += count;
                 rest = rest[count..];
@@ -99,6 +100,7 @@ internal sealed class ShardTarget(
     private void Fail(Exception error)
     {
         Failure ??= error;
+        timeouts.NoteFailure(Shard);
         if (error is OperationCanceledException && !cancel.IsCancellationRequested)
             shards.Suspect(request.StorageId);
     }

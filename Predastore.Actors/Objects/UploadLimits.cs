@@ -27,6 +27,9 @@ public sealed record UploadLimits
     /// <summary>Time for a storage id to make a shard durable: a queue of fsyncs may stand before it.</summary>
     public TimeSpan CommitMax { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>Replaces the three timeouts above while the upload cannot do without the late disks.</summary>
+    public TimeSpan SpinUpMax { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>Gives the memory of all uploads, and the shards that they may hold open on each other node.</summary>
     public MachineLimits Machine { get; init; } = MachineLimits.Current;
 

@@ -94,7 +94,7 @@ public sealed class UploadPipelineSpecs
     public async Task Large_batch_should_not_time_out_on_a_link_that_is_fast_enough_for_small_ones()
     {
         var time = new FakeTimeProvider();
-        var limits = new UploadLimits { Time = time, Machine = new MachineLimits(8L << 30, 2, null) };
+        var limits = new UploadLimits { Time = time, SpinUpMax = TimeSpan.Zero, Machine = new MachineLimits(8L << 30, 2, null) };
         await using var fixture = new StreamFixture(1, 0, 1, limits);
         using var body = new MemoryStream(new byte[3 * Batch]);
         int writes = 0;
