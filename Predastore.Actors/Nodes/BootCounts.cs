@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft;
+using Predastore.Actors.Space;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Nodes;
@@ -56,7 +57,7 @@ internal sealed class BootCounts(
 
         DiskIdentity? CountIfDue()
         {
-            if (IdentityFile.TryRead(disk, folder) is not { } identity || identity.Number != storageId)
+            if (open.Store.PollIdentity() is not { } identity || identity.Number != storageId)
                 return null;
             var state = new DiskState(
                 open, open.Store.CommitSequence, open.Store.Shards, objects.Metadata.News?.Changes ?? last?.State.Changes,
@@ -65,9 +66,28 @@ internal sealed class BootCounts(
             // Without checkpoints, only the distance between the counts reveals older metadata.
             if (state == last?.State && TimeProvider.System.GetElapsedTime(last.At) < idleInterval
                 && objects.Store.FeatureLevel >= Feature.RollbackDetection)
+            {
+                Survey(storageId, open);
                 return identity;
+            }
+
+            if (IdentityFile.TryRead(disk, folder) is not { } stored || stored.Number != storageId)
+                return null;
             last = new LastCount(state, TimeProvider.System.GetTimestamp());
-            return IdentityFile.CountBoot(disk, folder, identity);
+            return IdentityFile.CountBoot(disk, folder, stored);
+        }
+    }
+
+    // Lists the changed directories before the drive sleeps, so that a later status does not have to.
+    private void Survey(uint storageId, OpenDisk open)
+    {
+        try
+        {
+            _ = new DirectorySurvey(disk).OfDisk(storageId, open.Folder, open.Store.Stats());
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The disk must still be registered.
         }
     }
 

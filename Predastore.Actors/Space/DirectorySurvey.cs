@@ -20,7 +20,7 @@ internal sealed class DirectorySurvey(IDisk disk)
         use.BytesPreallocated += mirrorReserve + Math.Max(0, segments - stats.LiveBytes - use.BytesDead);
         use.BytesRaftHistory = Used(mirror, HistorySettings.FolderName);
         use.BytesCopies = Used(directory, StoredCopy.RootName)
-            + Math.Max(0, disk.UsedBytes(mirror) - mirrorReserve - use.BytesRaftHistory);
+            + Math.Max(0, disk.PolledBytes(mirror) - mirrorReserve - use.BytesRaftHistory);
         use.BytesMetadata = Used(directory, SegmentStore.IndexFolder) + use.BytesCopies + use.BytesRaftHistory;
         return use;
     }
@@ -31,7 +31,7 @@ internal sealed class DirectorySurvey(IDisk disk)
         DirectoryReport use = Begin(directory);
         use.IsReplica = isReplica;
         use.BytesRaftHistory = Used(directory, HistorySettings.FolderName);
-        use.BytesMetadata = Math.Max(0, disk.UsedBytes(directory) - use.BytesPreallocated);
+        use.BytesMetadata = Math.Max(0, disk.PolledBytes(directory) - use.BytesPreallocated);
         return use;
     }
 
@@ -49,5 +49,5 @@ internal sealed class DirectorySurvey(IDisk disk)
         };
     }
 
-    private long Used(string directory, string name) => disk.UsedBytes(Path.Combine(directory, name));
+    private long Used(string directory, string name) => disk.PolledBytes(Path.Combine(directory, name));
 }

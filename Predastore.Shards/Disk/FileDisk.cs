@@ -8,6 +8,8 @@ public sealed class FileDisk : IDisk
 {
     private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
+    private readonly FileBlocks _blocks = new();
+
     /// <inheritdoc/>
     public IDiskFile Open(string path, DiskOpenMode mode)
     {
@@ -98,7 +100,13 @@ public sealed class FileDisk : IDisk
     }
 
     /// <inheritdoc/>
-    public long UsedBytes(string path) => FileBlocks.BytesOf(path);
+    public long UsedBytes(string path) => new FileBlocks().BytesOf(path);
+
+    /// <inheritdoc/>
+    public long PolledBytes(string path) => _blocks.BytesOf(path);
+
+    /// <inheritdoc/>
+    public ulong? StampOf(string path) => FileStamp.Of(path);
 
     // Callers handle only IOException, so report a missing permission as one.
     private static void Typed(Action action)

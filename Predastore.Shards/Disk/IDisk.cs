@@ -49,6 +49,12 @@ public interface IDisk
 
     /// <summary>The space that a file, or all files below a directory, take up without holes. 0 if the path is missing.</summary>
     long UsedBytes(string path);
+
+    /// <summary>As <see cref="UsedBytes"/>, but only for reports: each listing is a <see cref="PolledRead{T}"/>.</summary>
+    long PolledBytes(string path) => UsedBytes(path);
+
+    /// <summary>The <see cref="FileStamp"/> of a path; null if only a read can tell whether it has changed.</summary>
+    ulong? StampOf(string path) => null;
 }
 
 /// <summary>

@@ -118,11 +118,11 @@ public static class IdentityFile
     /// Why a data path that is in use is not what it was, or null. A file that is there and cannot be read now proves nothing:
     /// the process may only lack descriptors.
     /// </summary>
-    public static string? WhyGone(IDisk disk, string dataPath, Func<DiskIdentity, bool> isSame)
+    public static string? WhyGone(IDisk disk, string dataPath, Func<DiskIdentity, bool> isSame, Func<DiskIdentity?>? read = null)
     {
         try
         {
-            return TryRead(disk, dataPath) is not { } found ? $"{Path.Combine(dataPath, Name)} is gone"
+            return (read is null ? TryRead(disk, dataPath) : read()) is not { } found ? $"{Path.Combine(dataPath, Name)} is gone"
                 : isSame(found) ? null
                 : $"{dataPath} is another disk now";
         }

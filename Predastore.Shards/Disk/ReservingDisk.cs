@@ -47,6 +47,10 @@ public sealed class ReservingDisk(
 
     public long UsedBytes(string path) => inner.UsedBytes(path);
 
+    public long PolledBytes(string path) => inner.PolledBytes(path);
+
+    public ulong? StampOf(string path) => inner.StampOf(path);
+
     public void DeleteFile(string path) => inner.DeleteFile(path);
 
     public void DeleteDirectory(string path) => inner.DeleteDirectory(path);

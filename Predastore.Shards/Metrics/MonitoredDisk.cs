@@ -39,6 +39,10 @@ public sealed class MonitoredDisk(IDisk inner) : IDisk
     // A walk of many files may take long on a healthy disk.
     public long UsedBytes(string path) => inner.UsedBytes(path);
 
+    public long PolledBytes(string path) => inner.PolledBytes(path);
+
+    public ulong? StampOf(string path) => Watch(path, () => inner.StampOf(path));
+
     private T Watch<T>(string path, Func<T> call) => MonitorOf(path) is { } monitor ? monitor.Watch(path, call) : call();
 
     private void Watch(string path, Action call)

@@ -8,6 +8,7 @@ namespace Predastore.Shards.Segments;
 /// </content>
 public sealed partial class SegmentStore
 {
+    private readonly PolledRead<DiskIdentity?> _identity = new();
     private volatile string? _vanished;
 
     /// <summary>
@@ -16,17 +17,32 @@ public sealed partial class SegmentStore
     public string? Vanished => _vanished;
 
     /// <summary>Looks for the identity, the index and all segments by their paths, and returns <see cref="Vanished"/>.</summary>
-    public string? LookForFiles() => LookFor(_segments.Values);
+    public string? LookForFiles() => LookFor(_segments.Values, polls: true);
+
+    /// <summary>The identity in the folder, as a <see cref="PolledRead{T}"/>; null if it is missing.</summary>
+    public DiskIdentity? PollIdentity()
+    {
+        string path = Path.Combine(_options.Directory, IdentityFile.Name);
+        if (!_disk.Exists(path))
+            return null;
+
+        // A file system that has shut down may still answer a stat, but opens no file.
+        ulong? stamp = _disk.StampOf(path);
+        if (stamp is not null)
+            _disk.Open(path, DiskOpenMode.ReadOnly).Dispose();
+        return _identity.Get(stamp, () => IdentityFile.TryRead(_disk, _options.Directory));
+    }
 
     /// <summary>Takes the owner's finding that the open files are no longer those at the paths.</summary>
     public void NoteVanished(string why) => _failure = _vanished = why;
 
-    private string? LookFor(IEnumerable<Segment> segments)
+    private string? LookFor(IEnumerable<Segment> segments, bool polls = false)
     {
         if (!_options.WatchesFolder || _vanished is not null)
             return _vanished;
 
-        string? missing = IdentityFile.WhyGone(_disk, _options.Directory, found => found.DiskUuid == _options.DiskUuid)
+        string? missing = IdentityFile.WhyGone(
+                _disk, _options.Directory, found => found.DiskUuid == _options.DiskUuid, polls ? PollIdentity : null)
             ?? (MissingPath(segments) is { } path ? $"{path} is gone" : null);
         if (missing is not null)
             _failure = _vanished = missing;

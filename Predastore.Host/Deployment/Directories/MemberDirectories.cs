@@ -12,6 +12,9 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
 {
     private const int EnrollmentBytes = 32;
 
+    private readonly FileUpkeep _upkeep = new(
+        directories.Select(OwnOf), directories.Select(MemberFileOf).Concat(directories.Select(ClusterFileOf)));
+
     private Guid? _cluster;
 
     /// <summary>The cluster whose data a directory holds; null if none holds any.</summary>
@@ -45,7 +48,7 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
     /// Updates the directories that have this node's member file, one of its disks, or its metadata. The node reports a disk
     /// that fails.
     /// </summary>
-    public void Update(MemberState state, byte[] clusterFile)
+    public void Update(MemberState state, byte[] clusterFile) => _upkeep.Run((state, Convert.ToHexString(clusterFile)), () =>
     {
         _cluster ??= DataOf;
         foreach (string directory in directories.Where(one => IsOwn(one, state)))
@@ -56,7 +59,7 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
                 StoreFiles.Write(ClusterFileOf(directory), clusterFile);
             });
         }
-    }
+    });
 
     /// <summary>Reads the enrollment ID, or stores a new one.</summary>
     public byte[] Enroll()

@@ -9,6 +9,10 @@ namespace Predastore.Host.Deployment.Directories;
 /// </summary>
 internal static class StoreFiles
 {
+    /// <summary>Set when an error is ignored on this thread, so that <see cref="FileUpkeep"/> tries again.</summary>
+    [field: ThreadStatic]
+    public static bool HasFailed { get; set; }
+
     public static string SpareOf(string file) => file + ".spare";
 
     /// <summary>The content of the spare of a file; null if it is missing or damaged.</summary>
@@ -32,6 +36,7 @@ internal static class StoreFiles
         }
         catch (IOException)
         {
+            HasFailed = true;
             return [];
         }
     }
@@ -56,6 +61,7 @@ internal static class StoreFiles
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             // The other directories have the files too, and the start reports a key that is missing.
+            HasFailed = true;
         }
     }
 }

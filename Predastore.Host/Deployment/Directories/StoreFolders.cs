@@ -29,6 +29,7 @@ internal static partial class StoreFolders
         }
         catch (Exception error) when (error is IOException or IdentityException)
         {
+            StoreFiles.HasFailed = true;
             return null;
         }
     }

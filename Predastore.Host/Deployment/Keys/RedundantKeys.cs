@@ -24,6 +24,11 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2), ReadyPoll = TimeSpan.FromMilliseconds(100);
 
+    private readonly FileUpkeep _upkeep = new(
+        directories,
+        directories.SelectMany(own => new[] { MasterIn(own), RootIn(own), NoteIn(own) })
+            .SelectMany(file => new[] { file, StoreFiles.SpareOf(file) }).Concat(named));
+
     // Read once: later damage to the file must not reach its spares.
     private byte[]? _rootKey;
 
@@ -89,7 +94,10 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
     { FirstPause = TimeSpan.Zero };
 
     /// <summary>One round of the job: fills new disks, copies added keys, and spares what the metadata has confirmed.</summary>
-    public void Maintain(Guid cluster, string region, IReadOnlySet<ulong> needed, bool writesSpares)
+    public void Maintain(Guid cluster, string region, IReadOnlySet<ulong> needed, bool writesSpares) => _upkeep.Run(
+        (cluster, region, string.Join(' ', needed.Order()), writesSpares), () => Update(cluster, region, needed, writesSpares));
+
+    private void Update(Guid cluster, string region, IReadOnlySet<ulong> needed, bool writesSpares)
     {
         // A home that holds only metadata has no disk.
         string[] accepted = [.. directories.Where(

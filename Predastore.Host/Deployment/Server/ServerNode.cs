@@ -69,6 +69,7 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
                 ? disk with { Folder = Path.Combine(resolved.NodeFolder, $"missing-disk-{disk.Entry.Id}") }
                 : disk)],
         };
+        BucketFolders[] folders = [.. storage.Disks.InUse.Select(folder => new BucketFolders(folder))];
         options = definition.IsAlone ? options with { FindBuckets = FindBuckets } : options with
         {
             Cluster = options.Cluster with { Source = StorePaths.ClusterFileOf(storage.Home) },
@@ -77,7 +78,7 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
         return new MemberRun(options, location, root, ownRoot is not null, shared, rejected, attempt.Restart)
         { Own = terms?.Settings() ?? OwnSettingsOf(definition), Terms = terms };
 
-        IEnumerable<BucketEntry> FindBuckets() => storage.Disks.InUse.SelectMany(StoreFolders.BucketsIn)
+        IEnumerable<BucketEntry> FindBuckets() => folders.SelectMany(folder => folder.Find())
             .Select(name => new BucketEntry(name, definition.Region, StoreNote.Account, Public: false, 1));
     }
 

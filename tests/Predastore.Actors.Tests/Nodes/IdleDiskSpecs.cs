@@ -51,6 +51,23 @@ public sealed class IdleDiskSpecs : IAsyncLifetime, IDisposable
         await Poll.UntilAsync(() => writes.Any(write => write.Path.Contains(IdentityFile.Name, StringComparison.Ordinal)), Limit);
     }
 
+    [SkippableFact]
+    public async Task Idle_disk_should_not_be_read()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "It needs Linux.");
+        await StartAsync(idleInterval: "12h", new FileDisk());
+        ConcurrentQueue<(string Path, long Round)> reads = new([("", Rounds)]);
+
+        // inotify also reports listings, and reads from the page cache.
+        using var watcher = new FileSystemWatcher(_node.Disks.Open()[1].Folder) { NotifyFilter = NotifyFilters.LastAccess };
+        watcher.Changed += (_, read) => reads.Enqueue((read.FullPath, Rounds));
+        watcher.EnableRaisingEvents = true;
+        await _node.Store.ExecuteAsync(new Command { CreateBucket = new CreateBucket { Name = "data", Owner = "1" } }, default);
+
+        await Poll.UntilAsync(() => Rounds >= reads.Last().Round + 20, Limit, () => $"the end of reads like {reads.Last()}");
+        Assert.Contains(reads, read => Path.GetFileName(read.Path) == IdentityFile.Name);
+    }
+
     [Fact]
     public async Task Disk_that_breaks_while_idle_should_fail_at_its_next_count()
     {
@@ -66,13 +83,13 @@ public sealed class IdleDiskSpecs : IAsyncLifetime, IDisposable
     private static bool IsWrite(DiskCall call)
         => call.Kind is DiskCallKind.Write or DiskCallKind.Sync && call.Path.Contains("/disk-1/", StringComparison.Ordinal);
 
-    private async Task StartAsync(string idleInterval)
+    private async Task StartAsync(string idleInterval, IDisk? disk = null)
     {
         ClusterNodeSettings settings = ClusterNodeSpecs.SettingsOf(_cluster, _temp.Path, [1, 2]);
         Config hocon = ConfigurationFactory.ParseString(
             $"predastore.count-interval = 20ms, predastore.idle-count-interval = {idleInterval}");
         NodeSettings system = settings.System with { Trust = null, Timing = TimingProfile.Alone, Overrides = hocon };
-        _node = await ClusterNode.StartAsync(settings with { Disk = _disk, System = system }, _cluster.Logs, default);
+        _node = await ClusterNode.StartAsync(settings with { Disk = disk ?? _disk, System = system }, _cluster.Logs, default);
         await Poll.UntilAsync(() => _node.IsReady, Limit);
     }
 }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Formation;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Hardware;
@@ -29,6 +30,7 @@ public sealed class SleepingDriveSpecs
         await hosts.ReadyAsync(4);
         await Task.WhenAll(Stores.Select(host => WriteAsync(hosts, host)));
 
+        string files = hosts.PathOf("files"), mounts = string.Join(' ', Enumerable.Range(1, 6).Select(drives.PathOf));
         using var http = new HttpClient();
         (string counts, Stopwatch quiet) = ("", Stopwatch.StartNew());
         await Poll.UntilAsync(HasSleptAsync, Quiet + SettleMax, () => $"more than {quiet.Elapsed} without I/O", Quiet / 60);
@@ -57,7 +59,16 @@ public sealed class SleepingDriveSpecs
             }
 
             if (await CountsAsync() is var now && now != counts)
+            {
+                // Only now, because the listing may itself read the drives.
+                await NetworkNamespace.RunAsync(
+                    drives.Enter, $"find {mounts} -ignore_readdir_race -type f > {files} || test -s {files}");
                 (counts, quiet) = (now, Stopwatch.StartNew());
+            }
+
+            // Without cached pages, every read of a file reaches its drive.
+            await NetworkNamespace.RunAsync(
+                drives.Enter, $"while read -r f; do dd if=$f iflag=nocache count=0 status=none || test ! -e $f; done < {files}");
             return quiet.Elapsed >= Quiet;
         }
     }
