@@ -82,8 +82,9 @@ public sealed partial class SegmentStore
     {
         lock (_indexLock)
         {
-            // The directory may hold another disk by now.
-            if (_totals.IsStored && _failure is null && _options.MayRecordSequence() && LookFor([]) is null)
+            // The directory may hold another disk by now. That check reads, so an idle disk must not get to it.
+            if (_totals.IsStored && _failure is null && !_sequenceFile.Holds(_totals.CommitSequence)
+                && _options.MayRecordSequence() && LookFor([]) is null)
                 _sequenceFile.Write(_totals.CommitSequence);
         }
     }

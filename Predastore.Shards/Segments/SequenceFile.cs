@@ -20,9 +20,11 @@ internal sealed class SequenceFile(IDisk disk, string directory)
         ? BinaryPrimitives.ReadUInt64BigEndian(content)
         : 0;
 
+    public bool Holds(ulong sequence) => sequence == _written;
+
     public void Write(ulong sequence)
     {
-        if (sequence == _written)
+        if (Holds(sequence))
             return;
         Span<byte> content = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64BigEndian(content, sequence);
