@@ -58,12 +58,12 @@ public sealed class SleepingDriveSpecs
                 await http.GetStringAsync(new Uri($"http://{hosts.Address(host)}:9464/metrics"));
             }
 
-            if (await CountsAsync() is var now && now != counts)
+            if (await CountsAsync() != counts)
             {
                 // Only now, because the listing may itself read the drives.
                 await NetworkNamespace.RunAsync(
                     drives.Enter, $"find {mounts} -ignore_readdir_race -type f > {files} || test -s {files}");
-                (counts, quiet) = (now, Stopwatch.StartNew());
+                (counts, quiet) = (await CountsAsync(), Stopwatch.StartNew());
             }
 
             // Without cached pages, every read of a file reaches its drive.
