@@ -17,6 +17,7 @@ internal static unsafe class Md5Kernel
     public const int Lanes = 4;
 
     private const int Words = BlockBytes / sizeof(uint);
+    private const int PrefetchVectors = 32;
 
     public static readonly uint[] Sines = [.. Enumerable.Range(1, 64).Select(i => (uint)(Math.Abs(Math.Sin(i)) * (1L << 32)))];
 
@@ -50,6 +51,15 @@ internal static unsafe class Md5Kernel
         Word a = state[0], b = state[1], c = state[2], d = state[3];
         for (; count > 0; count--, w += 4, x += 4, y += 4, z += 4)
         {
+            // The bytes have often left the cache, and the CPU's own prefetcher stops at each page.
+            if (Sse.IsSupported)
+            {
+                Sse.Prefetch0(w + PrefetchVectors);
+                Sse.Prefetch0(x + PrefetchVectors);
+                Sse.Prefetch0(y + PrefetchVectors);
+                Sse.Prefetch0(z + PrefetchVectors);
+            }
+
             Transpose(w[0], x[0], y[0], z[0], words);
             Transpose(w[1], x[1], y[1], z[1], words + 4);
             Transpose(w[2], x[2], y[2], z[2], words + 8);
