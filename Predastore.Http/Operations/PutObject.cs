@@ -33,7 +33,7 @@ internal static class PutObject
     /// <param name="bucket">Its bucket.</param>
     /// <param name="basis">What must still hold at the commit, if the row was read before the request began.</param>
     /// <param name="beforeBody">Called after all checks that need no body.</param>
-    public static async Task WriteAsync(S3Request request, BucketRow bucket, DecidedOn? basis = null, Func<Task>? beforeBody = null)
+    public static async Task WriteAsync(S3Request request, BucketRow bucket, DecidedOn? basis = null, Action? beforeBody = null)
     {
         BodyExpectations expected = Expect(request, BytesMax);
         PutVersion put = await PrepareAsync(request, bucket, expected);
@@ -41,8 +41,7 @@ internal static class PutObject
         if (expected.Length >= EarlyQuotaBytesMin && request.Store.FeatureLevel >= Feature.Quotas)
             await RequireRoomAsync(request, bucket, expected.Length);
         using OpenSeal? seal = await Seals.NewAsync(request, bucket);
-        if (beforeBody is not null)
-            await beforeBody();
+        beforeBody?.Invoke();
         await using VerifiedBody body = BodyHeaders.Open(request.Http.Request, request.Auth, expected);
         await using IStagedObject staged = await OpenSeal.StageAsync(request, bucket, body, expected.Length, seal);
         await CommitAsync(request, bucket, put, staged, body, seal);

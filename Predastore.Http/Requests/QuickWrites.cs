@@ -53,46 +53,38 @@ public sealed class QuickWrites(TimeProvider time)
     }
 
     /// <summary>Writes the object and answers. False means that nothing has changed, and that the body can be read from its beginning.</summary>
-    internal async Task<bool> TryPutAsync(S3Request request, Func<S3Request, BucketRow, DecidedOn, Func<Task>, Task> write)
+    internal async Task<bool> TryPutAsync(S3Request request, Func<S3Request, BucketRow, DecidedOn, Action, Task> write)
     {
         // Signatures of chunks can be checked only once.
         if (request.Http.Request.ContentLength is not (<= BodyBytesMax and long length) || request.Auth.Chunks is not null
             || Known(request) is not { } known)
             return false;
-        byte[]? body = null;
-        bool reading = false;
+        KeptBody? body = null;
         try
         {
             if (Interlocked.Add(ref _keptBytes, length) > KeptBytesMax)
                 return false;
             DecidedOn basis = await BeginAsync(request, known);
             Access.Require(request, known.Bucket);
-            await write(request, known.Bucket, basis, KeepBodyAsync);
+            await write(request, known.Bucket, basis, KeepBody);
             return true;
         }
-        catch (S3Exception) when (!reading)
+        catch (S3Exception) when (body is not { IsReading: true })
         {
-            request.UndoTrial();
             if (body is not null)
-                SetBody(request.Http, body[..(int)length], (int)length);
+                SetBody(request.Http, await body.ReopenAsync(request.Cancel));
+            request.UndoTrial();
             return false;
         }
         finally
         {
             Interlocked.Add(ref _keptBytes, -length);
 
-            // After a failed read the buffer may still be in use.
-            if (body is not null && !reading)
-                TransferArrays.Pool.Return(body);
+            if (body is not null)
+                await body.DisposeAsync();
         }
 
-        async Task KeepBodyAsync()
-        {
-            (body, reading) = (TransferArrays.Pool.Rent((int)length), true);
-            await request.Http.Request.Body.ReadExactlyAsync(body.AsMemory(0, (int)length), request.Cancel);
-            reading = false;
-            SetBody(request.Http, body, (int)length);
-        }
+        void KeepBody() => SetBody(request.Http, body = new KeptBody(request.Http.Request.Body, (int)length));
     }
 
     /// <summary>The cached answer for the bucket of a request; null if the request must read the metadata first.</summary>
@@ -113,9 +105,9 @@ public sealed class QuickWrites(TimeProvider time)
     private static bool CanStartAgain(S3Request request)
         => request.Store.FeatureLevel >= Feature.QuickWrites && request.Headers.Origin.Count == 0;
 
-    private static void SetBody(HttpContext http, byte[] body, int length)
+    private static void SetBody(HttpContext http, Stream body)
     {
-        http.Request.Body = new MemoryStream(body, 0, length, writable: false);
+        http.Request.Body = body;
         http.Features.Set<IRequestBodyPipeFeature>(new RequestBodyPipeFeature(http));
     }
 }

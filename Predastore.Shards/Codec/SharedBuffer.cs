@@ -34,7 +34,8 @@ public sealed class SharedBuffer(int length) : MemoryManager<byte>
     {
     }
 
-    internal void Retain() => Interlocked.Increment(ref _references);
+    /// <summary>Adds a reference.</summary>
+    public void Retain() => Interlocked.Increment(ref _references);
 
     protected override bool TryGetArray(out ArraySegment<byte> segment)
     {
