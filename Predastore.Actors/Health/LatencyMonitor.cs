@@ -16,6 +16,8 @@ internal sealed partial class LatencyMonitor(
     private readonly Lock _lock = new();
     private readonly LatencyState _state = new(topology.View.Self, settings);
     private TimeSpan _clientsWaited;
+    private TopologyView? _view;
+    private uint[] _disks = [];
 
     /// <summary>Null on a node without a metadata replica.</summary>
     public LeaderEviction? Eviction { get; init; }
@@ -52,11 +54,13 @@ internal sealed partial class LatencyMonitor(
         SlowSet slow;
         lock (_lock)
         {
+            if (waited == _clientsWaited && ReferenceEquals(view, _view) && disks.SequenceEqual(_disks) && _state.IsQuiet(Now))
+                return LatencyState.IdlePause;
             round = _state.Begin(view.Nodes.Keys.Where(view.IsAlive), disks, hasClients: waited != _clientsWaited, Now);
             (report, slow, reporters) = (_state.Report(Now), _state.Verdict, [.. _state.Reporters]);
         }
 
-        _clientsWaited = waited;
+        (_clientsWaited, _view, _disks) = (waited, view, disks);
         foreach (uint node in round.Nodes)
             _ = MeasureAsync(_state.Nodes, node, ExchangeAsync(node, report));
         foreach (uint disk in round.Disks)

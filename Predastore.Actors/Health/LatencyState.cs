@@ -45,6 +45,10 @@ internal sealed class LatencyState(uint self, SlowSettings settings)
 
     private IEnumerable<LatencyReport> Reports => _reports.Values.Select(peer => peer.Report);
 
+    /// <summary>True if a round without clients, and with the same nodes and disks, would change nothing.</summary>
+    public bool IsQuiet(TimeSpan now) => _dueAt is null && _reports.Count == 0 && Nodes.ObserverLag.TotalMilliseconds < 1
+        && !DoubtsDisks(now) && !Nodes.Slow.Any() && !Nodes.Undecided.Any();
+
     /// <summary>A late write only starts the probes, because writes differ too much in size to be compared.</summary>
     public void NoteLateSync(TimeSpan now) => _lateSyncAt = now;
 

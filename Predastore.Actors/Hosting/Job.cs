@@ -69,6 +69,11 @@ public sealed class JobRound(CancellationToken cancel)
     /// </summary>
     public bool AwaitsChange { get; set; }
 
+    /// <summary>
+    /// True if the next round may wait for <see cref="JobRun.IdlePause"/> while the metadata has not changed for a while.
+    /// </summary>
+    public bool SlowsWhenIdle { get; set; }
+
     /// <summary>True if the job is done for good.</summary>
     public bool IsLast { get; set; }
 

@@ -5,6 +5,8 @@ namespace Predastore.Actors.Hosting;
 /// <summary>Runs the rounds of one job, and keeps its state.</summary>
 internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, TimeProvider time)
 {
+    public static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(4), IdleAfter = TimeSpan.FromSeconds(15);
+
     private static readonly TimeSpan LogAgainAfter = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan AwaitChangeMax = TimeSpan.FromMinutes(1);
 
@@ -14,7 +16,8 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
     private volatile JobState _state = new(job.Name, job.Place);
     private readonly HashSet<Type> _loggedTypes = [];
     private long _loggedAt;
-    private (ulong Changes, long Since)? _awaited;
+    private (ulong Changes, long Since, TimeSpan Max)? _awaited;
+    private (ulong? Changes, long Since) _seen;
     private Task? _wake;
 
     // How long the last round held its thread before its first wait. Null until a round has run.
@@ -31,7 +34,7 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
     private bool MayRun => IsMine && !(CanPause && IsHeld);
 
     private bool AwaitsChange
-        => _awaited is (var changes, var since) && changes == host.Changes() && time.GetElapsedTime(since) < AwaitChangeMax;
+        => _awaited is (var changes, var since, var max) && changes == host.Changes() && time.GetElapsedTime(since) < max;
 
     /// <summary>Runs until the job is done or cancelled. A job without a first pause always gets its first round.</summary>
     public async Task RunAsync(CancellationToken cancel)
@@ -65,13 +68,17 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
         var round = new JobRound(mine.Token) { Progress = _state.Progress };
         _state = _state with { Phase = JobState.Running, Round = round };
         ulong? changes = host.Changes();
+        if (changes != _seen.Changes)
+            _seen = (changes, time.GetTimestamp());
         _awaited = null;
         try
         {
             await WatchAsync(round, mine, JobTimer.Shares(paused) && _blocked < JobTimer.QuickMax).ConfigureAwait(false);
             _wake = round.Wake;
             if (round.AwaitsChange && changes is not null)
-                _awaited = (changes.Value, time.GetTimestamp());
+                _awaited = (changes.Value, time.GetTimestamp(), AwaitChangeMax);
+            else if (round.SlowsWhenIdle && changes is not null && time.GetElapsedTime(_seen.Since) >= IdleAfter)
+                _awaited = (changes.Value, time.GetTimestamp(), IdlePause - (JobTimer.Interval / 2));
             Succeed();
             _state = _state.After(round.Fault, time);
         }

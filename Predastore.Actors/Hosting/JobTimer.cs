@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Hosting;
 
@@ -56,7 +57,7 @@ internal sealed class JobTimer(TimeProvider time)
             _checks.Remove(check);
     }
 
-    private void Start() => _timer ??= time.CreateTimer(_ => Tick(), null, Interval, Interval);
+    private void Start() => _timer ??= time.CreateAlignedTimer(Tick, Interval);
 
     private void Tick()
     {

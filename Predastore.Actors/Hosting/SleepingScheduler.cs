@@ -13,16 +13,19 @@ namespace Predastore.Actors.Hosting;
 /// </summary>
 internal sealed class SleepingScheduler : SchedulerBase, IDisposable
 {
-    private const long OnceStepMs = 50, RepeatedStepMs = 100, SecondMs = 1000;
+    private const long OnceStepMs = 50, RepeatedStepMs = 100, SkippedMaxMs = 500, SecondMs = 1000;
     private const int SweepAtMin = 1024;
 
     private readonly object _lock = new();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
+    // Short timers that were left out. They fire when the thread next wakes, at the latest after SkippedMaxMs.
+    private readonly List<Entry> _skipped = [];
+
     // Timers of the same time fire in the order in which they were set.
     private PriorityQueue<Entry, (long DueMs, long Number)> _entries = new();
     private long _number;
-    private long _wakeAtMs;
+    private long _wakeAtMs, _skippedDueMs = long.MaxValue;
     private int _sweepAt = SweepAtMin;
     private bool _ended;
 
@@ -60,16 +63,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
 
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable)
-    {
-        string type = message.GetType().ToString();
-        Add(initialDelay, interval, Tell, cancelable);
-
-        void Tell()
-        {
-            if (Skips?.Invoke(type, _clock.Elapsed) != true)
-                receiver.Tell(message, sender);
-        }
-    }
+        => Add(initialDelay, interval, () => receiver.Tell(message, sender), cancelable, message.GetType().ToString());
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable)
         => Add(delay, TimeSpan.Zero, action, cancelable);
@@ -94,9 +88,9 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
         return intervalMs % SecondMs == 0 ? dueMs - Math.Min(dueMs % SecondMs, intervalMs / SecondMs * OnceStepMs) : dueMs;
     }
 
-    private void Add(TimeSpan delay, TimeSpan interval, Action action, ICancelable? cancelable)
+    private void Add(TimeSpan delay, TimeSpan interval, Action action, ICancelable? cancelable, string? type = null)
     {
-        var entry = new Entry(action, (long)Math.Ceiling(interval.TotalMilliseconds), cancelable);
+        var entry = new Entry(action, (long)Math.Ceiling(interval.TotalMilliseconds), cancelable, type);
         long dueMs = _clock.ElapsedMilliseconds + 1 + (long)Math.Ceiling(delay.TotalMilliseconds);
         long stepMs = entry.IntervalMs switch
         {
@@ -128,31 +122,56 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
 
     private void Run()
     {
-        while (WaitForNext() is { } entry)
+        while (WaitForNext() is var (entry, firedMs))
         {
+            bool isSkipped = false;
             try
             {
-                entry.Action();
+                isSkipped = entry.Type is { } type && Skips?.Invoke(type, _clock.Elapsed) == true;
+                if (!isSkipped)
+                    entry.Action();
             }
             catch (Exception error)
             {
                 Log.Error(error, "A timer failed: {0}", error.Message);
             }
+
+            if (isSkipped && entry.IntervalMs <= SkippedMaxMs)
+            {
+                _skippedDueMs = Math.Min(_skippedDueMs, firedMs + SkippedMaxMs);
+                _skipped.Add(entry);
+            }
+            else if (entry.IntervalMs > 0)
+            {
+                lock (_lock)
+                    Enqueue(entry, NextDue(firedMs, entry.IntervalMs));
+            }
         }
     }
 
-    private Entry? WaitForNext()
+    private void RequeueSkipped(long now)
+    {
+        foreach (Entry entry in _skipped)
+            Enqueue(entry, now - (now % RepeatedStepMs));
+        _skipped.Clear();
+        _skippedDueMs = long.MaxValue;
+    }
+
+    private (Entry Entry, long FiredMs)? WaitForNext()
     {
         lock (_lock)
         {
             while (!_ended)
             {
                 long now = _clock.ElapsedMilliseconds;
+                if (now >= _skippedDueMs)
+                    RequeueSkipped(now);
                 if (!_entries.TryPeek(out Entry? entry, out (long DueMs, long) at) || (at.DueMs > now && !entry.IsCancelled))
                 {
-                    _wakeAtMs = entry is null ? long.MaxValue : at.DueMs;
+                    _wakeAtMs = Math.Min(_skippedDueMs, entry is null ? long.MaxValue : at.DueMs);
                     Monitor.Wait(_lock, (int)Math.Min(int.MaxValue, _wakeAtMs - now));
                     _wakeAtMs = 0;
+                    RequeueSkipped(_clock.ElapsedMilliseconds);
                     continue;
                 }
 
@@ -161,16 +180,14 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
                     continue;
 
                 // After a pause of the process a timer fires once. A burst of ticks would look like a long silence of the peers.
-                if (entry.IntervalMs > 0)
-                    Enqueue(entry, NextDue(now - ((now - at.DueMs) % RepeatedStepMs), entry.IntervalMs));
-                return entry;
+                return (entry, now - ((now - at.DueMs) % RepeatedStepMs));
             }
 
             return null;
         }
     }
 
-    private sealed record Entry(Action Action, long IntervalMs, ICancelable? Cancelable)
+    private sealed record Entry(Action Action, long IntervalMs, ICancelable? Cancelable, string? Type)
     {
         public bool IsCancelled => Cancelable is { IsCancellationRequested: true };
     }

@@ -111,6 +111,8 @@ internal sealed class NodeDiskCopies : IStateCopy, IDisposable
             round.Progress = !_worker.Snapshot.IsCompleted ? new("writing a new copy")
                 : current.Length > 0 ? new($"up to date on disk {string.Join(", ", current.Order())}")
                 : null;
+            round.SlowsWhenIdle = _worker.Snapshot.IsCompleted && current.Length > 0
+                && _worker.Disks.All(disk => disk.IsReady && disk.Copies.TrueForAll(copy => copy.IsCurrent));
         }
 
         if (!_source.IsFollowed && _worker.Disks.All(disk => disk.IsReady))

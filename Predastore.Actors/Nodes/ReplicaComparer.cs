@@ -54,6 +54,7 @@ internal sealed partial class ReplicaComparer(IRaftGroup group, MetadataMachine 
         else
         {
             pinned?.Dispose();
+            round.SlowsWhenIdle = true;
             if (status.Role != RaftRole.Leader || !IsDue(row, status.Members))
                 return;
             command.Begin.Add(status.Members.All.Select(id => new ReplicaHash { Node = id.Node, Incarnation = id.Incarnation }));

@@ -62,6 +62,7 @@ internal sealed class FileWatch
     private Task LookAsync(JobRound round)
     {
         Look();
+        round.SlowsWhenIdle = _seen == _known;
         return Task.CompletedTask;
     }
 

@@ -1,3 +1,5 @@
+using Predastore.Shards;
+
 namespace Predastore.Host.Files;
 
 /// <summary>
@@ -18,7 +20,7 @@ internal sealed class HeldLock : IDisposable
     public HeldLock(FileStream file, Func<FileStream?> lockAgain, TimeProvider time)
     {
         (_file, _path, _lockAgain) = (file, file.Name, lockAgain);
-        _timer = time.CreateTimer(_ => Check(), null, Interval, Interval);
+        _timer = time.CreateAlignedTimer(Check, Interval);
     }
 
     public void Dispose()

@@ -17,7 +17,7 @@ internal sealed class IdleWatch : IDisposable
         Limit = options.StreamIdle;
         // A stalled stream is aborted between 1 and 1.25 limits after the stall began.
         TimeSpan period = TimeSpan.FromTicks(Math.Clamp(Limit.Ticks / 4, TimeSpan.TicksPerMillisecond * 10, TimeSpan.TicksPerSecond * 5));
-        _timer = Time.CreateTimer(static self => ((IdleWatch)self!).Look(), this, period, period);
+        _timer = Time.CreateAlignedTimer(Look, period);
     }
 
     /// <summary>How long an operation may make no progress.</summary>

@@ -24,7 +24,7 @@ public sealed class TlsTransport : ITransport
         _options = options ?? new TransportOptions();
         _watch = new IdleWatch(_options);
         TimeSpan period = _options.PooledIdle / 4;
-        _trim = _options.Time.CreateTimer(static self => ((TlsTransport)self!).Trim(), this, period, period);
+        _trim = _options.Time.CreateAlignedTimer(Trim, period);
     }
 
     /// <inheritdoc/>

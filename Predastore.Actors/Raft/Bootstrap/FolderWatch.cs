@@ -1,5 +1,6 @@
 using Predastore.Actors.Raft.Journal;
 using Predastore.Actors.Raft.Mirror;
+using Predastore.Shards;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Raft.Bootstrap;
@@ -35,7 +36,7 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
     public void Start(RaftReplica replica, TimeProvider time)
     {
         _replica = replica;
-        _timer = time.CreateTimer(_ => OnTimer(), null, Interval, Interval);
+        _timer = time.CreateAlignedTimer(OnTimer, Interval);
     }
 
     public IOrderedKv Open(string directory, OrderedKvOptions options)

@@ -60,7 +60,11 @@ internal sealed class DefinitionSync(LocalMember member, MemberRun run, ClusterN
         object inputs = (member.State, member.File?.Proposal, cluster.Epoch, cluster.Geometry, disks, keys, Leads);
         if (inputs.Equals(_synced) && !member.Definition.HasMembershipPorts
             && (member.Definition.IsAlone || time.GetElapsedTime(_syncedAt) < RefreshPause))
+        {
+            round.SlowsWhenIdle = round.Pause is null;
             return;
+        }
+
         await SyncAsync(cluster, round.Cancel);
         (_synced, _syncedAt) = (inputs, time.GetTimestamp());
     }

@@ -87,7 +87,7 @@ internal sealed class MemberUpkeep(
         else if (!node.Node.IsReady || RestartReason is not null || member.Definition.Version != _gossipedVersion
             || time.GetElapsedTime(_gossiped) > RootPause)
             await GossipAsync(round.Cancel);
-        else
+        else if (member.Definition.Members.Any(IsAbsent))
             await gossip.ExchangeAsync(member.Definition.Members.Where(IsAbsent), [], round.Cancel);
 
         // It may be running with an old definition, and refuse this node.

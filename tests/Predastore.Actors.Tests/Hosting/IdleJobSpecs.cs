@@ -46,6 +46,26 @@ public sealed class IdleJobSpecs
     }
 
     [Fact]
+    public async Task Job_should_slow_down_only_while_the_metadata_stays_the_same()
+    {
+        var time = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromMilliseconds(10) };
+        List<TimeSpan> starts = [];
+        var jobs = new BackgroundJobs(NullLogger.Instance, time) { Changes = () => starts.Count < 4 ? 1UL : 2 };
+
+        await jobs.RunAsync(new Job("poll", JobEffects.None, TimeSpan.Zero, PollAsync), default).WaitAsync(Limit);
+
+        Assert.Equal([0, 18, 3, 0, 0], starts.Zip(starts.Skip(1), (first, next) => (next - first).Seconds));
+
+        Task PollAsync(JobRound round)
+        {
+            starts.Add(time.GetElapsedTime(0));
+            time.Advance(starts.Count == 2 ? JobRun.IdleAfter : TimeSpan.Zero);
+            (round.SlowsWhenIdle, round.IsLast) = (true, starts.Count == 6);
+            return Task.CompletedTask;
+        }
+    }
+
+    [Fact]
     public async Task Wake_should_end_a_pause()
     {
         var wake = new TaskCompletionSource();

@@ -55,5 +55,20 @@ public sealed class SleepingSchedulerSpecs : IDisposable
         Assert.True(_fired.ElementAt(3).At - _fired.First().At > 6 * step);
     }
 
+    [Fact]
+    public async Task Skipped_timer_should_go_on_at_a_slower_pace()
+    {
+        _scheduler.Skips = (type, _) =>
+        {
+            Fire(type);
+            return true;
+        };
+        ((ITellScheduler)_scheduler).ScheduleTellRepeatedly(default, TimeSpan.FromMilliseconds(100), ActorRefs.Nobody, "", null);
+
+        await ScriptedMetadata.UntilAsync(() => _fired.Count >= 4);
+
+        Assert.True(_fired.ElementAt(3).At - _fired.First().At > TimeSpan.FromMilliseconds(600));
+    }
+
     private void Fire(string name) => _fired.Enqueue((name, _scheduler.MonotonicClock));
 }
