@@ -12,7 +12,7 @@ internal sealed class ShardTimeouts(
     private readonly Call?[] _calls = new Call?[plan.Geometry.Total];
     private readonly UploadLimits _limits = limits;
 
-    /// <summary>The shards that must respond before a late one is given up. The default assumes that a retry is possible.</summary>
+    /// <summary>The shards that must respond before a late one is given up. The default assumes a possible retry.</summary>
     public int Needed { get; set; } = Math.Min(plan.Geometry.K, plan.Geometry.Total - 1);
 
     public Call Start(int shard, uint storageId, TimeSpan timeout) => _calls[shard] = new Call(this, storageId, timeout, cancel);

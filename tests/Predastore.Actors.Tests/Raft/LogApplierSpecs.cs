@@ -147,7 +147,10 @@ public sealed class LogApplierSpecs : IDisposable
             Term = term,
             Snapshot = new()
             {
-                Index = index, Term = term, Configuration = _leader.Log.Membership.ToWire(), Folder = sink.Complete(),
+                Index = index,
+                Term = term,
+                Configuration = _leader.Log.Membership.ToWire(),
+                Folder = sink.Complete(),
             },
         };
     }

@@ -222,7 +222,9 @@ public sealed class HttpsSpecs : IAsyncLifetime
     {
         using Process client = Process.Start(new ProcessStartInfo("openssl", $"s_client -connect {_door.Https.Authority} {flags}")
         {
-            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
         })!;
         Task<string> output = client.StandardOutput.ReadToEndAsync();
         foreach (string command in commands)
