@@ -34,13 +34,15 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
         await BeginUploadsAsync(s3, Count, Size);
         await SendAsync(body.AsMemory(0, First));
 
-        // No upload can end, so this passes only if each has written its first stripe, of 8+3 cells, to the disks.
+        // No upload can end, so this passes only if each has handed its first stripe, of 8+3 cells, to the disks. The first
+        // shards stay in the 256 MiB of write buffers, with 160 KiB each. All others are written at once.
+        const int Buffered = 256 * Mib / (160 << 10);
         int sent = First;
         await S3Cluster.WaitUntilAsync(
             async () =>
             {
                 await SendAsync(body.AsMemory(sent++, 1));
-                return WrittenBytes() - before >= Count * 11L * (64 << 10);
+                return WrittenBytes() - before >= ((Count * 11L) - Buffered) * (64 << 10);
             },
             OneServer.Limit, "all uploads write");
         await s3.WriteAsync("files", "other", new string('x', Mib));
