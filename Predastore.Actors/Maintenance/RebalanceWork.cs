@@ -50,6 +50,10 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, Re
         tidy.RepeatIfStuck(Math.Max(0, recoded) + Math.Max(0, crowded), TimeSpan.Zero);
         await tidy.RunAsync([], isHeld ? PlanCrowdedAsync : plan, cancel).ConfigureAwait(false);
         parts.Progress.MovesLeft[partition] = recoded > 0 ? 0 : tidy.RowsLeft;
+
+        // If the partition has left during the round, no later round would correct the count.
+        if (!_tidies.ContainsKey(partition))
+            parts.Progress.MovesLeft.TryRemove(partition, out _);
         return !tidy.HasEnded;
     }
 

@@ -239,6 +239,8 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
 
     public bool IsSettled(int partition) => _work.IsSettled(partition);
 
+    public void HandOver(int partition) => _work.HandOver(partition);
+
     /// <summary>Another node keeps all partitions for one round, and hands them back.</summary>
     public async Task RoundElsewhereAsync()
     {

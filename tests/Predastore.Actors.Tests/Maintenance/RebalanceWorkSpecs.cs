@@ -252,6 +252,23 @@ public sealed class RebalanceWorkSpecs
         fixture.AssertCensus();
     }
 
+    [Fact]
+    public async Task Partition_that_leaves_during_a_round_should_leave_no_moves_in_the_status()
+    {
+        await using MaintenanceFixture fixture = await FilledAsync(2, 1, 5, inRing: 3);
+        int partition = fixture.FullestPartition(out _);
+        fixture.SetRing(1, 2, 3, 4, 5);
+        fixture.Metadata.Asked = query =>
+        {
+            if (query.WalkData is not null)
+                fixture.HandOver(partition);
+        };
+
+        await fixture.RoundAsync(partition);
+
+        Assert.Empty(fixture.Parts.Progress.MovesLeft);
+    }
+
     private static async Task<MaintenanceFixture> FilledAsync(int k, int m, int storages, int inRing = 0, MaintenanceSettings? settings = null)
     {
         var fixture = new MaintenanceFixture(k, m, storages, inRing, settings: settings);
