@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 
 namespace Predastore.Shards.Transport;
 
@@ -46,6 +47,9 @@ public sealed class ClusterTrust : IDisposable
     /// <summary>What runs TLS on the shard connections that begin from now on.</summary>
     public TlsEngine Engine { get; set; } = TlsEngines.Default;
 
+    /// <summary>A secret of this node that survives a restart. Set it if the key of the certificate does not.</summary>
+    public byte[]? StableSecret { private get; set; }
+
     /// <summary>True once a node has shown a valid certificate with a higher number than all <see cref="Members"/>.</summary>
     public bool HasMetUnknownNode { get; private set; }
 
@@ -87,6 +91,29 @@ public sealed class ClusterTrust : IDisposable
 
     /// <summary>Sets more CAs whose nodes are accepted, as PEM, or none. They stay through a <see cref="Renew"/>.</summary>
     public void AlsoTrust(string? caPem) => _otherRoots = caPem is null ? [] : PemText.Certificates(caPem, "the other CAs");
+
+    /// <summary>A key of 32 bytes that this node derives again after a restart; null if it has no secret for that.</summary>
+    public byte[]? DeriveKey(string purpose)
+    {
+        byte[] exported = [];
+        try
+        {
+            X509Certificate2 own = Certificate;
+            using AsymmetricAlgorithm? key = own.GetECDsaPrivateKey() ?? (AsymmetricAlgorithm?)own.GetRSAPrivateKey();
+            byte[] secret = StableSecret ?? (exported = key?.ExportPkcs8PrivateKey() ?? []);
+            byte[] info = Encoding.UTF8.GetBytes(purpose);
+            return secret is [] ? null : HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, 32, info: info);
+        }
+        catch (CryptographicException)
+        {
+            // The key store of the platform does not export keys.
+            return null;
+        }
+        finally
+        {
+            CryptographicOperations.ZeroMemory(exported);
+        }
+    }
 
     /// <summary>As <see cref="Load(string, string, string, TimeProvider)"/>, also with a certificate that peers refuse: what an impostor would hold.</summary>
     internal static ClusterTrust LoadUnchecked(string caPem, string certPem, string keyPem, TimeProvider? time = null)

@@ -1,8 +1,5 @@
 using System.Net;
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-using System.Text;
 
 namespace Predastore.Shards.Transport;
 
@@ -26,26 +23,8 @@ internal static unsafe class QuicLibrary
     /// No kernel resets the QUIC connections of a killed process, so peers would send requests into them until a timeout. With
     /// the same key as before, the restarted node resets them itself (RFC 9000, section 10.3).
     /// </summary>
-    public static bool SetResetKey(X509Certificate2 own, IPEndPoint endpoint)
-    {
-        using AsymmetricAlgorithm? key = own.GetECDsaPrivateKey() ?? (AsymmetricAlgorithm?)own.GetRSAPrivateKey();
-        byte[] secret = [];
-        try
-        {
-            secret = key?.ExportPkcs8PrivateKey() ?? [];
-            byte[] purpose = Encoding.UTF8.GetBytes($"predastore stateless reset {endpoint}");
-            return secret.Length > 0 && Set(GlobalResetKey, HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, 32, info: purpose));
-        }
-        catch (CryptographicException)
-        {
-            // The key store of the platform does not export keys.
-            return false;
-        }
-        finally
-        {
-            CryptographicOperations.ZeroMemory(secret);
-        }
-    }
+    public static bool SetResetKey(ClusterTrust trust, IPEndPoint endpoint)
+        => trust.DeriveKey($"predastore stateless reset {endpoint}") is { } key && Set(GlobalResetKey, key);
 
     private static bool ApplySettings()
     {

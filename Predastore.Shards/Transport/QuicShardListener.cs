@@ -59,7 +59,7 @@ public sealed class QuicShardListener : ITransportListener
             },
             cancel).ConfigureAwait(false);
         // The library refuses the key until it has started its threads, which the first listener causes.
-        QuicLibrary.SetResetKey(trust.Certificate, listener.LocalEndPoint);
+        QuicLibrary.SetResetKey(trust, listener.LocalEndPoint);
         return new QuicShardListener(listener, handler, options, refused);
     }
 

@@ -53,7 +53,9 @@ internal sealed class ClusterAuthority
         using DevelopmentCa issuer = trusted[0].Open(time);
         IssuedCertificate own = issuer.IssueNode(node, []);
         string roots = string.Join('\n', trusted.Select(authority => authority.CertificatePem(time)));
-        return ClusterTrust.Load(roots, own.CertificatePem, own.KeyPem, time);
+        var trust = ClusterTrust.Load(roots, own.CertificatePem, own.KeyPem, time);
+        trust.StableSecret = Convert.FromHexString(trusted[0].Derive($"secret of node {node}"));
+        return trust;
     }
 
     /// <summary>A value that only members can compute.</summary>

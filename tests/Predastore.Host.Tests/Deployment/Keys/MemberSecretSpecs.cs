@@ -49,6 +49,20 @@ public sealed class MemberSecretSpecs
     }
 
     [Fact]
+    public void Restarted_node_should_derive_its_old_key_for_quic_resets()
+    {
+        Assert.Equal(KeyOf(1, _authority), KeyOf(1, new([7], First)));
+        Assert.NotEqual(KeyOf(1, _authority), KeyOf(2, _authority));
+        Assert.NotEqual(KeyOf(1, _authority), KeyOf(1, new([7], Second)));
+
+        static byte[] KeyOf(uint node, ClusterAuthority authority)
+        {
+            using ClusterTrust trust = ClusterAuthority.Issue(node, [authority], TimeProvider.System);
+            return Assert.IsType<byte[]>(trust.DeriveKey("reset"));
+        }
+    }
+
+    [Fact]
     public void Certificate_of_an_old_master_key_should_work_only_until_that_key_is_removed()
     {
         var state = new MemberState(1, TestMembers.Cluster("a")) { MasterKey = new ClusterAuthority([], Second).KeyId };
