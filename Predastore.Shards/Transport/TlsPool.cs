@@ -6,6 +6,8 @@ namespace Predastore.Shards.Transport;
 /// </summary>
 internal sealed class TlsPool : IDisposable
 {
+    private const long Never = long.MinValue;
+
     private readonly Lock _lock = new();
 
     // Oldest first. Callers take the newest, so that unneeded connections grow old and are closed.
@@ -23,6 +25,7 @@ internal sealed class TlsPool : IDisposable
     private readonly Func<int> _idleMax;
     private int _dials;
     private long _heard;
+    private long _usedAt = Never;
     private bool _disposed;
 
     public TlsPool(Peer peer, ClusterTrust trust, TransportOptions options, IdleWatch watch, Func<int> idleMax)
@@ -35,6 +38,12 @@ internal sealed class TlsPool : IDisposable
         _permits = new StreamPermits(peer, options);
         _backoff = new DialBackoff(options);
     }
+
+    /// <summary>True if an exchange began so recently that its connection may still be pooled.</summary>
+    public bool IsUsed => IsRecent(Volatile.Read(ref _usedAt));
+
+    /// <summary>Sets <see cref="IsUsed"/>, and returns its previous value.</summary>
+    public bool MarkUsed() => IsRecent(Interlocked.Exchange(ref _usedAt, _options.Time.GetTimestamp()));
 
     public async ValueTask<ITransportStream> OpenAsync(CancellationToken cancel)
     {
@@ -57,7 +66,7 @@ internal sealed class TlsPool : IDisposable
         var old = new List<TlsConnection>();
         lock (_lock)
         {
-            int keep = _idle.FindIndex(c => _options.Time.GetElapsedTime(c.UsedAt) < _options.PooledIdle);
+            int keep = _idle.FindIndex(c => IsRecent(c.UsedAt));
             if (keep < 0) keep = _idle.Count;
             keep = Math.Max(keep, _idle.Count - _idleMax());
             old.AddRange(_idle[..keep]);
@@ -80,6 +89,8 @@ internal sealed class TlsPool : IDisposable
         foreach (TlsConnection connection in idle) connection.Dispose();
     }
 
+    private bool IsRecent(long timestamp) => timestamp != Never && _options.Time.GetElapsedTime(timestamp) < _options.PooledIdle;
+
     private TlsConnection? TakeIdle()
     {
         while (true)
@@ -88,7 +99,7 @@ internal sealed class TlsPool : IDisposable
             lock (_lock) connection = TakeNewest();
             if (connection is null) return null;
             // Nothing was written on it yet, so a dead connection can be replaced silently.
-            if (_options.Time.GetElapsedTime(connection.UsedAt) < _options.PooledIdle && !connection.IsStale) return connection;
+            if (IsRecent(connection.UsedAt) && !connection.IsStale) return connection;
             connection.Dispose();
         }
     }

@@ -13,7 +13,7 @@ public sealed class TlsTransport : ITransport
     private readonly TransportOptions _options;
     private readonly IdleWatch _watch;
     private readonly ITimer _trim;
-    private readonly Lock _adding = new();
+    private readonly Lock _sharing = new();
     private volatile int _idlePerPeerMax;
     private volatile bool _disposed;
 
@@ -34,7 +34,8 @@ public sealed class TlsTransport : ITransport
     public ValueTask<ITransportStream> OpenAsync(Peer peer, CancellationToken cancel)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
-        TlsPool pool = _pools.TryGetValue(peer, out TlsPool? known) ? known : AddPool(peer);
+        TlsPool pool = _pools.GetOrAdd(peer, static (added, self) => self.NewPool(added), this);
+        if (!pool.MarkUsed()) Trim();
         return pool.OpenAsync(cancel);
     }
 
@@ -49,16 +50,12 @@ public sealed class TlsTransport : ITransport
         foreach (TlsPool pool in _pools.Values) pool.Dispose();
     }
 
-    private TlsPool AddPool(Peer peer)
-    {
-        TlsPool pool = _pools.GetOrAdd(peer, added => new TlsPool(added, _trust, _options, _watch, () => _idlePerPeerMax));
-        lock (_adding) _idlePerPeerMax = Math.Max(1, _options.PooledMax / _pools.Count);
-        Trim();
-        return pool;
-    }
+    private TlsPool NewPool(Peer peer) => new(peer, _trust, _options, _watch, () => _idlePerPeerMax);
 
+    // A peer that was removed or has a new address keeps its pool, but no share of the connections.
     private void Trim()
     {
+        lock (_sharing) _idlePerPeerMax = Math.Max(1, _options.PooledMax / Math.Max(1, _pools.Values.Count(pool => pool.IsUsed)));
         foreach (TlsPool pool in _pools.Values) pool.Trim();
     }
 }

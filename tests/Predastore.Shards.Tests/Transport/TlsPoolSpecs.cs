@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using Microsoft.Extensions.Time.Testing;
 using Predastore.Shards.Transport;
 using Xunit;
 
@@ -101,6 +102,21 @@ public sealed class TlsPoolSpecs
         Peer first = harness.Peer;
         foreach ((Peer peer, int dials) in new[] { (first, 5), (first, 1), (second, 5), (first, 3), (second, 3) })
             Assert.Equal(dials, await BurstAsync(harness.Transport, peer, 5));
+    }
+
+    [Fact]
+    public async Task Peer_that_is_no_longer_used_should_give_up_its_share_of_idle_connections()
+    {
+        var time = new FakeTimeProvider();
+        TransportOptions options = Patient with { PooledMax = 4, DialsPerPeerMax = 1, Time = time };
+        await using var harness = new TransportHarness(TransportKind.Tls, Answer, options);
+        await using var listener = TlsListener.Start(new(IPAddress.Loopback, 0), harness.ServerTrust, Answer, Patient, null);
+        await BurstAsync(harness.Transport, new Peer(1, "127.0.0.1", listener.Endpoint!.Port), 1);
+
+        time.Advance(options.PooledIdle);
+        await BurstAsync(harness.Transport, harness.Peer, 4);
+
+        Assert.Equal(0, await BurstAsync(harness.Transport, harness.Peer, 4));
     }
 
     // Returns how many connections were dialled.
