@@ -71,11 +71,25 @@ internal sealed partial class PublicCertificate
             string text = PemText.Read(files.Cert);
             X509Certificate2Collection chain = PemText.Chain(text, files.Cert);
             X509Certificate2 leaf = PemText.WithKey(text, PemText.Read(files.Key), files.Cert, files.Key);
-            return SslStreamCertificateContext.Create(leaf, [.. chain.Skip(1)], offline: true);
+            var context = SslStreamCertificateContext.Create(leaf, [.. chain.Skip(1)], offline: true);
+            RequireUsable(context, files.Cert);
+            return context;
         }
         catch (Exception error) when (error is InvalidDataException or IOException or UnauthorizedAccessException)
         {
             throw new StartupException($"the S3 certificate cannot be used: {error.Message.TrimEnd('.')}");
+        }
+    }
+
+    private static void RequireUsable(SslStreamCertificateContext context, string path)
+    {
+        try
+        {
+            TlsEngines.RequireUsable(context);
+        }
+        catch (IOException error)
+        {
+            throw new IOException($"{path}: {error.Message}; issue it with a stronger key or signature", error);
         }
     }
 

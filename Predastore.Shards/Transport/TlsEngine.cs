@@ -1,3 +1,5 @@
+using System.Net.Security;
+
 namespace Predastore.Shards.Transport;
 
 /// <summary>What runs TLS for S3 clients and for shard transfers. Both are the same on the wire.</summary>
@@ -26,4 +28,12 @@ public static class TlsEngines
         "dotnet" => TlsEngine.SslStream,
         _ => null,
     };
+
+    /// <summary>Loads a certificate into OpenSSL now. Otherwise one that it refuses would fail every handshake.</summary>
+    /// <exception cref="IOException">OpenSSL refuses it, for example because its key is too short.</exception>
+    public static void RequireUsable(SslStreamCertificateContext certificate)
+    {
+        if (Default == TlsEngine.OpenSsl)
+            _ = OpenSslContext.Of(certificate);
+    }
 }
