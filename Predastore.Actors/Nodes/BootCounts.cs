@@ -11,7 +11,8 @@ namespace Predastore.Actors.Nodes;
 /// Recognises copies and restored backups of folders, and machines that were set back. Every folder has a boot count that grows with every start, and
 /// at intervals while the node runs. The cluster records it. If a folder is behind the record, it is an older copy. Such a replica is refused,
 /// because it has forgotten votes. Such a disk gets the shards that it lacks. While neither a disk nor the metadata changes, a
-/// copy of the disk lacks nothing. Its count then grows only at the idle interval, so that the drive can sleep.
+/// copy of the disk lacks nothing. Its count then grows only at the idle interval, so that the drive can sleep. The first commit
+/// after that is counted at once, because any copy from the idle hours lacks it.
 /// </summary>
 internal sealed class BootCounts(
     IDisk disk, NodeDisks disks, Registrar registrar, ObjectLayer objects, TimeSpan interval, TimeSpan idleInterval, ILogger log)
@@ -21,21 +22,22 @@ internal sealed class BootCounts(
     {
         LastCount? last = null;
         return Count(
-            $"storage {id}", async cancel => last = await CountDiskAsync(id, last, cancel).ConfigureAwait(false),
+            $"storage {id}", async round => last = await CountDiskAsync(id, last, round).ConfigureAwait(false),
             why => Log.DiskRefused(log, why.Message));
     }
 
     public Job OfReplica(RaftReplica replica) => Count(
         "the metadata replica",
-        cancel => replica.Refused.IsCompleted ? Task.CompletedTask : registrar.RegisterAsync(replica, replica.Count(), cancel),
+        round => replica.Refused.IsCompleted ? Task.CompletedTask
+            : registrar.RegisterAsync(replica, replica.Count(), round.Cancel),
         older => replica.Refuse(older.Message, ReplicaFaultKind.RolledBack));
 
-    private Job Count(string what, Func<CancellationToken, Task> count, Action<NodeRefusedException> refuse)
+    private Job Count(string what, Func<JobRound, Task> count, Action<NodeRefusedException> refuse)
         => new($"boot count of {what}", JobEffects.None, interval, async round =>
         {
             try
             {
-                await count(round.Cancel).ConfigureAwait(false);
+                await count(round).ConfigureAwait(false);
             }
             catch (NodeRefusedException refused)
             {
@@ -45,14 +47,15 @@ internal sealed class BootCounts(
         });
 
     // An idle disk is registered all the same. That reports its free space, and reveals a copy that runs elsewhere.
-    private async Task<LastCount?> CountDiskAsync(uint storageId, LastCount? last, CancellationToken cancel)
+    private async Task<LastCount?> CountDiskAsync(uint storageId, LastCount? last, JobRound round)
     {
         if (disks.Open().GetValueOrDefault(storageId) is not { Health.Failure: null, Folder: var folder } open
             || registrar.IsRemoved(storageId))
             return null;
-        DiskIdentity? counted = await DiskThread.Start(CountIfDue).WaitAsync(cancel).ConfigureAwait(false);
+        Task nextCommit = open.Store.NextCommit;
+        DiskIdentity? counted = await DiskThread.Start(CountIfDue).WaitAsync(round.Cancel).ConfigureAwait(false);
         if (counted is not null)
-            await registrar.RegisterAsync(counted, folder, empty: false, replaces: false, cancel).ConfigureAwait(false);
+            await registrar.RegisterAsync(counted, folder, empty: false, replaces: false, round.Cancel).ConfigureAwait(false);
         return last;
 
         DiskIdentity? CountIfDue()
@@ -67,6 +70,7 @@ internal sealed class BootCounts(
             if (state == last?.State && TimeProvider.System.GetElapsedTime(last.At) < idleInterval
                 && objects.Store.FeatureLevel >= Feature.RollbackDetection)
             {
+                round.Wake = nextCommit;
                 Survey(storageId, open);
                 return identity;
             }

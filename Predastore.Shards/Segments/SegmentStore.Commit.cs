@@ -42,6 +42,12 @@ public sealed partial class SegmentStore
 {
     private static readonly byte[] NoHeader = new byte[ExtentHeader.Bytes];
 
+    private TaskCompletionSource? _nextCommit;
+
+    /// <summary>Completes when the next commit has ended.</summary>
+    public Task NextCommit => LazyInitializer.EnsureInitialized(
+        ref _nextCommit, static () => new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
     /// <summary>
     /// Makes shards durable together: headers, one sync of each segment touched, one batch of rows. A failed segment fails
     /// only the shards in it. Results are in the order of the requests; none is <see cref="CommitOutcome.Committed"/> before
@@ -67,6 +73,7 @@ public sealed partial class SegmentStore
             RejectIfVanished(group, results);
             WriteRows(group, results);
         }
+        Interlocked.Exchange(ref _nextCommit, null)?.SetResult();
         return results;
     }
 

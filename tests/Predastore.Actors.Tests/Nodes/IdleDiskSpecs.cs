@@ -5,6 +5,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Tests.Hosting;
 using Predastore.Shards.Disk;
+using Predastore.Shards.Segments;
 using Predastore.Testing;
 using Predastore.Testing.Disk;
 
@@ -21,7 +22,9 @@ public sealed class IdleDiskSpecs : IAsyncLifetime, IDisposable
     private readonly FaultDisk _disk = new(new FileDisk());
     private ClusterNode _node = null!;
 
-    private long Rounds => _node.Jobs.States.FirstOrDefault(job => job.Name == "boot count of storage 1")?.Rounds ?? 0;
+    private JobState? Job => _node.Jobs.States.FirstOrDefault(job => job.Name == "boot count of storage 1");
+
+    private long Rounds => Job?.Rounds ?? 0;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -49,6 +52,22 @@ public sealed class IdleDiskSpecs : IAsyncLifetime, IDisposable
         writes.Clear();
         await _node.Store.ExecuteAsync(new Command { CreateBucket = new CreateBucket { Name = "data", Owner = "1" } }, default);
         await Poll.UntilAsync(() => writes.Any(write => write.Path.Contains(IdentityFile.Name, StringComparison.Ordinal)), Limit);
+    }
+
+    [Fact]
+    public async Task First_commit_on_an_idle_disk_should_end_the_pause_before_its_next_count()
+    {
+        await StartAsync(idleInterval: "12h");
+        Task? wake = null;
+        await Poll.UntilAsync(() => (wake = Job?.Round?.Wake) is { IsCompleted: false }, Limit, "an idle round");
+
+        SegmentStore store = _node.Disks.Open()[1].Store;
+        ExtentWriter writer = store.Reserve(new ExtentRequest(default, 1, Guid.NewGuid(), 1, 1));
+        await writer.WriteAsync(new byte[100]);
+        writer.Complete();
+        Assert.Equal(CommitOutcome.Committed, store.Commit([new CommitRequest(writer.Id, 100, 1)])[0].Outcome);
+
+        Assert.True(wake!.IsCompleted);
     }
 
     [SkippableFact]
