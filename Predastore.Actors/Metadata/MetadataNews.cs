@@ -5,17 +5,17 @@ namespace Predastore.Actors.Metadata;
 /// when work is worth a look. Counts mean nothing but that they change.
 /// </summary>
 /// <param name="Changes">Changes with commands other than the reports of sessions and bookkeeping.</param>
-/// <param name="BootCounts">Changes with bookkeeping: boot counts, clock records, rewind ticks and replica comparisons.</param>
+/// <param name="Bookkeeping">Changes with boot counts, clock records, rewind ticks and replica comparisons.</param>
 /// <param name="HasHeals">True if the heal queue has rows.</param>
 /// <param name="HasGarbage">True if garbage waits.</param>
-public sealed record MetadataNews(ulong Changes, ulong BootCounts, bool HasHeals, bool HasGarbage)
+public sealed record MetadataNews(ulong Changes, ulong Bookkeeping, bool HasHeals, bool HasGarbage)
 {
     /// <summary>Changes with <see cref="Changes"/>, and when the rewind history ages.</summary>
     public ulong RewindChanges { get; private init; }
 
     /// <summary>The news after some commands.</summary>
-    internal MetadataNews After(ulong changes, ulong bootCounts, Counters counters)
-        => new(Changes + changes, BootCounts + bootCounts, counters.HealRows > 0, counters.GarbageRows > 0)
+    internal MetadataNews After(ulong changes, ulong bookkeeping, Counters counters)
+        => new(Changes + changes, Bookkeeping + bookkeeping, counters.HealRows > 0, counters.GarbageRows > 0)
         {
             RewindChanges = Changes + changes + (ulong)(counters.Rewind?.Clock?.AgeMs ?? 0),
         };

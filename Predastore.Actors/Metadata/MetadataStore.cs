@@ -106,7 +106,7 @@ public sealed class MetadataStore : IDisposable
         if (index == AppliedIndex) return i;
         _database.Write(rows.ToBatch(Planted.Has(PlantedBug.ReplayedTwice) ? index - 1 : index, term), sync: false);
         (AppliedIndex, AppliedTerm) = (index, term);
-        News = News.After(rows.Changes, rows.BootCounts, rows.Counters());
+        News = News.After(rows.Changes, rows.Bookkeeping, rows.Counters());
         if (rows.ChangedOutbox) OutboxChanged?.Invoke();
         if (rows.BeganComparison) ComparisonBegan?.Invoke(this);
         return i;

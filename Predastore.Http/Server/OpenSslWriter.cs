@@ -9,6 +9,7 @@ namespace Predastore.Http.Server;
 /// <summary>
 /// Encrypts responses. All plaintext passes through one block, which stays in the CPU cache, and a flush sends all records with
 /// one system call. A connection that waits for its client holds only the records. Kestrel never writes during a flush.
+/// A flush ends only with its token or an abort: <see cref="CancelPendingFlush"/> is not supported.
 /// </summary>
 internal sealed class OpenSslWriter(
     ConnectionContext connection, OpenSslSession session, SocketGatherer output, MemoryPool<byte> blocks) : PipeWriter

@@ -6,7 +6,10 @@ public static class ProtocolLimits
     /// <summary>Largest body of any frame.</summary>
     public const int FrameBodyBytesMax = 1 << 20;
 
-    /// <summary>Body of a full Data frame that we send: what one stream pins at the receiver. The last one of a run may be a little longer.</summary>
+    /// <summary>
+    /// Body of a full Data frame of an upload or message: what one stream pins at the receiver. The last one of a run may be a
+    /// little longer.
+    /// </summary>
     public const int DataFrameBytes = 256 << 10;
 
     /// <summary>Largest body of a control frame that carries no batch.</summary>

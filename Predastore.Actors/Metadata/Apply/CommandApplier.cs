@@ -79,7 +79,7 @@ internal sealed partial class CommandApplier
             throw Unknown(index, $"version {FeatureLevels.Version} of the program does not know its command");
         if (command.OpCase is Command.OpOneofCase.RegisterStorage or Command.OpOneofCase.RegisterReplica
             || command is { RecordClock.Accept: false } or { ChangeRewind.Tick: not null } or { CompareReplicas: not null })
-            rows.BootCounts++;
+            rows.Bookkeeping++;
         else if (command.OpCase != Command.OpOneofCase.ReportSession)
             rows.Changes++;
         var applier = new CommandApplier(rows, command, index);

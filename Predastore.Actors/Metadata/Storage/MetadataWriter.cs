@@ -47,8 +47,8 @@ internal sealed partial class MetadataWriter : MetadataReader
     /// <summary>Commands so far that count as <see cref="MetadataNews.Changes"/>.</summary>
     public ulong Changes { get; set; }
 
-    /// <summary>Commands so far that count as <see cref="MetadataNews.BootCounts"/>.</summary>
-    public ulong BootCounts { get; set; }
+    /// <summary>Commands so far that count as <see cref="MetadataNews.Bookkeeping"/>.</summary>
+    public ulong Bookkeeping { get; set; }
 
     /// <summary>That of the cluster, which must exist. Many rules ask for it, so it is read once.</summary>
     public uint FeatureLevel => _featureLevel ??= Peek(KeySchema.Cluster, ClusterRow.Parser)!.FeatureLevel;

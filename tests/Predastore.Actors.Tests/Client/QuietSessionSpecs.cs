@@ -31,7 +31,7 @@ public sealed class QuietSessionSpecs
         Assert.Equal("xx", Turns(2));
         Action happen = happens switch
         {
-            "boot count" => () => _metadata.News = Quiet with { BootCounts = 2 },
+            "boot count" => () => _metadata.News = Quiet with { Bookkeeping = 2 },
             "change" => () => _metadata.News = Quiet with { Changes = 2 },
             "write" => () => _session.Decide(_session.Allocate()),
             "ring" => () => _epoch++,
