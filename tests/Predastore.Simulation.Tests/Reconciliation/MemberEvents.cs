@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Reconciliation;
 
 namespace Predastore.Simulation.Tests.Reconciliation;
@@ -94,8 +95,10 @@ internal sealed class MemberEvents(MemberWorld world, MemberJobs jobs, int zones
     {
         foreach (MemberHost host in world.Hosts)
         {
-            if (host.Raft is { Log.Membership.Voters.Length: >= 3 } raft && raft.Commit == raft.Log.LastIndex)
-                host.Snapshot = host.Files! with { Journal = [.. host.Files.Journal], OutdatedAt = raft.Commit + 5 };
+            if (host.Raft is not { Log.Membership: { Voters.Length: >= 3 } members } raft || raft.Commit != raft.Log.LastIndex)
+                continue;
+            ReplicaFiles files = host.Files!;
+            host.Snapshot = files with { Journal = [.. files.Journal], OutdatedAt = raft.Commit + 5, Members = members };
         }
     }
 
@@ -104,12 +107,18 @@ internal sealed class MemberEvents(MemberWorld world, MemberJobs jobs, int zones
     {
         if (host.Snapshot is not { } old || !CanSpare(host) || world.Leader?.Raft is not { } leader
             || world.Hosts.Any(other => other.Raft?.Term > leader.Term)
-            || leader.Matches.Values.Any(held => held < leader.Log.LastIndex))
+            || leader.Matches.Values.Any(held => held < leader.Log.LastIndex)
+            || old.Members.Voters.Any(voter => WasRemovedWhileBehind(voter, leader)))
             return;
         world.Note("rolled-back replica", host.Node);
         (host.Files, host.Snapshot, host.Fault) = (old, null, ReplicaFault.RolledBack);
         world.Start(host);
     }
+
+    // It still takes itself for a voter of the old group, and so does a snapshot of that time. The two can be its majority.
+    private bool WasRemovedWhileBehind(ReplicaId voter, RaftNode leader) => !leader.Log.Membership.Contains(voter)
+        && world[voter.Node] is { IsGone: false } host && host.Files?.Id == voter
+        && (host.Raft?.Log.LastIndex ?? 0) + 1 < leader.Log.MembershipIndex;
 
     // The replica goes on without its mirror. Later the mirror's drive returns, and the other drive is lost.
     private void DropMirror(MemberHost host)

@@ -28,6 +28,9 @@ internal sealed record ReplicaFiles(ReplicaId Id, Membership Initial, List<Journ
     /// <summary>For a snapshot: the log index that records a later boot count of its replica.</summary>
     public ulong OutdatedAt { get; init; }
 
+    /// <summary>For a snapshot: the members that its replica knew.</summary>
+    public Membership Members { get; init; } = Membership.Empty;
+
     /// <summary>True from a start without one of its copies until it votes again.</summary>
     public bool IsUnconfirmed { get; init; }
 }
