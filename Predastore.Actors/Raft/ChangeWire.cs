@@ -10,11 +10,13 @@ internal static class ChangeWire
         Step = (ChangeStep)change.Step,
         Replica = change.Replica.ToWire(),
         AcceptLess = change.AcceptLess,
+        PlannedVoters = change.PlannedVoters,
     };
 
     /// <summary>The change; null if this program does not know it.</summary>
     public static MembershipChange? ToChange(this ChangeRequest request) => Enum.IsDefined((MembershipStep)request.Step)
         ? new MembershipChange((MembershipStep)request.Step, ReplicaId.From(request.Replica), request.AcceptLess)
+        { PlannedVoters = request.PlannedVoters }
         : null;
 
     public static ChangeReply ToWire(this ChangeResult result) => new()

@@ -66,7 +66,8 @@ internal sealed class ReplicaSteps(WantedCluster wanted, ObservedCluster observe
             return null;
         bool acceptsLess = voters % 2 == 1 && (acceptsFewer || (voters > 3 && wanted.MovesReplicas));
         return new ChangeGroup(
-            new(MembershipStep.Remove, voter, acceptsLess), $"removing the voter {voter} of node {voter.Node}");
+            new(MembershipStep.Remove, voter, acceptsLess) { PlannedVoters = voters },
+            $"removing the voter {voter} of node {voter.Node}");
     }
 
     // An empty replica starts only if most assigned nodes confirm the cluster, so there is at most one assignment too many.

@@ -97,6 +97,8 @@ internal sealed class ClusterSteps(CurrentFile current, ClusterNode node)
 
     public async Task<ChangeResult> ChangeGroupAsync(MembershipChange change, CancellationToken cancel)
     {
+        if (node.Store.FeatureLevel < Feature.Reconciler)
+            change = change with { PlannedVoters = 0 };
         ChangeResult result = await node.ChangeReplicaAsync(change, StepTimeout, cancel);
         if (result.Outcome == ChangeOutcome.Done)
             await AdminAudit.WriteAsync(node.Store, $"{change.Step} replica {change.Replica.Incarnation:x16}", cancel);

@@ -17,7 +17,11 @@ public enum MembershipStep
 /// <param name="Step">What.</param>
 /// <param name="Replica">Whom.</param>
 /// <param name="AcceptLess">True if the group may survive the loss of fewer voters afterwards than before.</param>
-public readonly record struct MembershipChange(MembershipStep Step, ReplicaId Replica, bool AcceptLess = false);
+public readonly record struct MembershipChange(MembershipStep Step, ReplicaId Replica, bool AcceptLess = false)
+{
+    /// <summary>The number of voters for which this step was planned; 0 if it suits any number.</summary>
+    public int PlannedVoters { get; init; }
+}
 
 /// <summary>How a step stands.</summary>
 public enum ChangeOutcome

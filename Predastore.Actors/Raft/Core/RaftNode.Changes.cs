@@ -91,6 +91,10 @@ public sealed partial class RaftNode
             return (ChangeResult.Done, Members);
         if (!Members.IsVoter(replica))
             return (null, next);
+
+        // A deposed leader may forward an old plan. Its consent to four voters of five is no consent to two of three.
+        if (change.PlannedVoters != 0 && change.PlannedVoters != Members.Voters.Length)
+            return (ChangeResult.Later("the voters have changed since this step was planned"), Members);
         if (next.Voters.IsEmpty)
             return (ChangeResult.Refused("it is the last voter: without it the cluster could neither read nor write"), Members);
         if (next.LossesMax < Members.LossesMax && !change.AcceptLess)

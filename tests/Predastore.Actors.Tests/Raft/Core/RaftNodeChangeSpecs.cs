@@ -107,6 +107,15 @@ public sealed class RaftNodeChangeSpecs
     }
 
     [Fact]
+    public void Forwarded_removal_that_was_planned_for_five_voters_should_not_leave_two()
+    {
+        var stale = new MembershipChange(MembershipStep.Remove, Group.Id(3), AcceptLess: true) { PlannedVoters = 5 };
+
+        Expect(Led(3), ChangeOutcome.Later, "the voters have changed", stale.ToWire().ToChange()!.Value);
+        Done(Led(5), stale);
+    }
+
+    [Fact]
     public void Fourth_voter_should_go_without_asking()
     {
         Group group = Led(4);
