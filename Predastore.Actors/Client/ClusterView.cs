@@ -129,13 +129,34 @@ public sealed record ShapeCount(DataShape Shape, long Rows, long Bytes);
 /// <summary>Where the newest <see cref="ClusterView"/> of this process stands. Thread-safe.</summary>
 public sealed class ClusterViewHolder
 {
+    private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(3);
+
+    private readonly Lock _lock = new();
     private volatile ClusterView? _current;
+    private Task _refreshing = Task.CompletedTask;
+
+    /// <summary>Reads the view now, and completes after that attempt.</summary>
+    public Func<Task> Refresh { get; set; } = static () => Task.CompletedTask;
 
     /// <summary>The newest view, or null while none was read.</summary>
     public ClusterView? Current
     {
         get => _current;
         set => _current = value;
+    }
+
+    /// <summary>
+    /// Reads the view again if its ring is older than an epoch. Otherwise, uploads would get the former erasure coding for some
+    /// seconds after the status has shown the new one. If the metadata does not respond, the view stays.
+    /// </summary>
+    public async ValueTask CatchUpAsync(ulong epoch, CancellationToken cancel)
+    {
+        if (_current is not { } view || view.Epoch >= epoch)
+            return;
+        Task refreshed;
+        lock (_lock)
+            refreshed = _refreshing = _refreshing.IsCompleted ? Refresh() : _refreshing;
+        await refreshed.WaitAsync(CatchUpMax, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>The newest view.</summary>

@@ -27,32 +27,48 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
     public ClusterWatch(IMetadata metadata, ClusterViewHolder holder, ITopology topology)
     {
         var reader = new ClusterReader(metadata, TimeProvider.System);
-        ReceiveAsync<Read>(async _ =>
+        IActorRef self = Self;
+        holder.Refresh = () =>
+        {
+            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            self.Tell(new Read(done), ActorRefs.NoSender);
+            return done.Task;
+        };
+        ReceiveAsync<Read>(async read =>
+        {
+            try
+            {
+                TimeSpan next = await FollowAsync();
+                Timers!.StartSingleTimer(Read.Instance, Read.Instance, StartupPolling.Pause(_reads++, next));
+            }
+            finally
+            {
+                read.Done?.SetResult();
+            }
+        });
+
+        // Returns the pause before the next read.
+        async Task<TimeSpan> FollowAsync()
         {
             MetadataNews? news = metadata.News;
             if (news is not null && news == _followed)
-            {
-                Timers!.StartSingleTimer(Read.Instance, Read.Instance, StartupPolling.Pause(_reads++, ReadInterval));
-                return;
-            }
-
-            TimeSpan next = RetryInterval;
+                return ReadInterval;
             try
             {
-                if (await reader.ReadAsync(holder.Current, CancellationToken.None) is { } view)
-                {
-                    Publish(view, holder, topology);
-                    if (view.FeatureLevel == FeatureLevels.Max || (_reads >= StartupPolling.QuickAttempts && --_earlyReads <= 0))
-                        (next, _followed) = (ReadInterval, news);
-                }
+                if (await reader.ReadAsync(holder.Current, CancellationToken.None) is not { } view)
+                    return RetryInterval;
+                Publish(view, holder, topology);
+                if (view.FeatureLevel != FeatureLevels.Max && (_reads < StartupPolling.QuickAttempts || --_earlyReads > 0))
+                    return RetryInterval;
+                _followed = news;
+                return ReadInterval;
             }
             catch (StoreException error)
             {
                 _log.Debug("Could not read the ring and the disk list: {0}", error.Message);
+                return RetryInterval;
             }
-
-            Timers!.StartSingleTimer(Read.Instance, Read.Instance, StartupPolling.Pause(_reads++, next));
-        });
+        }
     }
 
     /// <inheritdoc/>
@@ -77,8 +93,8 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
         _log.Info("Ring epoch {0}: {1} over {2} disks", view.Epoch, view.Geometry, view.Ring.Members.Count);
     }
 
-    private sealed class Read
+    private sealed record Read(TaskCompletionSource? Done) : INoSerializationVerificationNeeded
     {
-        public static readonly Read Instance = new();
+        public static readonly Read Instance = new(Done: null);
     }
 }

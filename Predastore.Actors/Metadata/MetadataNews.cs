@@ -13,10 +13,14 @@ public sealed record MetadataNews(ulong Changes, ulong Bookkeeping, bool HasHeal
     /// <summary>Changes with <see cref="Changes"/>, and when the rewind history ages.</summary>
     public ulong RewindChanges { get; private init; }
 
-    /// <summary>The news after some commands.</summary>
-    internal MetadataNews After(ulong changes, ulong bookkeeping, Counters counters)
+    /// <summary>The epoch of the newest ring.</summary>
+    public ulong RingEpoch { get; private init; }
+
+    /// <summary>The news after some commands. The epoch is null if they have not written the row of the cluster.</summary>
+    internal MetadataNews After(ulong changes, ulong bookkeeping, Counters counters, ulong? ringEpoch)
         => new(Changes + changes, Bookkeeping + bookkeeping, counters.HealRows > 0, counters.GarbageRows > 0)
         {
             RewindChanges = Changes + changes + (ulong)(counters.Rewind?.Clock?.AgeMs ?? 0),
+            RingEpoch = ringEpoch ?? RingEpoch,
         };
 }

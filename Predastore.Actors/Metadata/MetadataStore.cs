@@ -35,7 +35,8 @@ public sealed class MetadataStore : IDisposable
 
             // Begin at the log index, so that the news differ from those of the rows that a snapshot replaces.
             using IKvView view = database.View();
-            News = new MetadataNews(AppliedIndex, 0, false, false).After(0, 0, new MetadataReader(view).Counters());
+            var rows = new MetadataReader(view);
+            News = new MetadataNews(AppliedIndex, 0, false, false).After(0, 0, rows.Counters(), rows.Cluster()?.Epoch);
         }
         catch
         {
@@ -106,7 +107,7 @@ public sealed class MetadataStore : IDisposable
         if (index == AppliedIndex) return i;
         _database.Write(rows.ToBatch(Planted.Has(PlantedBug.ReplayedTwice) ? index - 1 : index, term), sync: false);
         (AppliedIndex, AppliedTerm) = (index, term);
-        News = News.After(rows.Changes, rows.Bookkeeping, rows.Counters());
+        News = News.After(rows.Changes, rows.Bookkeeping, rows.Counters(), rows.RingEpoch);
         if (rows.ChangedOutbox) OutboxChanged?.Invoke();
         if (rows.BeganComparison) ComparisonBegan?.Invoke(this);
         return i;

@@ -57,9 +57,10 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
     {
         byte[] start = new byte[StagedInline.BodyBytesMax + 1];
         int read = await body.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancel).ConfigureAwait(false);
-        return read <= StagedInline.BodyBytesMax
-            ? new StagedInline(bucket, start[..read])
-            : await parts.Uploader.UploadAsync(bucket, new PrefixedStream(start, body), sizeHint, cancel).ConfigureAwait(false);
+        if (read <= StagedInline.BodyBytesMax)
+            return new StagedInline(bucket, start[..read]);
+        await parts.Cluster.CatchUpAsync(parts.Metadata.News?.RingEpoch ?? 0, cancel).ConfigureAwait(false);
+        return await parts.Uploader.UploadAsync(bucket, new PrefixedStream(start, body), sizeHint, cancel).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>

@@ -50,6 +50,9 @@ internal sealed partial class MetadataWriter : MetadataReader
     /// <summary>Commands so far that count as <see cref="MetadataNews.Bookkeeping"/>.</summary>
     public ulong Bookkeeping { get; set; }
 
+    /// <summary>That of the cluster row, if these commands have written it.</summary>
+    public ulong? RingEpoch { get; private set; }
+
     /// <summary>That of the cluster, which must exist. Many rules ask for it, so it is read once.</summary>
     public uint FeatureLevel => _featureLevel ??= Peek(KeySchema.Cluster, ClusterRow.Parser)!.FeatureLevel;
 
@@ -83,7 +86,7 @@ internal sealed partial class MetadataWriter : MetadataReader
     public void PutCluster(ClusterRow row)
     {
         Put(KeySchema.Cluster, row);
-        _featureLevel = row.FeatureLevel;
+        (_featureLevel, RingEpoch) = (row.FeatureLevel, row.Epoch);
     }
 
     public void PutBucket(BucketRow row)
