@@ -5,6 +5,8 @@
 # tool: a .NET tool, which uses the JIT. The others need clang or gcc; image also needs mmdebstrap, and deb needs dpkg-deb.
 # PACKAGE_ARCH is x64 or arm64 (default: that of this machine; another needs clang and a cross-linker).
 # PACKAGE_MSQUIC names a folder with libmsquic.so.2 and its LICENSE, as scripts/msquic.sh makes it. All packages but the tool then include it.
+# PACKAGE_PROGRAM names a directory with a prebuilt s3d to package for a test: from scripts/native.sh, an unpacked tarball, or
+# "dotnet publish --self-contained".
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -12,7 +14,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 DEPLOY=$ROOT/deploy
 IMAGE_SUITE=trixie
 # Shells and curl are for the commands and health checks of compose files.
-IMAGE_PACKAGES=base-files,bash,ca-certificates,coreutils,curl,dash,grep,libc6,libgcc-s1,libnuma1,libssl3t64,libstdc++6,sed,tzdata
+IMAGE_PACKAGES='base-files,bash,ca-certificates,coreutils,curl,dash,grep,libc6,libgcc-s1,libnuma1,libssl3t64,libstdc++6,sed,tzdata'
 # Not root, and not a user that the host knows.
 IMAGE_USER=10001
 OCI=application/vnd.oci
@@ -34,10 +36,16 @@ BUILD_FLAGS=(--artifacts-path "$BUILDS" -p:IncludeSourceRevisionInInformationalV
 # Sets PROGRAM, a folder with s3d and its libraries.
 publish() {
   PROGRAM=$WORK/program
-  NATIVE_ARCH=$ARCH NATIVE_DIR=$BUILDS/native-$ARCH "$ROOT/scripts/native.sh" "${BUILD_FLAGS[@]}" -p:StripSymbols=true > /dev/null
-  cp -r "$BUILDS/native-$ARCH" "$PROGRAM"
+  if [[ -n ${PACKAGE_PROGRAM:-} ]]; then
+    cp -r "$PACKAGE_PROGRAM/." "$PROGRAM"
+    rm -rf "${PROGRAM:?}"/{docs,image,SECURITY.md,predastore*.service,predastore.env}
+    [[ -f $PROGRAM/THIRD-PARTY.txt ]] || echo "This test package lacks the notices. Do not distribute it." > "$PROGRAM/THIRD-PARTY.txt"
+  else
+    NATIVE_ARCH=$ARCH NATIVE_DIR=$BUILDS/native-$ARCH "$ROOT/scripts/native.sh" "${BUILD_FLAGS[@]}" -p:StripSymbols=true > /dev/null
+    cp -r "$BUILDS/native-$ARCH" "$PROGRAM"
+    third_party > "$PROGRAM/THIRD-PARTY.txt"
+  fi
   cp "$ROOT/LICENSE" "$PROGRAM/"
-  third_party > "$PROGRAM/THIRD-PARTY.txt"
   [[ -n ${PACKAGE_MSQUIC:-} ]] || return 0
   install -m 0644 "$PACKAGE_MSQUIC/libmsquic.so.2" "$PROGRAM/"
   printf '\n\nlibmsquic\n\n' | cat - "$PACKAGE_MSQUIC/LICENSE" >> "$PROGRAM/THIRD-PARTY.txt"
@@ -163,7 +171,7 @@ image_config() {
   "ExposedPorts": {"9000/tcp": {}, "9001/tcp": {}, "8443/tcp": {}, "8444/tcp": {}, "6660/tcp": {}, "9991/tcp": {}, "9991/udp": {}, "9464/tcp": {}},
   "Volumes": {$3},
   "Labels": {"org.opencontainers.image.title": "Predastore", "org.opencontainers.image.version": "$VERSION",
-   "org.opencontainers.image.revision": "$(git -C "$ROOT" rev-parse HEAD 2> /dev/null || true)", "org.opencontainers.image.licenses": "Apache-2.0"}},
+   "org.opencontainers.image.revision": "$REVISION", "org.opencontainers.image.licenses": "Apache-2.0"}},
  "rootfs": {"type": "layers", "diff_ids": ["sha256:$base", "sha256:$program"]}}
 END
   blob image.config.v1+json "$WORK/config"
@@ -233,10 +241,19 @@ case ${PACKAGE_ARCH:-$(uname -m)} in
 esac
 [[ -z ${PACKAGE_MSQUIC:-} || (-f $PACKAGE_MSQUIC/libmsquic.so.2 && -f $PACKAGE_MSQUIC/LICENSE) ]] \
   || die "PACKAGE_MSQUIC must name a folder with libmsquic.so.2 and LICENSE"
+[[ -z ${PACKAGE_PROGRAM:-} || -x $PACKAGE_PROGRAM/s3d ]] || die "PACKAGE_PROGRAM must name a directory with the executable s3d"
+[[ -z ${PACKAGE_PROGRAM:-} || $1 != tool ]] || die "the tool is always built from source; unset PACKAGE_PROGRAM"
 mkdir -p "$2"
 FOLDER=$(cd "$2" && pwd)
 VERSION=$(dotnet msbuild "$ROOT/Predastore.Host" -getProperty:Version)
-SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$ROOT" log -1 --format=%ct 2> /dev/null || date +%s)}
+# A source archive has no commit.
+REVISION=
+if [[ -e $ROOT/.git ]] && command -v git > /dev/null; then
+  REVISION=$(git -C "$ROOT" rev-parse HEAD) || die "Git cannot read $ROOT, and the package needs the commit and its date"
+  SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$ROOT" log -1 --format=%ct)}
+fi
+# dpkg-deb reads it too.
+export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(date +%s)}
 umask 022
 WORK=$(mktemp -d)
 trap 'rm -rf "$WORK"' EXIT
