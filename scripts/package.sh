@@ -13,8 +13,8 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 DEPLOY=$ROOT/deploy
 IMAGE_SUITE=trixie
-# Shells and curl are for the commands and health checks of compose files.
-IMAGE_PACKAGES='base-files,bash,ca-certificates,coreutils,curl,dash,grep,libc6,libgcc-s1,libnuma1,libssl3t64,libstdc++6,sed,tzdata'
+# Shells and curl are for the commands and health checks of compose files. The jobs of the Helm chart also need jq.
+IMAGE_PACKAGES='base-files,bash,ca-certificates,coreutils,curl,dash,grep,jq,libc6,libgcc-s1,libnuma1,libssl3t64,libstdc++6,sed,tzdata'
 # Not root, and not a user that the host knows.
 IMAGE_USER=10001
 OCI=application/vnd.oci
