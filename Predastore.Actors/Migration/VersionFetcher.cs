@@ -137,7 +137,11 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
 
         // Without the part boundaries, clients could not verify a composite checksum.
         if (put.Version.Checksum?.Type == ChecksumType.ChecksumComposite)
+        {
             put.Version.Checksum = null;
+            put.Fill.Note = $"{put.Fill.Note} Its composite checksum was omitted, because its parts are not known.".TrimStart();
+        }
+
         MigrationMetadata.Applied(await metadata.Store.PutAsync(staged, put, attempt.Cancel).ConfigureAwait(false));
         return null;
     }

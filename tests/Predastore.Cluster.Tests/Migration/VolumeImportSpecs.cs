@@ -67,6 +67,22 @@ public sealed class VolumeImportSpecs(ITestOutputHelper output) : VolumeImportBe
         await WaitForLogAsync("MinIO has run");
     }
 
+    [SkippableFact]
+    public async Task Report_should_name_the_composite_checksum_that_a_copy_loses()
+    {
+        await WithMinioAsync(async (_, old) =>
+        {
+            await old.PutBucketAsync("plain");
+            await old.InPartsAsync("plain", "parts", [1, 2], begin => begin.ChecksumAlgorithm = ChecksumAlgorithm.CRC32);
+            await old.CopyObjectAsync("plain", "parts", "plain", "copy");
+        });
+
+        await Server.StartAsync(Volume, "--import-minio", Volume);
+
+        await WaitForLogAsync("is complete");
+        Assert.Contains("composite checksum was omitted", await Server.TypeAsync("admin migrate report"));
+    }
+
     private static async Task FillAsync(OtherStore minio, AmazonS3Client old)
     {
         await Task.WhenAll(
