@@ -31,7 +31,10 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
                 + $"for 's3d server', set {RootKey.User} and {RootKey.Password}");
         string? caFile = ca ?? TlsCaOf(file) ?? environment("AWS_CA_BUNDLE");
         AuthEntry credentials = root is null ? CredentialsOf(file, environment) : Key(root.Id, root.Secret);
-        return new StatusTarget(endpoints, caFile, file?.Region ?? RegionOf(environment), credentials)
+        string region = file?.Region ?? RegionOf(environment);
+        RequireAscii("access key ID", credentials.AccessKeyId);
+        RequireAscii("region", region);
+        return new StatusTarget(endpoints, caFile, region, credentials)
         {
             TrustsSystem = file?.S3.Certificate is not null,
         };
@@ -108,6 +111,16 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
             ? Key(key, secret)
             : throw Usage("no credentials to sign with; give --config FILE, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "
                 + $"or {RootKey.User} and {RootKey.Password}");
+    }
+
+    // The HTTP client cannot send such a header, and its error would look like that of an offline node.
+    private static void RequireAscii(string what, string value)
+    {
+        if (value.AsSpan().IndexOfAnyExceptInRange(' ', '~') is >= 0 and int at)
+        {
+            throw Usage($"character {at + 1} of the {what} is U+{(int)value[at]:X4}, which is not printable ASCII; "
+                + "correct it in the profile or the variable");
+        }
     }
 
     private static StartupException Usage(string message) => new(message, ExitCode.Usage);

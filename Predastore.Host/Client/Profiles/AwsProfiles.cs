@@ -32,8 +32,12 @@ internal static class AwsProfiles
 
         string? Value(string key) => values.GetValueOrDefault(key);
 
-        string? PathOf(string variable, string file)
-            => environment(variable) is { Length: > 0 } path ? path : ProfileStore.InHome(environment, ".aws", file);
+        string? PathOf(string variable, string file) => environment(variable) switch
+        {
+            null or "" => ProfileStore.InHome(environment, ".aws", file),
+            ['~', '/', .. var rest] => ProfileStore.InHome(environment, rest.TrimStart('/')),
+            var path => path,
+        };
     }
 
     /// <summary>The settings of one INI section. A setting that is nested below <c>s3 =</c> is named <c>s3.KEY</c>.</summary>

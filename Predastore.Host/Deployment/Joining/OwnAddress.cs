@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Server;
@@ -55,8 +56,24 @@ internal sealed class OwnAddress(ClusterFlags flags, string s3Host)
             ? await FindTowardsAsync(peers, cancel) ?? known
             : known;
 
+    // With ip_nonlocal_bind every address can be bound. An interface lists only one of the loopback addresses.
     private static bool IsLocal(IPAddress address)
-        => Probe(address, socket => socket.Bind(new IPEndPoint(address, 0))) is not null;
+        => Probe(address, socket => socket.Bind(new IPEndPoint(address, 0))) is not null
+            && (IPAddress.IsLoopback(address) || IsOfInterface(address));
+
+    private static bool IsOfInterface(IPAddress address)
+    {
+        try
+        {
+            return NetworkInterface.GetAllNetworkInterfaces().SelectMany(one => one.GetIPProperties().UnicastAddresses)
+                .Any(own => own.Address.GetAddressBytes().SequenceEqual(address.GetAddressBytes()));
+        }
+        catch (NetworkInformationException)
+        {
+            // A sandbox may forbid netlink sockets. Then the successful bind decides.
+            return true;
+        }
+    }
 
     private static IPAddress? Probe(IPAddress address, Action<Socket> use)
     {
