@@ -4,6 +4,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Members;
 using Predastore.Host.Deployment.Server;
 using Predastore.Host.Terminal;
+using Predastore.Http.Outbound;
 
 namespace Predastore.Host.Commands;
 
@@ -75,6 +76,7 @@ internal static class ServerCommand
                 },
             };
             ServerSettings read = ServerSettings.Read(flags, context);
+            DefaultTrust.Extend(read.CertificateSearch.Extras.Authorities);
             var start = new ServerStart(read, cluster.Read(result, read, context), context, Guide);
             return await MemberLoop.RunAsync(context, start.PlanAsync, cancel);
 

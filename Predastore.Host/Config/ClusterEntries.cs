@@ -60,7 +60,11 @@ public sealed record BucketEntry(string Name, string Region, string AccountId, b
 }
 
 /// <summary>PEM files: a certificate with those between it and its CA, and its private key.</summary>
-public sealed record CertificateFiles(string Cert, string Key);
+public sealed record CertificateFiles(string Cert, string Key)
+{
+    /// <summary>Certificates for the names that this one lacks.</summary>
+    public IReadOnlyList<CertificateFiles> Others { get; init; } = [];
+}
 
 /// <summary><c>[s3]</c>: the public door.</summary>
 /// <param name="Bind">Address to listen on; null for the node's own host. May be a wildcard.</param>

@@ -21,7 +21,7 @@ internal static class ClusterFileParser
         CheckVersion(root);
         string region = root.RequiredString("region", "add region = \"ap-southeast-2\" or the region your clients sign for");
         if (!ResourceName.IsValidRegion(region))
-            throw root.Error("region", $"region \"{region}\" is not a valid region name; use lower-case letters, digits and hyphens");
+            throw root.Error("region", $"region \"{region}\" is not a valid region name; use letters, digits, - and _");
 
         TomlSection rs = root.OptionalTable("rs") ?? throw root.Missing("[rs]", "add [rs] with data = 2 and parity = 1");
         IReadOnlyList<TomlSection> dbs = root.Tables("db");

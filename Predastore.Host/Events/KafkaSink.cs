@@ -34,8 +34,8 @@ internal sealed class KafkaSink : IEventSink
                 ? signsIn ? SecurityProtocol.SaslSsl : SecurityProtocol.Ssl
                 : signsIn ? SecurityProtocol.SaslPlaintext : SecurityProtocol.Plaintext,
         };
-        if (target.Row.Ca.Length > 0)
-            config.SslCaPem = target.Row.Ca;
+        if (target.Trust() is { } trust)
+            config.SslCaPem = trust.CustomTrustStore.ExportCertificatePems();
         if (signsIn)
         {
             (config.SaslUsername, config.SaslPassword) = (target.Row.User, target.Secrets.Secret);

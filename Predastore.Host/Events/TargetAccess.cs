@@ -43,7 +43,8 @@ internal sealed class TargetAccess
         };
     };
 
-    /// <summary>Trusts only the target's own authorities; null if it has none, and those of the system count.</summary>
+    /// <summary>Trusts only the target's own authorities, if it has any; null if only those of the system count.</summary>
     public X509ChainPolicy? Trust()
-        => Row.Ca.Length == 0 ? null : HttpHandlers.TrustOnly(PemText.Certificates(Row.Ca, "the CA"), downloadsIssuers: false);
+        => Row.Ca.Length == 0 ? DefaultTrust.Policy()
+            : HttpHandlers.TrustOnly(PemText.Certificates(Row.Ca, "the CA"), downloadsIssuers: false);
 }

@@ -25,6 +25,7 @@ internal sealed class WebhookSink : IEventSink
         {
             Proxy = ProxyUse.Environment,
             Trust = target.Trust(),
+            ValidateCertificate = HttpHandlers.RequireValid("--target-ca"),
             UsesCookies = false,
             ConnectionLifetime = TimeSpan.FromMinutes(5),
         }));

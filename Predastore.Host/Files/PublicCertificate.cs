@@ -15,10 +15,12 @@ internal sealed partial class PublicCertificate
     private static readonly TimeSpan EndsSoon = TimeSpan.FromDays(14);
 
     private readonly CertificateFiles _files;
+    private readonly PublicCertificate[] _others;
     private volatile SslStreamCertificateContext _context;
 
     /// <exception cref="StartupException">The files cannot be used.</exception>
-    public PublicCertificate(CertificateFiles files) => (_files, _context) = (files, Load(files));
+    public PublicCertificate(CertificateFiles files)
+        => (_files, _context, _others) = (files, Load(files), [.. files.Others.Select(other => new PublicCertificate(other))]);
 
     public DateTimeOffset Ends => _context.TargetCertificate.NotAfter.ToUniversalTime();
 
@@ -28,6 +30,8 @@ internal sealed partial class PublicCertificate
     public SslStreamCertificateContext For(string host, SslStreamCertificateContext? own)
     {
         SslStreamCertificateContext context = _context;
+        if (_others.Length > 0 && !Covers(context, host))
+            context = _others.Select(other => other._context).FirstOrDefault(other => Covers(other, host), context);
         return own is not null && !Covers(context, host) && Covers(own, host) ? own : context;
     }
 
@@ -39,14 +43,22 @@ internal sealed partial class PublicCertificate
         {
             yield return $"its S3 certificate {(Ends < now ? "expired" : "expires")} on {Ends:yyyy-MM-dd}: replace {_files.Cert}";
         }
+
+        foreach (string warning in _others.SelectMany(other => other.Warnings(now)))
+            yield return warning;
     }
 
     /// <summary>Takes new files while the node runs.</summary>
     public FileWatch Watch(ILogger log, bool often)
-        => new FileWatch("the certificate for clients", [_files.Cert, _files.Key], () => Renew(log), often).FromUnknown();
+    {
+        string[] paths = [.. _files.Others.Prepend(_files).SelectMany(files => new[] { files.Cert, files.Key })];
+        return new FileWatch("the certificate for clients", paths, () => Renew(log), often).FromUnknown();
+    }
 
     private void Renew(ILogger log)
     {
+        foreach (PublicCertificate other in _others)
+            other.Renew(log);
         try
         {
             string before = _context.TargetCertificate.Thumbprint;

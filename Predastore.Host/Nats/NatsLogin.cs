@@ -2,6 +2,7 @@ using System.Net.Security;
 using NATS.Client.Core;
 using NATS.NKeys;
 using Predastore.Host.Config;
+using Predastore.Http.Outbound;
 using Predastore.Shards;
 using Predastore.Shards.Transport;
 
@@ -48,6 +49,8 @@ internal static class NatsLogin
             ConfigureClientAuthentication = tls =>
             {
                 tls.ClientCertificateContext = certificate;
+                if (table.Ca is null)
+                    tls.CertificateChainPolicy = DefaultTrust.Policy();
                 return ValueTask.CompletedTask;
             },
         };

@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Predastore.Http.Outbound;
@@ -24,7 +25,7 @@ public static class HttpHandlers
             MaxConnectionsPerServer = options.ConnectionsMax,
             SslOptions =
             {
-                CertificateChainPolicy = options.Trust,
+                CertificateChainPolicy = options.Trust ?? DefaultTrust.Policy(),
                 RemoteCertificateValidationCallback = options.ValidateCertificate,
                 AllowTlsResume = options.ResumesTls,
             },
@@ -33,6 +34,14 @@ public static class HttpHandlers
             handler.ConnectCallback = (context, cancel) => AddressFilter.ConnectAsync(context.DnsEndPoint, isRefused, cancel);
         return handler;
     }
+
+    /// <summary>Refuses an invalid certificate with an exception that has the reason, and the flag that sets the CA.</summary>
+    public static RemoteCertificateValidationCallback RequireValid(string flag) => (_, _, chain, errors)
+        => errors == SslPolicyErrors.None ? true : throw new OutboundRefusedException(
+            errors == SslPolicyErrors.RemoteCertificateNameMismatch
+                ? "its certificate does not match its host name. Use a host name that is in the certificate"
+                : $"its certificate is not trusted ({chain?.ChainStatus.FirstOrDefault().StatusInformation?.Trim()}). "
+                    + $"Specify its CA with {flag}");
 
     /// <summary>Trusts the given CAs instead of those of the operating system.</summary>
     /// <param name="authorities">The root certificates.</param>

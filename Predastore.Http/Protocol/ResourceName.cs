@@ -55,9 +55,9 @@ public readonly record struct ResourceName(string Bucket, string Key, bool Virtu
             throw S3Error.InvalidArgument.Because("The key contains NUL.");
     }
 
-    /// <summary>True for the name of a region: lower-case letters, digits and hyphens.</summary>
+    /// <summary>True for the name of a region: letters, digits, hyphens and underscores.</summary>
     public static bool IsValidRegion(string name)
-        => name.Length is > 0 and <= 64 && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-');
+        => name.Length is > 0 and <= 64 && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
 
     /// <summary>
     /// The naming rules of general purpose buckets: 3 to 63 lower-case letters, digits, dots and hyphens, labels that begin and

@@ -21,7 +21,7 @@ internal static class RemoteSockets
         {
             Proxy = ProxyUse.None,
             Trust = TrustOf(row.Ca),
-            ValidateCertificate = (_, _, chain, errors) => RequireValid(chain, errors, "--ca"),
+            ValidateCertificate = HttpHandlers.RequireValid("--ca"),
             IsAddressRefused = isRefused,
             UsesCookies = false,
             ConnectTimeout = TimeSpan.FromSeconds(10),
@@ -40,7 +40,7 @@ internal static class RemoteSockets
     public static SslClientAuthenticationOptions TlsOf(string ca, string flag) => new()
     {
         CertificateChainPolicy = TrustOf(ca),
-        RemoteCertificateValidationCallback = (_, _, chain, errors) => RequireValid(chain, errors, flag),
+        RemoteCertificateValidationCallback = HttpHandlers.RequireValid(flag),
     };
 
     /// <summary>Why a request got no response, and what to do.</summary>
@@ -57,13 +57,6 @@ internal static class RemoteSockets
     };
 
     private static X509ChainPolicy? TrustOf(string ca)
-        => ca.Length == 0 ? null : HttpHandlers.TrustOnly(PemText.Certificates(ca, "the CA"), downloadsIssuers: false);
-
-    // Throws instead of returning false: the exception carries the reason.
-    private static bool RequireValid(X509Chain? chain, SslPolicyErrors errors, string flag)
-        => errors == SslPolicyErrors.None ? true : throw new OutboundRefusedException(
-            errors == SslPolicyErrors.RemoteCertificateNameMismatch
-                ? "its certificate does not match its host name. Use a host name that is in the certificate"
-                : $"its certificate is not trusted ({chain?.ChainStatus.FirstOrDefault().StatusInformation?.Trim()}). "
-                    + $"Specify its CA with {flag}");
+        => ca.Length == 0 ? DefaultTrust.Policy()
+            : HttpHandlers.TrustOnly(PemText.Certificates(ca, "the CA"), downloadsIssuers: false);
 }

@@ -16,6 +16,9 @@ internal sealed record ServerCertificate(CertificateFiles? Files)
     /// <summary>A certificate directory that was specified, and has no certificate.</summary>
     public string? EmptyFolder { get; private init; }
 
+    /// <summary>What the subdirectories of a certificate directory have.</summary>
+    public CertificateExtras Extras { get; private init; } = new();
+
     /// <exception cref="StartupException">Only half of a certificate is given.</exception>
     public static ServerCertificate Find(ServerFlags flags, ServerVariables variables, MinioOpts opts)
     {
@@ -47,12 +50,18 @@ internal sealed record ServerCertificate(CertificateFiles? Files)
         if (LocalPaths.WhyUnexpanded(given.Text, ".") is { } why)
             throw given.Wrong(why);
         string folder = Path.GetFullPath(given.Text is "" ? "." : given.Text);
+        var extras = CertificateExtras.Read(folder, FilesIn);
         if (FilesIn(folder) is { } files)
-            return new(files);
+            return new(extras.Certificates is [] ? files : files with { Others = extras.Certificates }) { Extras = extras };
         string problem = $"{folder} has neither public.crt nor tls.crt";
         return given.Source == Variable || HasKeyFiles(folder, given)
             ? throw given.Wrong($"{problem}; put the certificate there, or omit the option to serve plain HTTP")
-            : new(Files: null) { EmptyFolder = folder, Warning = $"{given.Source}: {problem}, so the server uses plain HTTP" };
+            : new(Files: null)
+            {
+                EmptyFolder = folder,
+                Extras = extras,
+                Warning = $"{given.Source}: {problem}, so the server uses plain HTTP",
+            };
     }
 
     private static CertificateFiles? FilesIn(string folder) => Names

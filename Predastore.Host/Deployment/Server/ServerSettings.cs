@@ -114,7 +114,7 @@ internal sealed record ServerSettings
             Buckets = [.. buckets?.Words.Select(word => ServerWords.Bucket(word, buckets)) ?? []],
             MinioDirectory = MinioImportStart.DirectoryOf(flags.MinioDirectory, variables),
             IgnoresPublicAcls = IgnoresAcls(variables.Find("S3D_PUBLIC_ACLS")),
-            Domains = DomainsOf(variables.Find("S3D_DOMAINS", "MINIO_DOMAIN")),
+            Domains = DomainsOf(variables),
             CorsOrigins = origins is null
                 ? null
                 : origins.Text == "off" ? [] : WebAddresses.Origins(origins.Words, origins.Wrong),
@@ -130,6 +130,7 @@ internal sealed record ServerSettings
             : [];
         if (settings.CertificateSearch.Warning is { } plain)
             warnings.Add(plain);
+        warnings.AddRange(settings.CertificateSearch.Extras.Warnings);
         warnings.AddRange([.. settings.Root?.Warnings(context.Environment) ?? [], .. opts.Unused(flags.Words)]);
         return settings with { Warnings = [.. guessable, .. warnings, .. variables.Unused()] };
     }
@@ -180,9 +181,23 @@ internal sealed record ServerSettings
 
     private static string? RegionOf(Given? given) => given is null || ResourceName.IsValidRegion(given.Text)
         ? given?.Text
-        : throw given.Wrong($"\"{given.Text}\" is not a region; use lower-case letters, digits and hyphens");
+        : throw given.Wrong($"\"{given.Text}\" is not a region; use letters, digits, hyphens and underscores");
 
-    private static string[] DomainsOf(Given? given) => given?.Words.FirstOrDefault(name => !HostAddress.IsDomain(name)) is { } bad
-        ? throw given.Wrong($"\"{bad}\" is not a domain; write it like s3.example.com, without scheme and port")
-        : [.. given?.Words.Select(name => name.ToLowerInvariant()) ?? []];
+    private static string[] DomainsOf(ServerVariables variables)
+    {
+        if (variables.Find("S3D_DOMAINS", "MINIO_DOMAIN") is not { } given)
+            return [];
+        string[] domains = [.. given.Words.Select(WithoutPort).Select(name => HostAddress.IsDomain(name)
+            ? name.ToLowerInvariant()
+            : throw given.Wrong($"\"{name}\" is not a domain; write it like s3.example.com, without a scheme"))];
+
+        // MinIO's operator sets the domain of the namespace, in which "minio" is the service. A domain never names a bucket.
+        return given.Source == "MINIO_DOMAIN" && variables.Find("KUBERNETES_SERVICE_HOST") is not null
+            ? [.. domains, .. domains.Select(domain => $"minio.{domain}").Where(HostAddress.IsDomain)]
+            : domains;
+
+        // A domain applies on every port.
+        static string WithoutPort(string word)
+            => word.Split(':') is [var name, var port] && ushort.TryParse(port, out _) ? name : word;
+    }
 }

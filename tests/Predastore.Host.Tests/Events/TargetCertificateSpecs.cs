@@ -16,7 +16,7 @@ namespace Predastore.Host.Tests.Events;
 public sealed class TargetCertificateSpecs
 {
     // Every certificate of the development CA is valid for 127.0.0.1.
-    private const string Host = "127.0.0.2";
+    internal const string Host = "127.0.0.2";
 
     [Theory]
     [InlineData(TargetKind.Webhook, "https")]
@@ -27,25 +27,25 @@ public sealed class TargetCertificateSpecs
     {
         using DevelopmentCa ca = DevelopmentCa.Create("test"), namesake = DevelopmentCa.Create("test");
         bool[] spoken = await Task.WhenAll(
-            IsSpokenToAsync(ca.IssueNode(1, [Host]), ca.CertificatePem),
-            IsSpokenToAsync(namesake.IssueNode(1, [Host]), ca.CertificatePem),
-            IsSpokenToAsync(ca.IssueNode(1, ["other.test"]), ca.CertificatePem),
-            IsSpokenToAsync(ca.IssueNode(1, [Host]), ""));
+            IsSpokenToAsync(kind, scheme, ca.IssueNode(1, [Host]), ca.CertificatePem),
+            IsSpokenToAsync(kind, scheme, namesake.IssueNode(1, [Host]), ca.CertificatePem),
+            IsSpokenToAsync(kind, scheme, ca.IssueNode(1, ["other.test"]), ca.CertificatePem),
+            IsSpokenToAsync(kind, scheme, ca.IssueNode(1, [Host]), ""));
         Assert.Equal([true, false, false, false], spoken);
+    }
 
-        async Task<bool> IsSpokenToAsync(IssuedCertificate shown, string trusted)
-        {
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-            using var listener = new TcpListener(IPAddress.Parse(Host), 0);
-            listener.Start();
-            var row = new TargetRow { Kind = kind, Address = $"{scheme}://{listener.LocalEndpoint}", Topic = "t", Ca = trusted };
-            Task sending = Task.Run(() => SendAsync(row, limit.Token));
-            bool heard = await HearAsync(listener, shown, greets: kind == TargetKind.Nats, limit.Token);
-            listener.Stop();
-            await limit.CancelAsync();
-            await Assert.ThrowsAnyAsync<Exception>(() => sending);
-            return heard;
-        }
+    internal static async Task<bool> IsSpokenToAsync(TargetKind kind, string scheme, IssuedCertificate shown, string trusted)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var listener = new TcpListener(IPAddress.Parse(Host), 0);
+        listener.Start();
+        var row = new TargetRow { Kind = kind, Address = $"{scheme}://{listener.LocalEndpoint}", Topic = "t", Ca = trusted };
+        Task sending = Task.Run(() => SendAsync(row, limit.Token));
+        bool heard = await HearAsync(listener, shown, greets: kind == TargetKind.Nats, limit.Token);
+        listener.Stop();
+        await limit.CancelAsync();
+        await Assert.ThrowsAnyAsync<Exception>(() => sending);
+        return heard;
     }
 
     private static async Task SendAsync(TargetRow row, CancellationToken cancel)

@@ -64,7 +64,7 @@ public sealed class NewBucketSpecs : DoorSpecs
         await using WireDoor door = await WireDoor.StartAsync(
             change: options => options with { Region = Region, AnyBucketRegion = true });
         List<int> statuses = [];
-        foreach (string location in (string[])["eu-west-2", "eu-west-2", "", "eu-west-3"])
+        foreach (string location in (string[])["Home_Lab", "Home_Lab", "", "eu-west-3"])
         {
             string body =
                 $"<CreateBucketConfiguration><LocationConstraint>{location}</LocationConstraint></CreateBucketConfiguration>";

@@ -113,6 +113,19 @@ public sealed class MinioStartSpecs : IDisposable
         Assert.Contains("last used HTTPS", _server.Error);
     }
 
+    [Theory]
+    [InlineData("localhost:9000", "", "localhost")]
+    [InlineData("apps.svc.cluster.local", "127.0.0.1", "apps.svc.cluster.local minio.apps.svc.cluster.local")]
+    public async Task Domain_and_region_should_be_read_as_in_minio(string domain, string kubernetes, string expected)
+    {
+        (_server.Variables["MINIO_DOMAIN"], _server.Variables["KUBERNETES_SERVICE_HOST"]) = (domain, kubernetes);
+        _server.Variables["MINIO_REGION"] = "Home_Lab";
+
+        ClusterFile file = (await _server.StartAsync("server @/d")).Cluster;
+
+        Assert.Equal((expected, "Home_Lab"), (string.Join(' ', file.S3.Domains), file.Region));
+    }
+
     [Fact]
     public async Task Empty_list_of_origins_should_allow_none()
     {
