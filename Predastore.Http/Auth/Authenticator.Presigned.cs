@@ -33,6 +33,7 @@ public sealed partial class Authenticator
             throw (malformed with { Status = 403 }).Because($"X-Amz-Expires must be between 1 and {ExpiresSecondsMax} seconds.");
         CheckScope(scope, timeText[..8], anyRegion, malformed);
         string[] signedHeaders = target["X-Amz-SignedHeaders"]!.ToLowerInvariant().Split(';');
+        PresignedHeaders.AddSigned(target, headers, signedHeaders);
         CheckSignedHeaders(headers, signedHeaders);
 
         string? inQuery = target["X-Amz-Content-Sha256"];

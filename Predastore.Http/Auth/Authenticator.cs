@@ -113,11 +113,9 @@ public sealed partial class Authenticator(FixedAccounts accounts, string region,
                 for (int order = 0; order <= (repeats ? 1 : 0); order++)
                 {
                     string request = CanonicalRequest.Text(method, target, headers, signedHeaders, payload, plus, host, sortsValues: order == 0);
-                    for (int utf8 = 0; utf8 <= (nonAscii ? 1 : 0); utf8++)
-                    {
-                        string hash = CanonicalRequest.Hash(request, headersAsUtf8: utf8 == 1);
-                        matches |= SigV4.FixedTimeEquals(SigV4.Sign(signingKey, SigV4.StringToSign(time, scope.Scope, hash)), signature);
-                    }
+                    matches |= IsSigned(request, scope);
+                    if (signedHeaders.Contains("connection"))
+                        matches |= IsSigned(CanonicalRequest.CapitalizeConnection(request), scope);
                 }
             }
 
@@ -138,6 +136,18 @@ public sealed partial class Authenticator(FixedAccounts accounts, string region,
                 refusal.Error with { Message = "The signature covers headers that are missing from the request: "
                     + $"{Clip(missing)}. Send them as they were signed." },
                 refusal.Details);
+
+        bool IsSigned(string request, in CredentialScope of)
+        {
+            bool found = false;
+            for (int utf8 = 0; utf8 <= (nonAscii ? 1 : 0); utf8++)
+            {
+                string hash = CanonicalRequest.Hash(request, headersAsUtf8: utf8 == 1);
+                found |= SigV4.FixedTimeEquals(SigV4.Sign(signingKey, SigV4.StringToSign(time, of.Scope, hash)), signature);
+            }
+
+            return found;
+        }
     }
 
     // What the server signed is what a client compares its own with to find the difference. It is written for an unknown

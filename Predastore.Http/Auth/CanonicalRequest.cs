@@ -30,9 +30,14 @@ public static class CanonicalRequest
         AppendQuery(text, target, plus, sortsValues);
         text.Append('\n');
         foreach (string name in signedHeaders)
-            text.Append(name).Append(':').Append(name == "host" ? host : HeaderValue(headers, name)).Append('\n');
+            text.Append(name).Append(':').Append(name == "host" ? host : HeaderValue(method, headers, name)).Append('\n');
         return text.Append('\n').AppendJoin(';', signedHeaders).Append('\n').Append(payload).ToString();
     }
+
+    /// <summary>A canonical request with the other spelling of Connection, whose value Kestrel turns into lower case.</summary>
+    public static string CapitalizeConnection(string text)
+        => text.Replace("\nconnection:keep-alive\n", "\nconnection:Keep-Alive\n", StringComparison.Ordinal)
+            .Replace("\nconnection:close\n", "\nconnection:Close\n", StringComparison.Ordinal);
 
     /// <summary>True if a signed header has bytes over 0x7F, so that its two readings differ.</summary>
     public static bool HasNonAscii(IHeaderDictionary headers, IReadOnlyList<string> signedHeaders)
@@ -66,12 +71,21 @@ public static class CanonicalRequest
         }
     }
 
-    private static string HeaderValue(IHeaderDictionary headers, string name)
+    // Proxies remove these headers, and each can have had only one value. A signed length limits an upload, and over HTTP/2
+    // a body needs no header at all, so zero is assumed only for the methods whose body is never stored.
+    private static string RemovedValue(string method, IHeaderDictionary headers, string name) => name switch
+    {
+        "expect" => "100-continue",
+        "transfer-encoding" => "chunked",
+        "content-length" when method is "GET" or "HEAD" or "DELETE" && headers.TransferEncoding.Count == 0 => "0",
+        _ => "",
+    };
+
+    private static string HeaderValue(string method, IHeaderDictionary headers, string name)
     {
         StringValues values = headers[name];
-        // Proxies answer Expect themselves and remove the header. Its signed value is always the same, so use that.
         if (values.Count == 0)
-            return name == "expect" ? "100-continue" : "";
+            return RemovedValue(method, headers, name);
         var text = new StringBuilder();
         for (int i = 0; i < values.Count; i++)
         {

@@ -1,14 +1,14 @@
 using System.Buffers;
 using Microsoft.AspNetCore.Http;
-using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
+using Predastore.Http.Routing;
 
-namespace Predastore.Http.Server;
+namespace Predastore.Http.Auth;
 
 /// <summary>
-/// SDKs move the <c>x-amz-</c> headers of a presigned request into its query, which is signed. The server treats these parameters as headers, and
-/// rejects those that would be invalid as headers. What describes a body means nothing there: whoever presigns an upload has no body yet, and SDKs
-/// put the checksum of an empty one into the URL.
+/// SDKs move some headers of a presigned request into its query, which is signed. The server treats these parameters as headers, and
+/// rejects those that would be invalid as headers. An <c>x-amz-checksum-</c> counts only if it is also among the signed headers,
+/// because SDKs put the checksum of an empty body into the URL.
 /// </summary>
 internal static class PresignedHeaders
 {
@@ -34,7 +34,23 @@ internal static class PresignedHeaders
     private static readonly SearchValues<char> Token =
         SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
 
-    /// <summary>Adds them to the headers; a header that came as one stays.</summary>
+    /// <summary>
+    /// Takes the signed headers that were not sent from the query. Call it before the signature is verified: the request is then
+    /// verified and carried out exactly as if the client had sent them.
+    /// </summary>
+    /// <exception cref="S3Exception">InvalidArgument for a name or value that no header can have.</exception>
+    public static void AddSigned(RawTarget target, IHeaderDictionary headers, string[] signedHeaders)
+    {
+        foreach (QueryParameter parameter in target.Parameters)
+        {
+            string name = parameter.Name;
+            if (signedHeaders.Contains(name, StringComparer.OrdinalIgnoreCase)
+                && (name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) || QueryNames.IsContentHeader(name)))
+                headers.TryAdd(name, ValueOf(parameter));
+        }
+    }
+
+    /// <summary>Adds the others to the headers. A header that was sent stays only if the signature covers it.</summary>
     /// <exception cref="S3Exception">InvalidArgument for a name or value that no header can have.</exception>
     public static void Apply(AuthResult auth, RawTarget target, IHeaderDictionary headers)
     {
@@ -44,14 +60,21 @@ internal static class PresignedHeaders
         foreach (QueryParameter parameter in target.Parameters)
         {
             string name = parameter.Name;
-            if (!IsMoved(name, version2))
-                continue;
-            if (name.AsSpan().ContainsAnyExcept(Token))
-                throw S3Error.InvalidArgument.With("ArgumentName", name, "No header can have this name.");
-            string value = HeaderText.ToWire(parameter.Value);
-            HeaderText.Check(name, value);
-            headers.TryAdd(name, value);
+            if (IsMoved(name, version2))
+                headers.TryAdd(name, ValueOf(parameter));
+            else if (!version2 && QueryNames.IsContentHeader(name)
+                && !target["X-Amz-SignedHeaders"]!.Split(';').Contains(name, StringComparer.OrdinalIgnoreCase))
+                headers[name] = ValueOf(parameter);
         }
+    }
+
+    private static string ValueOf(QueryParameter parameter)
+    {
+        if (parameter.Name.AsSpan().ContainsAnyExcept(Token))
+            throw S3Error.InvalidArgument.With("ArgumentName", parameter.Name, "No header can have this name.");
+        string value = HeaderText.ToWire(parameter.Value);
+        HeaderText.Check(parameter.Name, value);
+        return value;
     }
 
     private static bool IsMoved(string name, bool version2)

@@ -6,6 +6,7 @@ using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Encryption;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Routing;
 using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
@@ -90,6 +91,16 @@ internal static class ObjectHeaders
         if (match is not null)
             conditions.IfMatch.AddRange(ETags.ParseList(match));
         return conditions;
+    }
+
+    /// <summary>Applies the <c>response-</c> parameters of an upload to its own response. They are not stored.</summary>
+    public static void WriteOverrides(S3Request request)
+    {
+        foreach (QueryParameter parameter in request.Target.Parameters)
+        {
+            if (QueryNames.IsOverride(parameter.Name))
+                request.Response.Headers[parameter.Name[QueryNames.OverridePrefix.Length..]] = Override(request, parameter.Name);
+        }
     }
 
     /// <summary>Writes everything that is known of a version. Tags and locks need rights of their own.</summary>

@@ -21,6 +21,7 @@ internal static class PutObject
 
     public static async Task RunAsync(S3Request request)
     {
+        ObjectHeaders.WriteOverrides(request);
         if (await request.Gate.QuickWrites.TryPutAsync(request, WriteAsync))
             return;
         BucketRow bucket = await request.Gate.QuickWrites.AskAsync(request);

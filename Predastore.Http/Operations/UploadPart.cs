@@ -14,6 +14,7 @@ internal static class UploadPart
 {
     public static async Task RunAsync(S3Request request)
     {
+        ObjectHeaders.WriteOverrides(request);
         uint number = Multipart.PartNumber(request);
         BucketRow bucket = await request.BucketAsync();
         UploadRow upload = await Multipart.FindAsync(request);

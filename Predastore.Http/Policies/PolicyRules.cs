@@ -168,7 +168,13 @@ public static class PolicyRules
             .Where(action => action.Resource != S3ResourceType.Service && item.Pattern.Matches(action.InLowerCase, null))];
         if (known.Count == 0)
         {
-            string right = Nearest(name) is { } near ? $"did you mean {near}?" : "write one such as s3:GetObject";
+            string right = Nearest(name) switch
+            {
+                _ when all.Any(action => item.Pattern.Matches(action.InLowerCase, null))
+                    => "move it to a policy of a user, group or role",
+                { } near => $"did you mean {near}?",
+                null => "write one such as s3:GetObject",
+            };
             throw document.Text.Error(item.Offset, $"\"{name}\" is not an action on a bucket or its objects; {right}");
         }
 

@@ -11,8 +11,8 @@ public static class HeaderSection
     // The web server stores a Content-Length under this name if the request also has a Transfer-Encoding.
     private const string OverriddenLength = "X-Content-Length";
 
-    /// <summary>Checks size and framing.</summary>
-    /// <exception cref="S3Exception">RequestHeaderSectionTooLarge, InvalidRequest.</exception>
+    /// <summary>Checks the size.</summary>
+    /// <exception cref="S3Exception">RequestHeaderSectionTooLarge.</exception>
     public static void Check(IHeaderDictionary headers, int bytesMax)
     {
         long bytes = 0;
@@ -24,8 +24,14 @@ public static class HeaderSection
 
         if (bytes > bytesMax)
             throw S3Error.RequestHeaderSectionTooLarge.With("MaxSizeAllowed", bytesMax.ToString(System.Globalization.CultureInfo.InvariantCulture));
-        if (IsAmbiguous(headers))
-            throw S3Error.InvalidRequest.Because("A request has either a Content-Length or a Transfer-Encoding.");
+    }
+
+    /// <summary>Refuses a request whose length is ambiguous.</summary>
+    /// <exception cref="S3Exception">InvalidRequest.</exception>
+    public static void CheckFraming(HttpRequest request)
+    {
+        if (IsAmbiguous(request))
+            throw S3Error.InvalidRequest.Because("A request has either a Content-Length or, in HTTP/1.1, a Transfer-Encoding.");
     }
 
     /// <summary>
@@ -36,7 +42,11 @@ public static class HeaderSection
         => request.Headers.TransferEncoding.ToString().Equals("chunked", StringComparison.OrdinalIgnoreCase)
             || HttpProtocol.IsHttp2(request.Protocol) || HttpProtocol.IsHttp3(request.Protocol);
 
-    /// <summary>True if the request has two contradicting lengths. A proxy may have used the other one, so the connection must be closed.</summary>
-    public static bool IsAmbiguous(IHeaderDictionary headers)
-        => headers.ContainsKey(TransferEncoding) && (headers.ContainsKey(OverriddenLength) || headers.ContentLength is not null);
+    /// <summary>
+    /// True if the request has two contradicting lengths, or chunks in HTTP/1.0, which has none. A proxy may have seen another
+    /// end of the request, so the connection must be closed.
+    /// </summary>
+    public static bool IsAmbiguous(HttpRequest request) => request.Headers.ContainsKey(TransferEncoding)
+        && (request.Headers.ContainsKey(OverriddenLength) || request.ContentLength is not null
+            || HttpProtocol.IsHttp10(request.Protocol));
 }

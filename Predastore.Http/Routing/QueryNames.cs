@@ -10,6 +10,8 @@ namespace Predastore.Http.Routing;
 /// </summary>
 internal static class QueryNames
 {
+    public const string OverridePrefix = "response-";
+
     private const string VersionId = "versionId";
 
     // Of requests that change something: each takes its own and nothing else.
@@ -39,6 +41,18 @@ internal static class QueryNames
     private static readonly FrozenSet<string> OfVersion2 = new[] { "AWSAccessKeyId", "Signature", "Expires", "content-type", "content-md5" }
         .ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
+    private static readonly FrozenSet<string> ContentHeaders = new[]
+    {
+        "Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Content-MD5", "Content-Type",
+    }.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>True for a standard header that a presigned URL of version 4 may have in its query.</summary>
+    public static bool IsContentHeader(string name) => ContentHeaders.Contains(name);
+
+    /// <summary>True for a name such as <c>response-content-type</c>, which sets a header of the response.</summary>
+    public static bool IsOverride(string name)
+        => name.StartsWith(OverridePrefix, StringComparison.Ordinal) && OfReads.Contains(name);
+
     /// <summary>Refuses names that are not known.</summary>
     /// <param name="route">What the request would be without them.</param>
     /// <param name="target">The request's.</param>
@@ -59,6 +73,9 @@ internal static class QueryNames
 
             // x-id, the headers of presigned requests, and what clients want to find in a log: S3 promises to ignore them all.
             if (name == route.Subresource || name.StartsWith("x-", StringComparison.OrdinalIgnoreCase) || (version2 && OfVersion2.Contains(name)))
+                continue;
+            if ((IsContentHeader(name) && target.Has("X-Amz-Signature"))
+                || (route.Operation is S3Operation.PutObject or S3Operation.UploadPart && IsOverride(name)))
                 continue;
             bool known = reads
                 ? OfReads.Contains(name) || !isProgram || !LooksLikeSubresource(parameter)

@@ -26,8 +26,9 @@ internal sealed class ClientConnection : DefaultConnectionContext, IDuplexPipe, 
     private Exception? _closeReason;
     private bool _isBurst;
 
+    // The ID begins with the client's address, because Kestrel's log events have nothing else about the client.
     public ClientConnection(Socket socket, BlockPool blocks, int unreadBytesMax)
-        : base($"{Interlocked.Increment(ref s_count)}")
+        : base($"{socket.RemoteEndPoint}#{Interlocked.Increment(ref s_count)}")
     {
         (Socket, MemoryPool, LocalEndPoint, RemoteEndPoint) = (socket, blocks, socket.LocalEndPoint, socket.RemoteEndPoint);
         (Transport, ConnectionClosed) = (this, _closed.Token);

@@ -75,6 +75,7 @@ internal sealed class RequestPipeline
         http.Response.Headers[IdHeader] = id;
         http.Response.Headers["x-amz-id-2"] = id;
         http.Response.Headers.Server = "Predastore";
+        Http10Reader.RemoveAddedLength(http);
 
         // Kestrel sends no 100 Continue for an empty body. botocore then misreads the next response on the connection, and hangs.
         if (http.Request is { Headers.Expect.Count: > 0, ContentLength: 0 } && HttpProtocol.IsHttp11(http.Request.Protocol))
@@ -85,6 +86,7 @@ internal sealed class RequestPipeline
         try
         {
             HeaderSection.Check(http.Request.Headers, _options.Limits.HeaderBytesMax);
+            HeaderSection.CheckFraming(http.Request);
             RawTarget target = RawTarget.Parse(raw);
             if (_options.WebsiteDomains.Count > 0 && ResourceName.BucketOfHost(http.Request.Host.Value ?? "", _options.WebsiteDomains) is { } site)
             {
@@ -322,7 +324,7 @@ internal sealed class RequestPipeline
         // After a refusal a client that waits for 100-continue may or may not send the body. After contradicting lengths or a broken body, nobody
         // knows where this request ends. So close the connection, or bytes of this request could be taken for the next one.
         if ((HttpProtocol.IsHttp11(http.Request.Protocol) && http.Request.Headers.Expect.Count > 0)
-            || HeaderSection.IsAmbiguous(http.Request.Headers) || answer.Error.Code is "RequestTimeout" or "IncompleteBody")
+            || HeaderSection.IsAmbiguous(http.Request) || answer.Error.Code is "RequestTimeout" or "IncompleteBody")
             http.Response.Headers.Connection = "close";
         if (answer.Error.Status is StatusCodes.Status500InternalServerError or StatusCodes.Status503ServiceUnavailable)
             WriteRetryAfter(http.Response.Headers);

@@ -76,7 +76,7 @@ public sealed class S3Endpoint : IAsyncDisposable
     {
         RuntimeFloor.Check();
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddSingleton(options.Loggers);
+        builder.Services.AddSingleton<ILoggerFactory>(new RefusalLog(options.Loggers, options.Time));
         builder.Services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = StopTimeout);
 
@@ -186,7 +186,7 @@ public sealed class S3Endpoint : IAsyncDisposable
             .Use(next => connection => idle.HoldAsync(connection, next)));
         ListenOptions? https = null, console = null, plain = null;
         if (options.Endpoint is not null)
-            kestrel.Listen(options.Endpoint, listen => UseHttps(https = listen, options));
+            kestrel.Listen(options.Endpoint, listen => UseHttps(https = listen, options).Use(Http10Reader.Before));
         if (options.Console is not null)
         {
             kestrel.Listen(options.Console, listen =>
@@ -203,11 +203,18 @@ public sealed class S3Endpoint : IAsyncDisposable
         }
 
         if (options.Plain is not null)
-            kestrel.Listen(options.Plain, listen => (plain = listen).Protocols = HttpProtocols.Http1);
+        {
+            kestrel.Listen(options.Plain, listen =>
+            {
+                (plain = listen).Protocols = HttpProtocols.Http1;
+                listen.Use(Http10Reader.Before);
+            });
+        }
+
         return (options.IsConsolePlain ? plain : https, console);
     }
 
-    private static void UseHttps(ListenOptions listen, S3EndpointOptions options)
+    private static ListenOptions UseHttps(ListenOptions listen, S3EndpointOptions options)
     {
         SslStreamCertificateContext? only = options.CertificateFor is null
             ? SslStreamCertificateContext.Create(options.Certificate!, additionalCertificates: null, offline: true)
@@ -229,7 +236,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         }
 
         // This step passes on a connection that already has TLS. Without it, Kestrel would not serve HTTP/2 on the port.
-        listen.UseHttps(new TlsHandshakeCallbackOptions
+        return listen.UseHttps(new TlsHandshakeCallbackOptions
         {
             HandshakeTimeout = options.Limits.Handshake,
             OnConnection = hello => ValueTask.FromResult(new SslServerAuthenticationOptions

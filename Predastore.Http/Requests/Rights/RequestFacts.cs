@@ -59,7 +59,8 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
         "s3:signatureversion" => request.Auth.Mode == AuthMode.Anonymous ? null : request.Auth.IsVersion2 ? "AWS" : "AWS4-HMAC-SHA256",
         "s3:signatureage" => SignatureAge(),
         "s3:tlsversion" => TlsVersion(),
-        "s3:x-amz-content-sha256" => request.Header("x-amz-content-sha256") ?? (IsPresignedV4 ? "UNSIGNED-PAYLOAD" : null),
+        "s3:x-amz-content-sha256" => request.Header("x-amz-content-sha256")
+            ?? (IsPresignedV4 ? request.Query("X-Amz-Content-Sha256") ?? "UNSIGNED-PAYLOAD" : null),
         "s3:x-amz-copy-source" => CopySource(),
         "s3:x-amz-metadata-directive" => Operation == S3Operation.CopyObject ? request.Header("x-amz-metadata-directive") : null,
         "s3:x-amz-object-ownership" => request.Header("x-amz-object-ownership"),

@@ -22,7 +22,7 @@ public sealed class PolicyRulesSpecs
     [InlineData("s3:GetObjects", "arn:aws:s3:::reports/*", "did you mean s3:GetObject?")]
     [InlineData("GetObject", "arn:aws:s3:::reports/*", "did you mean s3:GetObject?")]
     [InlineData("ec2:RunInstances", "*", "not an action on a bucket")]
-    [InlineData("s3:ListAllMyBuckets", "*", "not an action on a bucket")]
+    [InlineData("s3:ListAllMyBuckets", "*", "not an action on a bucket or its objects; move it to a policy of a user")]
     [InlineData("s3:GetObject", "arn:aws:s3:::other/*", "outside this bucket; write arn:aws:s3:::reports ")]
     [InlineData("s3:GetObject", "arn:aws:s3:::reports2/*", "outside this bucket")]
     [InlineData("s3:GetObject", "reports/*", "is not a resource")]

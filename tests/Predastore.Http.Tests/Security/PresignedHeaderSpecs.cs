@@ -26,6 +26,8 @@ public sealed class PresignedHeaderSpecs(DoorFixture fixture) : IClassFixture<Do
     [InlineData("X-Amz-Meta-%28=1")]
     [InlineData("x-amz-meta-a=1%0D%0Aset-cookie%3A%20a")]
     [InlineData("x-amz-meta-a=%00")]
+    [InlineData("Content-Type=a%0D%0Ab")]
+    [InlineData("response-content-type=a%0D%0Ab")]
     public async Task What_no_header_could_be_should_be_refused(string parameter)
     {
         RawAnswer answer = await Put(parameter).SendAsync();
@@ -84,6 +86,53 @@ public sealed class PresignedHeaderSpecs(DoorFixture fixture) : IClassFixture<Do
         Assert.Equal((status, code), (answer.Status, answer.Code));
         Assert.Equal(status == 200 ? sha256 : null, answer.Headers.GetValueOrDefault("x-amz-checksum-sha256"));
     }
+
+    [Theory]
+    [InlineData("Content-Type")]
+    [InlineData("cache-control")]
+    [InlineData("Content-Disposition")]
+    public async Task Signed_query_should_win_over_an_unsigned_header(string name)
+    {
+        Assert.Equal(200, (await (Put($"{name}=signed") with { Unsigned = [(name, "other")] }).SendAsync()).Status);
+        Assert.Equal("signed", (await Get().SendAsync()).Headers[name]);
+        Assert.Equal(501, (await (Put($"{name}=signed") with { Proof = Proof.Header }).SendAsync()).Status);
+    }
+
+    [Fact]
+    public async Task Digest_in_the_query_should_be_verified()
+    {
+        Assert.Equal("BadDigest", (await Put("Content-MD5=1B2M2Y8AsgTpgAmY7PhCfg%3D%3D").SendAsync()).Code);
+        Assert.Equal("BadDigest", (await OnlyInQuery("x-amz-checksum-crc32", "AAAAAA==").SendAsync()).Code);
+    }
+
+    [Fact]
+    public async Task Response_parameter_should_describe_only_the_response_of_an_upload()
+    {
+        Assert.Equal("a/b", (await Put("response-content-type=a%2Fb").SendAsync()).Headers["Content-Type"]);
+        Assert.NotEqual("a/b", (await Get().SendAsync()).Headers["Content-Type"]);
+    }
+
+    [Fact]
+    public async Task Signed_header_that_is_only_in_the_query_should_be_seen_by_policies()
+    {
+        byte[] policy = """
+            {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::private/*",
+              "Condition": {"StringEquals": {"s3:x-amz-acl": "public-read"}}}}
+            """u8.ToArray();
+        Assert.Equal("", (await (fixture.Door.Call("PUT", "/private", policy) with { Query = ["policy"] }).SendAsync()).Code);
+        S3Call allowed = OnlyInQuery("x-amz-acl", "private");
+        S3Call changed = allowed with { Unsigned = [("x-amz-acl", "authenticated-read")] };
+
+        Assert.Equal(200, (await allowed.SendAsync()).Status);
+        Assert.Equal("AccessDenied", (await OnlyInQuery("x-amz-acl", "public-read").SendAsync()).Code);
+        Assert.Equal("SignatureDoesNotMatch", (await changed.SendAsync()).Code);
+    }
+
+    private S3Call OnlyInQuery(string name, string value) => Put($"{name}={Uri.EscapeDataString(value)}") with
+    {
+        Headers = [(name, value)],
+        BendHead = head => head.Replace($"{name}: {value}\r\n", "", StringComparison.Ordinal),
+    };
 
     private S3Call Put(params string[] query) => fixture.Door.Call("PUT", Path, "x"u8.ToArray()) with { Proof = Proof.Query, Query = query };
 

@@ -22,6 +22,7 @@ public sealed class HttpsSpecs : IAsyncLifetime
 
     private readonly string _sessionFile = Path.GetTempFileName();
     private WireDoor _door = null!;
+    private int _expectedRefusals;
 
     public static TheoryData<TlsEngine> Engines => [.. new[] { TlsEngine.SslStream, TlsEngines.Parse("auto")!.Value }.Distinct()];
 
@@ -33,7 +34,8 @@ public sealed class HttpsSpecs : IAsyncLifetime
     {
         File.Delete(_sessionFile);
         await _door.DisposeAsync();
-        Assert.Empty(_door.Complaints);
+        Assert.Equal(_expectedRefusals, _door.Complaints.Count());
+        Assert.All(_door.Complaints, line => Assert.Contains("refused a request", line));
     }
 
     [Theory]
@@ -68,6 +70,9 @@ public sealed class HttpsSpecs : IAsyncLifetime
         Assert.Matches("(?s)ECDHE-ECDSA-AES256-GCM.*200 OK", await OpenSslAsync("-ign_eof -tls1_2"));
         Assert.Contains("200 OK", await OpenSslAsync("-ign_eof -ciphersuites TLS_CHACHA20_POLY1305_SHA256"));
         Assert.Contains("200 OK", await OpenSslAsync("-ign_eof -groups X448:P-256 -maxfraglen 512"));
+
+        // The probe speaks HTTP/1.1 even after it has chosen h2.
+        _expectedRefusals = 1;
         Assert.Contains("ALPN protocol: h2", await OpenSslAsync("-ign_eof -alpn http/1.1,h2"));
         Assert.DoesNotContain("200 OK", await OpenSslAsync("-ign_eof -alpn other"));
         Assert.DoesNotContain("200 OK", await OpenSslAsync("-ign_eof -tls1_1 -cipher ALL:@SECLEVEL=0"));
