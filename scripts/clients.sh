@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Downloads the programs that the tests use, if this machine does not have them: S3 clients, nats-server, promtool, helm and
-# Playwright. MinIO, mc, s5cmd, Garage, SeaweedFS (weed) and helm need micromamba. They go into a folder outside the repository,
+# Downloads the programs that the tests use, if this machine does not have them: S3 clients, proxies, nats-server, promtool, helm
+# and Playwright. Those from conda-forge, such as MinIO and helm, need micromamba. They go into a folder outside the repository,
 # and nothing is installed into the system. If a download fails, the script says so, and the tests that need the program are skipped.
 #   scripts/clients.sh [NAME...]     default: all that the tests need, except garage and vault; lint.sh asks for its own
 # PREDASTORE_CLIENTS is the folder (default ~/.cache/predastore/clients). CLIENT_SECONDS limits each download (default 180).
@@ -16,7 +16,8 @@ export PATH=$PATH:$CLIENTS/python/bin:/usr/sbin PYTHONPATH=$CLIENTS/python
 have() {
   case $1 in
     boto3) python3 -c 'import boto3' 2> /dev/null ;;
-    sdk-js) [[ -d $CLIENTS/js/node_modules/@aws-sdk/lib-storage ]] ;;
+    sdk-js) [[ -d $CLIENTS/js/node_modules/@aws-sdk/s3-request-presigner ]] ;;
+    sdk-js-2) [[ -d $CLIENTS/js-2/node_modules/aws-sdk ]] ;;
     playwright) [[ -d $CLIENTS/console/node_modules/playwright-core && -d $CLIENTS/console/node_modules/oidc-provider ]] ;;
     # Debian's mc is a file manager.
     minio-mc) [[ -x $CLIENTS/bin/minio-mc ]] ;;
@@ -71,7 +72,12 @@ download() {
     s3cmd) from_debian /usr/bin/s3cmd s3cmd python3-dateutil python3-six || from_python s3cmd ;;
     nats-server) from_debian /usr/sbin/nats-server nats-server ;;
     promtool) from_debian /usr/bin/promtool promtool || from_debian /usr/bin/promtool prometheus ;;
-    sdk-js) from_npm js @aws-sdk/client-s3 @aws-sdk/lib-storage ;;
+    sdk-js) from_npm js @aws-sdk/client-s3 @aws-sdk/lib-storage @aws-sdk/s3-request-presigner ;;
+    sdk-js-2) from_npm js-2 --ignore-scripts aws-sdk@2 ;;
+    delta-python) from_conda deltalake python delta-python ;;
+    # Debian's nginx is old enough to speak HTTP/1.0 to the server by default.
+    nginx) from_debian /usr/sbin/nginx nginx ;;
+    caddy | traefik) from_conda "$1" "$1" "$1" ;;
     playwright) from_npm console playwright-core@1.64.1 axe-core@4 oidc-provider@8.8.1 ;;
     minio-mc) from_conda minio-client mc minio-mc ;;
     minio) from_conda minio-server minio minio ;;
@@ -86,7 +92,8 @@ download() {
   esac
 }
 
-(($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio minio-2024 minio-mc s5cmd weed helm
+(($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio minio-2024 minio-mc s5cmd weed helm \
+  sdk-js-2 delta-python nginx caddy traefik
 for name in "$@"; do
   have "$name" && continue
   if ! tried_today "$name"; then

@@ -47,9 +47,11 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
     }
 
     internal static Dictionary<string, string> Environment(S3Cluster cluster, string client, string folder)
+        => Environment(cluster.Endpoint(1), cluster.Files.CaFile, client, folder);
+
+    internal static Dictionary<string, string> Environment(Uri endpoint, string caFile, string client, string folder)
     {
         string fetched = TestVariables.Clients;
-        Uri endpoint = cluster.Endpoint(1);
         return new Dictionary<string, string>
         {
             ["PATH"] = $"{System.Environment.GetEnvironmentVariable("PATH")}:{fetched}/bin:{fetched}/python/bin",
@@ -61,10 +63,10 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
             ["AWS_CONFIG_FILE"] = Path.Combine(folder, "config"),
             ["AWS_SHARED_CREDENTIALS_FILE"] = Path.Combine(folder, "credentials"),
             ["JS_PACKAGES"] = Path.Combine(fetched, "js"),
-            ["NODE_EXTRA_CA_CERTS"] = cluster.Files.CaFile,
+            ["NODE_EXTRA_CA_CERTS"] = caFile,
             ["S3_ENDPOINT"] = endpoint.GetLeftPart(UriPartial.Authority),
             ["S3_HOST"] = endpoint.Authority,
-            ["S3_CA"] = cluster.Files.CaFile,
+            ["S3_CA"] = caFile,
             ["S3_BUCKET"] = $"round-{client}",
             ["AWS_ACCESS_KEY_ID"] = ClusterFolder.AccessKeyId,
             ["AWS_SECRET_ACCESS_KEY"] = ClusterFolder.SecretAccessKey,

@@ -13,6 +13,8 @@ from botocore.exceptions import ClientError
 
 B = os.environ["S3_BUCKET"]
 PART = 5 << 20
+# Proxies that are written in Go capitalize header names, and boto3 keeps that spelling.
+COLOUR = "Colour" if os.environ.get("S3_VIA") in ("caddy", "traefik") else "colour"
 KEYS = ["a b", "a+b", "a//b", "a/./b", "a/../b", "grün", "日本", "😀", "100%", "q?x=1&y", "tail/", "<&>'\"", "%2F", "a\nb", "~!@#$^*()=[]{};:,|`"]
 
 
@@ -67,7 +69,7 @@ for size in (0, 1, 4096, 4097, 65536, 131072, 1 << 20):
     put = s3.put_object(Bucket=B, Key=f"size/{size}", Body=data, Metadata={"colour": "blue"}, ContentType="text/x-test")
     assert put["ETag"] == f'"{hashlib.md5(data).hexdigest()}"'
     got = s3.get_object(Bucket=B, Key=f"size/{size}")
-    assert body(got) == data and got["Metadata"] == {"colour": "blue"} and got["ContentType"] == "text/x-test"
+    assert body(got) == data and got["Metadata"] == {COLOUR: "blue"} and got["ContentType"] == "text/x-test"
 for algorithm in ("CRC32", "SHA1", "SHA256"):
     put = s3.put_object(Bucket=B, Key="sum", Body=b"checked", ChecksumAlgorithm=algorithm)
     head = s3.head_object(Bucket=B, Key="sum", ChecksumMode="ENABLED")
@@ -101,7 +103,7 @@ assert body(s3.get_object(Bucket=B, Key="by hand")) == data[:PART] * 2
 
 # Copies, conditions, presigned URLs.
 s3.copy_object(Bucket=B, Key="copy grün+1", CopySource={"Bucket": B, "Key": "size/4097"}, MetadataDirective="REPLACE", Metadata={"colour": "red"})
-assert s3.head_object(Bucket=B, Key="copy grün+1")["Metadata"] == {"colour": "red"}
+assert s3.head_object(Bucket=B, Key="copy grün+1")["Metadata"] == {COLOUR: "red"}
 refused("PreconditionFailed", s3.put_object, Bucket=B, Key="copy grün+1", Body=b"x", IfNoneMatch="*")
 etag = s3.head_object(Bucket=B, Key="sum")["ETag"]
 refused("PreconditionFailed", s3.put_object, Bucket=B, Key="sum", Body=b"x", IfMatch='"00000000000000000000000000000000"')
