@@ -82,6 +82,7 @@ download() {
     minio-mc) from_conda minio-client mc minio-mc ;;
     minio) from_conda minio-server minio minio ;;
     minio-2024) from_conda minio-server=2024.02.06 minio minio-2024 ;;
+    minio-python) from_conda minio=7.2.20 python minio-python ;;
     s5cmd) from_conda s5cmd s5cmd s5cmd ;;
     garage) from_conda garage garage garage ;;
     vault) from_conda vault vault vault ;;
@@ -93,7 +94,7 @@ download() {
 }
 
 (($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio minio-2024 minio-mc s5cmd weed helm \
-  sdk-js-2 delta-python nginx caddy traefik
+  sdk-js-2 delta-python nginx caddy traefik minio-python
 for name in "$@"; do
   have "$name" && continue
   if ! tried_today "$name"; then

@@ -48,12 +48,15 @@ public static class CommandLevel
         Op.MarkRollback => Feature.RollbackDetection,
         Op.ChangeSite => Of(command.ChangeSite),
         Op.ChangeHistory => command.ChangeHistory.Token?.Window is null ? Feature.RollbackDetection : Feature.CarriedTokens,
-        Op.PutRemote => Highest(Feature.Moves, From(Feature.RemoteOptions, command.PutRemote.HasOptions)),
+        Op.PutRemote => Highest(
+            Feature.Moves, From(Feature.RemoteOptions, command.PutRemote.HasOptions),
+            From(Feature.MinioOriginals, command.PutRemote.MinioSettings.Count > 0)),
         Op.RemoveRemote => Feature.Moves,
         Op.ChangeMove => Of(command.ChangeMove),
         Op.MergeListing => command.MergeListing.Mode == MergeMode.MergeVerify ? Feature.VerifiedMoves : Feature.Moves,
         Op.VerifyMove => Feature.VerifiedMoves,
         Op.CountUsage or Op.SetAccountQuota => Feature.Quotas,
+        Op.PutTarget when command.PutTarget.MinioSettings.Count > 0 => Feature.MinioOriginals,
         Op.PutTarget or Op.RemoveTarget or Op.SettleEvents or Op.MoveOutbox => Feature.Events,
         Op.SetJobCursor => Feature.JobCursors,
         Op.SetDefinition => Feature.ClusterDefinition,
@@ -108,6 +111,7 @@ public static class CommandLevel
     [
         change.HasResign ? Feature.RollbackDetection : Feature.Sites,
         From(Feature.SafeRejoin, change is { StandbySeenMs: not 0 } or { Settle: { HasChanges: true } or { Kept.Count: > 0 } }),
+        From(Feature.MinioOriginals, change.Piece?.Page?.Items.Any(setting => setting.Identity?.Minio is not null) == true),
         .. (change.Piece?.Page?.Items ?? []).Select(setting => OfStatus(setting.Identity)),
         .. (change.Piece?.Page?.Items ?? []).SelectMany(setting => setting.Bucket?.Documents.Keys ?? [])
             .Select(name => DocumentLevels.Buckets.GetValueOrDefault(name)),
@@ -161,6 +165,7 @@ public static class CommandLevel
     private static uint Of(IdentityRow row) => Highest(
     [
         From(Feature.ProviderCa, !row.Ca.IsEmpty),
+        From(Feature.MinioOriginals, row.Minio is not null),
         Of(row.Kind),
         OfStatus(row),
         From(Feature.StoreAcls, row is { Kind: IdentityType.IdentitySettings, Id: StoreSettings.Id }),

@@ -272,6 +272,9 @@ public static class Feature
     /// <summary>Hosts follow a recovery by themselves, and a disk that was replaced after it may return.</summary>
     public const uint Recoveries = 5;
 
+    /// <summary>Policies, keys, event targets and remotes keep what a client of MinIO wrote. Rules may use its ARNs.</summary>
+    public const uint MinioOriginals = 5;
+
     /// <summary>Nodes pass a new master key to each other.</summary>
     public const uint KeyDistribution = 5;
 }

@@ -24,6 +24,9 @@ public sealed partial class RemoteRow
     /// <summary>True if it needs <see cref="Feature.RemoteOptions"/>.</summary>
     public bool HasOptions => SessionToken.Count > 0 || VirtualHost || RequesterPays || Proxy is not null;
 
+    /// <summary>The bucket for which MinIO's admin API has registered this remote; null for any other remote.</summary>
+    public string? MinioSourceBucket => MinioSettings.GetValueOrDefault("sourcebucket");
+
     /// <summary>Everything in it that the master key wraps.</summary>
     public IEnumerable<ByteString> Wrapped
         => Proxy is { Credentials.IsEmpty: false } ? [Secret, .. SessionToken, Proxy.Credentials] : [Secret, .. SessionToken];

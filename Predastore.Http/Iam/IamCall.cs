@@ -259,6 +259,10 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     public void Put(IdentityRow row)
     {
         row.Folded = row.Kind == IdentityType.IdentityKey ? $"{row.Owner}/{row.Id}" : Arns.Fold(row.Name);
+
+        // Below the level, a row can also have an original from a newer primary site. That must not block changes of the row.
+        if (gate.Store.FeatureLevel < Feature.MinioOriginals)
+            row.Minio = null;
         if (!_change.Puts.Any(known => ReferenceEquals(known, row)))
             _change.Puts.Add(row);
     }

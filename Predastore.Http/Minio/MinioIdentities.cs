@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Predastore.Http.Admin.Users;
+using Predastore.Http.Iam;
 
 namespace Predastore.Http.Minio;
 
@@ -49,9 +50,9 @@ internal sealed class MinioIdentities
         var made = new HashSet<string>();
         foreach ((string name, JsonElement policy) in _policies.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
-            if (TextOf("policy", name, policy) is not { } text)
+            if (TextOf("policy", name, policy, out string? original) is not { } text)
                 continue;
-            _import.Add(new ImportedPolicy { Name = _policyNames[name], Text = text });
+            _import.Add(new ImportedPolicy { Name = _policyNames[name], Text = text, MinioPolicy = original });
             made.Add(name);
         }
 
@@ -110,21 +111,31 @@ internal sealed class MinioIdentities
                 User = isOfRoot ? null : _userNames[parent],
                 Secret = secret,
                 Inactive = account.Status == "off" || (!isOfRoot && IsOff(parent)),
-                Description = string.Join(": ", new[] { account.Name, account.Description }.Where(text => !string.IsNullOrWhiteSpace(text))),
+                Description = string.Join(MinioOriginals.AfterName, new[] { account.Name, account.Description }.Where(text => !string.IsNullOrWhiteSpace(text))),
                 Expires = expires,
-                Policy = BoundOf(id, account.SessionPolicy),
+                Policy = BoundOf(id, account.SessionPolicy, out string? original),
+                MinioPolicy = original,
+                MinioName = account.Name ?? "",
             });
     }
 
-    private string? BoundOf(string id, JsonElement? policy)
-        => policy is not { } bound || MinioPolicy.IsEmpty(bound)
+    private string? BoundOf(string id, JsonElement? policy, out string? original)
+    {
+        original = null;
+        return policy is not { } bound || MinioPolicy.IsEmpty(bound)
             ? null
-            : TextOf("key", id, bound) ?? MinioPolicy.Nothing;
+            : TextOf("key", id, bound, out original) ?? MinioPolicy.Nothing;
+    }
 
-    private string? TextOf(string kind, string name, JsonElement policy)
+    private string? TextOf(string kind, string name, JsonElement policy, out string? original)
     {
         var conversion = new MinioPolicy();
         string? text = conversion.Convert(policy);
+
+        // The original of a policy that has lost a statement would hide that loss from whoever reads it.
+        original = text is not null && conversion.Losses.Count == 0 && MinioOriginals.Fits(policy.GetRawText())
+            ? policy.GetRawText()
+            : null;
         foreach (string loss in conversion.Losses.Concat(conversion.Remarks))
             _import.Lose(kind, name, loss);
         if (text is null && kind == "policy")

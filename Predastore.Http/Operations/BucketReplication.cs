@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 using Predastore.Actors.Replication;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
@@ -24,6 +25,9 @@ internal static class BucketReplication
         byte[] body = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
         ReplicationDocument document = ReplicationDocument.Read(
             body.Length > 0 ? body : throw new S3Exception(S3Error.MissingRequestBody));
+        if (request.Store.FeatureLevel < Feature.MinioOriginals
+            && document.Rules.Any(rule => ReplicationDestination.HasMinioArn(rule.Node)))
+            throw Upgrading.Refusal("do not support MinIO's ARNs in replication rules");
         UpdateBucket update = document.ToUpdate();
         foreach (string prefix in document.Rules.Where(rule => rule.Enabled).Select(rule => rule.Link.Prefix).Distinct())
             ReplicationRights.RequirePrefix(request, bucket, prefix);
@@ -37,6 +41,36 @@ internal static class BucketReplication
         await Task.WhenAll(update.Links.Items.Select(link => TestAsync(request, page, link)));
         await SettingOperations.ExecuteAsync(request, bucket, update);
         await request.Empty(StatusCodes.Status200OK);
+    }
+
+    /// <summary>As in MinIO, the remote targets of the bucket go with its rules. Terraform checks that.</summary>
+    public static async Task DeleteAsync(S3Request request)
+    {
+        BucketRow bucket = await request.BucketAsync();
+        await SettingOperations.DeleteAsync(request, bucket, BucketSettings.Replication);
+        foreach (RemoteRow remote in await RemoteTargetsAsync(request.Store, bucket, request.Cancel))
+        {
+            var remove = new Command { RemoveRemote = new RemoveRemote { Name = remote.Name } };
+            CommandResult result = await request.Store.ExecuteAsync(remove, request.Cancel);
+
+            // A remote that another bucket uses stays.
+            if (result.Code is not (ResultCode.ResultInvalidState or ResultCode.ResultNotFound))
+                StoreResults.Require(result.Code, result.Message);
+        }
+
+        // minio-go takes 204 for an error.
+        await request.Empty(MinioClients.Sent(request.Http.Request) ? StatusCodes.Status200OK : StatusCodes.Status204NoContent);
+    }
+
+    /// <summary>The remotes that MinIO's admin API has registered for a bucket of this name and owner.</summary>
+    public static async Task<List<RemoteRow>> RemoteTargetsAsync(IObjectStore store, BucketRow bucket, CancellationToken cancel)
+    {
+        if (store.FeatureLevel < Feature.MinioOriginals)
+            return [];
+        QueryResult found = await store.QueryAsync(new Query { ListLinks = new ListLinks { Bucket = bucket.Name } }, cancel);
+        StoreResults.Require(found.Code, found.Message);
+        return [.. found.Links.Remotes.Where(
+            remote => remote.MinioSourceBucket == bucket.Name && remote.Allows.Any(one => one.Account == bucket.Owner))];
     }
 
     /// <summary>Says whether the version has arrived at all of its destinations, or is itself a copy.</summary>

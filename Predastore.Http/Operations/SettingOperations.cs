@@ -22,6 +22,7 @@ internal static class SettingOperations
         [(BucketSettings.Policy, "PUT")] = BucketPolicy.PutAsync,
         [(BucketSettings.Policy, "DELETE")] = BucketPolicy.DeleteAsync,
         [(BucketSettings.Replication, "PUT")] = BucketReplication.PutAsync,
+        [(BucketSettings.Replication, "DELETE")] = BucketReplication.DeleteAsync,
     };
 
     public static async Task RunAsync(S3Request request)

@@ -13,6 +13,12 @@ internal static class MinioClients
     public static bool Sent(HttpRequest request)
         => request.Headers.UserAgent.ToString().StartsWith("MinIO (", StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>Crossplane takes a key for valid only if a denial has MinIO's exact message, with its full stop.</summary>
+    public static S3Exception Reword(HttpRequest request, S3Exception error)
+        => error.Error == S3Error.AccessDenied && Sent(request)
+            ? new S3Exception(error.Error with { Message = "Access Denied." }, error.Details)
+            : error;
+
     /// <summary>Puts an error into headers, because the response to HEAD has no body.</summary>
     public static void WriteHeadError(HttpContext http, S3Error error)
     {

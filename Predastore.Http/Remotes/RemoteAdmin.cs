@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Remotes;
+using Predastore.Http.Iam;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Remotes;
@@ -106,6 +107,8 @@ public sealed class RemoteAdmin(Gate gate, Func<RemoteRow, CancellationToken, Ta
         // The master key may be changing, so no secret is written back as it was read.
         row.Rewrap(blob => ByteString.CopyFrom(gate.Masters.WrapAnew(blob.Span)));
         RemoteRows.SetUse(row, request, existing ?? row);
+        row.MinioSettings.Clear();
+        row.MinioSettings.Add(MinioOriginals.Checked(gate, request.MinioSettings ?? existing?.MinioSettings));
         foreach (string account in (request.Allow ?? []).Select(one => one.Account!).Distinct())
             await _metadata.Rows.RequireAccountAsync(account, cancel);
         string? migrating = all.Moves.FirstOrDefault(

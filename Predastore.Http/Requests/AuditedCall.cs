@@ -54,6 +54,7 @@ internal sealed record AuditedCall(string Action, bool Changes, string? Target)
             "userOrGroup" => isGroup ? "GroupName" : "UserName",
             "user" or "targetUser" or "members" => "UserName",
             "status" => "newStatus",
+            "key-id" or "arn" => "name",
             "group" => "GroupName",
             "policies" or "policyName" => "PolicyName",
             _ => one.Name,

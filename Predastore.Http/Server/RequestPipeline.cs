@@ -61,9 +61,10 @@ internal sealed class RequestPipeline
 
         // Admission comes before authorization, so anonymous callers must not hold what the others need.
         (_signed, _unsigned) = (new(options.Limits.Machine, divisor: 1), new(options.Limits.Machine, divisor: 2));
-        _admin = new AdminDoor(options.Admin(gate), gate.Authenticator);
+        AdminActions actions = options.Admin(gate);
+        _admin = new AdminDoor(actions, gate.Authenticator);
         _minio = new MinioPaths(gate, () => options.Health.IsReady);
-        _mc = new McDoor(gate, options.Health.StatusAsync);
+        _mc = new McDoor(gate, actions, options.Health.StatusAsync);
         _stopCheck = new StopCheck(options.Health, gate.Time);
         _identity = new IdentityDoor(gate, options.Loggers.CreateLogger<IdentityDoor>());
         _websites = new WebsiteDoor((http, name, instead) => Open(http, RawTarget.Parse("/"), name, AuthResult.Anonymous, instead));
@@ -332,7 +333,7 @@ internal sealed class RequestPipeline
         if (HttpMethods.IsHead(http.Request.Method) || answer.Error.Status == StatusCodes.Status304NotModified)
             return;
         http.Response.ContentType = ErrorDocument.ContentType;
-        await WriteErrorAsync(http, answer, raw, id, begun: false);
+        await WriteErrorAsync(http, MinioClients.Reword(http.Request, answer), raw, id, begun: false);
     }
 
     // Browsers and proxies read the one, in seconds; SDKs the other, in milliseconds. Clients that were refused together must not come back together.

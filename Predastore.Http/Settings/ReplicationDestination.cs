@@ -7,12 +7,19 @@ namespace Predastore.Http.Settings;
 /// <summary>A bucket of a remote. Only an administrator says where a remote is.</summary>
 internal sealed record ReplicationDestination(string Remote, string Bucket)
 {
-    private const string ArnPrefix = "arn:aws:s3:::";
+    private const string ArnPrefix = "arn:aws:s3:::", MinioPrefix = "arn:minio:replication::";
 
     public static readonly XmlShape Shape = One(
         "Destination", "Bucket", "Account", "StorageClass", One("AccessControlTranslation", "Owner"),
         One("EncryptionConfiguration", "ReplicaKmsKeyID"), One("ReplicationTime", "Status", One("Time", "Minutes")),
         One("Metrics", "Status", One("EventThreshold", "Minutes")));
+
+    /// <summary>Its ARN in MinIO's admin API.</summary>
+    public string MinioArn => $"{MinioPrefix}{Remote}:{Bucket}";
+
+    /// <summary>True if a rule names its destination by a <see cref="MinioArn"/>.</summary>
+    public static bool HasMinioArn(XmlNode rule)
+        => rule["Destination"]?.TextOf("Bucket")?.Trim().StartsWith(MinioPrefix, StringComparison.Ordinal) == true;
 
     /// <summary>Reads the element, and puts into the rule what it says of the copies.</summary>
     /// <exception cref="S3Exception">It asks for something that is not carried out.</exception>
@@ -35,9 +42,15 @@ internal sealed record ReplicationDestination(string Remote, string Bucket)
 
     public override string ToString() => $"{Remote}/{Bucket}";
 
+    private static string[] PartsOf(string arn) => arn.Split(':', 7) switch
+    {
+        ["arn", "aws", "s3", "", "", string path] => path.Split('/'),
+        ["arn", "minio", "replication", "", string remote, string bucket] => [remote, bucket],
+        _ => [],
+    };
+
     private static ReplicationDestination OfArn(string arn)
-        => arn.StartsWith(ArnPrefix, StringComparison.Ordinal)
-            && arn[ArnPrefix.Length..].Split('/') is [string remote, string bucket]
+        => PartsOf(arn) is [string remote, string bucket]
             && TargetNames.IsValid(remote) && ResourceName.IsValidBucket(bucket)
             ? new ReplicationDestination(remote, bucket)
             : throw S3Error.InvalidArgument.Because(

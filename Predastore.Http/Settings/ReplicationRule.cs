@@ -39,7 +39,8 @@ internal sealed record ReplicationRule(XmlNode Node, ReplicationDestination Dest
         var link = new ReplicationFilter { Existing = IsEnabled(node["ExistingObjectReplication"]) == true };
         ReplicationDestination destination = ReplicationDestination.Read(node["Destination"], link);
         ReadFilter(node, link);
-        RefuseCriteria(node["SourceSelectionCriteria"]);
+        bool isOfMinio = ReplicationDestination.HasMinioArn(node);
+        RefuseCriteria(node["SourceSelectionCriteria"], isOfMinio);
         link.Markers = IsEnabled(node["DeleteMarkerReplication"]) ?? (node["Filter"] is null ? true
             : throw S3Error.InvalidRequest.Because(
                 "A rule with a Filter needs DeleteMarkerReplication, with the Status Enabled or Disabled."));
@@ -50,7 +51,9 @@ internal sealed record ReplicationRule(XmlNode Node, ReplicationDestination Dest
         }
 
         bool? deletes = IsEnabled(node["DeleteReplication"]);
-        link.Deletes = deletes ?? link.Markers;
+
+        // MinIO replicates permanent deletions only on request.
+        link.Deletes = deletes ?? (link.Markers && !isOfMinio);
         int priority = PriorityOf(node);
         return new ReplicationRule(node, destination, link)
         {
@@ -112,9 +115,10 @@ internal sealed record ReplicationRule(XmlNode Node, ReplicationDestination Dest
         Tagging.Check(link.Tags, Tagging.ObjectTagsMax, S3Error.InvalidArgument);
     }
 
-    private static void RefuseCriteria(XmlNode? criteria)
+    private static void RefuseCriteria(XmlNode? criteria, bool isOfMinio)
     {
-        if (IsEnabled(criteria?["ReplicaModifications"]) == true)
+        // 'mc replicate add' enables it in every rule, even if --replicate leaves it out.
+        if (IsEnabled(criteria?["ReplicaModifications"]) == true && !isOfMinio)
         {
             throw S3Error.NotImplemented.Because(
                 "Replication is one-way, so changes to replicas are not replicated back. Set ReplicaModifications to Disabled.");

@@ -79,7 +79,12 @@ public sealed record EventTarget(string? Name = null, string? Kind = null, strin
 }
 
 /// <summary>Adds a target, or replaces the target with the same name.</summary>
-public sealed record TargetChange(EventTarget? Target = null, bool SkipTest = false);
+public sealed record TargetChange(EventTarget? Target = null, bool SkipTest = false)
+{
+    /// <summary>What MinIO's admin API returns for the target. It is stored in plain text.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? MinioSettings { get; init; }
+}
 
 /// <summary>Selects a target, with options for some actions.</summary>
 /// <param name="Name">The name of the target.</param>

@@ -1,6 +1,7 @@
 using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Queries;
+using Predastore.Http.Iam;
 using Predastore.Http.Requests;
 using Predastore.Http.Settings;
 
@@ -46,6 +47,7 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
     private async Task<EventAnswer> SetAsync(TargetChange asked, AdminCaller caller, CancellationToken cancel)
     {
         TargetRow target = TargetRows.Read(asked.Target ?? new EventTarget(), gate.Masters);
+        target.MinioSettings.Add(MinioOriginals.Checked(gate, asked.MinioSettings));
         ClusterRow cluster = (await _rows.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel)).Cluster;
         foreach (string account in target.Accounts)
             await _rows.RequireAccountAsync(account, cancel);

@@ -69,6 +69,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
         {
             IdentityRow row = old?.Clone() ?? New(IdentityType.IdentityPolicy, "ANPA", item.Name);
             PolicyActions.Renew(row, text, call.NowMs);
+            MinioOriginals.KeepPolicy(row, item.MinioPolicy);
             return row;
         });
     }
@@ -119,6 +120,8 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
             (IdentityRow row, _) = KeyActions.New(call, new IdentityRow { Id = owner }, item.Name, item.Secret);
             (row.Inactive, row.ExpiresMs, row.Document, row.Description) = (item.Inactive, expires, policy, item.Description);
             row.CreatedMs = old?.CreatedMs ?? row.CreatedMs;
+            MinioOriginals.KeepPolicy(row, item.MinioPolicy);
+            MinioOriginals.KeepName(row, item.MinioName);
 
             // A key that works again must not bring back the sessions from before it was disabled.
             row.SessionsFromMs = old?.SessionsFromMs ?? 0;

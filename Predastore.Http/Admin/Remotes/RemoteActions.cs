@@ -76,6 +76,10 @@ public sealed record RemoteChange(string? Name = null, string? Address = null, s
     /// <summary>The bandwidth limit for replication to it; 0 means no limit. Default: unchanged.</summary>
     public long? BytesPerSecond { get; init; }
 
+    /// <summary>What MinIO's admin API returns for the remote. It is stored in plain text. Default: unchanged.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? MinioSettings { get; init; }
+
     /// <summary>Omits the secret, so that it cannot reach a log.</summary>
     public override string ToString() => $"remote {Name}";
 }

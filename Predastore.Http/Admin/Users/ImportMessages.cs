@@ -21,6 +21,10 @@ public abstract record ImportedItem
 public sealed record ImportedPolicy : ImportedItem
 {
     public required string Text { get; init; }
+
+    /// <summary>The policy before its translation, which MinIO's admin API returns.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? MinioPolicy { get; init; }
 }
 
 /// <summary>A group with its policies.</summary>
@@ -53,6 +57,14 @@ public sealed record ImportedKey : ImportedItem
 
     /// <summary>A policy that restricts the key; null for all permissions of its user.</summary>
     public string? Policy { get; init; }
+
+    /// <summary>The policy before its translation, which MinIO's admin API returns.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? MinioPolicy { get; init; }
+
+    /// <summary>The start of the description that MinIO's admin API returns as the name.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? MinioName { get; init; }
 
     /// <summary>Omits the secret, so that it cannot reach a log.</summary>
     public override string ToString() => $"key {Name}";

@@ -18,6 +18,12 @@ internal sealed record McAction(string Action, Func<IamCall, McCall, Task<JsonNo
     /// <summary>True if the client expects an encrypted answer.</summary>
     public bool IsAnswerSealed { get; init; }
 
+    /// <summary>True if the body is not JSON. It is then in <see cref="McCall.Raw"/>.</summary>
+    public bool IsBodyRaw { get; init; }
+
+    /// <summary>True if the response is a string that is sent as plain text.</summary>
+    public bool IsAnswerText { get; init; }
+
     /// <summary>The status after a success.</summary>
     public int Status { get; init; } = 200;
 }
@@ -27,6 +33,9 @@ internal sealed record McAction(string Action, Func<IamCall, McCall, Task<JsonNo
 /// <param name="Body">Decrypted. It is an empty object if the request has none.</param>
 internal sealed record McCall(RawTarget Target, JsonElement Body)
 {
+    /// <summary>The decrypted body of a call that takes no JSON.</summary>
+    public byte[] Raw { get; init; } = [];
+
     /// <exception cref="IamError">The body is no JSON object.</exception>
     public static McCall Of(RawTarget target, byte[] body)
     {

@@ -27,14 +27,35 @@ internal static class McCipher
     private static readonly SemaphoreSlim Turn = new(1);
     private static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(30);
 
-    /// <summary>Encrypts an answer. Clients read all kinds, and PBKDF2 needs no memory.</summary>
+    /// <summary>Encrypts an answer. Only Go's madmin reads this kind, which needs no memory.</summary>
     public static byte[] Seal(string secret, ReadOnlySpan<byte> plain)
+    {
+        byte[] header = NewHeader(Pbkdf2Aes);
+        return Seal(Pbkdf2(secret, header), header, plain);
+    }
+
+    /// <summary>Encrypts an answer so that the client with this User-Agent can read it.</summary>
+    public static async Task<byte[]> SealForAsync(string userAgent, string secret, byte[] plain, CancellationToken cancel)
+    {
+        if (userAgent.Contains("madmin", StringComparison.Ordinal))
+            return Seal(secret, plain);
+        byte[] header = NewHeader(ArgonAes);
+        return Seal(await ArgonAsync(secret, header, cancel), header, plain);
+    }
+
+    private static byte[] NewHeader(byte kind)
+    {
+        byte[] header = RandomNumberGenerator.GetBytes(HeaderBytes);
+        header[SaltBytes] = kind;
+        return header;
+    }
+
+    private static byte[] Seal(byte[] key, byte[] header, ReadOnlySpan<byte> plain)
     {
         int fragments = Math.Max(1, (plain.Length + FragmentBytes - 1) / FragmentBytes);
         byte[] body = new byte[HeaderBytes + plain.Length + (fragments * TagBytes)];
-        RandomNumberGenerator.Fill(body.AsSpan(0, HeaderBytes));
-        body[SaltBytes] = Pbkdf2Aes;
-        using var cipher = new Fragments(Pbkdf2(secret, body), body);
+        header.CopyTo(body, 0);
+        using var cipher = new Fragments(key, body);
         for (int at = 0; at < fragments; at++)
         {
             ReadOnlySpan<byte> part = plain[(at * FragmentBytes)..Math.Min(plain.Length, (at + 1) * FragmentBytes)];

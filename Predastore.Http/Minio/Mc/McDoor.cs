@@ -17,7 +17,7 @@ namespace Predastore.Http.Minio.Mc;
 /// <summary>
 /// The calls of <c>mc admin</c> that set a store up, below <c>/minio/admin/v3/</c>. Only administrators may send them.
 /// </summary>
-internal sealed class McDoor(Gate gate, Func<CancellationToken, Task<ClusterStatus>> status)
+internal sealed class McDoor(Gate gate, AdminActions adminActions, Func<CancellationToken, Task<ClusterStatus>> status)
 {
     private static readonly Dictionary<string, string> NoParameters = [];
 
@@ -25,6 +25,8 @@ internal sealed class McDoor(Gate gate, Func<CancellationToken, Task<ClusterStat
 
     private FrozenDictionary<string, McAction> Actions => field ??= McUsers.All.Concat(McPolicies.All).Concat(McKeys.All)
         .Concat(McGroups.All).Concat(McPolicyEntities.All).Concat(McQuotas.All).Concat(McRefusals.All)
+        .Concat(McEncryptionKeys.All).Concat(new McEventTargets(adminActions).All)
+        .Concat(new McRemoteTargets(adminActions).All).Concat(new McImports(adminActions).All)
         .Concat(new McInfo(status).All).ToFrozenDictionary(one => one.Route, one => one.Action);
 
     /// <summary>Answers a call.</summary>
@@ -52,7 +54,9 @@ internal sealed class McDoor(Gate gate, Func<CancellationToken, Task<ClusterStat
             McAction action = Actions.GetValueOrDefault($"{http.Request.Method} {name}") ?? throw McRefusals.Refuse(http, name);
             byte[] body = await AdminDoor.ReadBodyAsync(http.Request, auth);
             AccessKey key = auth.Key!;
-            McCall asked = McCall.Of(target, action.IsBodySealed ? await McCipher.OpenAsync(key.Secret, body, cancel) : body);
+            if (action.IsBodySealed)
+                body = await McCipher.OpenAsync(key.Secret, body, cancel);
+            McCall asked = action.IsBodyRaw ? McCall.Of(target, []) with { Raw = body } : McCall.Of(target, body);
             Audit(asked.Names());
             var caller = new IamCaller(
                 key.Principal, key.Account.Id, AuditRow.Administrator(key.Id), GeneralFacts.AddressOf(http) ?? "",
@@ -62,8 +66,16 @@ internal sealed class McDoor(Gate gate, Func<CancellationToken, Task<ClusterStat
                 caller, action.Action, NoParameters, async call => [await action.Run(call, asked)], cancel);
             if (name == "add-service-account" && result is [JsonNode made])
                 Audit([("accessKey", $"{made["credentials"]?["accessKey"]}")]);
-            byte[] json = result is [JsonNode answer] ? Encoding.UTF8.GetBytes(answer.ToJsonString()) : [];
-            await WriteAsync(http, action.Status, action.IsAnswerSealed ? McCipher.Seal(key.Secret, json) : json);
+
+            // Without this header, clients ask for a restart.
+            if (name is "set-config-kv" or "del-config-kv")
+                http.Response.Headers["x-minio-config-applied"] = "true";
+            byte[] response = result is [JsonNode answer]
+                ? Encoding.UTF8.GetBytes(action.IsAnswerText ? answer.GetValue<string>() : answer.ToJsonString())
+                : [];
+            if (action.IsAnswerSealed)
+                response = await McCipher.SealForAsync(http.Request.Headers.UserAgent.ToString(), key.Secret, response, cancel);
+            await WriteAsync(http, action.Status, response);
         }
         catch (Exception error) when (Translate(error) is { } refusal)
         {
@@ -95,7 +107,9 @@ internal sealed class McDoor(Gate gate, Func<CancellationToken, Task<ClusterStat
     private static IamError? Translate(Exception error) => error switch
     {
         S3Exception known => new IamError(known.Error.Code, known.Error.Status, known.Error.Message),
-        AdminException known => IamError.Invalid(known.Message),
+        AdminException { Fault: AdminFault.Unavailable or AdminFault.Unknown } known
+            => new IamError("ServiceUnavailable", (int)known.Fault, known.Message),
+        AdminException or MinioArchiveException => IamError.Invalid(error.Message),
         _ => IdentityDoor.Translate(error),
     };
 

@@ -23,7 +23,7 @@ internal static class McGroups
     {
         call.RequireNothing($"group {name}");
         return await call.PeekAsync(IdentityType.IdentityGroup, name) ?? throw new IamError(
-            "XMinioAdminNoSuchGroup", 404, $"The group {name} does not exist. Create it with 'mc admin group add'.");
+            "XMinioAdminNoSuchGroup", 404, $"The specified group does not exist: {name}. Create it with 'mc admin group add'.");
     }
 
     private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)

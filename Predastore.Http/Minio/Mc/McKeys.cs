@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
@@ -14,8 +13,8 @@ internal static class McKeys
 {
     private const int DescriptionMax = 1000;
 
-    // A description has no line ends, so the two texts of MinIO share it as after an import.
-    private const string Between = ": ";
+    // Terraform compares the whole message, so it cannot name the key.
+    private const string Missing = "The specified service account is not found (Specified service account does not exist)";
 
     public static readonly (string Route, McAction Action)[] All =
     [
@@ -39,8 +38,8 @@ internal static class McKeys
             throw new IamError("XMinioIAMServiceAccountNotAllowed", 400, $"The access key {key.Id} is already taken.");
         SetTexts(key, asked.Text("name"), asked.Text("description") ?? asked.Text("comment"));
         key.ExpiresMs = EndOf(asked.Text("expiration"), call.NowMs);
-        if (asked.Member("policy") is { } policy && !MinioPolicy.IsEmpty(policy))
-            key.Document = McPolicies.Translate(policy);
+        if (asked.Member("policy") is { } policy)
+            McPolicies.Write(call, key, policy);
         call.RequireNothing($"access key {key.Id} of {owner.Name}");
         call.Put(key);
         return new JsonObject
@@ -95,7 +94,7 @@ internal static class McKeys
         }
 
         if (asked.Member("newPolicy") is { } policy)
-            key.Document = MinioPolicy.IsEmpty(policy) ? ByteString.Empty : McPolicies.Translate(policy);
+            McPolicies.Write(call, key, policy);
         if (asked.Text("newExpiration") is { } expiration)
             key.ExpiresMs = EndOf(expiration, call.NowMs);
         string? status = asked.Text("newStatus");
@@ -112,9 +111,10 @@ internal static class McKeys
     {
         if (name is null && description is null)
             return;
-        string[] current = key.Description.Split(Between, 2);
-        key.Description = string.Join(
-            Between, new[] { name ?? current[0], description ?? current.ElementAtOrDefault(1) }.OfType<string>());
+        (string Name, string Description) current = MinioOriginals.TextsOf(key);
+        (name, description) = (name ?? current.Name, description ?? current.Description);
+        key.Description = description.Length == 0 ? name : name + MinioOriginals.AfterName + description;
+        MinioOriginals.KeepName(key, name);
         if (key.Description.Length > DescriptionMax || key.Description.Any(char.IsControl))
             throw IamError.Invalid($"Name and description must be one line of at most {DescriptionMax} characters together.");
     }
@@ -126,7 +126,7 @@ internal static class McKeys
         if (key.ExpiresMs == 0)
             answer.Remove("expiration");
         (answer["userType"], answer["userProvider"]) = ("Service Account", "builtin");
-        answer["policy"] = key.Document.ToStringUtf8();
+        answer["policy"] = MinioOriginals.PolicyOf(key);
         return answer;
     }
 
@@ -143,15 +143,15 @@ internal static class McKeys
 
     private static JsonObject Describe(IdentityRow key, IdentityRow owner)
     {
-        string[] texts = key.Description.Split(Between, 2);
+        (string name, string description) = MinioOriginals.TextsOf(key);
         return new JsonObject
         {
             ["accessKey"] = key.Id,
             ["parentUser"] = owner.Name,
             ["accountStatus"] = key.Inactive ? "off" : "on",
             ["impliedPolicy"] = key.Document.IsEmpty,
-            ["name"] = texts[0],
-            ["description"] = texts.ElementAtOrDefault(1) ?? "",
+            ["name"] = name,
+            ["description"] = description,
             // In a list mc needs a time, and takes the year 1970 for no end.
             ["expiration"] = McCall.Time(key.ExpiresMs),
         };
@@ -166,7 +166,7 @@ internal static class McKeys
             : (await call.FindAsync(IdentityType.IdentityUser, [key.Owner])).FirstOrDefault() ?? Root(call);
         return owner is not null && owner.Name != id
             ? (key!, owner)
-            : throw new IamError("XMinioInvalidIAMCredentials", 404, $"The service account {id} does not exist.");
+            : throw new IamError("XMinioInvalidIAMCredentials", 404, Missing);
     }
 
     // MinIO calls its root by the root's key.

@@ -40,9 +40,18 @@ internal static class McPolicies
         ["writeonly"] = "\"s3:PutObject\"",
     };
 
-    /// <summary>The text of a policy here.</summary>
+    /// <summary>Puts the translation of a document in force for a policy or key, and keeps the original beside it.</summary>
     /// <exception cref="IamError">A part of it would have no effect, or another one.</exception>
-    public static ByteString Translate(JsonElement policy)
+    public static void Write(IamCall call, IdentityRow row, JsonElement document)
+    {
+        if (row.Kind == IdentityType.IdentityKey)
+            row.Document = MinioPolicy.IsEmpty(document) ? ByteString.Empty : Translate(document);
+        else
+            PolicyActions.Renew(row, Translate(document), call.NowMs);
+        MinioOriginals.KeepPolicy(row, MinioPolicy.IsEmpty(document) ? null : document.GetRawText());
+    }
+
+    private static ByteString Translate(JsonElement policy)
     {
         var conversion = new MinioPolicy();
         string? text = conversion.Convert(policy);
@@ -59,11 +68,10 @@ internal static class McPolicies
         call.RequireNothing($"policy {name}");
         if (!IamCall.IsName(name, NameMax))
             throw IamError.Invalid($"A policy name must have 1 to {NameMax} letters, digits or characters of _+=,.@-");
-        ByteString text = Translate(asked.Body);
         IdentityRow policy = await call.PeekAsync(IdentityType.IdentityPolicy, name) ?? New(call, name);
         if (policy.Name != name)
             throw IamError.Exists($"Names are case-insensitive, and the policy {policy.Name}");
-        PolicyActions.Renew(policy, text, call.NowMs);
+        Write(call, policy, asked.Body);
         call.Put(policy);
         return null;
     }
@@ -177,15 +185,14 @@ internal static class McPolicies
         throw new IamError("XMinioAdminNoSuchPolicy", 404, name is "consoleAdmin" or "diagnostics"
             ? $"Predastore has no policy {name}, because only the root key manages the store. "
                 + "Attach readwrite, and IAMFullAccess for users."
-            : $"The policy {name} does not exist.");
+            : $"The canned policy does not exist: {name}.");
     }
 
     private static IdentityRow OfStock(IamCall call, string name)
     {
         IdentityRow policy = New(call, name);
-        string text =
-            $$"""{"Statement": [{"Effect": "Allow", "Action": [{{Stock[name]}}], "Resource": ["{{S3Arn.Everything}}"]}]}""";
-        PolicyActions.Renew(policy, Translate(JsonElement.Parse(text)), call.NowMs);
+        string statement = $$"""{"Effect": "Allow", "Action": [{{Stock[name]}}], "Resource": ["{{S3Arn.Everything}}"]}""";
+        Write(call, policy, JsonElement.Parse($$"""{"Version": "2012-10-17", "Statement": [{{statement}}]}"""));
         return policy;
     }
 
@@ -196,5 +203,5 @@ internal static class McPolicies
         return policy;
     }
 
-    private static JsonNode? TextOf(IdentityRow policy) => JsonNode.Parse(PolicyTexts.Default(policy).Text.Span);
+    private static JsonNode? TextOf(IdentityRow policy) => JsonNode.Parse(MinioOriginals.PolicyOf(policy));
 }

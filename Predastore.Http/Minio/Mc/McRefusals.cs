@@ -19,10 +19,14 @@ internal static class McRefusals
     public static IamError Refuse(HttpContext http, string call)
     {
         http.Features.GetRequiredFeature<IHttpResponseFeature>().ReasonPhrase = $"Not Implemented. {McAdvice.For(call)}";
-        return new IamError("NotImplemented", 501, MessageFor(call));
+        return Refuse(call);
     }
 
-    private static string MessageFor(string call) => $"Predastore does not support this 'mc admin' command. {McAdvice.For(call)}";
+    /// <summary>Refuses a call or a configuration subsystem by its name.</summary>
+    public static IamError Refuse(string call) => new("NotImplemented", 501, MessageFor(call));
+
+    private static string MessageFor(string call)
+        => $"Predastore does not support '{call}' of MinIO's admin API. {McAdvice.For(call)}";
 
     private static Task<JsonNode?> TraceAsync(IamCall call, McCall asked)
     {

@@ -25,20 +25,26 @@ internal static class McUsers
         call.RequireNothing($"user {name}");
         return await call.PeekAsync(IdentityType.IdentityUser, name) is { } user && user.Name == name
             ? user
-            : throw new IamError("XMinioAdminNoSuchUser", 404, $"The user {name} does not exist.");
+            : throw new IamError("XMinioAdminNoSuchUser", 404, $"The specified user does not exist: {name}.");
     }
 
-    // A user who is there gets the new secret.
+    // An existing user gets the new secret. Every 'user add' says "enabled", and a job that runs again must not undo a lockout.
     private static async Task<JsonNode?> AddAsync(IamCall call, McCall asked)
     {
         string name = asked.Parameter("accessKey");
         call.RequireNothing($"user {name}");
-        if (asked.Text("policy") is not null || asked.Text("status") is not (null or "enabled"))
-            throw IamError.Invalid("A new user is enabled and has no policy. Attach one with 'mc admin policy attach'.");
+        if (asked.Text("policy") is not null)
+            throw IamError.Invalid("A new user has no policy. Attach one with 'mc admin policy attach'.");
         if (!IamCall.IsName(name, NameMax))
             throw IamError.Invalid($"A user name must have 1 to {NameMax} letters, digits or characters of _+.@-");
         IdentityRow user = await GivenUsers.FindOrAddAsync(call, name);
         await GivenUsers.SetKeyAsync(call, user, name, asked.Text("secretKey") ?? "");
+        if (McCall.MeansDisabled(asked.Text("status") ?? "enabled"))
+        {
+            await UserStatus.SetAsync(call, user, isDisabled: true);
+            call.RequireNothing($"user {name}, disabled");
+        }
+
         return null;
     }
 
@@ -91,12 +97,16 @@ internal static class McUsers
             .ToDictionary(group => group.Id, group => group.Name);
         HashSet<(string, string)> off = [.. (await call.FindAsync(IdentityType.IdentityKey, users.Select(user => user.Name)))
             .Where(key => key.Inactive).Select(key => (key.Id, key.Owner))];
-        return new JsonObject(users.Select(user => KeyValuePair.Create<string, JsonNode?>(user.Name, new JsonObject
+        var described = new JsonObject(users.Select(user => KeyValuePair.Create<string, JsonNode?>(user.Name, new JsonObject
         {
-            ["policyName"] = string.Join(',', policies[user.Id]),
             ["status"] = user.Inactive || off.Contains((user.Name, user.Id)) ? "disabled" : "enabled",
             ["memberOf"] = McCall.List(user.Groups.Select(id => groups.GetValueOrDefault(id, id))),
             ["updatedAt"] = McCall.Time(user.CreatedMs),
         })));
+
+        // Ansible takes an empty policyName for a policy, and tries to detach it.
+        foreach (IdentityRow user in users.Where(user => policies[user.Id].Length > 0))
+            described[user.Name]!["policyName"] = string.Join(',', policies[user.Id]);
+        return described;
     }
 }

@@ -98,6 +98,7 @@ public sealed class CommandLevelListSpecs
 
     private static IEnumerable<(object Value, uint Level)> ValuesOf(FieldDescriptor field) => field switch
     {
+        { IsMap: true, Name: "minio_settings" } => [("x", FeatureLevels.Min)],
         { IsMap: true } => Listed
             .Where(one => one.Key.Owner == (field.ContainingType == IdentityRow.Descriptor ? IdentityDocument : BucketDocument))
             .Select(one => ((object)one.Key.Name, one.Value)),
@@ -127,7 +128,7 @@ public sealed class CommandLevelListSpecs
         {
             object value = field == path[^1] ? last : Some(field);
             if (field.IsMap)
-                ((IDictionary)field.Accessor.GetValue(at)).Add(value, ByteString.Empty);
+                ((IDictionary)field.Accessor.GetValue(at)).Add(value, Some(field.MessageType.Fields[2]));
             else if (field.IsRepeated)
                 ((IList)field.Accessor.GetValue(at)).Add(value);
             else

@@ -50,12 +50,14 @@ says 'no-expiry' mc admin user svcacct info root service
 says '1 drive online' mc admin info root
 refuses 's3d admin trace' mc admin trace root
 refuses 's3d admin replication status' mc replicate status root/one
-refuses 's3d admin encryption-key' mc admin kms key list root
+mc admin kms key create root app-key
+says app-key mc admin kms key list root
+refuses 'config notify_redis' mc admin config set root notify_redis:1 key=events
 refuses 'docs/reference/metrics.md' mc admin prometheus metrics root
 refuses 's3d admin backup' mc --json admin cluster iam export root
 refuses "no tiering" mc ilm tier ls root
 refuses "s3d admin site" mc admin replicate info root
-refuses "s3d admin remote set" mc replicate add root/one --remote-bucket ann/two
+refuses replicationSync mc replicate add root/one --remote-bucket ann/two --sync
 
 AWS_REGION=us-east-1 refuses 'signature' mc alias set wrong "$S3_ENDPOINT" ann wrong-secret
 mc alias set v2 "$S3_ENDPOINT" ann ann-secret --api S3v2

@@ -3,7 +3,9 @@ using System.Text;
 using System.Text.Json;
 using CsCheck;
 using Predastore.Http.Admin.Users;
+using Predastore.Http.Identity;
 using Predastore.Http.Minio;
+using Predastore.Http.Minio.Mc;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Tests.Minio;
@@ -100,6 +102,15 @@ public sealed partial class FuzzSpecs
             if (new MinioPolicy("b").Convert(policy) is { } ofBucket)
                 PolicyRules.CheckBucketPolicy(PolicyDocument.Parse(Encoding.UTF8.GetBytes(ofBucket), PolicyKind.Bucket), "b");
         });
+
+    [Fact]
+    public void Config_line_should_become_a_target_or_a_refusal() => Fuzz(
+        Inputs(
+            "notify_webhook:a endpoint=http://127.0.0.1/a?b=c auth_token=\"Basic YTpi\"",
+            ["\"", "'", "=", " ", ":", " url=amqp://a:%@b", " routing_key=a", " sasl=on", " tls=on", " token=a"]),
+        input => (input.Length + UnpackingBytes) * StatementGrowth,
+        input => Assert.All(Enum.GetValues<Actors.Metadata.TargetKind>(), kind => Assert.True(
+            Record.Exception(() => McTargetSettings.Translate(kind, McConfigLine.Parse(input))) is null or IamError)));
 
     [Fact]
     public void Repair_should_take_any_stored_text() => Fuzz(

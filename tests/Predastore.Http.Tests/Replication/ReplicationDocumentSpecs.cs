@@ -20,7 +20,7 @@ public sealed class ReplicationDocumentSpecs
     {
         { Of(), "MalformedXML", "DeleteBucketReplication" },
         { Of(Rule(to: "arn:aws:s3:::copies")), "InvalidArgument", "arn:aws:s3:::REMOTE/BUCKET" },
-        { Of(Rule(to: "arn:minio:replication::id:copies")), "InvalidArgument", "s3d admin remote set" },
+        { Of(Rule(to: "arn:minio:replication::id/copies")), "InvalidArgument", "s3d admin remote set" },
         { Of(Rule(to: Copies + "/folder")), "InvalidArgument", "REMOTE/BUCKET" },
         { Of("<Rule><Status>Enabled</Status></Rule>"), "MalformedXML", "needs a Destination" },
         { Of(Rule(status: "On")), "MalformedXML", "Enabled or Disabled" },

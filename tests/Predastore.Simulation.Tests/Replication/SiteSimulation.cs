@@ -186,8 +186,14 @@ internal sealed class SiteSimulation : TwoClusters
         var identities = new IdentityTables(site.Rows.View);
         var change = new ChangeIdentities { Account = SimClient.Owner, Expected = identities.Changed(SimClient.Owner) };
         if (identities.Find(IdentityType.IdentityKey, id) is null)
-            change.Puts.Add(
-                new IdentityRow { Kind = IdentityType.IdentityKey, Id = id, Folded = id, Secret = Wrapped(site, id) });
+            change.Puts.Add(new IdentityRow
+            {
+                Kind = IdentityType.IdentityKey,
+                Id = id,
+                Folded = id,
+                Secret = Wrapped(site, id),
+                Minio = new MinioOriginal { KeyName = id },
+            });
         else
             change.Deletes.Add(new IdentityName { Kind = IdentityType.IdentityKey, Id = id });
         site.Apply(new Command { ChangeIdentities = change });
