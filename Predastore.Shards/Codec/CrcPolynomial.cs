@@ -1,5 +1,6 @@
 using System.Runtime.Intrinsics;
 using System.Runtime.Intrinsics.X86;
+using ArmAes = System.Runtime.Intrinsics.Arm.Aes;
 
 namespace Predastore.Shards.Codec;
 
@@ -11,6 +12,8 @@ internal sealed class CrcPolynomial
 {
     private const int PrefetchBytes = 2048;
     private const int FoldBytesMin = 128;
+    private const ulong IsoHdlc = 0xEDB88320;
+    private const ulong Castagnoli = 0x82F63B78;
 
     private readonly int _width;
     private readonly ulong _polynomial;
@@ -37,9 +40,9 @@ internal sealed class CrcPolynomial
         _fold128 = FoldConstants(128);
     }
 
-    public static CrcPolynomial Crc32 { get; } = new(32, 0xEDB88320);
+    public static CrcPolynomial Crc32 { get; } = new(32, IsoHdlc);
 
-    public static CrcPolynomial Crc32C { get; } = new(32, 0x82F63B78);
+    public static CrcPolynomial Crc32C { get; } = new(32, Castagnoli);
 
     public static CrcPolynomial Crc64Nvme { get; } = new(64, 0x9A6C9329AC4BC9B5);
 
@@ -60,7 +63,9 @@ internal sealed class CrcPolynomial
     /// <summary>The register after more bytes, by the fastest means of this CPU.</summary>
     public ulong Append(ulong register, ReadOnlySpan<byte> bytes)
     {
-        if (Pclmulqdq.IsSupported && bytes.Length >= FoldBytesMin)
+        if (ArmCrc.IsSupported && _polynomial == IsoHdlc) return ArmCrc.AppendCrc32((uint)register, bytes);
+        if (ArmCrc.IsSupported && _polynomial == Castagnoli) return ArmCrc.AppendCrc32C((uint)register, bytes);
+        if ((Pclmulqdq.IsSupported || ArmAes.IsSupported) && bytes.Length >= FoldBytesMin)
         {
             int folded = bytes.Length & ~15;
             register = AppendFolded(register, bytes[..folded]);
@@ -110,7 +115,8 @@ internal sealed class CrcPolynomial
         while (bytes.Length >= 64)
         {
             // The CPU's own prefetcher stops at each page. A prefetch of an invalid address has no effect.
-            Sse.Prefetch0((byte*)System.Runtime.CompilerServices.Unsafe.AsPointer(in bytes[0]) + PrefetchBytes);
+            if (Sse.IsSupported)
+                Sse.Prefetch0((byte*)System.Runtime.CompilerServices.Unsafe.AsPointer(in bytes[0]) + PrefetchBytes);
             a = Fold(a, fold) ^ Vector128.Create(bytes).AsUInt64();
             b = Fold(b, fold) ^ Vector128.Create(bytes[16..]).AsUInt64();
             c = Fold(c, fold) ^ Vector128.Create(bytes[32..]).AsUInt64();
@@ -130,8 +136,12 @@ internal sealed class CrcPolynomial
         return AppendScalar(AppendScalar(0, last), bytes);
     }
 
-    private static Vector128<ulong> Fold(Vector128<ulong> x, Vector128<ulong> constants) =>
-        Pclmulqdq.CarrylessMultiply(x, constants, 0x00) ^ Pclmulqdq.CarrylessMultiply(x, constants, 0x11);
+    // Sse.IsSupported is a constant in native code, whereas the test for either multiplication would run in the loop.
+    [System.Runtime.CompilerServices.MethodImpl(System.Runtime.CompilerServices.MethodImplOptions.AggressiveInlining)]
+    private static Vector128<ulong> Fold(Vector128<ulong> x, Vector128<ulong> constants) => Sse.IsSupported
+        ? Pclmulqdq.CarrylessMultiply(x, constants, 0x00) ^ Pclmulqdq.CarrylessMultiply(x, constants, 0x11)
+        : ArmAes.PolynomialMultiplyWideningLower(x.GetLower(), constants.GetLower())
+            ^ ArmAes.PolynomialMultiplyWideningUpper(x, constants);
 
     /// <summary>
     /// Multipliers that move 16 bytes forward by <paramref name="bits"/>. The lower 8 bytes lie 64 powers higher than the upper.
