@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds a package of this version in FOLDER, and prints its path.
 #   scripts/package.sh tarball|deb|image|tool FOLDER
-# tarball: the native s3d with its libraries, for any Linux with glibc. deb: the same with a systemd unit. image: an archive for "docker load".
+# tarball: the native s3d with its libraries, for any Linux with glibc. deb: the same with systemd units. image: an archive for "docker load".
 # tool: a .NET tool, which uses the JIT. The others need clang or gcc; image also needs mmdebstrap, and deb needs dpkg-deb.
 # PACKAGE_ARCH is x64 or arm64 (default: that of this machine; another needs clang and a cross-linker).
 # PACKAGE_MSQUIC names a folder with libmsquic.so.2 and its LICENSE, as scripts/msquic.sh makes it. All packages but the tool then include it.
@@ -38,7 +38,7 @@ publish() {
   PROGRAM=$WORK/program
   if [[ -n ${PACKAGE_PROGRAM:-} ]]; then
     cp -r "$PACKAGE_PROGRAM/." "$PROGRAM"
-    rm -rf "${PROGRAM:?}"/{docs,image,SECURITY.md,predastore*.service,predastore.env}
+    rm -rf "${PROGRAM:?}"/{docs,image,SECURITY.md,predastore*.service,sysusers.conf,predastore.env,check-environment}
     [[ -f $PROGRAM/THIRD-PARTY.txt ]] || echo "This test package lacks the notices. Do not distribute it." > "$PROGRAM/THIRD-PARTY.txt"
   else
     NATIVE_ARCH=$ARCH NATIVE_DIR=$BUILDS/native-$ARCH "$ROOT/scripts/native.sh" "${BUILD_FLAGS[@]}" -p:StripSymbols=true > /dev/null
@@ -75,7 +75,7 @@ pack() {
 tarball() {
   local name=predastore-$VERSION-linux-$ARCH
   publish
-  cp -r "$DEPLOY/predastore.service" "$DEPLOY/image" "$ROOT/docs" "$ROOT/SECURITY.md" "$PROGRAM/"
+  cp -r "$DEPLOY"/{predastore*.service,debian/sysusers.conf,predastore.env,check-environment,image} "$ROOT/docs" "$ROOT/SECURITY.md" "$PROGRAM/"
   mv "$PROGRAM" "$WORK/$name"
   pack -C "$WORK" -c "$name" | gzip -n > "$WORK/$name.tar.gz"
   finish "$name.tar.gz"
@@ -92,7 +92,8 @@ deb() {
   cp -r "$ROOT/docs" "$ROOT/SECURITY.md" "$doc/"
   mv "$PROGRAM" "$tree/usr/lib/predastore"
   ln -s ../lib/predastore/s3d "$tree/usr/bin/s3d"
-  cp "$DEPLOY/predastore.service" "$tree/usr/lib/systemd/system/"
+  cp "$DEPLOY"/{predastore.env,check-environment} "$tree/usr/lib/predastore/"
+  cp "$DEPLOY"/predastore*.service "$tree/usr/lib/systemd/system/"
   cp "$DEPLOY/debian/sysusers.conf" "$tree/usr/lib/sysusers.d/predastore.conf"
   install -m 0755 "$DEPLOY"/debian/{postinst,prerm,postrm} "$tree/DEBIAN/"
   cat > "$doc/copyright" << 'END'
@@ -104,9 +105,10 @@ Copyright: Predastore authors
 License: Apache-2.0
  The text is in /usr/share/common-licenses/Apache-2.0.
 END
+  # With a tilde, a release candidate sorts before its release.
   cat > "$tree/DEBIAN/control" << END
 Package: predastore
-Version: $VERSION
+Version: $(tr - '~' <<< "$VERSION")
 Architecture: $DEB_ARCH
 Maintainer: Predastore authors
 Section: net

@@ -1,16 +1,20 @@
 #!/usr/bin/env bash
 # Builds the packages, installs each one outside this checkout, makes a cluster of three nodes with it, and writes and reads objects before and after
 # the loss of a node. The same for a kill of "s3d server".
-#   scripts/test-packages.sh [tarball|deb|image|podman|tool]...    without arguments it tests all
+#   scripts/test-packages.sh [tarball|clone|deb|service|image|podman|tool]...    without arguments it tests all
 # It needs root, and these packages of Debian: curl iproute2 jq mmdebstrap runc skopeo systemd-container umoci. The .deb is installed on three systems
 # with a network of their own, which systemd-nspawn boots. PACKAGES names a folder with packages that are built already.
 # "podman" runs the image and the Compose files, and also needs: aardvark-dns iptables netavark podman podman-compose. If
 # DOCKER_COMPOSE names the executable of Docker Compose, that runs the Compose files too, through Podman's API.
+# "service" tests both units of the x64 .deb in a QEMU guest, and needs only: e2fsprogs mmdebstrap qemu-system-x86. It first
+# upgrades from the .deb that OLD_DEB names, if any. "clone" builds and runs a clone of the current commit, as the README says.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source=scripts/packages/podman.sh
 source "$ROOT/scripts/packages/podman.sh"
+# shellcheck source=scripts/packages/guest.sh
+source "$ROOT/scripts/packages/guest.sh"
 
 READY_SECONDS=${READY_SECONDS:-120}
 # Loopback addresses that nobody else is likely to have.
@@ -133,6 +137,14 @@ test_tarball() {
   check_version "$file" "$("$folder"/predastore-*/s3d --version)"
   try_nodes "$(echo "$folder"/predastore-*/s3d)" "$folder/cluster"
   try_server "$folder/data" env "${SERVER[@]}" "$folder"/predastore-*/s3d server
+  stop_all
+}
+
+test_clone() {
+  local script=$WORK/clone/scripts/run.sh
+  git clone --quiet --depth 1 "file://$ROOT" "$WORK/clone"
+  env -u S3D_PROGRAM "$script" --version
+  try_server "$WORK/clone-data" env -u S3D_PROGRAM -C "$WORK" "${SERVER[@]}" "$script" server
   stop_all
 }
 
@@ -300,9 +312,9 @@ clean() {
 }
 
 STARTED=()
-[[ $# -gt 0 ]] || set -- tarball deb image podman tool
+[[ $# -gt 0 ]] || set -- tarball clone deb service image podman tool
 for kind in "$@"; do
-  [[ $kind =~ ^(tarball|deb|image|podman|tool)$ ]] || die "'$kind' is not a kind of package; use tarball, deb, image, podman or tool"
+  [[ $kind =~ ^(tarball|clone|deb|service|image|podman|tool)$ ]] || die "'$kind' is not a kind of package; use tarball, clone, deb, service, image, podman or tool"
 done
 [[ $(id -u) == 0 ]] || die "run it as root, because it boots a system and runs containers"
 require_tools curl

@@ -36,8 +36,11 @@ internal sealed record RootKey(string Id, string Secret, string Source)
     /// <exception cref="StartupException">Half of it is missing, or it cannot be a key.</exception>
     public static RootKey? Find(Func<string, string?> environment)
     {
-        if (environment(User) is null && environment(User + OfFile) is null)
-            environment = EnvironmentFile.Load(environment).Find;
+        EnvironmentFile? file = (environment(User) ?? environment(User + OfFile)) is null
+            ? EnvironmentFile.Load(environment)
+            : null;
+        if (file is not null)
+            environment = file.Find;
         foreach ((string idName, string secretName) in Variables)
         {
             (string? id, string? secret) = (Read(idName, environment), Read(secretName, environment));
@@ -46,7 +49,7 @@ internal sealed record RootKey(string Id, string Secret, string Source)
             if (id is null || secret is null)
                 throw Wrong($"{(id is null ? idName : secretName)} is missing or empty; set both {idName} and {secretName}");
             if (!IsId(id))
-                throw Wrong($"{idName} {IdRule}");
+                throw Wrong(file?.CommentIn(idName) ?? $"{idName} {IdRule}");
             return secret.Length is >= 8 and <= 128
                 ? new RootKey(id, secret, idName)
                 : throw Wrong($"{secretName} has {secret.Length} characters; it must have 8 to 128");

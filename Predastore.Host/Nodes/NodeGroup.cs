@@ -38,7 +38,8 @@ internal static class NodeGroup
             }
 
             EndpointFile.Write(context, nodes[0]);
-            notice.Started();
+            if (!nodes[0].Cluster.IsAlone)
+                notice.Started();
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
             Task ready = AnnounceReadyAsync(context, running, onReady + (_ => notice.Ready()), ended.Token);
             Task first = await Task.WhenAny([WaitAsync(stop), .. running.Select(node => node.Completion)]);
@@ -87,7 +88,9 @@ internal static class NodeGroup
                 foreach (IRunningNode waiting in running.Where(node => !node.IsReady))
                 {
                     string reason = waiting.WaitsFor is { Length: > 0 } why ? $": {why}" : "";
-                    context.Out.WriteLine($"node {waiting.Options.Node} is still not ready after {ReadyNotice.TotalSeconds:0} s{reason}");
+                    string late = $"node {waiting.Options.Node} is still not ready after {ReadyNotice.TotalSeconds:0} s{reason}";
+                    context.Out.WriteLine(late);
+                    new ServiceNotice(context).Late(late);
                 }
             }
             string rewind = await running[0].DescribeRewindAsync(ended);

@@ -5,8 +5,8 @@ using Predastore.Host.Terminal;
 namespace Predastore.Host.Nodes;
 
 /// <summary>
-/// Tells systemd how the nodes of this process are. They count as started once they listen, not once the cluster works: the first of three
-/// hosts would wait for the others until systemd kills it.
+/// Tells systemd how the nodes of this process are. A single server has started once it is ready, so that the units after it can
+/// use it. A cluster host has started before the cluster works, or starting three hosts in turn would block at the first.
 /// </summary>
 internal sealed class ServiceNotice(CommandContext context)
 {
@@ -15,7 +15,10 @@ internal sealed class ServiceNotice(CommandContext context)
 
     public void Started() => Tell("READY=1\nSTATUS=Waiting for the cluster");
 
-    public void Ready() => Tell("STATUS=Ready");
+    /// <summary>Ends the start of a node that stays unready, which would otherwise block the boot or a package upgrade.</summary>
+    public void Late(string why) => Tell($"READY=1\nSTATUS={why.ReplaceLineEndings(" ")}");
+
+    public void Ready() => Tell("READY=1\nSTATUS=Ready");
 
     /// <param name="limit">How long the stop takes at most, whatever the unit file says.</param>
     public void Stopping(TimeSpan limit) =>

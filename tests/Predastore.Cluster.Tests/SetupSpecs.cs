@@ -39,7 +39,7 @@ public sealed class SetupSpecs : IDisposable
         // The others do not run yet: a start must not wait for them.
         Assert.StartsWith("READY=1\n", await HearAsync(systemd));
         _nodes.AddRange([Start(2), Start(3)]);
-        Assert.Equal("STATUS=Ready", await HearAsync(systemd));
+        Assert.Equal("READY=1\nSTATUS=Ready", await HearAsync(systemd));
         CommandResult waited = await S3dProcess.RunAsync(["wait", "--config", Path.Combine(Cluster, "cluster.toml"), "--timeout", "60"]);
         Assert.True(waited.ExitCode == 0, waited.Error);
 

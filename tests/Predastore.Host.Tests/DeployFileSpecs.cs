@@ -15,6 +15,7 @@ public sealed partial class DeployFileSpecs
 {
     [Theory]
     [InlineData("deploy/predastore.service", 1)]
+    [InlineData("deploy/predastore-server.service", 1)]
     [InlineData("deploy/compose.yaml", 7)]
     [InlineData("deploy/compose.cluster.yaml", 1)]
     [InlineData("deploy/kubernetes.yaml", 1)]

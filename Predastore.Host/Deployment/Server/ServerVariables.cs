@@ -26,11 +26,11 @@ internal sealed class ServerVariables(Func<string, string?> environment, IEnumer
 
     private readonly HashSet<string> _asked = [.. RootKey.Names, EnvironmentFile.Variable];
 
-    /// <summary>Adds the variables of the <see cref="EnvironmentFile"/> to a context, and prints its warning.</summary>
+    /// <summary>Adds the variables of the <see cref="EnvironmentFile"/> to a context, and prints its warnings.</summary>
     public static CommandContext WithFile(CommandContext context)
     {
         var file = EnvironmentFile.Load(context.Environment);
-        if (file.Warning is { } warning)
+        foreach (string warning in file.Warnings)
             context.Error.WriteLine($"s3d: warning: {warning}");
         return context with { Environment = file.Find, Variables = () => context.Variables().Union(file.Names) };
     }

@@ -25,8 +25,9 @@ internal static class ServerWords
     {
         string[] folders = [.. words.SelectMany(RangeText.Expand).Take(FoldersMax + 1).Select(Folder)];
         if (folders.Length is 0 or > FoldersMax)
-            throw Wrong(
-                folders.Length == 0 ? "specify a data directory: s3d server DIR" : $"specify at most {FoldersMax} directories");
+            throw Wrong(folders.Length == 0
+                ? "specify a data directory: s3d server DIR, or set MINIO_VOLUMES"
+                : $"specify at most {FoldersMax} directories");
         return Setup.ClusterPlan.ReadDisks(folders);
     }
 

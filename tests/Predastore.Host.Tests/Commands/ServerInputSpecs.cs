@@ -58,7 +58,8 @@ public sealed class ServerInputSpecs
     [Fact]
     public void Quoted_value_should_be_read_back() => Mixed("a", " ", "#", "=", "$B", "\\", "'", "ü").Sample(value =>
     {
-        Assert.Equal(value, EnvironmentFile.Parse($"# note\n\nexport A=\"{value}\" # note\n")["A"]);
+        Assert.Equal(value, EnvironmentFile.Parse($"# note\n\nexport A=\"{value}\" # note\n")["A"].Value);
+        Assert.Equal($"{value} b", EnvironmentFile.Parse($"; note\r\nA=\"{value}\\\r\n b\"\r\n")["A"].Value);
         Assert.Equal("/" + value, new MinioOpts($"--json -S=\"/{value}\" --quiet").Take("-S")!.Text);
     });
 
@@ -68,7 +69,7 @@ public sealed class ServerInputSpecs
 
     [Fact]
     public void Any_text_should_give_settings_or_an_error()
-        => Mixed("export ", "A", "=", "A=", "\"", "'", "#", " ", "\n", "\0", "-S", "-", "[s3]\n", "[", "]", "1").Sample(
+        => Mixed("export ", "A", "=", "A=", "\"", "'", "#", " ", "\n", "\\\n", "\0", "-S", "-", "[s3]\n", "[", "]", "1").Sample(
             text =>
             {
                 Assert.True(Record.Exception(() => EnvironmentFile.Parse(text)) is null or TextFileException);

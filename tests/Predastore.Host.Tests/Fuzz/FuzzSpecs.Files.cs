@@ -11,7 +11,9 @@ public sealed partial class FuzzSpecs
 {
     [Fact]
     public Task Environment_file_should_give_its_own_values_or_name_a_line()
-        => FuzzSettingsAsync("# comment\nA=1\nexport B=\"two words\"\n", EnvironmentFile.Parse);
+        => FuzzSettingsAsync(
+            "# comment\nA=1\nexport B=\"two words\"\nC=\"two \\\nlines\"\n",
+            text => EnvironmentFile.Parse(text).ToDictionary(pair => pair.Key, pair => pair.Value.Value));
 
     [Fact]
     public Task Aws_profile_should_give_its_own_values_or_name_a_line()
@@ -24,7 +26,9 @@ public sealed partial class FuzzSpecs
             string text = Encoding.UTF8.GetString(bytes);
             try
             {
-                Assert.All(parse(text).Values, value => Assert.Contains(value, text, StringComparison.Ordinal));
+                string joined = text.Replace("\r\n", "\n", StringComparison.Ordinal)
+                    .Replace("\\\n", "", StringComparison.Ordinal);
+                Assert.All(parse(text).Values, value => Assert.Contains(value, $"{text}\n{joined}", StringComparison.Ordinal));
                 return Task.FromResult(true);
             }
             catch (TextFileException refused)

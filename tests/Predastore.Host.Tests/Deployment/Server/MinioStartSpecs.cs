@@ -63,6 +63,21 @@ public sealed class MinioStartSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Comment_after_a_value_should_be_named_with_its_file_and_line()
+    {
+        string path = _server.Temp.Write("env", "\nMINIO_ROOT_USER=admin # note\nMINIO_ROOT_PASSWORD=a-long-secret");
+        _server.Variables["MINIO_CONFIG_ENV_FILE"] = path;
+        Assert.Null(await _server.RunAsync("server @/d"));
+        Assert.Contains($"s3d: {path}:2: the # and the text after it are part of MINIO_ROOT_USER", _server.Error);
+
+        _server.Temp.Write("env", "MINIO_ROOT_USER='admin' # note\nMINIO_ROOT_PASSWORD=a-long #hidden");
+        Assert.Equal("a-long #hidden", (await _server.StartAsync("server @/d")).Cluster.Auths[0].SecretAccessKey);
+        Assert.Contains($"warning: {path}:2: the #", _server.Error);
+        Assert.DoesNotContain($"{path}:1", _server.Error);
+        Assert.DoesNotContain("hidden", _server.Error);
+    }
+
+    [Fact]
     public async Task Environment_file_should_be_required_once_a_start_has_read_it()
     {
         _server.Variables["MINIO_CONFIG_ENV_FILE"] = _server.Temp["env"];
