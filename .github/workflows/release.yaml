@@ -2,6 +2,7 @@
 # The variable REGISTRY names an OCI registry with a path, such as registry.example.com/team. The secrets REGISTRY_USER and
 # REGISTRY_PASSWORD open it; without them the workflow signs in with its own token. The variable MSQUIC_FEED is the URL of
 # Microsoft's Linux package repository, from which the packages get libmsquic.
+# A tag such as v0.3.0-rc.1 is a pre-release. Only the highest release moves the image tags "latest" and "root".
 name: Release
 on:
   push:
@@ -12,6 +13,9 @@ defaults:
   run:
     shell: bash
 
+env:
+  REGISTRY: ${{ vars.REGISTRY }}
+
 jobs:
   version:
     runs-on: ubuntu-24.04
@@ -20,8 +24,18 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
         with: {dotnet-version: 10.0.x}
-      - name: Check that the tag is the version
-        run: test "v$(dotnet msbuild Predastore.Host -getProperty:Version)" = "$GITHUB_REF_NAME"
+      - name: Check the tag, the variables and the registry credentials
+        env:
+          MSQUIC_FEED: ${{ vars.MSQUIC_FEED }}
+          NAME: ${{ secrets.REGISTRY_USER || github.actor }}
+          PASSWORD: ${{ secrets.REGISTRY_PASSWORD || github.token }}
+        run: |
+          fail() { echo "::error::$1"; exit 1; }
+          version=$(dotnet msbuild Predastore.Host -getProperty:Version)
+          [[ $GITHUB_REF_NAME == "v$version" ]] || fail "Directory.Build.props has version $version, so the tag must be v$version"
+          [[ $REGISTRY =~ ^[a-z0-9.:-]+(/[a-z0-9._-]+)*$ ]] || fail "Set the repository variable REGISTRY to HOST/PATH, in lower case"
+          [[ $MSQUIC_FEED == https://* ]] || fail "Set the repository variable MSQUIC_FEED to an https URL"
+          docker login --username "$NAME" --password-stdin "${REGISTRY%%/*}" <<< "$PASSWORD"
 
   test:
     needs: version
@@ -39,7 +53,7 @@ jobs:
       long: ${{ matrix.part }}/8
 
   packages:
-    needs: [test, long]
+    needs: version
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
@@ -49,6 +63,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - run: apt-get update && apt-get install -y ca-certificates clang curl git libicu72 libnuma1 mmdebstrap procps xz-utils
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
         with: {dotnet-version: 10.0.x}
@@ -63,26 +78,64 @@ jobs:
         with:
           name: packages-${{ runner.arch }}
           path: out
+          overwrite: true
+
+  # On the runner itself, because a job's container has neither systemd nor Docker.
+  install:
+    needs: packages
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          name: packages-${{ runner.arch }}
+          path: out
+      - run: sudo scripts/packages/service.sh out/predastore_*.deb
+      - name: Store and read an object with each image
+        run: |
+          request() {
+            curl --silent --show-error --fail --max-time 30 --retry 30 --retry-delay 2 --retry-all-errors --aws-sigv4 aws:amz:us-east-1:s3 \
+              --user release:a-long-secret --header 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "$@" http://127.0.0.1:9000/release/object
+          }
+          docker load --input out/predastore-*-image-*.tar
+          for tag in latest root; do
+            docker run --detach --pull never --name s3 --publish 127.0.0.1:9000:9000 \
+              --env S3D_ROOT_USER=release --env S3D_ROOT_PASSWORD=a-long-secret --env S3D_BUCKETS=release "predastore:$tag"
+            request --upload-file LICENSE || { docker logs s3; exit 1; }
+            request | cmp - LICENSE
+            docker exec s3 mc ready local
+            docker rm --force --volumes s3
+          done
 
   publish:
-    needs: packages
+    needs: [test, long, install]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
       contents: write
       packages: write
-    env:
-      REGISTRY: ${{ vars.REGISTRY }}
     steps:
       - uses: actions/checkout@v4
+        with: {fetch-depth: 0}
       - uses: actions/download-artifact@v4
-        with: {path: out, merge-multiple: true}
+        with: {pattern: packages-*, path: out, merge-multiple: true}
+      - name: Prepare all files before anything is published
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          sed -i "s|repository: predastore|repository: $REGISTRY/predastore|" deploy/helm/predastore/values.yaml
+          helm package deploy/helm/predastore --version "$version" --app-version "$version" --destination out
+          (cd out && sha256sum -- *) > SHA256SUMS
+          highest=$(git tag --list --sort=version:refname | sed -nE '/^v[0-9]+(\.[0-9]+){2}$/p' | tail -n 1)
+          if [[ $GITHUB_REF_NAME == "$highest" ]]; then echo LATEST=true; else echo LATEST=false; fi >> "$GITHUB_ENV"
       - name: Sign in
         env:
           NAME: ${{ secrets.REGISTRY_USER || github.actor }}
           PASSWORD: ${{ secrets.REGISTRY_PASSWORD || github.token }}
         run: |
-          : "${REGISTRY:?Set the variable REGISTRY of this repository}"
           docker login --username "$NAME" --password-stdin "${REGISTRY%%/*}" <<< "$PASSWORD"
           helm registry login --username "$NAME" --password-stdin "${REGISTRY%%/*}" <<< "$PASSWORD"
       - name: Publish the image
@@ -93,17 +146,16 @@ jobs:
             for arch in x64 arm64; do
               skopeo copy "oci-archive:out/predastore-$version-image-$arch.tar:$tag" "docker://$image:$tag-$arch"
             done
-            docker buildx imagetools create --tag "$image:$tag" --tag "$image:$moving" "$image:$tag-x64" "$image:$tag-arm64"
+            tags=(--tag "$image:$tag")
+            [[ $LATEST == false ]] || tags+=(--tag "$image:$moving")
+            docker buildx imagetools create "${tags[@]}" "$image:$tag-x64" "$image:$tag-arm64"
           done
       - name: Publish the chart
-        run: |
-          sed -i "s|repository: predastore|repository: $REGISTRY/predastore|" deploy/helm/predastore/values.yaml
-          helm package deploy/helm/predastore --destination out
-          helm push "out/predastore-${GITHUB_REF_NAME#v}.tgz" "oci://$REGISTRY/charts"
+        run: helm push "out/predastore-${GITHUB_REF_NAME#v}.tgz" "oci://$REGISTRY/charts"
       - name: Publish the packages
         env:
           GH_TOKEN: ${{ github.token }}
+          PRERELEASE: ${{ contains(github.ref_name, '-') }}
         run: |
-          cd out
-          sha256sum -- * > ../SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" --verify-tag --notes 'See docs/release-notes.md and docs/guides/upgrading.md.' ./* ../SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --verify-tag --latest="$LATEST" --prerelease="$PRERELEASE" \
+            --notes 'See docs/release-notes.md and docs/guides/upgrading.md.' out/* SHA256SUMS
