@@ -107,7 +107,7 @@ END
   store
   verify
   ls -d /srv/disk{1,2}/_predastore /{home,tmp,usr/local/share}/minio/_predastore > /dev/null
-  MINIO_CONFIG_ENV_FILE=$SETTINGS s3d status > /dev/null
+  MINIO_CONFIG_ENV_FILE=$SETTINGS s3d admin upgrade status > /dev/null
   fails logged 'has no effect'
 }
 
