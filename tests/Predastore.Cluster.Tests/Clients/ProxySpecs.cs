@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Manual;
 using Predastore.Cluster.Tests.Server;
@@ -14,7 +15,7 @@ namespace Predastore.Cluster.Tests.Clients;
 /// <summary>Real clients behind real proxies, with the configurations of docs/guides/tls.md.</summary>
 public sealed class ProxySpecs(ITestOutputHelper output) : IDisposable
 {
-    private const string Probe = "type nginx caddy traefik delta-python && python3 -c 'import boto3' "
+    private const string Probe = "type $0 delta-python && python3 -c 'import boto3' "
         + "&& cd \"$JS_PACKAGES-2/node_modules/aws-sdk\" && cd \"$JS_PACKAGES/node_modules/@aws-sdk/s3-request-presigner\"";
 
     private static readonly (string Name, string Interpreter, string Script)[] Clients =
@@ -29,11 +30,16 @@ public sealed class ProxySpecs(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _server.Dispose();
 
-    [SkippableFact]
-    public async Task Clients_should_work_through_each_proxy_of_the_manual()
+    [SkippableTheory]
+    [InlineData("nginx", "-p \"$PWD\" -e stderr -c nginx.conf")]
+    [InlineData("caddy", "run")]
+    [InlineData("traefik", "--configFile traefik.yml")]
+    public async Task Clients_should_work_through_each_proxy_of_the_manual(string proxy, string arguments)
     {
+        if (proxy != "nginx")
+            ChaosOptions.RequireTime();
         await _server.StartAsync(_server["data"]);
-        (int missing, string why) = await ClientSpecs.RunAsync("bash", ["-c", Probe], _server[""], Variables("probe"));
+        (int missing, string why) = await ClientSpecs.RunAsync("bash", ["-c", Probe, proxy], _server[""], Variables(proxy));
         Skip.If(missing != 0, $"A proxy or client is missing; scripts/clients.sh fetches them: {why}");
         using var ca = DevelopmentCa.Create("proxies");
         IssuedCertificate issued = ca.IssueNode(1, [_server.Host]);
@@ -50,9 +56,8 @@ public sealed class ProxySpecs(ITestOutputHelper output) : IDisposable
         Write("traefik.yml", FromManual("yaml\n# traefik.yml") + "global: { checkNewVersion: false, sendAnonymousUsage: false }");
         Write("s3.yml", FromManual("yaml\n# /etc/traefik/s3.yml"));
 
-        await RunClientsAsync("nginx", "-p \"$PWD\" -e stderr -c nginx.conf");
-        await RunClientsAsync("caddy", "run");
-        await RunClientsAsync("traefik", "--configFile traefik.yml");
+        await RunClientsAsync(proxy, arguments);
+
         Assert.DoesNotContain("refused a request", _server.Process.Tail);
     }
 
