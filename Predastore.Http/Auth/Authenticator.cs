@@ -108,7 +108,7 @@ public sealed partial class Authenticator(FixedAccounts accounts, string region,
         string sentHost = headers.Host.ToString();
         foreach (string host in SignedHost.Readings(sentHost))
         {
-            foreach (char plus in rawPlus ? "+ " : "+")
+            foreach (char plus in rawPlus ? PlusReadings(target) : "+")
             {
                 for (int order = 0; order <= (repeats ? 1 : 0); order++)
                 {
@@ -149,6 +149,10 @@ public sealed partial class Authenticator(FixedAccounts accounts, string region,
             return found;
         }
     }
+
+    // A raw '+' is stored as a space. So the holder of a URL could otherwise turn image/svg%2Bxml into a type that nobody signed.
+    private static string PlusReadings(RawTarget target)
+        => target.Parameters.Any(one => QueryNames.IsContentHeader(one.Name) && one.RawValue.Contains('+')) ? " " : "+ ";
 
     // What the server signed is what a client compares its own with to find the difference. It is written for an unknown
     // key, too, and thrown away: both refusals take as long.

@@ -98,6 +98,15 @@ public sealed class PresignedHeaderSpecs(DoorFixture fixture) : IClassFixture<Do
         Assert.Equal(501, (await (Put($"{name}=signed") with { Proof = Proof.Header }).SendAsync()).Status);
     }
 
+    [Theory]
+    [InlineData("%20", 200)]
+    [InlineData("%2B", 403)]
+    public async Task Raw_plus_in_a_content_header_should_stand_only_for_a_signed_space(string escape, int status)
+    {
+        S3Call call = Put($"Content-Type=a{escape}b") with { BendHead = head => head.Replace(escape, "+") };
+        Assert.Equal(status, (await call.SendAsync()).Status);
+    }
+
     [Fact]
     public async Task Digest_in_the_query_should_be_verified()
     {
