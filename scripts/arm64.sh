@@ -76,9 +76,13 @@ test_kernels() {
   "${run[@]}" Predastore.Actors.Tests 'Golden(Log|Repository)Specs'
 }
 
+# One cluster at a time: three emulated nodes need two idle cores to keep their leader.
 test_golden() {
   unpack
-  S3D_PROGRAM=$WORK/s3d run_specs Predastore.Cluster.Tests 'Upgrades.Golden&FullyQualifiedName!~be_packed' normal
+  local specs
+  for specs in ServerSpecs.Store_of_level_three GoldenClusterSpecs.Cluster_of GoldenFormedClusterSpecs.Formed_cluster; do
+    S3D_PROGRAM=$WORK/s3d run_specs Predastore.Cluster.Tests "$specs" normal
+  done
 }
 
 [[ $# -gt 0 ]] || set -- smoke crc kernels golden
