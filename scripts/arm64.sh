@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Cross-compiles the arm64 tarball on an x64 machine, and tests it under qemu-user.
-#   scripts/arm64.sh [smoke|crc|kernels|golden]...     without arguments it runs all
-# smoke: smoke-test.sh. crc: the executable computes the CRCs of S3 with Arm's instructions. golden: it opens the clusters of all
-# releases. kernels: the unit tests of the codec, the golden files and the golden logs, with the arm64 JIT.
+#   scripts/arm64.sh [smoke|crc|kernels|golden|clusters]...     without arguments it runs all
+# smoke: smoke-test.sh. crc: the executable computes the CRCs of S3 with Arm's instructions. golden: it opens an older store.
+# clusters: it opens the clusters of all releases, which needs an idle machine.
+# kernels: the unit tests of the codec, the golden files and the golden logs, with the arm64 JIT.
 # It needs these Debian packages: clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross mmdebstrap qemu-user-static.
 # ARM64_TARBALL names a tarball that is built already. QEMU_CPU names the CPU (default: cortex-a72, which has only Armv8.0).
 set -euo pipefail
@@ -76,18 +77,23 @@ test_kernels() {
   "${run[@]}" Predastore.Actors.Tests 'Golden(Log|Repository)Specs'
 }
 
-# One cluster at a time: three emulated nodes need two idle cores to keep their leader.
 test_golden() {
   unpack
+  S3D_PROGRAM=$WORK/s3d run_specs Predastore.Cluster.Tests ServerSpecs.Store_of_level_three normal
+}
+
+# One cluster at a time. On a busy machine, emulated nodes exceed the timeout of their TLS handshakes.
+test_clusters() {
+  unpack
   local specs
-  for specs in ServerSpecs.Store_of_level_three GoldenClusterSpecs.Cluster_of GoldenFormedClusterSpecs.Formed_cluster; do
+  for specs in GoldenClusterSpecs.Cluster_of GoldenFormedClusterSpecs.Formed_cluster; do
     S3D_PROGRAM=$WORK/s3d run_specs Predastore.Cluster.Tests "$specs" normal
   done
 }
 
-[[ $# -gt 0 ]] || set -- smoke crc kernels golden
+[[ $# -gt 0 ]] || set -- smoke crc kernels golden clusters
 for part in "$@"; do
-  [[ $part =~ ^(smoke|crc|kernels|golden)$ ]] || die "'$part' is not a test; use smoke, crc, kernels or golden"
+  [[ $part =~ ^(smoke|crc|kernels|golden|clusters)$ ]] || die "'$part' is not a test; use smoke, crc, kernels, golden or clusters"
 done
 for tool in curl mmdebstrap qemu-aarch64-static; do
   command -v "$tool" > /dev/null || die "$tool is not on the PATH; the head of this script lists the packages it needs"
