@@ -20,6 +20,7 @@ download_guest() {
 test_service() {
   require_tools mmdebstrap mke2fs qemu-system-x86_64
   local file guest=$WORK/guest accelerator=tcg
+  local boot='root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet panic=-1 mitigations=off no_timer_check'
   file=$(package deb 'predastore_*_amd64.deb')
   with_lock "$GUEST_SYSTEM.lock" download_guest
   mkdir "$guest"
@@ -45,7 +46,7 @@ END
   timeout --foreground "$GUEST_SECONDS" qemu-system-x86_64 -accel "$accelerator" -cpu Westmere -m 3G -nodefaults -nic none \
     -display none -serial stdio -no-reboot -drive "file=$WORK/guest.img,format=raw,if=none,id=root,cache=unsafe" \
     -device nvme,drive=root,serial=root -kernel "$guest"/boot/vmlinuz-* \
-    -append 'root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet panic=-1 mitigations=off no_timer_check systemd.unit=check.service' \
+    -append "$boot systemd.unit=check.service" \
     < /dev/null | tee "$WORK/guest.log" || die "the guest did not start, or did not finish within $GUEST_SECONDS s"
   grep -q 'service.sh: passed' "$WORK/guest.log" || die "the test in the guest failed"
 }
