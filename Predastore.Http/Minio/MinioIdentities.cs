@@ -95,7 +95,9 @@ internal sealed class MinioIdentities
     {
         string parent = account.Parent ?? "";
         DateTimeOffset? expires = account.Expiration is { } end && end > DateTimeOffset.UnixEpoch ? end : null;
-        bool isOfRoot = parent.Length > 0 && parent == _root;
+
+        // MinIO does not list its root as a user. So a user of that name is somebody else, and must not get root keys.
+        bool isOfRoot = parent.Length > 0 && parent == _root && !_users.ContainsKey(parent);
         if (!isOfRoot && !_users.ContainsKey(parent))
             _import.Lose("key", id, $"It belongs to {parent}, {Explain(parent, account)}");
         else if (expires <= _now)

@@ -76,6 +76,19 @@ public sealed class MinioArchiveSpecs : IDisposable
     }
 
     [Fact]
+    public void Key_of_a_user_with_the_name_of_the_root_should_stay_with_that_user()
+    {
+        using var export = new MinioExport();
+        export.Iam["users.json"] = """{"admin":{"secretKey":"its-secret","status":"disabled"}}""";
+        export.Iam["svcaccts.json"] = """{"app":{"parent":"admin","secretKey":"app-secret","status":"on"}}""";
+
+        MinioImport import = MinioImport.Read(export.WriteIam(), null, "admin", DateTimeOffset.UnixEpoch);
+
+        ImportedKey key = import.Items.OfType<ImportedKey>().Single(one => one.Name == "app");
+        Assert.Equal(("admin", true), (key.User, key.Inactive));
+    }
+
+    [Fact]
     public void Files_that_a_Mac_adds_should_not_count()
     {
         byte[] junk = [0, 5, 22, 7];
