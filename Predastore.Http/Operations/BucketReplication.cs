@@ -50,6 +50,10 @@ internal static class BucketReplication
         await SettingOperations.DeleteAsync(request, bucket, BucketSettings.Replication);
         foreach (RemoteRow remote in await RemoteTargetsAsync(request.Store, bucket, request.Cancel))
         {
+            // Its key is lost with it. So another account removes none, and a remote that an administrator has shared stays.
+            if (!Access.Owns(request, bucket.Owner) || remote.Allows is not [{ } only]
+                || only.Pattern != remote.MinioSettings.GetValueOrDefault("targetbucket"))
+                continue;
             var remove = new Command { RemoveRemote = new RemoveRemote { Name = remote.Name } };
             CommandResult result = await request.Store.ExecuteAsync(remove, request.Cancel);
 

@@ -14,7 +14,7 @@ internal static class SettingAudit
     public static void Attach(S3Request request, Command command)
     {
         bool isAcl = command.UpdateVersion is { HasAcl: true } or { Grants: not null };
-        bool isOfBucket = command is not { CreateBucket: null, UpdateBucket: null, DeleteBucket: null };
+        bool isOfBucket = command is not { CreateBucket: null, UpdateBucket: null, DeleteBucket: null, RemoveRemote: null };
         if (!(isAcl || isOfBucket) || request.Store.FeatureLevel < Feature.Audit)
             return;
         string version = command.UpdateVersion is { VersionId: { Length: > 0 } id } ? $"?versionId={id}" : "";
@@ -25,7 +25,9 @@ internal static class SettingAudit
             From = GeneralFacts.AddressOf(request.Http) ?? "",
             RequestId = request.RequestId,
             Action = request.Route.Name,
-            Target = $"arn:aws:s3:::{request.Bucket}{(isAcl ? $"/{request.Key}{version}" : "")}",
+            Target = command.RemoveRemote is { } remote
+                ? $"remote {remote.Name}"
+                : $"arn:aws:s3:::{request.Bucket}{(isAcl ? $"/{request.Key}{version}" : "")}",
         };
     }
 }

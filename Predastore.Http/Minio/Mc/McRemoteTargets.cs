@@ -36,14 +36,19 @@ internal sealed class McRemoteTargets(AdminActions admin)
     {
         (BucketRow bucket, List<RemoteRow> remotes) = await ReadAsync(call, asked);
         RefuseUnsupported(asked);
-        RemoteRow? old = asked.Target["update"] == "true" ? Find(remotes, asked.Text("arn")) : null;
         string target = asked.Text("targetbucket") ?? "", endpoint = asked.Text("endpoint") ?? "";
+
+        // A repeated call finds the same remote, which keeps its CA and what an administrator allows.
+        byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{bucket.Name} {endpoint} {target}"));
+        string name = $"minio-{Convert.ToHexStringLower(hash, 0, 8)}";
+        bool isUpdate = asked.Target["update"] == "true";
+        RemoteRow? old = isUpdate ? Find(remotes, asked.Text("arn")) : remotes.Find(one => one.Name == name);
+        if (!isUpdate && old is not null && !HasEndpoint(old, endpoint))
+            throw IamError.Invalid($"This target is the remote {name}, which has moved to {old.Address}. Update or remove it.");
         if (!ResourceName.IsValidBucket(target) || (old is not null && DestinationOf(old).Bucket != target))
             throw IamError.Invalid("targetbucket must be a bucket name without a path, and an update cannot change it.");
 
-        // A repeated call finds the same remote.
-        byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{bucket.Name} {endpoint} {target}"));
-        var change = new RemoteChange(old?.Name ?? $"minio-{Convert.ToHexStringLower(hash, 0, 8)}")
+        var change = new RemoteChange(old?.Name ?? name)
         {
             BytesPerSecond = asked.Number("bandwidthlimit"),
             MinioSettings = new Dictionary<string, string>
@@ -59,7 +64,7 @@ internal sealed class McRemoteTargets(AdminActions admin)
         };
         if (old is null)
             change = change with { Allow = [new Allowance(bucket.Owner, target)], Deletes = true };
-        if (old is null || asked.Target["creds"] == "true")
+        if (!isUpdate || asked.Target["creds"] == "true")
             change = WithConnection(change, asked, old);
         if (change.KeyId is not null || asked.Target["path"] == "true")
         {
@@ -115,7 +120,6 @@ internal sealed class McRemoteTargets(AdminActions admin)
     private static JsonObject Describe(RemoteRow remote)
     {
         var address = new Uri(remote.Address);
-        bool isSameAddress = Urls.TryParse($"{address.Scheme}://{Written("endpoint")}", out Uri? written) && written == address;
         string path = remote.VirtualHost ? "off" : "on";
         return new JsonObject
         {
@@ -124,7 +128,7 @@ internal sealed class McRemoteTargets(AdminActions admin)
             ["api"] = "s3v4",
             ["sourcebucket"] = remote.MinioSourceBucket,
             ["targetbucket"] = Written("targetbucket"),
-            ["endpoint"] = isSameAddress ? Written("endpoint") : address.Authority,
+            ["endpoint"] = HasEndpoint(remote, Written("endpoint")) ? Written("endpoint") : address.Authority,
             ["secure"] = address.Scheme == Uri.UriSchemeHttps,
             ["credentials"] = new JsonObject { ["accessKey"] = remote.KeyId },
             ["region"] = (Written("region"), remote.Region) is ("", "us-east-1") ? "" : remote.Region,
@@ -137,6 +141,12 @@ internal sealed class McRemoteTargets(AdminActions admin)
         };
 
         string Written(string name) => remote.MinioSettings.GetValueOrDefault(name, "");
+    }
+
+    private static bool HasEndpoint(RemoteRow remote, string endpoint)
+    {
+        var address = new Uri(remote.Address);
+        return Urls.TryParse($"{address.Scheme}://{endpoint}", out Uri? other) && other == address;
     }
 
     private static ReplicationDestination DestinationOf(RemoteRow remote)

@@ -11,7 +11,7 @@ internal static class McRequests
     {
         string[] words = line.Split(' ', '?', '&');
         byte[] bytes = Encoding.UTF8.GetBytes(body.Replace('\'', '"'));
-        if (words[1] is "add-user" or "update-service-account")
+        if (words[1] is "add-user" or "update-service-account" or "set-remote-target")
             bytes = McCipher.Seal(WireDoor.Main.Secret, bytes);
         return door.Call(words[0], $"/minio/admin/v3/{words[1]}", bytes) with
         {
