@@ -24,7 +24,7 @@ internal sealed class AdminClient(TimeProvider time)
     {
         bool changes = action.Effect == AdminEffect.Changes;
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, action.Request);
-        using SocketsHttpHandler handler = ClusterHttp.CreateHandler(target.CaFile, ConnectTimeout, target.TrustsSystem);
+        using SocketsHttpHandler handler = ClusterHttp.CreateHandler(target, ConnectTimeout);
         using var http = new HttpClient(handler) { Timeout = timeout, MaxResponseContentBufferSize = AnswerBytesMax };
         var reasons = new NodeFailures(target);
         foreach (Uri endpoint in target.Endpoints)
@@ -82,7 +82,7 @@ internal sealed class AdminClient(TimeProvider time)
     public async Task DownloadAsync(
         StatusTarget target, AdminContract<NoArguments> action, FileStream file, Action<FileStream> check, CancellationToken cancel)
     {
-        using SocketsHttpHandler handler = ClusterHttp.CreateHandler(target.CaFile, ConnectTimeout, target.TrustsSystem);
+        using SocketsHttpHandler handler = ClusterHttp.CreateHandler(target, ConnectTimeout);
         using var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
         var reasons = new NodeFailures(target);
         foreach (Uri endpoint in target.Endpoints)

@@ -11,7 +11,7 @@ internal sealed class AdminSession(StatusTarget target, TimeProvider time, TimeS
     private const int AnswerBytesMax = 64 << 20;
 
     private readonly AdminClient _signer = new(time);
-    private readonly HttpClient _http = new(ClusterHttp.CreateHandler(target.CaFile, timeout, target.TrustsSystem)) { Timeout = timeout, MaxResponseContentBufferSize = AnswerBytesMax };
+    private readonly HttpClient _http = new(ClusterHttp.CreateHandler(target, timeout)) { Timeout = timeout, MaxResponseContentBufferSize = AnswerBytesMax };
     private volatile int _preferred;
 
     /// <exception cref="StartupException">With <see cref="ExitCode.Refused"/> if a node refused, else nobody answered.</exception>

@@ -28,6 +28,21 @@ internal static class ClusterHttp
             ConnectTimeout = connectTimeout,
         });
 
+    /// <exception cref="StartupException">The CA file or the pinned certificate cannot be read.</exception>
+    public static SocketsHttpHandler CreateHandler(StatusTarget target, TimeSpan connectTimeout)
+    {
+        byte[]? pinned = target.PinnedFile is { } file ? ReadPinned(file) : null;
+        SocketsHttpHandler handler = CreateHandler(target.CaFile, connectTimeout, target.TrustsSystem);
+        RemoteCertificateValidationCallback validate = handler.SslOptions.RemoteCertificateValidationCallback!;
+        if (pinned is not null)
+        {
+            handler.SslOptions.RemoteCertificateValidationCallback = (sender, certificate, chain, errors)
+                => certificate?.GetRawCertData().SequenceEqual(pinned) == true || validate(sender, certificate, chain, errors);
+        }
+
+        return handler;
+    }
+
     /// <summary>Why a node could not be asked, in words for whoever asked.</summary>
     public static string Explain(HttpRequestException error, Uri endpoint)
     {
@@ -42,6 +57,18 @@ internal static class ClusterHttp
             SocketError.TimedOut => "connection timed out",
             _ => error.GetBaseException().Message,
         };
+    }
+
+    private static byte[] ReadPinned(string file)
+    {
+        try
+        {
+            return PemText.Chain(PemText.Read(file), file)[0].RawData;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or InvalidDataException)
+        {
+            throw new StartupException($"cannot read the certificate {file}: {e.Message}; correct {StatusTarget.PinVariable}");
+        }
     }
 
     private static X509ChainPolicy TrustOf(string caFile, bool trustsSystem, string caSetting)

@@ -15,8 +15,8 @@ internal sealed class StatusClient(TimeProvider time)
     /// <exception cref="StartupException">No endpoint gave an answer; the line has each reason.</exception>
     public async Task<ClusterStatus> GetAsync(StatusTarget target, CancellationToken cancellation)
     {
-        (IReadOnlyList<Uri> endpoints, string? caFile, string region, AuthEntry credentials) = target;
-        using SocketsHttpHandler handler = ClusterHttp.CreateHandler(caFile, NodeTimeout, target.TrustsSystem);
+        (IReadOnlyList<Uri> endpoints, _, string region, AuthEntry credentials) = target;
+        using SocketsHttpHandler handler = ClusterHttp.CreateHandler(target, NodeTimeout);
         using var http = new HttpClient(handler) { Timeout = NodeTimeout, MaxResponseContentBufferSize = AnswerBytesMax };
         var reasons = new NodeFailures(target);
         foreach (Uri endpoint in endpoints)

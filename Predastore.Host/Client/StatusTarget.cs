@@ -9,11 +9,17 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
     /// <summary>Names the file into which a node writes its URL. The image sets it.</summary>
     public const string EndpointFileVariable = "S3D_ENDPOINT_FILE";
 
+    /// <summary>Names <see cref="PinnedFile"/>.</summary>
+    public const string PinVariable = "S3D_TLS_PIN";
+
     /// <summary>The placeholder key in the cluster file that <c>s3d server</c> generates.</summary>
     public const string GeneratedKeyId = "unused";
 
     /// <summary>True if the authorities of the system count beside <see cref="CaFile"/>.</summary>
     public bool TrustsSystem { get; init; }
+
+    /// <summary>The server's own certificate, which is accepted at any address. It may cover only a public name.</summary>
+    public string? PinnedFile { get; init; }
 
     /// <exception cref="StartupException">Something is missing; one line.</exception>
     public static StatusTarget Resolve(

@@ -20,6 +20,7 @@ internal static class ServerCommand
                 + "For a cluster, give every host the same URLs and S3D_CLUSTER_SECRET.",
         };
         Option<string?> address = Text("--address", "[HOST]:PORT", "Where S3 listens. Default: :9000 (all addresses).");
+        Option<string?> plain = Text("--plain-address", "[HOST]:PORT", "Where S3 also serves plain HTTP, beside HTTPS.");
         Option<string?> console = Text(
             "--console-address", "[HOST]:PORT", "Where the console listens, or off. Default: :9001, or a free port.");
         Option<string?> cert = Text("--tls-cert", "FILE", "A certificate (PEM). With it, S3 and the console use HTTPS.");
@@ -29,6 +30,13 @@ internal static class ServerCommand
         Option<string?> settings = Text(
             "--config", "FILE", "A TOML file with the cluster file tables [s3], [metrics], [backup], [nats] and [vault]. "
             + "A cluster reads it only when it forms; later, use 's3d admin settings set'.");
+        Option<string?> local = Text("--local-config", "FILE", "Like --config, but the file overrides the shared settings on "
+            + "this host at every start. A cluster that this host founds shares none of its settings.");
+        Option<bool> check = new("--check")
+        {
+            Description = "Only validate the flags, variables, settings file, certificate and key files. "
+                + "It opens no port and no data directory.",
+        };
         Option<string?> import = Text(MinioImportStart.Flag, "DIR", "Import the data directory of a stopped single-drive MinIO, "
             + $"and serve meanwhile. It may be the server's own directory. Default: {MinioImportStart.Variable}.");
         Option<string[]> masters = new("--encryption-key-file")
@@ -44,7 +52,7 @@ internal static class ServerCommand
             + "S3D_PUBLIC_ACLS and S3D_DISK_RESERVE, and MinIO's variables, such as MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, "
             + "MINIO_VOLUMES, MINIO_OPTS and MINIO_CONFIG_ENV_FILE.")
         {
-            directories, address, console, cert, key, certs, settings, import, masters, quiet, anonymous,
+            directories, address, plain, console, cert, key, certs, settings, local, check, import, masters, quiet, anonymous,
         };
         var disks = new DiskOptions();
         disks.AddTo(command);
@@ -57,16 +65,20 @@ internal static class ServerCommand
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             context = ServerVariables.WithFile(context);
+            if (result.GetValue(settings) is not null && result.GetValue(local) is not null)
+                throw new StartupException("give either --config or --local-config", ExitCode.Usage);
             NodeFlags node = common.ReadCommon(result);
             ServerFlags flags = disks.Read(result, minio.Read(result)) with
             {
                 Folders = result.GetValue(directories) ?? [],
                 Address = result.GetValue(address),
+                PlainAddress = result.GetValue(plain),
                 ConsoleAddress = result.GetValue(console),
                 TlsCert = result.GetValue(cert),
                 TlsKey = result.GetValue(key),
                 CertsFolder = result.GetValue(certs),
-                SettingsFile = result.GetValue(settings),
+                SettingsFile = result.GetValue(settings) ?? result.GetValue(local),
+                AreSettingsLocal = result.GetValue(local) is not null,
                 MinioDirectory = result.GetValue(import),
                 // Log only warnings, so that a new user finds the guide.
                 Node = node with
@@ -77,8 +89,10 @@ internal static class ServerCommand
             };
             ServerSettings read = ServerSettings.Read(flags, context);
             DefaultTrust.Extend(read.CertificateSearch.Extras.Authorities);
-            var start = new ServerStart(read, cluster.Read(result, read, context), context, Guide);
-            return await MemberLoop.RunAsync(context, start.PlanAsync, cancel);
+            ClusterFlags peers = cluster.Read(result, read, context);
+            return result.GetValue(check)
+                ? ServerCheck.Run(read, peers, context)
+                : await MemberLoop.RunAsync(context, new ServerStart(read, peers, context, Guide).PlanAsync, cancel);
 
             void Guide(TextWriter output, ServerGuide guide)
             {

@@ -64,8 +64,9 @@ internal sealed class TargetOptions
     public StatusTarget Read(ParseResult result, CommandContext context)
     {
         (string? endpoint, string? ca, bool http) = (ValueOf(result, _endpoint), ValueOf(result, _ca), result.GetValue(_http));
-        return ProfileOf(result, context)?.Resolve(endpoint, ca, http) ?? StatusTarget.Resolve(
+        StatusTarget target = ProfileOf(result, context)?.Resolve(endpoint, ca, http) ?? StatusTarget.Resolve(
             ValueOf(result, _config) is { } path ? ClusterFile.Load(path) : null, endpoint, ca, context.Environment, http);
+        return target with { PinnedFile = Given.Find(context.Environment, StatusTarget.PinVariable)?.Text };
     }
 
     /// <summary>

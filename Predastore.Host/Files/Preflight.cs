@@ -98,7 +98,8 @@ internal static class Preflight
         if (options.Certificate is { } files)
             _ = new PublicCertificate(files);
         await Check(options.S3, "S3", "--address", "--port or [s3] port", "--host");
-        await Check(options.S3Plain, ofServer ? "S3" : "plain-HTTP S3", "--address", "[s3] plain_port", "--host");
+        string plainFlag = options.S3 is null ? "--address" : "--plain-address";
+        await Check(options.S3Plain, ofServer ? "S3" : "plain-HTTP S3", plainFlag, "[s3] plain_port", "--host");
         await Check(options.Console, "the console", "--console-address", "[s3] console_port", "--host");
         await Check(options.Metrics.Listen, "metrics", "--metrics", "--metrics or [metrics] port", "[metrics] bind");
 

@@ -11,7 +11,7 @@ internal sealed class S3Session(StatusTarget target, TimeProvider time, Cancella
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5), Pause = TimeSpan.FromMilliseconds(500);
 
     private readonly SigV4Signer _signer = new(target.Credentials.AccessKeyId, target.Credentials.SecretAccessKey, target.Region);
-    private readonly HttpClient _http = new(ClusterHttp.CreateHandler(target.CaFile, ConnectTimeout, target.TrustsSystem))
+    private readonly HttpClient _http = new(ClusterHttp.CreateHandler(target, ConnectTimeout))
     {
         Timeout = AdminClient.ActionTimeout,
         MaxResponseContentBufferSize = ResponseBytesMax,

@@ -31,8 +31,10 @@ internal sealed record PortFlags(int? Peer = null, int? Data = null)
         [
             ("--peer-port", ports.Control), ("the membership port (--peer-port plus 1)", ports.Membership),
             ("--data-port", ports.Data), ("S3", settings.Address.Port), ("the console", settings.Console?.Port),
+            ("--plain-address", settings.PlainAddress?.Port),
         ];
-        return listeners.GroupBy(one => one.Port, one => one.Name).FirstOrDefault(same => same.Count() > 1) is { } shared
+        return listeners.GroupBy(one => one.Port, one => one.Name)
+            .FirstOrDefault(same => same.Key is not null && same.Count() > 1) is { } shared
             ? throw new StartupException(
                 $"{string.Join(" and ", shared)} use port {shared.Key}; give each its own port", ExitCode.Usage)
             : ports.UnlessDefault();

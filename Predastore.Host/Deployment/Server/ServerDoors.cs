@@ -40,10 +40,18 @@ internal static class ServerDoors
     public static NodeOptions WithDoors(NodeOptions node, ServerSettings settings)
     {
         CertificateFiles? certificate = settings.Certificate ?? node.Certificate;
+        if (settings.PlainAddress is { Port: var port })
+        {
+            if (certificate is null)
+                throw new StartupException("--plain-address: S3 has no certificate; add --certs-dir DIR", ExitCode.Usage);
+            if (port == settings.Address.Port || port == settings.Console?.Port || port == node.Metrics.Listen?.Port)
+                throw new StartupException($"--plain-address: port {port} is already in use; choose another", ExitCode.Usage);
+        }
+
         return node with
         {
             S3 = certificate is null ? null : settings.Address,
-            S3Plain = certificate is null ? settings.Address : null,
+            S3Plain = certificate is null ? settings.Address : settings.PlainAddress,
             Console = settings.Console,
             IgnoresPublicAcls = settings.IgnoresPublicAcls,
             IsConsolePlain = certificate is null,
@@ -61,7 +69,11 @@ internal static class ServerDoors
             throw new StartupException($"--metrics: port {port} is already in use; "
                 + "choose another port for metrics", ExitCode.Usage);
         await Preflight.CheckDoorsAsync(node, ofServer: true, cancel);
+        RequireLogDirectories(node);
+    }
 
+    public static void RequireLogDirectories(NodeOptions node)
+    {
         // A log with a relative path lies in the node's folder, which a new store does not have yet.
         foreach (string? folder in new[] { node.AccessLog, node.AuditLog }.Select(Path.GetDirectoryName))
         {

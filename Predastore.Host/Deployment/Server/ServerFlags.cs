@@ -9,6 +9,8 @@ internal sealed record ServerFlags
 
     public string? Address { get; init; }
 
+    public string? PlainAddress { get; init; }
+
     public string? ConsoleAddress { get; init; }
 
     public string? TlsCert { get; init; }
@@ -30,6 +32,9 @@ internal sealed record ServerFlags
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     public string? SettingsFile { get; init; }
+
+    /// <summary>True if <see cref="SettingsFile"/> applies at every start of a cluster member too, and is never shared.</summary>
+    public bool AreSettingsLocal { get; init; }
 
     public string? MinioDirectory { get; init; }
 

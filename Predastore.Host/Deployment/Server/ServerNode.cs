@@ -20,16 +20,25 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
     /// <exception cref="StartupException">A node could not start with them.</exception>
     public async Task<(NodeOptions Node, SharedSettings Shared)> CheckAsync(SharedSettings below, CancellationToken cancel)
     {
-        string home = StorePaths.OwnOf(settings.AllDirectories[0]), region = settings.Region ?? StoreNote.DefaultRegion;
-        NodeFlags own = settings.Flags.Node with { BasePath = home, EncryptionKeyFiles = [home], NewDisks = [] };
-        ClusterFile file = ServerDoors.With(HostSettings.Over(below, OwnFile.Parse(region)), settings, StoreNote.Account);
-        NodeOptions node = ServerDoors.WithDoors(NodeOptionsResolver.Resolve(file, own, context.Environment)[0], settings);
+        string home = StorePaths.OwnOf(settings.AllDirectories[0]);
+        NodeOptions node = Preview(below, home);
         await ServerDoors.CheckAsync(node, cancel);
         flags.RequireScheme(node);
         if (settings.MasterKeyFiles.Where(one => one != new StoreKeys(home).MasterFile && Path.Exists(one)).ToArray()
             is [_, ..] named)
             NodeFiles.CheckMasterKeys(named);
-        return (node, SharedSettings.Of(OwnFile with { Toml = TablesOver(below).ToToml() }, node, own));
+        return (node, settings.Flags.AreSettingsLocal
+            ? below
+            : SharedSettings.Of(OwnFile with { Toml = TablesOver(below).ToToml() }, node, settings.Flags.Node));
+    }
+
+    /// <summary>The options that this host's settings would give a new store. It reads no data directory.</summary>
+    public NodeOptions Preview(SharedSettings below, string home)
+    {
+        string region = settings.Region ?? StoreNote.DefaultRegion;
+        NodeFlags own = settings.Flags.Node with { BasePath = home, EncryptionKeyFiles = [home], NewDisks = [] };
+        ClusterFile file = ServerDoors.With(HostSettings.Over(below, OwnFile.Parse(region)), settings, StoreNote.Account);
+        return ServerDoors.WithDoors(NodeOptionsResolver.Resolve(file, own, context.Environment)[0], settings);
     }
 
     /// <summary>Other hosts cannot read a MinIO volume, so none is admitted before its import has ended.</summary>
@@ -46,8 +55,10 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
             ?? throw new StartupException($"the root credentials are missing; set {RootKey.User} and {RootKey.Password}");
         (SharedSettings shared, RejectedSettings? rejected) = attempt.SettingsOf(member);
         JoinTerms? terms = definition.Import?.Joins;
+        if (terms is not null && settings.Flags.AreSettingsLocal)
+            throw new StartupException("this host gets its settings from cluster files; remove --local-config", ExitCode.Usage);
         IReadOnlyList<AuthEntry> auths = FileAccounts.InForce(member.Secrets.Accounts, definition, root);
-        ClusterFile file = FileOf(member, storage, auths[0].AccountId, definition.IsAlone
+        ClusterFile file = FileOf(member, storage, auths[0].AccountId, UsesOwnFile(definition)
             ? HostSettings.Over(shared, OwnFile.Parse(definition.Region))
             : terms?.Over(shared, definition.Region) ?? shared.Parse(definition.Region));
         if (terms is not null)
@@ -114,7 +125,7 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
             yield break;
         if (settings.MinioDirectory is not null && definition.Members.Count > 1)
             yield return $"a cluster imports no MinIO volume; remove {MinioImportStart.Flag} or {MinioImportStart.Variable}";
-        if (settings.Flags.SettingsFile is not null)
+        if (settings.Flags is { SettingsFile: not null, AreSettingsLocal: false })
             yield return "--config counts only when this host founds a cluster; use 's3d admin settings' from now on";
         if (definition is { SavedKeys: [], Import: null })
             yield return MemberUpkeep.SaveKeyAdvice(member.KeyFiles);
@@ -132,15 +143,17 @@ internal sealed class ServerNode(ServerSettings settings, ClusterFlags flags, Co
             attempt.Warn([$"this host accepts the access keys of the cluster files, and not that of {ownRoot.Source}; unset it"]);
     }
 
+    private bool UsesOwnFile(ClusterDefinition definition) => definition.IsAlone || settings.Flags.AreSettingsLocal;
+
     private OwnSettings? OwnSettingsOf(ClusterDefinition definition)
     {
         try
         {
             return settings.Flags.SettingsFile is null
                 ? null
-                : OwnSettings.Of(OwnFile.Toml, OwnFile.Source) with { IsIgnored = !definition.IsAlone };
+                : OwnSettings.Of(OwnFile.Toml, OwnFile.Source) with { IsIgnored = !UsesOwnFile(definition) };
         }
-        catch (Exception error) when (error is StartupException or ClusterFileException && !definition.IsAlone)
+        catch (Exception error) when (error is StartupException or ClusterFileException && !UsesOwnFile(definition))
         {
             // A member does not need the file with which it has founded its cluster.
             return null;

@@ -29,6 +29,9 @@ internal sealed record ServerSettings
 
     public required HostPort Address { get; init; }
 
+    /// <summary>Where S3 serves plain HTTP beside HTTPS; null for nowhere.</summary>
+    public HostPort? PlainAddress { get; private init; }
+
     /// <summary>Null for no console.</summary>
     public required HostPort? Console { get; init; }
 
@@ -105,6 +108,7 @@ internal sealed record ServerSettings
             Disks = disks,
             Urls = isCluster ? words : [],
             Address = s3,
+            PlainAddress = flags.PlainAddress is { } http ? ServerWords.Address(new Given("--plain-address", http)) : null,
             Console = browser is { Switch: false } ? null : ConsoleOf(console, s3),
             IsConsoleDefault = console is null,
             CertificateSearch = ServerCertificate.Find(flags, variables, opts),

@@ -26,6 +26,8 @@ internal sealed class FakeDoor : IAsyncDisposable
 
     public string CaPem { get; }
 
+    public string CertificatePem { get; private init; } = "";
+
     public static async Task<FakeDoor> StartAsync(RequestDelegate answer, IPAddress? at = null)
     {
         using DevelopmentCa ca = DevelopmentCa.Create("test");
@@ -37,7 +39,7 @@ internal sealed class FakeDoor : IAsyncDisposable
         WebApplication app = builder.Build();
         app.Run(answer);
         await app.StartAsync();
-        return new FakeDoor(app, ca.CertificatePem);
+        return new FakeDoor(app, ca.CertificatePem) { CertificatePem = issued.CertificatePem };
     }
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();

@@ -85,6 +85,20 @@ public sealed class StatusCommandSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Pin_should_admit_only_that_certificate_at_an_address_that_it_lacks()
+    {
+        await using FakeDoor door = await FakeDoor.StartAsync(Answer, IPAddress.Parse("127.0.0.2"));
+        string[] words = ["status", "--endpoint", door.Address.ToString()];
+
+        _runner.Environment["S3D_TLS_PIN"] = _temp.Write("pin.pem", door.CertificatePem + "\n" + door.CaPem);
+        Assert.Equal(0, await _runner.RunAsync(words));
+        _temp.Write("pin.pem", door.CaPem);
+        Assert.Contains("its certificate is not valid", await _runner.FailAsync(ExitCode.Unreachable, words));
+        _temp.Write("pin.pem", "");
+        Assert.Contains("correct S3D_TLS_PIN", await _runner.FailAsync(ExitCode.Startup, words));
+    }
+
+    [Fact]
     public async Task Status_should_be_json_for_programs()
     {
         await using FakeDoor door = await FakeDoor.StartAsync(Answer);

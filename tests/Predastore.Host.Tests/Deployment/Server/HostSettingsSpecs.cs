@@ -1,0 +1,76 @@
+using System.Net;
+using System.Net.Sockets;
+using Predastore.Host.Config;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Host.Tests.Deployment.Server;
+
+public sealed class HostSettingsSpecs : IDisposable
+{
+    private readonly ServerRunner _server = new();
+    private readonly Guid _cluster = Guid.NewGuid();
+
+    [Theory]
+    [InlineData("[s3]\nstop_grace_second = 3", "", "stop_grace_second")]
+    [InlineData("[vault]\naddress = 'https://127.0.0.1'\ntoken_file = 'token'", "", "[vault] token_file")]
+    [InlineData("[s3]\naccess_log = '/no/such/directory/log'", "", "log directory")]
+    [InlineData("", " --encryption-key-file @/missing.key", "missing.key")]
+    [InlineData("", " --plain-address :9200", "no certificate")]
+    [InlineData("", " --config @/settings.toml", "either --config or --local-config")]
+    public async Task Check_should_name_the_mistake(string settings, string flags, string why)
+    {
+        _server.Temp.Write("settings.toml", settings);
+
+        Assert.Null(await _server.RunAsync($"server @/data --check --local-config @/settings.toml{flags}"));
+
+        Assert.Contains(why, _server.Error);
+        Assert.Empty(_server.Out);
+    }
+
+    [Fact]
+    public async Task Check_should_need_no_port_and_write_nothing()
+    {
+        using var running = new TcpListener(IPAddress.Parse(_server.Host), 9100);
+        running.Start();
+
+        Assert.Null(await _server.RunAsync("server @/data --check"));
+
+        Assert.Contains("are valid", _server.Out);
+        Assert.Empty(Directory.GetFileSystemEntries(_server.Temp.Path));
+    }
+
+    [Fact]
+    public async Task Plain_address_should_serve_beside_https()
+    {
+        _server.WriteCertificate("certs");
+
+        NodeOptions node = await _server.StartAsync($"server @/data --certs-dir @/certs --plain-address {_server.Host}:9200");
+
+        Assert.Equal((9100, 9200, "https"), (node.S3?.Port, node.S3Plain?.Port, node.Door.Scheme));
+    }
+
+    [Theory]
+    [InlineData("--local-config", 5, false)]
+    [InlineData("--config", 3, true)]
+    public async Task Member_should_follow_only_a_local_file(string flag, int grace, bool isStrict)
+    {
+        string member = $"server @/data --advertise {_server.Host} {flag} @/settings.toml";
+        await _server.StartAsync("server @/data");
+        Format("disk", IdentityKind.Storage);
+        Format("node-1/db", IdentityKind.Replica);
+        _server.Temp.Write("settings.toml", "[s3]\nstop_grace_seconds = 3\nstrict_region = true");
+        await _server.StartAsync(member);
+        _server.Temp.Write("settings.toml", "[s3]\nstop_grace_seconds = 5");
+
+        NodeOptions node = await _server.StartAsync(member);
+
+        Assert.False(node.Cluster.IsAlone);
+        Assert.Equal((grace, isStrict), (node.Cluster.S3.StopGraceSeconds, node.Cluster.S3.StrictRegion));
+    }
+
+    public void Dispose() => _server.Dispose();
+
+    private void Format(string directory, IdentityKind kind) => IdentityFile.Write(
+        new FileDisk(), Directory.CreateDirectory(_server.Temp[$"data/_predastore/{directory}"]).FullName,
+        new(_cluster, kind, 1, Guid.NewGuid(), 0, 1));
+}
