@@ -1,4 +1,4 @@
-# Three nodes on Kubernetes 1.28 or later. Create the secret "predastore" first, as docs/guides/containers.md describes.
+# Three nodes on Kubernetes 1.28 or later. Create the secret "predastore" first, as docs/guides/kubernetes.md describes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -49,7 +49,7 @@ spec:
   ordinals: {start: 1}
   # Ordered startup would deadlock: the first node is ready only once a majority is running.
   podManagementPolicy: Parallel
-  # A rolling update would stop the next node as soon as one is ready, before healing ends. docs/guides/containers.md has the steps.
+  # A rolling update would stop the next node as soon as one is ready, before healing ends. docs/guides/kubernetes.md has the steps.
   updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app: predastore}

@@ -52,6 +52,10 @@ jobs:
     with:
       long: ${{ matrix.part }}/8
 
+  kubernetes:
+    needs: version
+    uses: ./.github/workflows/kubernetes.yaml
+
   packages:
     needs: version
     strategy:
@@ -112,7 +116,7 @@ jobs:
           done
 
   publish:
-    needs: [test, long, install]
+    needs: [test, long, kubernetes, install]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:

@@ -1,9 +1,10 @@
+using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
-using Predastore.Host.Commands;
 using Predastore.Host.Config;
 using Predastore.Host.Setup;
 using Predastore.Host.Tests.Commands;
+using Predastore.Host.Tests.Deploy;
 using static Predastore.Host.Tests.Deploy.Helm;
 
 namespace Predastore.Host.Tests;
@@ -21,12 +22,8 @@ public sealed class HelmChartSpecs
     {
         using var temp = new TempFolder();
         using var runner = new CommandRunner();
-        string text = await RenderAsync($"nodes={nodes},disks={disks},buckets[0].name=photos,root.password=a\"b\\\\c#long");
-        foreach (Match file in Regex.Matches(text, @"^  ([\w-]+\.(?:pem|toml|key)): (\S+)$", RegexOptions.Multiline))
-        {
-            await File.WriteAllBytesAsync(temp[file.Groups[1].Value], Convert.FromBase64String(file.Groups[2].Value));
-            File.SetUnixFileMode(temp[file.Groups[1].Value], UnixFileMode.UserRead);
-        }
+        WriteSecrets(temp, await RenderAsync(
+            $"clusterFile=true,nodes={nodes},disks={disks},buckets[0].name=photos,root.password=a\"b\\\\c#long"));
 
         int code = await runner.RunAsync("check", "--config", temp["cluster.toml"], "--encryption-key-file", temp["master.key"]);
 
@@ -38,19 +35,48 @@ public sealed class HelmChartSpecs
         Assert.Equal((nodes * disks, "a\"b\\c#long"), (made.Storages.Count, made.Auths[0].SecretAccessKey));
     }
 
-    [SkippableFact]
-    public async Task Command_lines_should_have_flags_that_exist()
+    [SkippableTheory]
+    [InlineData("nodes=1,disks=4,lost.disks={2}", "server /disks/1 /disks/2 /disks/3 /disks/4 .* --new-disk=2")]
+    [InlineData("nodes=4,masterKeys={2,1}", @"https://s3-predastore-\{1\.\.\.4}.*master\.key .*master-2\.key .*0:9000")]
+    [InlineData("nodes=3,service.https=false,bindAddress=::", @"server http://.* --address=\[::]:9000 ")]
+    public async Task Command_line_of_a_pod_should_pass_the_check(string values, string pattern)
     {
+        using var temp = new TempFolder();
         using var runner = new CommandRunner();
-        string text = await RenderAsync($"disks=4,lost.disks={{2}},tlsSecret=tls,tlsUrl=https://s3.example.com,{Users}");
+        string text = await RenderAsync(values);
+        WriteSecrets(temp, text);
+        string script = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "deploy/helm/predastore/files/node.sh"));
+        script = Regex.Replace(script, "/etc/predastore(-settings)?|/tmp", temp.Path).Replace("exec s3d", "echo -n");
+        var start = new ProcessStartInfo("bash", ["-c", $"{script}\nNODE=1 run_node"]);
+        foreach (Match variable in Regex.Matches(text, "{name: ([A-Z_]+), value: \"(.*)\"}"))
+            start.Environment[variable.Groups[1].Value] = variable.Groups[2].Value;
 
-        string[][] lines = [.. Regex.Matches(text, @"args:(?:\n +- ""?([^""\n]+)""?)+")
-            .Select(list => list.Groups[1].Captures.Select(word => word.Value).ToArray())];
+        string line = await ExternalProgram.RunAsync(start, 0);
 
-        Assert.Equal(["server", "admin"], lines.Select(words => words[0]));
-        Assert.All(lines, words => Assert.Empty(CommandLine.Create(runner.Context).Parse(words).Errors));
-        Assert.Equal(4, lines[0].Count(word => word.StartsWith("/disks/", StringComparison.Ordinal)));
+        Assert.Matches(pattern, line);
+        Assert.True(await runner.RunAsync([.. line.Split(' '), "--check"]) == 0, runner.Error.ToString());
     }
+
+    [SkippableFact]
+    public async Task More_nodes_buckets_and_users_should_restart_no_pod()
+    {
+        string before = await PodAsync("nodes=3");
+
+        Assert.Equal(before, await PodAsync($"nodes=5,buckets[0].name=photos,{Users}"));
+        Assert.NotEqual(before, await PodAsync("nodes=3,s3Settings=strict_region = true"));
+    }
+
+    [SkippableTheory]
+    [InlineData("ingress.hosts={s3.example.com}", "host: \"s3.example.com\".*port: {name: s3-http}")]
+    [InlineData("consoleIngress.hosts={console.example.com}", "backend-protocol\":\"HTTPS.*port: {name: console}")]
+    [InlineData("serviceMonitor.enabled=true", "credentials: {name: \"own\", key: metrics-token}")]
+    [InlineData("networkPolicy.enabled=true,networkPolicy.clientsFrom[0].ipBlock.cidr=::1/128", "::1/128[^\n]*predastore-tools")]
+    [InlineData("topologySpreadConstraints[0].topologyKey=zone", "- {\"labelSelector[^\n]*\"topologyKey\":\"zone")]
+    [InlineData(
+        "affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey=rack", "\"rack[^\n]*hostname")]
+    [InlineData("evictionGuard=false", "\n  maxUnavailable: 1")]
+    public async Task Value_should_reach_its_manifest(string values, string pattern)
+        => Assert.Matches($"(?s){pattern}", await RenderAsync($"nodes=3,existingSecret=own,{values}"));
 
     [SkippableFact]
     public async Task Extra_secrets_volumes_and_variables_should_reach_the_nodes()
@@ -70,24 +96,24 @@ public sealed class HelmChartSpecs
     [SkippableTheory]
     [InlineData("userId=auto", 0)]
     [InlineData("userId=null", 0)]
-    [InlineData("userId=1000680000", 9)]
+    [InlineData("userId=1000680000", 12)]
     public async Task Pods_should_have_ids_only_with_a_user_id(string values, int ids)
     {
         string text = await RenderAsync($"nodes=3,existingSecret=own,{Users},{values}");
 
         MatchCollection found = Regex.Matches(text, "(?:runAsUser|runAsGroup|fsGroup): (.*)");
         Assert.Equal(Enumerable.Repeat("1000680000", ids), found.Select(id => id.Groups[1].Value));
-        Assert.Equal(3, Regex.Count(text, "runAsNonRoot: true"));
+        Assert.Equal(4, Regex.Count(text, "runAsNonRoot: true"));
     }
 
     [SkippableFact]
     public async Task Bind_address_should_apply_to_all_listeners_and_restart_the_pods()
     {
-        string text = await RenderAsync("nodes=3,bindAddress=::");
+        string text = await RenderAsync("clusterFile=true,nodes=3,bindAddress=::");
 
-        string file = Encoding.UTF8.GetString(Convert.FromBase64String(Regex.Match(text, @"(?<=cluster\.toml: )\S+").Value));
+        string file = Encoding.UTF8.GetString(SecretEntries(text)["cluster.toml"]);
         Assert.Equal(["::", "::", "::"], Regex.Matches(file, "bind = \"(.*)\"").Select(bind => bind.Groups[1].Value));
-        Assert.DoesNotContain(Regex.Match(text, "checksum/settings.*").Value, await RenderAsync("nodes=3,existingSecret=own"));
+        Assert.NotEqual(await PodAsync("nodes=3"), await PodAsync("nodes=3,bindAddress=::"));
     }
 
     [SkippableFact]
@@ -99,12 +125,25 @@ public sealed class HelmChartSpecs
     [InlineData("extraEnv[0].name=S3D_ROOT_USER", "S3D_ROOT_USER conflicts")]
     [InlineData("extraVolumes[0].name=disk-1", "uses the name disk-1")]
     [InlineData("extraVolumes[0].name=nas", "nas is not mounted")]
-    [InlineData("nodes=3,existingSecret=own,bindAddress=::", "leave bindAddress out")]
+    [InlineData("nodes=3,shards=4+2", "more than the 3 shards")]
     [InlineData("nodes=2", "two nodes stop")]
     [InlineData("disk=2", "disk")]
     [InlineData("root.password=short", "password")]
-    [InlineData("tlsSecret=tls," + Users, "tlsUrl")]
-    [InlineData("nodes=3,existingSecret=own,buckets[0].name=photos", "has the cluster file")]
+    [InlineData("nodes=3,tlsSecret=tls,service.https=false", "need HTTPS")]
+    [InlineData("ingress.className=nginx", "without hosts")]
+    [InlineData("networkPolicy.clientsFrom[0].ipBlock.cidr=::1/128", "restrict nothing")]
     public async Task Wrong_values_should_be_refused(string values, string why)
         => Assert.Contains(why, await RenderAsync(values, exitCode: 1));
+
+    private static async Task<string> PodAsync(string values)
+        => Regex.Match(await RenderAsync($"existingSecret=own,{values}"), "(?s)podManagementPolicy.*volumeClaimTemplates").Value;
+
+    private static void WriteSecrets(TempFolder temp, string manifests)
+    {
+        foreach ((string name, byte[] content) in SecretEntries(manifests))
+        {
+            File.WriteAllBytes(temp[name], content);
+            File.SetUnixFileMode(temp[name], UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        }
+    }
 }

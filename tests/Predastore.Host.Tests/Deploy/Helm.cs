@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 
 namespace Predastore.Host.Tests.Deploy;
 
@@ -8,6 +9,12 @@ internal static class Helm
     /// <summary>Renders without an API server. Returns the manifests, or the error.</summary>
     public static Task<string> RenderAsync(string values, int exitCode = 0)
         => TemplateAsync(exitCode, "--set", $"generateSecretsOffline=true,{values}");
+
+    /// <summary>The entries of all secrets. One that is in two secrets must have the same content in both.</summary>
+    public static Dictionary<string, byte[]> SecretEntries(string manifests)
+        => Regex.Matches(manifests, @"\ndata:(?:\n  (.+))+").SelectMany(data => data.Groups[1].Captures)
+            .Select(line => line.Value).Distinct().Select(line => line.Split(": "))
+            .ToDictionary(entry => entry[0], entry => Convert.FromBase64String(entry[1]));
 
     public static async Task<string> TemplateAsync(int exitCode, params string[] flags)
     {

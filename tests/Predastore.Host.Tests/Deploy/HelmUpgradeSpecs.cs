@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 
@@ -16,7 +17,7 @@ public sealed class HelmUpgradeSpecs
         ["/api"] = """{"versions": ["v1"]}""",
         ["/apis"] = Groups("apps", "policy", "rbac.authorization.k8s.io"),
         ["/api/v1"] = Resources("Secret", "Service", "ServiceAccount"),
-        ["/apis/apps/v1"] = Resources("StatefulSet"),
+        ["/apis/apps/v1"] = Resources("StatefulSet", "Deployment"),
         ["/apis/policy/v1"] = Resources("PodDisruptionBudget"),
         ["/apis/rbac.authorization.k8s.io/v1"] = Resources("Role", "RoleBinding"),
         [SecretsPath] = """{"apiVersion": "v1", "kind": "SecretList", "items": []}""",
@@ -39,12 +40,12 @@ public sealed class HelmUpgradeSpecs
     }
 
     [SkippableTheory]
-    [InlineData("nodes=3", "node remove --node 5")]
-    [InlineData("nodes=3,removedNodes={5}", "node remove --node 4")]
+    [InlineData("nodes=3", "then add 5 to removedNodes")]
+    [InlineData("nodes=3,removedNodes={5}", "then add 4 to removedNodes")]
     [InlineData("nodes=5,removedNodes={5}", "node 5 would run")]
     [InlineData("nodes=5,disks=2", "set it to 1")]
-    [InlineData("nodes=5,storage.size=200Gi", "Expand the volumes")]
-    [InlineData("nodes=5,storage.metadataSize=40Gi", "Expand the volumes")]
+    [InlineData("nodes=5,storage.size=200Gi", "expand the volumes")]
+    [InlineData("nodes=5,storage.metadataSize=40Gi", "expand the volumes")]
     public async Task Harmful_upgrade_should_be_refused(string values, string why)
         => Assert.Contains(why, await RenderAsync($"existingSecret=own,{values}", exitCode: 1));
 
@@ -60,14 +61,47 @@ public sealed class HelmUpgradeSpecs
         Assert.Contains("predastore/volume-sizes: \"size=100Gi,metadataSize=20Gi\"", text);
     }
 
-    [SkippableFact]
-    public async Task Reinstall_with_fewer_nodes_should_be_refused()
+    [SkippableTheory]
+    [InlineData("node-4-key.pem", "")]
+    [InlineData("nodes", "4")]
+    public async Task Reinstall_with_fewer_nodes_should_be_refused(string entry, string text)
     {
         _responses.Remove(StatefulSetPath);
-        _responses[$"{SecretsPath}/s3-predastore"] = """{"apiVersion": "v1", "kind": "Secret", "data": {"node-4-key.pem": ""}}""";
+        Install("", (entry, text));
 
-        Assert.Contains("node remove --node 4", await RenderAsync("nodes=3", exitCode: 1));
+        Assert.Contains("then add 4 to removedNodes", await RenderAsync("nodes=3", exitCode: 1));
     }
+
+    [SkippableTheory]
+    [InlineData("""{"region":"us-east-1","replicas":3,"shards":"2+1"}""", true)]
+    [InlineData("""{"region":"us-east-1"}""", false)]
+    public async Task Installed_cluster_should_keep_its_kind_and_its_keys(string layout, bool hasClusterFile)
+    {
+        Install("-master-key", ("master.key", "first"), ("layout", layout));
+        Install("-master-key-2", ("master-2.key", "second"));
+
+        Dictionary<string, byte[]> files = Helm.SecretEntries(await RenderAsync("nodes=5,masterKeys={2}"));
+
+        Assert.Equal(hasClusterFile, files.ContainsKey("cluster.toml"));
+        Assert.Equal(["first", "second", layout], ((string[])["master.key", "master-2.key", "layout"])
+            .Select(name => Encoding.UTF8.GetString(files[name])));
+    }
+
+    [SkippableFact]
+    public async Task Missing_master_key_should_not_be_generated_again()
+    {
+        Install("", ("root-user", "admin"));
+
+        Assert.Contains("s3-predastore-master-key is missing", await RenderAsync("nodes=5", exitCode: 1));
+    }
+
+    private void Install(string suffix, params (string Name, string Text)[] entries)
+        => _responses[$"{SecretsPath}/s3-predastore{suffix}"] = JsonSerializer.Serialize(new
+        {
+            apiVersion = "v1",
+            kind = "Secret",
+            data = entries.ToDictionary(entry => entry.Name, entry => Encoding.UTF8.GetBytes(entry.Text)),
+        });
 
     private static string Groups(params string[] names) => JsonSerializer.Serialize(new
     {

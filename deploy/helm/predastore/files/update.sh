@@ -1,80 +1,73 @@
-#!/bin/sh
-# Replaces the pods of the StatefulSet $NAME that are out of date. A pod is deleted only when its node is safe to stop.
-# NODES is their number. WAIT_SECONDS limits each wait.
-set -eu
+# shellcheck shell=bash disable=SC2154 # it shares variables with node.sh and store.sh
+# The job that follows each install, upgrade and rollback: it updates the pods, and then what the store itself keeps.
 
-account=/var/run/secrets/kubernetes.io/serviceaccount
-namespace=$(cat $account/namespace)
-pods=api/v1/namespaces/$namespace/pods
-host=$KUBERNETES_SERVICE_HOST
-case $host in *:*) host="[$host]" ;; esac
-
-# Kubernetes prints JSON for curl with one field per line.
-api() {
-  path=$1
-  shift
-  curl --silent --show-error --fail --max-time 30 --cacert $account/ca.crt \
-    --header "Authorization: Bearer $(cat $account/token)" "$@" "https://$host:$KUBERNETES_SERVICE_PORT/$path"
-}
-
-member() {
-  sed -n "s/^ *\"$1\": \"\{0,1\}\([^\",]*\).*/\1/p" | head -n 1
-}
-
-#   wait_for TEXT COMMAND...
-wait_for() {
-  echo "Waiting until $1"
-  what=$1 end=$(($(date +%s) + WAIT_SECONDS))
-  shift
-  until "$@"; do
-    if [ "$(date +%s)" -ge "$end" ]; then
-      echo "The update has stopped: it waited $WAIT_SECONDS s until $what. See 's3d status', then upgrade again." >&2
-      exit 1
-    fi
-    sleep 2
+# No pod is safe to stop before this.
+renew_lost_disks() {
+  local id
+  [[ $LOST_DISKS && $IS_CLUSTER ]] && ! has_cluster_file || return 0
+  wait_for 'the store responds' read_status
+  for id in $LOST_DISKS; do
+    case $(jq -r ".storages[] | select(.id == $id).state" <<< "$status") in
+      '') fail "lost.disks: there is no disk $id; see 's3d admin disk list'" ;;
+      fenced) store admin disk renew "--id=$id" ;;
+      *) echo "Disk $id has not failed, so it stays as it is" ;;
+    esac
   done
 }
 
-read_revision() {
-  state=$(api "apis/apps/v1/namespaces/$namespace/statefulsets/$NAME") || return
-  revision=$(echo "$state" | member updateRevision)
-  [ -n "$revision" ] && [ "$(echo "$state" | member observedGeneration)" = "$(echo "$state" | member generation)" ]
-}
-
-read_pod() {
-  pod=$(api "$pods/$NAME-$1" 2> /dev/null)
-}
-
-is_new() {
-  [ "$(echo "$pod" | member controller-revision-hash)" = "$revision" ]
-}
-
-is_new_and_ready() {
-  read_pod "$1" && is_new && [ "$(echo "$pod" | member ready)" = true ]
-}
-
-# The request carries no secret, and the response only lets this job continue.
-may_stop() {
-  curl --silent --fail --insecure --max-time 10 --output /dev/null "https://$NAME-$1.$NAME-nodes:8443/_/health/stoppable"
-}
-
-replace() {
-  echo "Replacing $NAME-$1"
-  api "$pods/$NAME-$1" --request DELETE --output /dev/null
-}
-
-wait_for 'Kubernetes has read the change' read_revision
-# A node that is not running serves nothing, and the update may be what fixes it.
-for node in $(seq "$NODES"); do
-  wait_for "$NAME-$node exists" read_pod "$node"
-  is_new || [ "$(echo "$pod" | member started)" = true ] || replace "$node"
-done
-for node in $(seq "$NODES" -1 1); do
-  wait_for "$NAME-$node exists" read_pod "$node"
-  if ! is_new && [ -z "$(echo "$pod" | member deletionTimestamp)" ]; then
-    wait_for "$NAME-$node may stop" may_stop "$node"
-    replace "$node"
-    wait_for "$NAME-$node is ready" is_new_and_ready "$node"
+# A value that was left in place must not finish the next upgrade.
+finish_upgrade() {
+  local version
+  version=$(s3d --version)
+  if [[ $FINISH_UPGRADE == "${version%%+*}" ]]; then
+    wait_for 'the upgrade is finished' store admin upgrade finish
+  elif [[ $FINISH_UPGRADE ]]; then
+    echo "finishUpgrade is $FINISH_UPGRADE and the image is ${version%%+*}, so the feature level stays"
   fi
-done
-echo 'All pods are up to date'
+}
+
+has_all_disks() {
+  read_status && jq -e "[.storages[] | select(.state != \"removed\" and (.unused | not))] | length >= $1" <<< "$status" >&2
+}
+
+set_erasure_coding() {
+  [[ $SHARDS ]] && ! has_cluster_file || return 0
+  wait_for "the cluster has the disks for $SHARDS" has_all_disks "$SHARDS"
+  # The scheme with which a cluster forms is nobody's choice, and has no objects yet.
+  local flags=()
+  if jq -e 'all(.storages[]; .shards == 0)' <<< "$status" > /dev/null; then flags=(--allow-reduced-redundancy); fi
+  store admin erasure set "--data=${SHARDS%+*}" "--parity=${SHARDS#*+}" "${flags[@]}"
+}
+
+is_rewrapped() {
+  store admin master-key list --json | jq -e 'all(.keys[]; .state != "former")' > /dev/null
+}
+
+rotate_master_key() {
+  local ids current
+  [[ $MASTER_KEYS == *' '* ]] || return 0
+  ids=$(key_ids "${MASTER_KEYS%% *}")
+  current=$(jq -er '.masterKeys.keys[] | select(.state == "current").id' <<< "$status")
+  [[ $ids == *"$current"* ]] || wait_for 'the master key is rotated' store admin master-key rotate "--key=${ids##*$'\n'}"
+  wait_for 'nothing needs the other master keys' is_rewrapped
+}
+
+run_update() {
+  local role
+  require_usable_values
+  connect "$secrets"
+  renew_lost_disks
+  update_pods
+  wait_for 'the store responds' read_status
+  finish_upgrade
+  set_erasure_coding
+  rotate_master_key
+  if has_declarations; then
+    role=$(store admin site status --json | jq -r .role)
+    case $role in
+      none | primary) provision ;;
+      *) echo "This site has the role $role, so it gets its buckets, policies and users from the primary" ;;
+    esac
+  fi
+  echo 'The store is up to date'
+}

@@ -1,8 +1,18 @@
-{{/* The settings that are fixed when a cluster is created, as "s3d setup" chooses it. */}}
+{{/* What is fixed at the first install, as JSON. Only a cluster with a cluster file has "replicas" and "shards". */}}
 {{- define "predastore.layout" -}}
 {{- $nodes := int .Values.nodes }}
+{{- $secret := printf "%s-master-key" (include "predastore.name" .) }}
+{{- $stored := and (not .Values.existingSecret) (dig "data" "layout" "" (lookup "v1" "Secret" .Release.Namespace $secret)) }}
+{{- if $stored }}
+{{- b64dec $stored }}
+{{- else if eq $nodes 1 -}}
+{}
+{{- else if .Values.clusterFile }}
 {{- $shards := .Values.shards | default (eq $nodes 3 | ternary "2+1" (le $nodes 10 | ternary (printf "%d+2" (sub $nodes 2)) "8+3")) }}
 {{- toJson (dict "shards" $shards "replicas" (le $nodes 4 | ternary 3 5) "region" .Values.region) }}
+{{- else }}
+{{- toJson (dict "region" .Values.region) }}
+{{- end }}
 {{- end }}
 
 {{- define "predastore.clusterFile" -}}

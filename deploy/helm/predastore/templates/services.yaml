@@ -4,6 +4,7 @@ kind: Service
 metadata:
   name: {{ $name }}
   labels: {{- include "predastore.labels" . | nindent 4 }}
+  annotations: {{ .Values.service.annotations | default dict | toJson }}
 spec:
   type: {{ .Values.service.type }}
   selector: {{- include "predastore.selector" . | nindent 4 }}
@@ -22,17 +23,7 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {{- include "predastore.selector" . | nindent 4 }}
-{{- if include "predastore.isCluster" . }}
+{{- if include "predastore.hasMetrics" . }}
   ports:
     - {name: metrics, port: 9464, targetPort: metrics}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  labels: {{- include "predastore.labels" . | nindent 4 }}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {{- include "predastore.selector" . | nindent 6 }}
 {{- end }}

@@ -16,10 +16,11 @@ metadata:
   labels: {{- include "predastore.labels" . | nindent 4 }}
   annotations:
     predastore/volume-sizes: {{ include "predastore.volumeSizes" . | quote }}
+    predastore/values: {{ include "predastore.valuesChecksum" . | quote }}
+    {{- with .Values.annotations }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ int .Values.nodes }}
-  # A pod's ordinal is its node number.
   ordinals: {start: 1}
   # The first node is ready only when a majority runs.
   podManagementPolicy: Parallel
@@ -29,65 +30,48 @@ spec:
     matchLabels: {{- include "predastore.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "predastore.labels" . | nindent 8 }}
+      labels:
+        {{- include "predastore.labels" . | nindent 8 }}
+        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
+        {{- $settings := pick .Values "root" "settings" "s3Settings" }}
+        {{- if (include "predastore.layout" . | fromJson).replicas }}{{ $_ := set $settings "buckets" .Values.buckets }}{{ end }}
         # A node reads these only at startup.
-        checksum/settings: {{ pick .Values "root" "buckets" "settings" "s3Settings" "bindAddress" "tlsUrl" | toJson | sha256sum }}
+        checksum/settings: {{ toJson $settings | sha256sum }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "predastore.pod" . | nindent 6 }}
       automountServiceAccountToken: false
       # Longer than a graceful shutdown takes.
       terminationGracePeriodSeconds: 60
+      {{- $selector := dict "labelSelector" (dict "matchLabels" (include "predastore.selector" . | fromYaml)) }}
+      {{- $affinity := .Values.affinity | default dict | deepCopy }}
       {{- if and $isCluster .Values.oneNodePerMachine }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {{- include "predastore.selector" . | nindent 18 }}
+      {{- $required := "requiredDuringSchedulingIgnoredDuringExecution" }}
+      {{- $terms := append (dig "podAntiAffinity" $required list $affinity) (merge (dict "topologyKey" "kubernetes.io/hostname") $selector) }}
+      {{- $_ := set $affinity "podAntiAffinity" (set ($affinity.podAntiAffinity | default dict) $required $terms) }}
+      {{- end }}
+      affinity: {{ toJson $affinity }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- range . }}
+        - {{ hasKey . "labelSelector" | ternary . (merge (deepCopy .) $selector) | toJson }}
+        {{- end }}
       {{- end }}
       containers:
         - name: s3d
           {{- include "predastore.image" . | nindent 10 }}
-          {{- if $isCluster }}
-          # All pods have one command, and each takes the flags for its own lost volumes.
-          command:
-            - sh
-            - -c
-            - |
-              set -- --config /etc/predastore/cluster.toml --node "$NODE" --base-path /var/lib/predastore
-              {{- range .Values.lost.metadata }}
-              [ "$NODE" != {{ int . }} ] || set -- "$@" --new-replica
-              {{- end }}
-              {{- range .Values.lost.disks }}
-              [ "$NODE" != {{ div (sub . 1) $.Values.disks | add1 }} ] || set -- "$@" --new-disk {{ int . }}
-              {{- end }}
-              exec s3d "$@"
-          {{- else }}
-          args:
-            - server
-            {{- range $disks }}
-            - /disks/{{ . }}
-            {{- end }}
-            - --config=/etc/predastore-settings/settings.toml
-            {{- if .Values.tlsSecret }}
-            - --certs-dir=/etc/predastore-tls
-            {{- end }}
-            {{- range .Values.lost.disks }}
-            - --new-disk={{ int . }}
-            {{- end }}
-          {{- end }}
+          {{- include "predastore.command" (list . "node") | nindent 10 }}
           env:
-            {{- include "predastore.rootKey" . | nindent 12 }}
-            {{- if $isCluster }}
+            {{- include "predastore.env" (include "predastore.nodeVariables" .) | trim | nindent 12 }}
             - name: NODE
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
-            - {name: AWS_CA_BUNDLE, value: /etc/predastore/ca.pem}
-            {{- else }}
-            - {name: S3D_PUBLIC_URL, value: {{ quote .Values.tlsUrl }}}
-            - {name: S3D_REGION, value: {{ quote .Values.region }}}
-            - {name: S3D_BUCKETS, value: "{{ range .Values.buckets }}{{ .name }}{{ if .public }}:download{{ end }} {{ end }}"}
+            {{- if $isCluster }}
+            - {name: AWS_CA_BUNDLE, value: /tmp/trusted.pem}
+            {{- end }}
+            {{- if eq $scheme "HTTPS" }}
+            - {name: S3D_TLS_PIN, value: /tmp/pinned.pem}
             {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
@@ -98,8 +82,11 @@ spec:
             {{- end }}
             {{- if $isCluster }}
             - {name: control, containerPort: 6660}
+            - {name: membership, containerPort: 6661}
             - {name: data, containerPort: 9991}
             - {name: data-quic, containerPort: 9991, protocol: UDP}
+            {{- end }}
+            {{- if include "predastore.hasMetrics" . }}
             - {name: metrics, containerPort: 9464}
             {{- end }}
           # A lost index is rebuilt before the node responds. That may take an hour.
@@ -123,32 +110,12 @@ spec:
             {{- range $volume, $of := $volumes }}
             - {name: {{ $volume }}, mountPath: {{ $of.path }}}
             {{- end }}
-            - {name: secrets, mountPath: /etc/predastore, readOnly: true}
-            - {name: tmp, mountPath: /tmp}
-            {{- if not $isCluster }}
-            - {name: settings, mountPath: /etc/predastore-settings, readOnly: true}
-            {{- end }}
-            {{- if .Values.tlsSecret }}
-            - {name: tls, mountPath: /etc/predastore-tls, readOnly: true}
-            {{- end }}
-            {{- range $at, $secret := .Values.extraSecrets }}
-            - {name: extra-secret-{{ $at }}, mountPath: /etc/predastore-secrets/{{ $secret }}, readOnly: true}
-            {{- end }}
+            {{- include "predastore.mounts" . | nindent 12 }}
             {{- range .Values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
       volumes:
-        - {{ include "predastore.secrets" . | indent 10 | trim }}
-        - {name: tmp, emptyDir: {}}
-        {{- if not $isCluster }}
-        - {name: settings, secret: {secretName: {{ $name }}-settings, defaultMode: 0400}}
-        {{- end }}
-        {{- with .Values.tlsSecret }}
-        - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 0400}}
-        {{- end }}
-        {{- range $at, $secret := .Values.extraSecrets }}
-        - {name: extra-secret-{{ $at }}, secret: {secretName: {{ quote $secret }}, defaultMode: 0400}}
-        {{- end }}
+        {{- include "predastore.volumes" (dict "chart" .) | nindent 8 }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
         {{- end }}

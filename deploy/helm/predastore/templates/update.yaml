@@ -1,34 +1,6 @@
-{{- if include "predastore.isCluster" . }}
-{{- $name := include "predastore.name" . -}}
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: {{ $name }}-update
-  labels: {{- include "predastore.labels" . | nindent 4 }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: {{ $name }}-update
-  labels: {{- include "predastore.labels" . | nindent 4 }}
-rules:
-  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get]}
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [get, delete]
-    resourceNames:
-      {{- range until (int .Values.nodes) }}
-      - {{ $name }}-{{ add1 . }}
-      {{- end }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: {{ $name }}-update
-  labels: {{- include "predastore.labels" . | nindent 4 }}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-update}
-subjects:
-  - {kind: ServiceAccount, name: {{ $name }}-update, namespace: {{ .Release.Namespace }}}
+{{- $name := include "predastore.name" . }}
+{{- $rule := "apiGroups: [apps], resources: [statefulsets], verbs: [get]" }}
+{{- include "predastore.account" (dict "chart" . "suffix" "update" "verbs" "get, delete" "rule" $rule) }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -36,22 +8,34 @@ metadata:
   name: {{ $name }}-update
   labels: {{- include "predastore.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: post-upgrade,post-rollback
+    helm.sh/hook: post-install,post-upgrade,post-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+    # PostSync would wait for the broken pod that this job is to replace.
+    argocd.argoproj.io/hook: Sync
+    argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookSucceeded
 spec:
   backoffLimit: 0
+  podFailurePolicy:
+    rules:
+      - {action: Ignore, onPodConditions: [{type: DisruptionTarget, status: "True"}]}
+  ttlSecondsAfterFinished: 86400
   template:
-    spec:
-      {{- include "predastore.pod" . | nindent 6 }}
+    {{- include "predastore.toolPod" (list . "update") | nindent 4 }}
+          {{- include "predastore.command" (list . "node" "store" "provision" "kubernetes" "pods" "update") | nindent 10 }}
+          env:
+            {{- include "predastore.env" (include "predastore.jobVariables" .) | trim | nindent 12 }}
+            - {name: VALUES_CHECKSUM, value: {{ include "predastore.valuesChecksum" . | quote }}}
+            - {name: WAIT_SECONDS, value: "{{ int .Values.updateSecondsPerNode }}"}
+            - {name: SHARDS, value: {{ .Values.shards | default "" | quote }}}
+            - {name: FINISH_UPGRADE, value: {{ .Values.finishUpgrade | default "" | quote }}}
+          volumeMounts:
+            {{- include "predastore.mounts" . | nindent 12 }}
+            - {name: predastore-users, mountPath: /etc/predastore-users, readOnly: true}
       serviceAccountName: {{ $name }}-update
       restartPolicy: Never
-      containers:
-        - name: update
-          {{- include "predastore.image" . | nindent 10 }}
-          # Kubernetes would take $(...) for its own variables.
-          command: [sh, -c, {{ .Files.Get "files/update.sh" | replace "$" "$$" | toJson }}]
-          env:
-            - {name: NAME, value: {{ $name }}}
-            - {name: NODES, value: "{{ int .Values.nodes }}"}
-            - {name: WAIT_SECONDS, value: "{{ int .Values.updateSecondsPerNode }}"}
-{{- end }}
+      # The job of an earlier upgrade must not delete pods beside its successor.
+      terminationGracePeriodSeconds: 1
+      volumes:
+        {{- include "predastore.volumes" (dict "chart" .) | nindent 8 }}
+        {{- include "predastore.usersVolume" (dict "chart" . "secret" (printf "%s-users" $name)) | nindent 8 }}

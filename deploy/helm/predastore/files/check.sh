@@ -1,0 +1,83 @@
+# shellcheck shell=bash disable=SC2153,SC2154,SC2034 # it shares variables with node.sh, store.sh and provision.sh
+# Validates new values with the new image, before anything changes. The usual paths have the new files, and /installed has
+# the secrets of the running pods. A store that is down does not block an upgrade, which may be what repairs it.
+
+check_settings() {
+  if has_cluster_file; then
+    key_arguments
+    s3d check "--config=$secrets/cluster.toml" "${keys[@]}"
+  else
+    server_arguments 1
+    s3d "${arguments[@]}" --check
+  fi
+}
+
+check_kind() {
+  case $(jq -r .startedAs <<< "$status") in
+    server) [[ ! $IS_CLUSTER ]] ;;
+    server-cluster) [[ $IS_CLUSTER ]] && ! has_cluster_file ;;
+    cluster-file) has_cluster_file ;;
+  esac || fail 'one node, a cluster and a cluster with cluster.toml cannot become each other; restore nodes and the secret'
+}
+
+check_members() {
+  local node pod
+  read -r node pod < <(jq -r --arg name "$NAME" --argjson nodes "$NODES" '.storages as $disks | [.nodes[] | .node as $node
+    | select(any($disks[]; .node == $node and .state != "removed"))
+    | .host | capture("^\($name)-(?<pod>[0-9]+)[.]").pod | select(tonumber > $nodes) | "\($node) \(.)"][-1] // ""' <<< "$status")
+  [[ ! $node ]] || fail "nodes: $NODES stops $NAME-$pod, which holds data; first run 's3d admin node remove --node $node'"
+}
+
+check_keys() {
+  local id given
+  # shellcheck disable=SC2086 # a list of numbers
+  given=$(key_ids $MASTER_KEYS)
+  for id in $(jq -r '.masterKeys.keys[]? | select(.state == "current" or .state == "former") | .id' <<< "$status"); do
+    [[ $given == *"$id"* ]] || fail "masterKeys: the store still needs master key $id; keep its number in the list"
+  done
+}
+
+policy_names() {
+  store admin policy list --json | jq -r '.result.Policies[].PolicyName'
+}
+
+# Provisions an empty store in this pod. $1 has the names of the policies that exist outside the values.
+rehearse() {
+  local name built_in
+  env -i S3D_DISK_RESERVE=64MiB "S3D_ROOT_USER_FILE=$secrets/root-user" "S3D_ROOT_PASSWORD_FILE=$secrets/root-password" \
+    "$(command -v s3d)" server /tmp/rehearsal --address=127.0.0.1:9100 --console-address=off --quiet &
+  connect "$secrets"
+  connection=(--endpoint=http://127.0.0.1:9100)
+  store wait --timeout=120
+  built_in=$(policy_names)
+  echo '{"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Action": "s3:*", "Resource": "*"}]}' > /tmp/policy.json
+  for name in $(jq -r '[.users[].policies[]?] - [.policies[].name] | unique[]' "$declared"); do
+    if grep -qxF -- "$name" <<< "$1" && ! grep -qxF -- "$name" <<< "$built_in"; then
+      store admin policy set "--name=$name" --file=/tmp/policy.json > /dev/null
+    fi
+  done
+  echo 'Trying the buckets, policies and users on an empty store'
+  provision
+}
+
+run_check() {
+  local policies code=0
+  command -v jq > /dev/null || fail 'this chart needs an image of version 0.5.0 or later; correct image.tag'
+  require_usable_values
+  check_settings
+  connect /installed
+  if read_status; then
+    check_kind
+    check_members
+    check_keys
+    policies=$(policy_names)
+  else
+    echo 'The store does not respond, so its nodes and master keys are not compared with the values'
+    # 6 means that the name does not resolve.
+    curl --silent --noproxy '*' --max-time 30 --output /dev/null "http://$NAME-$((NODES + 1)).$NAME-nodes:$PORT" || code=$?
+    ((code == 6)) || fail "nodes: $NODES stops $NAME-$((NODES + 1)), which may hold data; lower nodes only while the store runs"
+    policies=$(jq -r '.users[].policies[]?' "$declared")
+  fi
+  if has_declarations; then rehearse "$policies"; fi
+  echo 'The values are valid'
+}
