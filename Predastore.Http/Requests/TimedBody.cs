@@ -31,6 +31,9 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
     /// <summary>Timestamp of when the last of them were taken; 0 before that.</summary>
     public long ReadAt { get; private set; }
 
+    /// <summary>True once anybody has tried to read the body, or has completed it.</summary>
+    public bool WasRead { get; private set; }
+
     /// <inheritdoc/>
     public PipeReader Reader => this;
 
@@ -64,6 +67,7 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
     /// <inheritdoc/>
     public override bool TryRead(out ReadResult result)
     {
+        WasRead = true;
         try
         {
             while (inner.TryRead(out result))
@@ -105,7 +109,11 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
     public override void CancelPendingRead() => throw new NotSupportedException("A read of a request's body is ended by its token.");
 
     /// <inheritdoc/>
-    public override void Complete(Exception? exception = null) => inner.Complete(exception);
+    public override void Complete(Exception? exception = null)
+    {
+        WasRead = true;
+        inner.Complete(exception);
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _idle.Dispose();

@@ -313,6 +313,7 @@ internal sealed class RequestPipeline
             return;
         }
 
+        await RefusedBody.DiscardAsync(http);
         http.Response.StatusCode = answer.Error.Status;
         http.Response.ContentLength = null;
         foreach (string name in ObjectOnly)

@@ -51,8 +51,8 @@ public sealed class ProxySpecs(ITestOutputHelper output) : IDisposable
         string paths = string.Concat("client_body proxy fastcgi uwsgi scgi".Split(' ').Select(kind => $"{kind}_temp_path tmp;"));
         Write("nginx.conf", $"daemon off; master_process off; pid pid; events {{}} http {{ access_log off; {paths}\n"
             + $"{FromManual("nginx")} }}");
-        Write("Caddyfile", $"{{\nadmin off\nauto_https off\nhttps_port 8443\ndefault_bind {_server.Host}"
-            + FromManual("caddyfile").TrimStart('{'));
+        Write("Caddyfile", $"{{\nadmin off\nauto_https off\nhttps_port 8443\ndefault_bind {_server.Host}\n}}\n"
+            + FromManual("caddyfile"));
         Write("traefik.yml", FromManual("yaml\n# traefik.yml") + "global: { checkNewVersion: false, sendAnonymousUsage: false }");
         Write("s3.yml", FromManual("yaml\n# /etc/traefik/s3.yml"));
 

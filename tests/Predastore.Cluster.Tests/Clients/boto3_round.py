@@ -9,13 +9,12 @@ import urllib.request
 import boto3
 from boto3.s3.transfer import TransferConfig
 from botocore.config import Config
-from botocore.exceptions import ClientError, ConnectionClosedError, SSLError
+from botocore.exceptions import ClientError
 
 B = os.environ["S3_BUCKET"]
 PART = 5 << 20
-VIA_GO = os.environ.get("S3_VIA") in ("caddy", "traefik")
 # Proxies that are written in Go capitalize header names, and boto3 keeps that spelling.
-COLOUR = "Colour" if VIA_GO else "colour"
+COLOUR = "Colour" if os.environ.get("S3_VIA") in ("caddy", "traefik") else "colour"
 KEYS = ["a b", "a+b", "a//b", "a/./b", "a/../b", "grün", "日本", "😀", "100%", "q?x=1&y", "tail/", "<&>'\"", "%2F", "a\nb", "~!@#$^*()=[]{};:,|`"]
 
 
@@ -24,14 +23,9 @@ def client(**more):
                         config=Config(signature_version="s3v4", retries={"total_max_attempts": 1}, s3={"addressing_style": "path"}, **more))
 
 
-def refused(code, call, attempts=20, **arguments):
+def refused(code, call, **arguments):
     try:
         call(**arguments)
-    except (ConnectionClosedError, SSLError):
-        # Such a proxy asks for the body itself, and hangs up if the refusal comes first. It does so with MinIO too.
-        if not VIA_GO or "Body" not in arguments or attempts == 1:
-            raise
-        return refused(code, call, attempts - 1, **arguments)
     except ClientError as error:
         assert error.response["Error"]["Code"] == code, (code, error.response["Error"])
         return

@@ -16,12 +16,7 @@ const { Upload } = load('@aws-sdk/lib-storage')
 const Bucket = process.env.S3_BUCKET
 const s3 = new S3Client({ endpoint: process.env.S3_ENDPOINT, region: process.env.AWS_DEFAULT_REGION, forcePathStyle: true, maxAttempts: 1 })
 const bytes = async got => Buffer.from(await got.Body.transformToByteArray())
-// Traefik sometimes cuts off a response that arrives while it still forwards the body.
-const send = (command, attempts = 10) => s3.send(command).catch(error => {
-  const isCut = process.env.S3_VIA === 'traefik' && command.input.Body && error.message.startsWith('aborted')
-  return isCut && attempts > 1 ? send(command, attempts - 1) : Promise.reject(error)
-})
-const refused = async (name, command) => assert.rejects(send(command), error => error.name === name || assert.fail(`${name} was expected: ${error}`))
+const refused = async (name, command) => assert.rejects(s3.send(command), error => error.name === name || assert.fail(`${name} was expected: ${error}`))
 
 await s3.send(new CreateBucketCommand({ Bucket }))
 await s3.send(new HeadBucketCommand({ Bucket }))

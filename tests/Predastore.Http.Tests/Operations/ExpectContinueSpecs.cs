@@ -46,7 +46,13 @@ public sealed class ExpectContinueSpecs : IAsyncLifetime
         Assert.Contains("Connection: close", answer, StringComparison.OrdinalIgnoreCase);
     }
 
-    private async Task<string> SendAsync(string path, int length = 123)
+    [Theory]
+    [InlineData(123, "HTTP/1.1 100")]
+    [InlineData(1 << 30, "HTTP/1.1 403")]
+    public async Task Denied_request_of_a_proxy_should_be_asked_only_for_a_small_body(int length, string start)
+        => Assert.StartsWith(start, await SendAsync($"/{await _door.BucketAsync()}/key", length, "X-Forwarded-For: ::1\r\n"));
+
+    private async Task<string> SendAsync(string path, int length = 123, string headers = "")
     {
         using var limit = new CancellationTokenSource(Limit);
         using var client = new TcpClient();
@@ -54,7 +60,7 @@ public sealed class ExpectContinueSpecs : IAsyncLifetime
         NetworkStream stream = client.GetStream();
         await stream.WriteAsync(
             Encoding.ASCII.GetBytes($"PUT {path} HTTP/1.1\r\nHost: {_door.Url.Authority}\r\n"
-                + $"Content-Length: {length}\r\nExpect: 100-continue\r\n\r\n"),
+                + $"{headers}Content-Length: {length}\r\nExpect: 100-continue\r\n\r\n"),
             limit.Token);
         byte[] buffer = new byte[4096];
         int count = await stream.ReadAsync(buffer, limit.Token);
