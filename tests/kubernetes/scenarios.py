@@ -59,8 +59,12 @@ def drain(release, client):
 
 def rotate_master_key(release):
     [old] = release.status()["masterKeys"]["keys"]
+    require_text("nobody has saved it", release.refused(masterKeys=[2, 1]))
+    release.upgrade(masterKeys=[1, 2])
     require_text(f"still needs master key {old['id']}", release.refused(masterKeys=[2]))
     release.upgrade(masterKeys=[2, 1])
+    release.upgrade(masterKeys=[1, 2])
+    assert release.status()["masterKeys"]["keys"][0]["id"] != old["id"], "the store has returned to the old key"
     release.upgrade(masterKeys=[2])
     [new] = [key for key in release.status()["masterKeys"]["keys"] if key["nodes"]]
     assert (new["state"], len(new["nodes"])) == ("current", release.values["nodes"]) and new["id"] != old["id"], new
@@ -91,8 +95,10 @@ def cluster(release, _):
     assert release.fetch("/data/first/0")[0] == 200
     release.upgrade(buckets=[{"name": "data", "public": False}], **permissions("other/"))
     assert [release.fetch("/data/first/0", key=key)[0] for key in (None, ANN)] == [403, 403]
+    release.require("helm", "rollback", "s3", "1")
+    assert release.fetch("/data/first/0", key=ANN)[0] == 200
     assert release.pod_ids() == pods
-    yield "change buckets, policies and users", client.verify()
+    yield "change buckets, policies and users, and roll back", client.verify()
 
     require_text("stop_grace_second", release.refused(s3Settings=TYPO))
     require_text("s3:GetObjekt", release.refused(**permissions("", "s3:GetObjekt")))
@@ -141,6 +147,7 @@ def old_cluster(release, options):
 def old_single_node(release, options):
     install_old_chart(release, options, nodes=1)
     client = Client(release)
+    require_text("would open it", release.refused(image=image_values(options.image), buckets=[{"name": "data", "public": True}]))
     release.upgrade(image=image_values(options.image), **permissions("first/"))
     rotate_master_key(release)
     yield "upgrade from the 0.4.0 chart, and rotate the master key", client.verify()
@@ -151,6 +158,7 @@ def old_single_node(release, options):
         release.kubectl("create", "secret", "tls", "public", f"--cert={directory}/cert", f"--key={directory}/key")
         authority = ssl.create_default_context(cafile=f"{directory}/cert")
     authority.check_hostname = False
+    require_text("this drops key 2", release.refused(tlsSecret="public", masterKeys=[1]))
     release.upgrade(tlsSecret="public", **permissions("first/1"))
     assert [release.fetch(f"/data/first/{number}", key=ANN, tls=authority)[0] for number in (0, 1)] == [403, 200]
     yield "add a certificate for a public name", "the job has changed the policy over HTTPS"

@@ -47,7 +47,7 @@ tlsUrl: ""
 
 # Every install and upgrade applies the next three lists. Removing an entry deletes nothing.
 # - name: photos
-#   public: true              # true allows anonymous reads, and false ends them. Without it, access stays as it is.
+#   public: true              # anonymous reads. false revokes the public policy and ACL of the bucket, but not object ACLs.
 #   versioning: true
 #   objectLock: true          # only for a new bucket
 buckets: []

@@ -16,7 +16,7 @@ public sealed class HelmUpgradeSpecs
         ["/version"] = """{"major": "1", "minor": "30", "gitVersion": "v1.30.0"}""",
         ["/api"] = """{"versions": ["v1"]}""",
         ["/apis"] = Groups("apps", "policy", "rbac.authorization.k8s.io"),
-        ["/api/v1"] = Resources("Secret", "Service", "ServiceAccount"),
+        ["/api/v1"] = Resources("Secret", "Service", "ServiceAccount", "PersistentVolumeClaim"),
         ["/apis/apps/v1"] = Resources("StatefulSet", "Deployment"),
         ["/apis/policy/v1"] = Resources("PodDisruptionBudget"),
         ["/apis/rbac.authorization.k8s.io/v1"] = Resources("Role", "RoleBinding"),
@@ -87,12 +87,25 @@ public sealed class HelmUpgradeSpecs
             .Select(name => Encoding.UTF8.GetString(files[name])));
     }
 
-    [SkippableFact]
-    public async Task Missing_master_key_should_not_be_generated_again()
+    [SkippableTheory]
+    [InlineData("1", "s3-predastore-master-key is missing")]
+    [InlineData("2", "s3-predastore-master-key-2 is missing")]
+    [InlineData("3,2", "nobody has saved it")]
+    public async Task Installed_store_should_never_depend_on_a_fresh_key(string keys, string why)
     {
-        Install("", ("root-user", "admin"));
+        Install("", ("root-user", "admin"), ("master-keys", "2"));
 
-        Assert.Contains("s3-predastore-master-key is missing", await RenderAsync("nodes=5", exitCode: 1));
+        Assert.Contains(why, await RenderAsync($"nodes=5,masterKeys={{{keys}}}", exitCode: 1));
+    }
+
+    [SkippableFact]
+    public async Task Reinstall_with_an_existing_secret_should_count_the_claims()
+    {
+        _responses.Remove(StatefulSetPath);
+        _responses["/api/v1/namespaces/default/persistentvolumeclaims/disk-1-s3-predastore-4"]
+            = """{"apiVersion": "v1", "kind": "PersistentVolumeClaim"}""";
+
+        Assert.Contains("then add 4 to removedNodes", await RenderAsync("existingSecret=own,nodes=3", exitCode: 1));
     }
 
     private void Install(string suffix, params (string Name, string Text)[] entries)

@@ -37,6 +37,29 @@ check_keys() {
   done
 }
 
+# The 0.4.0 chart applied "public" only to a new bucket, so somebody may have closed it since.
+check_not_reopened() {
+  local grants
+  [[ $(field .public) == true ]] && grants=$(public_grants "$(field .name)" 2> /dev/null) || return 0
+  [[ $grants ]] || fail "buckets: $(field .name) is private, and this upgrade would open it; first upgrade without public: true"
+}
+
+# Exit code 6 means that the name does not resolve.
+pod_exists() {
+  curl --silent --noproxy '*' --max-time 30 --output /dev/null "http://$NAME-$1.$NAME-nodes:$PORT" || (($? != 6))
+}
+
+# The store is down, or the same upgrade changes its certificate or the credentials in the existingSecret.
+check_without_status() {
+  local number installed='' advice='do that in an upgrade of its own, while the store runs'
+  echo 'The status of the store is unknown'
+  ! pod_exists $((NODES + 1)) || fail "nodes: $NODES stops $NAME-$((NODES + 1)), which may hold data; $advice"
+  if [[ -e /installed/key-numbers ]]; then installed=$(< /installed/key-numbers); elif pod_exists 1; then installed=1; fi
+  for number in $installed; do
+    [[ " $MASTER_KEYS " == *" $number "* ]] || fail "masterKeys: this drops key $number, which the store may need; $advice"
+  done
+}
+
 policy_names() {
   store admin policy list --json | jq -r '.result.Policies[].PolicyName'
 }
@@ -61,7 +84,7 @@ rehearse() {
 }
 
 run_check() {
-  local policies code=0
+  local policies
   command -v jq > /dev/null || fail 'this chart needs an image of version 0.5.0 or later; correct image.tag'
   require_usable_values
   check_settings
@@ -70,12 +93,10 @@ run_check() {
     check_kind
     check_members
     check_keys
+    [[ -e /installed/key-numbers ]] || each buckets check_not_reopened > /dev/null
     policies=$(policy_names)
   else
-    echo 'The store does not respond, so its nodes and master keys are not compared with the values'
-    # 6 means that the name does not resolve.
-    curl --silent --noproxy '*' --max-time 30 --output /dev/null "http://$NAME-$((NODES + 1)).$NAME-nodes:$PORT" || code=$?
-    ((code == 6)) || fail "nodes: $NODES stops $NAME-$((NODES + 1)), which may hold data; lower nodes only while the store runs"
+    check_without_status
     policies=$(jq -r '.users[].policies[]?' "$declared")
   fi
   if has_declarations; then rehearse "$policies"; fi

@@ -32,7 +32,8 @@ provision_bucket() {
   [[ $(field .objectLock) != true ]] || flags+=(--object-lock)
   store bucket create "$name" --wait=1m "${flags[@]}"
   case $(field .public) in
-    true) store bucket anonymous "$name" download ;;
+    # A custom policy that already admits everybody stays.
+    true) store bucket anonymous "$name" download || [[ $(public_grants "$name") == *policy* ]] ;;
     false)
       grants=$(public_grants "$name")
       [[ $grants != *acl* ]] || store admin public-access set --acls=ignore "--bucket=$name"
@@ -60,8 +61,9 @@ has_declarations() {
   jq -e 'any(.[]; length > 0)' $declared > /dev/null
 }
 
+# A bucket that is refused must not hold up a revoked permission.
 provision() {
-  each buckets provision_bucket
   each policies provision_policy
   each users provision_user
+  each buckets provision_bucket
 }

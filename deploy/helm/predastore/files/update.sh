@@ -44,11 +44,15 @@ is_rewrapped() {
 }
 
 rotate_master_key() {
-  local ids current
+  local id
   [[ $MASTER_KEYS == *' '* ]] || return 0
-  ids=$(key_ids "${MASTER_KEYS%% *}")
-  current=$(jq -er '.masterKeys.keys[] | select(.state == "current").id' <<< "$status")
-  [[ $ids == *"$current"* ]] || wait_for 'the master key is rotated' store admin master-key rotate "--key=${ids##*$'\n'}"
+  id=$(key_ids "$CURRENT_KEY" | tail -n 1)
+  case $(jq -r ".masterKeys.keys[] | select(.id == \"$id\").state" <<< "$status") in
+    current) ;;
+    # A rollback must not return to a key that may have leaked.
+    former | retired) echo "Master key $CURRENT_KEY was replaced, so the store keeps its current key" ;;
+    *) wait_for 'the master key is rotated' store admin master-key rotate "--key=$id" ;;
+  esac
   wait_for 'nothing needs the other master keys' is_rewrapped
 }
 

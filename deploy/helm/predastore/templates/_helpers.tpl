@@ -32,6 +32,9 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{- define "predastore.masterKeys" }}{{ .Values.masterKeys | default (list 1) | join " " }}{{ end }}
 
+{{/* The same for the pods, which a change of the order need not restart. */}}
+{{- define "predastore.sortedKeys" }}{{ include "predastore.masterKeys" . | splitList " " | sortAlpha | join " " }}{{ end }}
+
 {{- define "predastore.valuesChecksum" }}{{ list .Chart.Version (omit .Values "users") | toJson | sha256sum }}{{ end }}
 
 {{/* The sizes as the user wrote them. Kubernetes normalizes those of the claims, such as 1024Gi to 1Ti. */}}

@@ -81,7 +81,7 @@ BIND: {{ .Values.bindAddress | default "0.0.0.0" | quote }}
 PORT: {{ $ports.s3 }}
 PLAIN_PORT: {{ get $ports "s3-http" | quote }}
 METRICS: {{ include "predastore.hasMetrics" . | quote }}
-MASTER_KEYS: {{ include "predastore.masterKeys" . | quote }}
+MASTER_KEYS: {{ include "predastore.sortedKeys" . | quote }}
 LOST_METADATA: {{ join " " .Values.lost.metadata | quote }}
 LOST_DISKS: {{ join " " .Values.lost.disks | quote }}
 S3D_ROOT_USER_FILE: /etc/predastore/root-user
@@ -118,7 +118,7 @@ NEEDS_METRICS: {{ (.Values.serviceMonitor).enabled | default "" | quote }}
     sources:
       - secret: {name: {{ .chart.Values.existingSecret | default .candidate | default $name | quote }}}
       {{- if not (or .chart.Values.existingSecret .candidate) }}
-      {{- range include "predastore.masterKeys" .chart | splitList " " }}
+      {{- range include "predastore.sortedKeys" .chart | splitList " " }}
       - secret: {name: {{ $name }}-master-key{{ if ne . "1" }}-{{ . }}{{ end }}}
       {{- end }}
       {{- end }}

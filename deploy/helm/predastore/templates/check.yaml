@@ -35,7 +35,11 @@ spec:
         {{- include "predastore.volumes" (dict "chart" . "candidate" $candidate) | nindent 8 }}
         {{- include "predastore.usersVolume" (dict "chart" . "secret" $candidate) | nindent 8 }}
         - name: predastore-installed
-          secret: {secretName: {{ .Values.existingSecret | default $name | quote }}, optional: true, defaultMode: 0400}
+          projected:
+            defaultMode: 0400
+            sources:
+              - secret: {name: {{ .Values.existingSecret | default $name | quote }}, optional: true}
+              - secret: {name: {{ $name }}-settings, optional: true, items: [{key: master-keys, path: key-numbers}]}
         # Empty directories stand in for the claims, which may be attached to another machine.
         - {name: metadata, emptyDir: {}}
         {{- range .Values.extraVolumes }}

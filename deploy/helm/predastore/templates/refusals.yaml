@@ -90,6 +90,13 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- /* With an existingSecret, only the claims outlive it. */}}
+{{- if and (not $installedNodes) $isCluster }}
+{{- range untilStep (add1 $nodes | int) 65 1 }}
+{{- if not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "disk-1-%s-%d" $name .)) }}{{ break }}{{ end }}
+{{- $installedNodes = . }}
+{{- end }}
+{{- end }}
 {{- $removed := list }}
 {{- range .Values.removedNodes }}
 {{- if le (int .) $nodes }}

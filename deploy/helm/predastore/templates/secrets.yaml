@@ -2,6 +2,8 @@
 {{- $name := include "predastore.name" . }}
 {{- $nodes := int .Values.nodes | toString }}
 {{- $settings := dict "nodes" $nodes "settings.toml" (printf "[s3]\n%s\n\n%s\n" .Values.s3Settings .Values.settings) }}
+{{- $keys := include "predastore.masterKeys" . }}
+{{- $_ := set $settings "master-keys" $keys }}
 {{- $provision := dict }}
 {{- $users := list }}
 {{- range $at, $user := .Values.users }}
@@ -22,19 +24,24 @@
 {{- $user := .Values.root.user | default (get $kept "root-user" | b64dec) | default (randAlphaNum 20 | upper) }}
 {{- $password := .Values.root.password | default (get $kept "root-password" | b64dec) | default (randAlphaNum 40) }}
 {{- $token := get $kept "metrics-token" | b64dec | default (randAlphaNum 40) }}
-{{- $files := dict "root-user" $user "root-password" $password "metrics-token" $token "nodes" $nodes }}
+{{- $files := dict "root-user" $user "root-password" $password "metrics-token" $token "nodes" $nodes "master-keys" $keys }}
 {{- $_ := set $secrets "" (dict "files" $files "isKept" true) }}
 
 {{- /* Only these keys decrypt the volumes and the backups. So they outlive the release, and Kubernetes refuses to replace them. */}}
-{{- range append (include "predastore.masterKeys" . | splitList " ") "1" | uniq }}
+{{- range $at, $number := append (splitList " " $keys) "1" | uniq }}
 {{- $suffix := eq . "1" | ternary "" (printf "-%s" .) }}
 {{- $file := printf "master%s.key" $suffix }}
 {{- $stored := dig "data" $file "" (lookup "v1" "Secret" $.Release.Namespace (printf "%s-master-key%s" $name $suffix)) }}
 {{- $key := dict $file ($stored | default (randBytes 32) | b64dec) }}
-{{- if not $suffix }}
 {{- if and (hasKey $kept "root-user") (not $stored) }}
-{{- fail (printf "the secret %s-master-key is missing; restore it from your copy, or delete the secret %s for an empty store" $name $name) }}
+{{- if or (not $suffix) (get $kept "master-keys" | b64dec | splitList " " | has $number) }}
+{{- fail (printf "the secret %s-master-key%s is missing; restore it from your copy, or delete the secret %s for an empty store" $name $suffix $name) }}
+{{- else if eq $at 0 }}
+{{- /* "helm upgrade --cleanup-on-fail" deletes the secrets that a failed upgrade has created. */}}
+{{- fail (printf "masterKeys: key %s is new, so nobody has saved it; first upgrade with it at the end of the list" $number) }}
 {{- end }}
+{{- end }}
+{{- if not $suffix }}
 {{- $_ := set $key "layout" (include "predastore.layout" $) }}
 {{- end }}
 {{- $_ := set $secrets (printf "-master-key%s" $suffix) (dict "files" $key "isKept" true "component" "master-key") }}

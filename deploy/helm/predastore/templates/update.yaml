@@ -27,6 +27,7 @@ spec:
             {{- include "predastore.env" (include "predastore.jobVariables" .) | trim | nindent 12 }}
             - {name: VALUES_CHECKSUM, value: {{ include "predastore.valuesChecksum" . | quote }}}
             - {name: WAIT_SECONDS, value: "{{ int .Values.updateSecondsPerNode }}"}
+            - {name: CURRENT_KEY, value: {{ include "predastore.masterKeys" . | splitList " " | first | quote }}}
             - {name: SHARDS, value: {{ .Values.shards | default "" | quote }}}
             - {name: FINISH_UPGRADE, value: {{ .Values.finishUpgrade | default "" | quote }}}
           volumeMounts:
