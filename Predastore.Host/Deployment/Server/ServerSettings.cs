@@ -196,8 +196,9 @@ internal sealed record ServerSettings
             : throw given.Wrong($"\"{name}\" is not a domain; write it like s3.example.com, without a scheme"))];
 
         // MinIO's operator sets the domain of the namespace, in which "minio" is the service. A domain never names a bucket.
+        IEnumerable<string> namespaces = domains.Where(domain => domain.Split('.') is [_, "svc", ..]);
         return given.Source == "MINIO_DOMAIN" && variables.Find("KUBERNETES_SERVICE_HOST") is not null
-            ? [.. domains, .. domains.Select(domain => $"minio.{domain}").Where(HostAddress.IsDomain)]
+            ? [.. domains, .. namespaces.Select(domain => $"minio.{domain}").Where(HostAddress.IsDomain)]
             : domains;
 
         // A domain applies on every port.

@@ -130,6 +130,7 @@ public sealed class MinioStartSpecs : IDisposable
 
     [Theory]
     [InlineData("localhost:9000", "", "localhost")]
+    [InlineData("s3.example.com", "127.0.0.1", "s3.example.com")]
     [InlineData("apps.svc.cluster.local", "127.0.0.1", "apps.svc.cluster.local minio.apps.svc.cluster.local")]
     public async Task Domain_and_region_should_be_read_as_in_minio(string domain, string kubernetes, string expected)
     {
