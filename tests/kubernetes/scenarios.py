@@ -134,7 +134,13 @@ def old_cluster(release, options):
     assert release.status()["featureLevel"] == 4
     yield "upgrade from the 0.4.0 chart", client.verify()
 
-    release.upgrade(finishUpgrade=release.status()["version"].split("+")[0])
+    version = release.status()["version"].split("+")[0]
+    release.require("helm", "rollback", "s3", "1", "--timeout=15m")
+    assert release.status()["version"].startswith("0.4.0")
+    wait_for("the budget works without the guard", lambda: release.may_evict(1))
+    yield "roll back to the 0.4.0 chart", client.verify()
+
+    release.upgrade(finishUpgrade=version)
     assert release.status()["featureLevel"] > 4
     lose_volumes(release, 2, "disk-1", "metadata")
     yield "finish the upgrade, and delete the volumes of a pod", client.verify(2)
@@ -148,7 +154,8 @@ def old_single_node(release, options):
     install_old_chart(release, options, nodes=1)
     client = Client(release)
     require_text("would open it", release.refused(image=image_values(options.image), buckets=[{"name": "data", "public": True}]))
-    release.upgrade(image=image_values(options.image), **permissions("first/"))
+    release.upgrade(image=image_values(options.image), buckets=[{"name": "added", "public": True}], **permissions("first/"))
+    assert release.fetch("/added")[0] == 200
     rotate_master_key(release)
     yield "upgrade from the 0.4.0 chart, and rotate the master key", client.verify()
 
