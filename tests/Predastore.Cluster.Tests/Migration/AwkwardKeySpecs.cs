@@ -67,6 +67,8 @@ public sealed class AwkwardKeySpecs(ITestOutputHelper output)
     {
         using var server = new OneServer();
         using AmazonS3Client old = source.Client();
+        await source.CreateBucketAsync(Plain);
+        await source.CreateBucketAsync(Versioned);
         await Task.WhenAll(
             server.StartAsync(server["data"]), FillAsync(old, Plain, false), FillAsync(old, Versioned, hasVersions));
         Assert.Equal(3000, _record.Count);
@@ -114,7 +116,6 @@ public sealed class AwkwardKeySpecs(ITestOutputHelper output)
 
     private async Task FillAsync(AmazonS3Client old, string bucket, bool hasVersions)
     {
-        await old.PutBucketAsync(bucket);
         if (hasVersions)
             await old.VersioningAsync(bucket, VersionStatus.Enabled);
         await SourceObjects.EachAsync(Keys().Index(), async one =>

@@ -16,6 +16,8 @@ internal sealed class OtherStore : IDisposable
 {
     public const string MinioRoot = "minioadmin", KmsKey = "old-key";
 
+    private const string SeaweedRoot = "seaweed";
+
     private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
     private readonly TemporaryFolder _folder = new();
     private Process? _process;
@@ -120,7 +122,7 @@ internal sealed class OtherStore : IDisposable
     public static Task<OtherStore> SeaweedAsync()
     {
         string program = Program("weed");
-        return new OtherStore { KeyId = "seaweed" }.StartedAsync(isolated: false, async store =>
+        return new OtherStore { KeyId = SeaweedRoot }.StartedAsync(isolated: false, async store =>
         {
             await File.WriteAllTextAsync(store["s3.json"], $$"""
                 {"identities": [{"name": "admin", "actions": ["Admin", "Read", "Write", "List", "Tagging"],
@@ -147,6 +149,17 @@ internal sealed class OtherStore : IDisposable
         RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
         HttpClientFactory = CaFile is null ? new Direct() : new TrustedHttp(CaFile),
     });
+
+    public async Task CreateBucketAsync(string name)
+    {
+        using AmazonS3Client s3 = Client();
+        await s3.PutBucketAsync(name);
+
+        // SeaweedFS responds to parallel uploads with 500 while it creates the first volumes of a bucket.
+        using HttpClient http = OneServer.Http();
+        if (KeyId == SeaweedRoot)
+            await http.GetStringAsync(new Uri($"http://{Host}:9333/vol/grow?collection={name}&count=7"));
+    }
 
     public void Stop()
     {
