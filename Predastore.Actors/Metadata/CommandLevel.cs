@@ -17,8 +17,9 @@ public static class CommandLevel
         => Highest(From(Feature.Audit, command.Audit is not null), OfOperation(command, settings));
 
     /// <summary>The level from which gateways enforce the status of an identity.</summary>
-    internal static uint OfStatus(IdentityRow? row)
-        => From(Feature.DisabledUsers, row is { Inactive: true, Kind: IdentityType.IdentityUser or IdentityType.IdentityGroup });
+    internal static uint OfStatus(IdentityRow? row) => Highest(
+        From(Feature.DisabledUsers, row is { Inactive: true, Kind: IdentityType.IdentityUser or IdentityType.IdentityGroup }),
+        From(Feature.Administrators, row is { AffectsAdministration: true }));
 
     private static uint OfOperation(Command command, IReadOnlyDictionary<string, uint>? settings) => command.OpCase switch
     {
@@ -110,6 +111,7 @@ public static class CommandLevel
     private static uint Of(ChangeSite change) => Highest(
     [
         change.HasResign ? Feature.RollbackDetection : Feature.Sites,
+        From(Feature.Administrators, change.HasPeerLevel),
         From(Feature.SafeRejoin, change is { StandbySeenMs: not 0 } or { Settle: { HasChanges: true } or { Kept.Count: > 0 } }),
         From(Feature.MinioOriginals, change.Piece?.Page?.Items.Any(setting => setting.Identity?.Minio is not null) == true),
         .. (change.Piece?.Page?.Items ?? []).Select(setting => OfStatus(setting.Identity)),

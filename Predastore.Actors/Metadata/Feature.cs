@@ -275,6 +275,9 @@ public static class Feature
     /// <summary>Policies, keys, event targets and remotes keep what a client of MinIO wrote. Rules may use its ARNs.</summary>
     public const uint MinioOriginals = 5;
 
+    /// <summary>Policies can grant admin actions and restores. Two sites record each other's feature level.</summary>
+    public const uint Administrators = 5;
+
     /// <summary>Nodes pass a new master key to each other.</summary>
     public const uint KeyDistribution = 5;
 }

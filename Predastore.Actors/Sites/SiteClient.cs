@@ -28,7 +28,7 @@ internal static class SiteClient
                 + "Run 's3d admin site leave' on this site.");
         }
 
-        await context.ApplyPeerStateAsync(view, response.State, cancel).ConfigureAwait(false);
+        await context.ApplyPeerStateAsync(view, response.State, response.FeatureLevel, cancel).ConfigureAwait(false);
         return response;
     }
 
@@ -37,7 +37,7 @@ internal static class SiteClient
     public static async Task<SiteResponse> CallAsync(
         this SiteContext context, SiteView view, RemoteRow remote, SiteCall call, CancellationToken cancel)
     {
-        (call.From, call.TracksHistory) = (view.State, view.DetectsRollbacks);
+        (call.From, call.TracksHistory, call.FeatureLevel) = (view.State, view.DetectsRollbacks, view.ReportedLevel);
         foreach (Setting setting in call.Settings?.Items ?? [])
             call.From.Level = Math.Max(call.From.Level, setting.Level);
         bool isShort = call is { CallCase: SiteCall.CallOneofCase.None } or { Settings.Items.Count: 0 };
@@ -64,14 +64,17 @@ internal static class SiteClient
         };
     }
 
-    /// <summary>Changes this site's role if the state of the other site requires it. Returns true if it did.</summary>
+    /// <summary>Records the other site's level, and the role that its state requires. True if either changed.</summary>
     public static async Task<bool> ApplyPeerStateAsync(
-        this SiteContext context, SiteView view, SiteState peer, CancellationToken cancel)
+        this SiteContext context, SiteView view, SiteState peer, uint peerLevel, CancellationToken cancel)
     {
-        if (view.Row.RoleAfter(peer) is null)
+        var change = new ChangeSite { Meet = peer };
+        if (view.ReportedLevel > 0 && view.Row.Knows(peer) && view.Row.PeerLevel != peerLevel)
+            change.PeerLevel = peerLevel;
+        else if (view.Row.RoleAfter(peer) is null)
             return false;
 
-        await context.ChangeAsync(view, new ChangeSite { Meet = peer }, cancel).ConfigureAwait(false);
+        await context.ChangeAsync(view, change, cancel).ConfigureAwait(false);
         return true;
     }
 }

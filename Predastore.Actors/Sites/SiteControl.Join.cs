@@ -76,7 +76,10 @@ public sealed partial class SiteControl
         await context.ClearFlagsAsync(view, cancel).ConfigureAwait(false);
         await context.AllowContactAsync(view, cancel).ConfigureAwait(false);
         var lead = new JoinSite { Remote = remote, Peer = response.State, SessionKey = Wrapped(Random(32)) };
-        await context.ChangeAsync(view, new ChangeSite { Lead = lead }, cancel).ConfigureAwait(false);
+        var change = new ChangeSite { Lead = lead };
+        if (view.ReportedLevel > 0)
+            change.PeerLevel = response.FeatureLevel;
+        await context.ChangeAsync(view, change, cancel).ConfigureAwait(false);
         if (allowsDifferences)
             await AcceptDifferencesAsync(cancel).ConfigureAwait(false);
     }

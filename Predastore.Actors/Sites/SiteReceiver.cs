@@ -36,14 +36,15 @@ public sealed partial class SiteReceiver(SiteContext context)
             {
                 FactsResponse? compared = await _comparison.HandleAsync(view, key, call, cancel).ConfigureAwait(false);
                 var facts = new SiteResponse { State = view.State, TracksHistory = view.DetectsRollbacks, Compared = compared };
+                facts.FeatureLevel = view.ReportedLevel;
                 return new ReplicationResponse { Site = facts };
             }
 
             await new CallerChecks(context, view, cancel).RequireNoCloneAsync(call.From).ConfigureAwait(false);
-            if (await context.ApplyPeerStateAsync(view, call.From, cancel).ConfigureAwait(false))
+            if (await context.ApplyPeerStateAsync(view, call.From, call.FeatureLevel, cancel).ConfigureAwait(false))
                 view = await context.ReadAsync(query, cancel).ConfigureAwait(false);
 
-            var response = new SiteResponse { TracksHistory = view.DetectsRollbacks };
+            var response = new SiteResponse { TracksHistory = view.DetectsRollbacks, FeatureLevel = view.ReportedLevel };
             await DispatchAsync(view, key, call, response, cancel).ConfigureAwait(false);
             response.State = (await context.ReadAsync(new GetSite(), cancel).ConfigureAwait(false)).State;
             return new ReplicationResponse { Site = response };

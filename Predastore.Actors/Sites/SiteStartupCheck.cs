@@ -49,7 +49,8 @@ public sealed class SiteStartupCheck(SiteContext context)
             {
                 SiteState peer = (await context.CallAsync(view, view.Page.Remote, new SiteCall(), timeout.Token)
                     .ConfigureAwait(false)).State;
-                if (await context.ApplyPeerStateAsync(view, peer, cancel).ConfigureAwait(false) || !view.Row.Knows(peer)
+                if (await context.ApplyPeerStateAsync(view, peer, view.Row.PeerLevel, cancel).ConfigureAwait(false)
+                    || !view.Row.Knows(peer)
                     || view.IsRestored)
                     return;
 

@@ -31,6 +31,11 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     public bool MayHaveLevel3Standby => Row.Leads
         && !Page.History.Any(row => Page.SiteKeys.Contains(row.Token.KeyId) && (row.Inbound || row.Token.TargetOrigin != 0));
 
+    /// <summary>The feature level that both sites have. The other site counts as level 3 until it reports 5 or more.</summary>
+    public uint CommonLevel => Row.Role == SiteRole.SiteNone
+        ? Result.Cluster.FeatureLevel
+        : Math.Min(Result.Cluster.FeatureLevel, Math.Max(Row.PeerLevel, Feature.Sites));
+
     /// <summary>The error message for a client that writes; null if the site accepts writes.</summary>
     public string? WhyReadOnly => Row.TakesWrites ? null : SiteGuard.WhyReadOnly(Row, Page.Remote);
 
@@ -112,6 +117,9 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     internal bool IsStandbyUnverified => Row.Leads && Flags.Unverified.Length > 0;
 
     internal bool DetectsRollbacks => Result.Cluster.FeatureLevel >= Feature.RollbackDetection;
+
+    /// <summary>The feature level as the other site is told it; 0 below the level that has this field.</summary>
+    internal uint ReportedLevel => Result.Cluster.FeatureLevel >= Feature.Administrators ? Result.Cluster.FeatureLevel : 0;
 
     internal bool HasSafeRejoin => Result.Cluster.FeatureLevel >= Feature.SafeRejoin;
 

@@ -45,7 +45,7 @@ internal sealed class AdminClient(TimeProvider time)
                 if (!isOlder && response.StatusCode is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.Forbidden))
                     throw new StartupException(why, ExitCode.Refused);
                 reasons.Inspect(response.StatusCode, answer);
-                reasons.Add($"{endpoint.Authority}: {why}");
+                reasons.Add($"{endpoint.Authority}: {(response.StatusCode == HttpStatusCode.Forbidden ? "403 Forbidden" : why)}");
             }
             catch (HttpRequestException error) when (!changes || error.HttpRequestError is HttpRequestError.ConnectionError
                 or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError)
@@ -130,8 +130,7 @@ internal sealed class AdminClient(TimeProvider time)
         var uri = new Uri(endpoint, "/_/admin/" + action.Name);
         var message = new HttpRequestMessage(HttpMethod.Post, uri) { Content = new ByteArrayContent(body) };
         message.Content.Headers.ContentType = new("application/json");
-        RequestSigner.Sign(
-            message, target.Credentials.AccessKeyId, target.Credentials.SecretAccessKey, target.Region, time.GetUtcNow(), body);
+        RequestSigner.Sign(message, target, time.GetUtcNow(), body);
         return message;
     }
 

@@ -15,14 +15,13 @@ internal sealed class StatusClient(TimeProvider time)
     /// <exception cref="StartupException">No endpoint gave an answer; the line has each reason.</exception>
     public async Task<ClusterStatus> GetAsync(StatusTarget target, CancellationToken cancellation)
     {
-        (IReadOnlyList<Uri> endpoints, _, string region, AuthEntry credentials) = target;
         using SocketsHttpHandler handler = ClusterHttp.CreateHandler(target, NodeTimeout);
         using var http = new HttpClient(handler) { Timeout = NodeTimeout, MaxResponseContentBufferSize = AnswerBytesMax };
         var reasons = new NodeFailures(target);
-        foreach (Uri endpoint in endpoints)
+        foreach (Uri endpoint in target.Endpoints)
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, "/_/status"));
-            RequestSigner.Sign(request, credentials.AccessKeyId, credentials.SecretAccessKey, region, time.GetUtcNow());
+            RequestSigner.Sign(request, target, time.GetUtcNow());
             try
             {
                 using HttpResponseMessage response = await http.SendAsync(request, cancellation);

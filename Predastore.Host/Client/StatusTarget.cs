@@ -21,6 +21,9 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
     /// <summary>The server's own certificate, which is accepted at any address. It may cover only a public name.</summary>
     public string? PinnedFile { get; init; }
 
+    /// <summary>The token header of temporary credentials; empty for a long-term key.</summary>
+    public IReadOnlyList<(string Name, string Value)> SessionHeaders { get; init; } = [];
+
     /// <exception cref="StartupException">Something is missing; one line.</exception>
     public static StatusTarget Resolve(
         ClusterFile? file, string? endpoint, string? ca, Func<string, string?> environment, bool allowsHttp = false)
@@ -40,9 +43,16 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
         string region = file?.Region ?? RegionOf(environment);
         RequireAscii("access key ID", credentials.AccessKeyId);
         RequireAscii("region", region);
+
+        // Beside a long-term key, the variable is meant for a backup bucket or another tool.
+        string token = file is null && root is null && credentials.AccessKeyId.StartsWith("ASIA", StringComparison.Ordinal)
+            ? environment("AWS_SESSION_TOKEN") ?? ""
+            : "";
+        RequireAscii("session token", token);
         return new StatusTarget(endpoints, caFile, region, credentials)
         {
             TrustsSystem = file?.S3.Certificate is not null,
+            SessionHeaders = token.Length > 0 ? [("x-amz-security-token", token)] : [],
         };
     }
 

@@ -72,6 +72,8 @@ internal sealed class ProfileCommands(CommandContext context)
     private ConnectionProfile FromEnvironment(ConnectionProfile given)
     {
         StatusTarget target = StatusTarget.Resolve(null, given.Endpoint, given.CaFile, context.Environment, given.AllowsHttp);
+        if (target.SessionHeaders.Count > 0)
+            throw Usage("the credentials in the environment are temporary; a profile needs a long-term access key");
         return given with
         {
             Endpoint = target.Endpoints[0].GetLeftPart(UriPartial.Authority),

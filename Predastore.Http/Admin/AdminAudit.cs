@@ -58,7 +58,7 @@ public static class AdminAudit
         var call = AuditedCall.OfAdmin(action, changes: true, body);
         return new AuditRow
         {
-            Who = AuditRow.Administrator(caller.KeyId),
+            Who = caller.Name,
             From = caller.From,
             RequestId = caller.RequestId,
             Account = command.CreateBucket?.Owner ?? "",

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
+using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
@@ -10,9 +11,9 @@ namespace Predastore.Http.Admin;
 
 /// <summary>
 /// The HTTP door to cluster management: <c>POST /_/admin/AREA/VERB</c>, or GET for an action that changes nothing and takes nothing. Both
-/// are signed in the Authorization header, the body included, by an administrator of the cluster file.
+/// are signed in the Authorization header, the body included. <see cref="AdminRoutes"/> has their permissions.
 /// </summary>
-internal sealed class AdminDoor(AdminActions actions, Authenticator authenticator)
+internal sealed class AdminDoor(AdminActions actions, Gate gate, Func<CancellationToken, Task> ready)
 {
     /// <summary>Everything below it is this door's.</summary>
     public const string Prefix = "/_/admin/";
@@ -27,15 +28,15 @@ internal sealed class AdminDoor(AdminActions actions, Authenticator authenticato
     public async Task HandleAsync(HttpContext http, string raw)
     {
         RequestRecord.Of(http)?.Call = AuditedCall.OfAdmin(raw.Split('?')[0][Prefix.Length..], changes: false, body: default);
-        AuthResult caller = Authorise(http, raw);
+        AuthResult caller = await AuthenticateActionAsync(http, raw);
+        string route = RawTarget.Parse(raw).Path[Prefix.Length..];
+        AdminCaller admin = Authorize(http, caller.Key, route);
         try
         {
-            AdminAction action = actions.Find(RawTarget.Parse(raw).Path[Prefix.Length..])
+            AdminAction action = actions.Find(route)
                 ?? throw new AdminException(AdminFault.NotFound, $"There is no such action; there are: {string.Join(", ", actions.Names)}.");
             byte[] body = await ReadAsync(http.Request, caller, action.Contract);
             RequestRecord.Of(http)?.Call = AuditedCall.OfAdmin(action.Contract.Name, action.Contract.Effect != AdminEffect.Reads, body);
-            var admin = new AdminCaller(
-                caller.Key!.Id, GeneralFacts.AddressOf(http) ?? "", http.Response.Headers["x-amz-request-id"].ToString());
             if (await action.RunAsync(body, admin, Open, http.RequestAborted) is { } answer)
                 await WriteAsync(http.Response, StatusCodes.Status200OK, answer);
         }
@@ -53,24 +54,64 @@ internal sealed class AdminDoor(AdminActions actions, Authenticator authenticato
         }
     }
 
-    private AuthResult Authorise(HttpContext http, string raw)
+    /// <summary>Checks the permission for <c>/_/status</c>, which accepts any kind of signature.</summary>
+    /// <exception cref="S3Exception">The request is refused.</exception>
+    public async Task AuthorizeStatusAsync(HttpContext http, string raw)
+        => Authorize(http, (await AuthenticateAsync(http, raw)).Key, AdminRoutes.Status);
+
+    /// <summary>The caller of a request whose signature is valid.</summary>
+    public static AdminCaller CallerOf(HttpContext http, Gate gate, AccessKey key)
+        => new(key.Id, GeneralFacts.AddressOf(http) ?? "", http.Response.Headers["x-amz-request-id"].ToString())
+        {
+            Key = key,
+            Facts = new CallFacts(http, gate),
+        };
+
+    // A root key must work while the metadata is unavailable. Any other key is read for each request, to see a revocation.
+    private async Task<AuthResult> AuthenticateAsync(HttpContext http, string raw)
     {
-        AuthResult caller;
-        try
+        RawTarget target = RawTarget.Parse(raw);
+        AccessKey? stored = null;
+        if (Authenticator.KeyNamed(target, http.Request.Headers) is { } id && gate.Identities.File.FindKey(id) is null)
         {
-            caller = authenticator.Authenticate(http.Request.Method, RawTarget.Parse(raw), http.Request.Headers);
-            RequestRecord.Of(http)?.Caller = caller.Key;
-        }
-        catch (S3Exception error) when (error.Error.Code != S3Error.RequestTimeTooSkewed.Code)
-        {
-            // One answer for an unknown key and a wrong signature: nothing is learned by trying.
-            throw new S3Exception(S3Error.AccessDenied);
+            await ready(http.RequestAborted);
+            stored = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, http.RequestAborted);
         }
 
-        // Accept neither presigned URLs, which are made to be passed on, nor unsigned bodies, which somebody could have replaced.
-        if (!AdminRights.Allows(caller.Key) || caller is not { Mode: AuthMode.Header, Payload: PayloadMode.Signed })
+        AuthResult auth = gate.Authenticator.Authenticate(http.Request.Method, target, http.Request.Headers, caller: stored);
+        RequestRecord.Of(http)?.Caller = auth.Key;
+        return auth;
+    }
+
+    private async Task<AuthResult> AuthenticateActionAsync(HttpContext http, string raw)
+    {
+        try
+        {
+            // Accept neither presigned URLs, which are made to be passed on, nor unsigned bodies, which could have been replaced.
+            if (await AuthenticateAsync(http, raw) is { Mode: AuthMode.Header, Payload: PayloadMode.Signed } auth)
+                return auth;
+        }
+        catch (S3Exception error) when (error.Error.Code != S3Error.RequestTimeTooSkewed.Code && error.Error.Status < 500)
+        {
+            // One answer for an unknown key and a wrong signature: nothing is learned by trying.
+        }
+
+        throw new S3Exception(S3Error.AccessDenied);
+    }
+
+    private AdminCaller Authorize(HttpContext http, AccessKey? key, string route)
+    {
+        if (key is null || (key.Principal.Kind == PrincipalKind.Root && !AdminRights.IsRootKey(key)))
             throw new S3Exception(S3Error.AccessDenied);
-        return caller;
+        AdminCaller caller = CallerOf(http, gate, key);
+        bool isUnknown = !AdminRoutes.All.Contains(route) && actions.Find(route) is null;
+        if (isUnknown || AdminRoutes.OfIdentityCalls.Contains(route)
+            ? AdminRights.AllowsAny(key, caller.Facts)
+            : AdminRights.AllowsRoute(key, route, caller.Facts))
+            return caller;
+        return AdminRoutes.OfTeams.Contains(route) && AdminRights.MayRestoreSome(key)
+            ? caller with { IsTeam = true }
+            : throw S3Error.AccessDenied.Because(AdminRights.DenialOf(key, route, caller.Facts));
     }
 
     private static async Task<byte[]> ReadAsync(HttpRequest request, AuthResult caller, AdminContract action)

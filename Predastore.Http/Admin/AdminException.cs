@@ -6,6 +6,9 @@ public enum AdminFault
     /// <summary>What was asked makes no sense: a member is missing, a number is none of this cluster's.</summary>
     Invalid = 400,
 
+    /// <summary>The caller lacks a permission that this request needs.</summary>
+    Denied = 403,
+
     /// <summary>There is no such action, node, storage id or replica.</summary>
     NotFound = 404,
 

@@ -49,6 +49,9 @@ internal sealed record Session
     /// <summary>True for a session of GetSessionToken, and for one that such a session made without a role.</summary>
     public bool IsBarredFromIam { get; init; }
 
+    /// <summary>True if a role session has the admin permissions of its role.</summary>
+    public bool Administers { get; init; }
+
     /// <summary>Its tags. They replace those of its role that have the same key.</summary>
     public IReadOnlyList<SessionTag>? Tags { get; init; }
 

@@ -38,7 +38,7 @@ internal sealed class ConsoleQuestions(Gate gate)
         await (target.Path[Prefix.Length..] switch
         {
             "caller" => WriteAsync(
-                new ConsoleCaller(caller.Arn, caller.Account, caller.UserName, AdminRights.Allows(key)), json.ConsoleCaller),
+                new ConsoleCaller(caller.Arn, caller.Account, caller.UserName, AdminRights.IsRootKey(key)), json.ConsoleCaller),
             "refused" => WriteAsync(await RefusedAsync(caller, isSecure, Read(body, json.RightsQuestion), cancel), json.StringArray),
             "folders" => WriteAsync(await FoldersAsync(caller, isSecure, Read(body, json.FoldersQuestion).Bucket, cancel), json.StringArray),
             "alias" => WriteAsync(await AliasAsync(caller, isSecure, Read(body, json.AliasQuestion), cancel), json.AliasAnswer),

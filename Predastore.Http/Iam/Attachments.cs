@@ -39,7 +39,7 @@ internal static class Attachments
     public static IdentityRow RowOf(BuiltInPolicy policy) => new()
     {
         Kind = IdentityType.IdentityPolicy, Id = policy.Arn, Name = policy.Name, Path = "/", Description = policy.Description, DefaultVersion = 1,
-        Versions = { new PolicyVersion { Number = 1, Text = ByteString.CopyFromUtf8(policy.Text) } },
+        Versions = { new PolicyVersion { Number = 1, Text = ByteString.CopyFromUtf8(policy.Text), Scope = policy.Scope } },
     };
 
     public static string ArnOf(IdentityRow policy) => BuiltInPolicies.Find(policy.Id)?.Arn ?? Arns.Of(policy);

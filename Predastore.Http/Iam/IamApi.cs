@@ -110,6 +110,18 @@ internal sealed class IamApi(Gate gate)
     {
         if (call.Change is not { } change)
             return true;
+        try
+        {
+            await new AdminGuard(call).CheckAsync(change);
+        }
+        catch (IamError) when (call.IsTorn)
+        {
+            return false;
+        }
+
+        // An original decides no request, so it must not block a change while a site is being upgraded.
+        foreach (IdentityRow row in change.Puts.Where(row => row.Minio is not null))
+            row.Minio = await call.LevelOfSitesAsync() < Feature.MinioOriginals ? null : row.Minio;
         if (change.CalculateSize() is > ChangeBytesMax and int size)
         {
             throw IamError.Limit(

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Sites;
 using Predastore.Actors.Tracing;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
@@ -22,6 +23,15 @@ internal sealed record IamCaller(
 {
     /// <summary>The key or session that signed the call; null for an administrator, and for a call without a signature.</summary>
     public AccessKey? Key { get; init; }
+
+    /// <summary>Who signed, also if an administrator acts as the root of an account.</summary>
+    public PolicyPrincipal? Signer { get => field ?? Key?.Principal; init; }
+
+    /// <summary>True if <see cref="AdminGuard"/> lets the caller change identities that have admin permissions.</summary>
+    public bool ManagesAdministrators { get; init; }
+
+    /// <summary>True for an import or a repair. The caller has not written the policies, so they grant no admin action.</summary>
+    public bool CopiesPolicies { get; init; }
 }
 
 /// <summary>
@@ -39,6 +49,7 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
 
     private readonly ChangeIdentities _change = new() { Account = caller.Account };
     private ulong? _readAt;
+    private uint? _levelOfSites;
     private string _target = "";
 
     public Gate Gate => gate;
@@ -197,6 +208,23 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
         }
     }
 
+    /// <summary>The feature level that both this site and its standby have.</summary>
+    public async ValueTask<uint> LevelOfSitesAsync() => _levelOfSites ??= gate.Store.FeatureLevel < Feature.Administrators
+        ? gate.Store.FeatureLevel
+        : new SiteView(await gate.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel), NowMs).CommonLevel;
+
+    /// <summary>As <see cref="RequireLevel"/>, from level 5. An older standby would stop receiving all settings.</summary>
+    /// <exception cref="IamError">NotImplemented.</exception>
+    public async Task RequireLevelOfSitesAsync(uint level, string what)
+    {
+        RequireLevel(level, what);
+        if (await LevelOfSitesAsync() < level)
+        {
+            throw new IamError("NotImplemented", 501, $"{what} needs feature level {level} at both sites. Run "
+                + "'s3d admin upgrade finish' at the other site, or 's3d admin site leave' if that site is lost.");
+        }
+    }
+
     /// <summary>The same call about the rows of another account, with a change of its own. "" is the list of accounts.</summary>
     public IamCall In(string account) => new(gate, caller with { Account = account }, action, parameters, cancel);
 
@@ -259,10 +287,6 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     public void Put(IdentityRow row)
     {
         row.Folded = row.Kind == IdentityType.IdentityKey ? $"{row.Owner}/{row.Id}" : Arns.Fold(row.Name);
-
-        // Below the level, a row can also have an original from a newer primary site. That must not block changes of the row.
-        if (gate.Store.FeatureLevel < Feature.MinioOriginals)
-            row.Minio = null;
         if (!_change.Puts.Any(known => ReferenceEquals(known, row)))
             _change.Puts.Add(row);
     }

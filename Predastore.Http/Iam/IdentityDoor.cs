@@ -156,10 +156,12 @@ internal sealed partial class IdentityDoor(Gate gate, ILogger log)
     private IamCaller CallerOf(HttpContext http, AccessKey? key, string id)
     {
         PolicyPrincipal principal = key?.Principal ?? PolicyPrincipal.Anonymous;
-        return new IamCaller(principal, principal.Account, principal.Arn, GeneralFacts.AddressOf(http) ?? "", id,
-            new CallFacts(http, gate))
+        var facts = new CallFacts(http, gate);
+        string name = key is { Session.Administers: true } ? principal.Title : principal.Arn;
+        return new IamCaller(principal, principal.Account, name, GeneralFacts.AddressOf(http) ?? "", id, facts)
         {
             Key = key,
+            ManagesAdministrators = AdminRights.Allows(key, AdminRoutes.ManageAdministrators, facts),
         };
     }
 }

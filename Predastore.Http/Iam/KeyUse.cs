@@ -37,7 +37,10 @@ internal sealed class KeyUse(Gate gate)
         KeyValuePair<string, (string Account, long UsedMs)>[] used = [.. _used];
         foreach (IGrouping<string, KeyValuePair<string, (string Account, long UsedMs)>> account in used.GroupBy(key => key.Value.Account))
         {
-            var caller = new IamCaller(PolicyPrincipal.Root(account.Key), account.Key, "", "", "", new RequestKeys());
+            var caller = new IamCaller(PolicyPrincipal.Root(account.Key), account.Key, "", "", "", new RequestKeys())
+            {
+                ManagesAdministrators = true,
+            };
             var api = new IamApi(gate);
             foreach (KeyValuePair<string, (string Account, long UsedMs)>[] some in account.Chunk(KeysAtOnce))
                 await api.RunAsync(caller, "NoteUse", new Dictionary<string, string>(), call => NoteAsync(call, some), cancel);

@@ -189,16 +189,22 @@ internal static class ShortActions
                 old.Text = text;
         }
 
-        return Remarks(policies);
+        return await RemarksAsync(call, policies);
     }
 
-    private static XElement Remarks(params IEnumerable<IdentityRow> policies) => IamXml.List(
-        "Remarks",
-        policies.SelectMany(
-            policy => PolicyRules.FindIdle(
-                PolicyTexts.Read(PolicyTexts.Default(policy).Text.Span, PolicyKind.Identity), BucketSettings.Actions)
-            .Select(remark => $"{remark.Text} ({policy.Name}, line {remark.Place.Line}, column {remark.Place.Column})")),
-        remark => remark);
+    private static async Task<XElement> RemarksAsync(IamCall call, params IEnumerable<IdentityRow> policies)
+    {
+        List<string?> remarks = [];
+        foreach (IdentityRow policy in policies)
+        {
+            PolicyDocument document = PolicyTexts.Read(PolicyTexts.Default(policy).Text.Span, PolicyKind.Identity);
+            remarks.AddRange(PolicyRules.FindIdle(document, BucketSettings.Actions)
+                .Select(remark => $"{remark.Text} ({policy.Name}, line {remark.Place.Line}, column {remark.Place.Column})"));
+            remarks.Add(await AdminGuard.FindBarAsync(call, policy));
+        }
+
+        return IamXml.List("Remarks", remarks.OfType<string>(), remark => remark);
+    }
 
     // A policy for the buckets that the call names, and for those of the policy before; null if it names none.
     private static ByteString? Buckets(IamCall call, NamedPolicy? before = null)
@@ -265,6 +271,6 @@ internal static class ShortActions
         ByteString text = PolicyActions.Checked(call.Needed("PolicyDocument"), PolicyKind.Identity);
         PolicyActions.Renew(policy, text, call.NowMs);
         call.Put(policy);
-        return [new XElement("Arn", Arns.Of(policy)), Remarks(policy)];
+        return [new XElement("Arn", Arns.Of(policy)), await RemarksAsync(call, policy)];
     }
 }

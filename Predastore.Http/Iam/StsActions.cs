@@ -125,6 +125,7 @@ internal sealed class StsActions(WebIdentities providers)
         {
             Tags = labels.Tags.Count > 0 ? labels.Tags : null, SourceIdentity = labels.SourceIdentity,
             Provider = web?.Provider, Claims = web is null ? null : ClaimsOf(web),
+            Administers = await AdministersAsync(call, role, caller, new Facts(call, role, labels, seconds)),
         };
         return
         [
@@ -133,6 +134,15 @@ internal sealed class StsActions(WebIdentities providers)
                 new XElement("Arn", $"arn:aws:sts::{role.Account}:assumed-role/{role.Name}/{name}")),
             IamXml.Text("SourceIdentity", labels.SourceIdentity),
         ];
+    }
+
+    // Whoever manages an account's users decides who matches a trust in that account, or in another role.
+    private static async Task<bool> AdministersAsync(IamCall call, IdentityRow role, PolicyPrincipal caller, Facts facts)
+    {
+        var request = new AccessRequest(caller, "sts:" + call.Action, Arns.Of(role), facts);
+        bool isNamed = caller is { Kind: PrincipalKind.User or PrincipalKind.Federated, AdminBar: null }
+            && PolicyPrincipals.TargetOf(role).Policy!.Ask(request).Reach == Reach.Direct;
+        return (isNamed || call.Caller.ManagesAdministrators) && await new AdminIdentities(call).AdministersAsync(role);
     }
 
     // Whether there is such a role is nobody's business who may not assume it.

@@ -159,7 +159,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
         AccessKey? maker = session.Key is { Id: var id } ? file.FindKey(id) ?? Make(id, rows, found.ReadIndex) : null;
         if (session.Key != (maker is null ? null : SessionGrounds.Of(maker, rows))
             || AccountOf(session.Account, rows) is not { } account
-            || rows.Session(session, maker?.Principal.SessionPolicies) is not { } principal)
+            || rows.Session(session, maker?.Principal) is not { } principal)
         {
             _keys.Remove(session.Token);
             return null;
@@ -267,7 +267,11 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
                 Principal = principal with
                 {
                     CanonicalId = account.CanonicalId,
-                    SessionPolicies = key.Document.IsEmpty ? null : [PrincipalBuilder.Compile(key.Document.Span, $"the policy of access key {id}")],
+                    SessionPolicies = key.Document.IsEmpty ? null
+                        : [PrincipalBuilder.CompileBound(key.Document.Span, $"the policy of access key {id}")],
+                    AdminBar = key.Delegated
+                        ? $"the access key {id} was issued by somebody who is not an administrator. Ask one for a new key."
+                        : null,
                 },
                 ReadAt = readAt,
                 ExpiresMs = key.ExpiresMs,

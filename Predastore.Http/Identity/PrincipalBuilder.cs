@@ -39,26 +39,30 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
 
     /// <summary>Whoever a session is for; null if he is gone, or if the session was ended.</summary>
     /// <param name="session">The session.</param>
-    /// <param name="keyBound">
-    /// The policy of the key that made it; null for none. It does not bound a role, which has rights of its own.
+    /// <param name="maker">
+    /// The key that made it; null for none. Its policy does not bound a role, which has rights of its own.
     /// </param>
-    public PolicyPrincipal? Session(Session session, IReadOnlyList<Policy>? keyBound)
+    public PolicyPrincipal? Session(Session session, PolicyPrincipal? maker)
     {
         if (!SessionGrounds.Hold(session, this))
             return null;
         PolicyPrincipal principal = Find(session.Kind, session.Principal) switch
         {
             { Kind: IdentityType.IdentityUser } user => User(user),
-            { Kind: IdentityType.IdentityRole } role => RoleSession(role, session),
+            { Kind: IdentityType.IdentityRole } role => RoleSession(role, session) with
+            {
+                Person = maker?.Arn ?? ClaimOf(session, ":email") ?? ClaimOf(session, ":sub"),
+            },
             _ => PolicyPrincipal.Root(session.Account),
         };
         List<IReadOnlyList<Policy>> bounds = [.. session.AllBounds().Select(bound => PoliciesOf(bound, session.Name))];
-        if (keyBound is not null && session.Kind != IdentityType.IdentityRole)
+        if (maker?.SessionPolicies is { } keyBound && session.Kind != IdentityType.IdentityRole)
             bounds.Add(keyBound);
         return principal with
         {
             Policies = session.IsBarredFromIam ? [IamBar, .. principal.Policies] : principal.Policies,
             SessionPolicies = bounds.FirstOrDefault(),
+            AdminBar = principal.AdminBar ?? maker?.AdminBar,
             InheritedBounds = [.. bounds.Skip(1)],
             TokenIssueTime = DateTimeOffset.FromUnixTimeMilliseconds(session.IssuedMs),
         };
@@ -73,11 +77,20 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
     {
         if (BuiltInPolicies.Find(id) is { } builtIn)
             return builtIn.Policy;
-        return Find(IdentityType.IdentityPolicy, id) is { } row ? Compile(PolicyTexts.Default(row).Text.Span, Arns.Of(row)) : Compile([], id);
+        return Find(IdentityType.IdentityPolicy, id) is { } row && PolicyTexts.Default(row) is var version
+            ? Compile(version.Text.Span, Arns.Of(row), version.Scope)
+            : Compile([], id);
     }
 
     /// <summary>A policy of an identity that was saved.</summary>
-    public static Policy Compile(ReadOnlySpan<byte> text, string name) => Policy.Compile(PolicyTexts.Read(text, PolicyKind.Identity), name);
+    public static Policy Compile(ReadOnlySpan<byte> text, string name, PolicyScope scope = PolicyScope.Account)
+        => Policy.Compile(PolicyTexts.Read(text, PolicyKind.Identity), name, scope);
+
+    /// <summary>The policy of a key or session. It grants nothing by itself, so it needs no stored scope.</summary>
+    public static Policy CompileBound(ReadOnlySpan<byte> text, string name) => Compile(text, name, PolicyScope.Cluster);
+
+    private static string? ClaimOf(Session session, string suffix)
+        => session.Claims?.FirstOrDefault(claim => claim.Key.EndsWith(suffix, StringComparison.Ordinal)).Value?.FirstOrDefault();
 
     private PolicyPrincipal RoleSession(IdentityRow role, Session session)
     {
@@ -89,6 +102,9 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
             Tags = tags,
             Policies = PoliciesOf(role),
             Boundary = role.Boundary.Length > 0 ? Attached(role.Boundary) : null,
+            AdminBar = session.Administers ? null
+                : "a role session has admin permissions only if the role had them when it was assumed, and its trust policy "
+                    + "names the user or the identity provider.",
             SourceIdentity = session.SourceIdentity,
             FederatedProvider = session.Provider,
             Claims = session.Claims is { } claims ? new KeptClaims(claims) : null,
@@ -98,11 +114,14 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
     private Policy[] PoliciesOf(SessionBound bound, string session) =>
     [
         .. bound.PolicyIds.Select(Attached),
-        .. bound.Policy is { } text ? [Compile(Encoding.UTF8.GetBytes(text), $"the policy of session {session}")] : (Policy[])[],
+        .. bound.Policy is { } text
+            ? [CompileBound(Encoding.UTF8.GetBytes(text), $"the policy of session {session}")]
+            : (Policy[])[],
     ];
 
     private IEnumerable<Policy> OwnPolicies(IdentityRow identity)
-        => identity.Policies.Select(Attached).Concat(identity.Inline.Select(inline => Compile(inline.Text.Span, $"{inline.Name} of {Arns.Of(identity)}")));
+        => identity.Policies.Select(Attached).Concat(
+            identity.Inline.Select(inline => Compile(inline.Text.Span, $"{inline.Name} of {Arns.Of(identity)}", inline.Scope)));
 
     private sealed class KeptClaims(IReadOnlyDictionary<string, string[]> claims) : IRequestKeys
     {

@@ -17,6 +17,7 @@ internal static class AuditLines
         AccessLine line = access with
         {
             Kind = kind,
+            Person = request.Caller?.Principal.Person,
             Bucket = request.IsInternal ? null : access.Bucket,
             Key = request.IsInternal ? null : access.Key,
             Operation = request.Call?.Action ?? request.Operation,

@@ -1,3 +1,5 @@
+using Predastore.Actors.Metadata;
+
 namespace Predastore.Http.Policies;
 
 /// <summary>One right that is asked for: who would do what with which resource. An operation that needs several rights asks several times.</summary>
@@ -21,6 +23,9 @@ public sealed class AccessRequest(PolicyPrincipal principal, string action, stri
 
     /// <summary>The action as compiled policies compare it.</summary>
     internal string ActionInLowerCase { get; } = S3Actions.Find(action)?.InLowerCase ?? action.ToLowerInvariant();
+
+    /// <summary>The scope that a policy needs to allow it.</summary>
+    internal PolicyScope Scope { get; } = ScopedActions.ScopeOf(action);
 
     /// <summary>The same request without a signature.</summary>
     internal AccessRequest Unsigned() => new(PolicyPrincipal.Anonymous, Action, Resource, keys) { IsPrefix = IsPrefix };

@@ -12,6 +12,12 @@ public enum DecisionReason
     /// <summary>The bucket's policy would allow it, but it is public, and its bucket restricts public policies.</summary>
     PublicPolicyRestricted,
 
+    /// <summary>A policy of the caller would allow it, but is not enabled for such actions.</summary>
+    OutOfScope,
+
+    /// <summary>The caller's policies allow an admin action, but this key or session never carries one.</summary>
+    NoAdminCredential,
+
     /// <summary>A policy of the caller allows it.</summary>
     IdentityPolicy,
 
@@ -57,7 +63,7 @@ public readonly record struct Decision(
     /// <summary>The answer as a sentence for administrators. Clients are told no more than "Access Denied".</summary>
     public string Explain(AccessRequest request)
     {
-        string who = request.Principal.Arn.Length > 0 ? request.Principal.Arn : "An anonymous request";
+        string who = request.Principal.Arn.Length > 0 ? request.Principal.Title : "An anonymous request";
         string what = $"{request.Action} on {request.Resource}{(request.IsPrefix ? "*" : "")}";
         return Reason switch
         {
@@ -65,6 +71,12 @@ public readonly record struct Decision(
             DecisionReason.PublicPolicyRestricted =>
                 $"{who} may not perform {what}: "
                     + $"{Statement} of {Policy?.Name} allows it, but the policy is public and RestrictPublicBuckets is on.",
+            DecisionReason.OutOfScope => $"{who} may not perform {what}: {Statement} of {Policy?.Name} would allow it, but "
+                + (ScopedActions.IsAdmin(request.Action)
+                    ? "its admin actions are not enabled. An administrator can run 's3d admin policy enable-admin' for a managed "
+                        + "policy, or delete an inline policy and add it again."
+                    : $"it was written before that action existed. Add {RewindAction.Restore} to it by name."),
+            DecisionReason.NoAdminCredential => $"{who} may not perform {what}: {request.Principal.AdminBar}",
             DecisionReason.NotAllowed => $"{who} may not perform {what}: "
                 + $"no statement of {string.Join(", and none of ", MissingNames(request.Principal))} allows it.",
             DecisionReason.Acl => $"{who} may perform {what}: an access control list allows it.",

@@ -86,18 +86,20 @@ internal sealed class DocumentReader(PolicyText text)
         return new PolicyStatement(index + 1, sid?.Text is { Length: > 0 } named ? named : null, does, actions)
         {
             Principals = principals,
-            Resources = ResourcesOf(value, members),
+            Resources = ResourcesOf(value, members, actions),
             Conditions = members.TryGetValue("Condition", out PlacedJson? condition) ? ConditionsOf(condition) : [],
             Offset = value.Offset,
         };
     }
 
-    private PatternList? ResourcesOf(PlacedJson statement, Dictionary<string, PlacedJson> members)
+    private PatternList? ResourcesOf(PlacedJson statement, Dictionary<string, PlacedJson> members, PatternList actions)
     {
         PatternList? resources = PatternsOf(statement, members, "Resource", _variables);
         if (text.Kind == PolicyKind.Trust)
             return resources is null ? null : throw text.Error(resources.Offset,
                 $"A trust policy has no {resources.Element}: it applies to its role; remove it");
+        if (text.Kind == PolicyKind.Identity && !actions.Not && actions.Items.All(item => ScopedActions.IsAdmin(item.Text)))
+            return resources;
         return resources ?? throw text.Error(statement.Offset, "The statement has no Resource; add one, such as \"Resource\": \"arn:aws:s3:::BUCKET/*\"");
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Predastore.Actors.Metadata;
 
 namespace Predastore.Http.Policies;
 
@@ -31,15 +32,17 @@ public sealed class Policy
 
     private readonly Statement[] _statements, _limitsOfPublic;
 
-    private Policy(PolicyDocument document, string name, string account, IReadOnlyDictionary<string, string> principalIds)
+    private Policy(
+        PolicyDocument document, string name, string account, IReadOnlyDictionary<string, string> principalIds, PolicyScope scope)
     {
-        Name = name;
+        (Name, Scope) = (name, scope);
         Kind = document.Kind;
         IsPublic = Kind == PolicyKind.Bucket && PublicPolicy.Find(document) is not null;
         AsksFor = (document.MayAskFor("s3:existingobjecttag") ? CostlyFacts.StoredTags : CostlyFacts.None)
             | (Array.Exists(OfWritten, document.MayAskFor) ? CostlyFacts.Written : CostlyFacts.None);
         _statements = [.. document.Statements.Select(statement => new Statement(
-            statement, [.. (statement.Principals?.Items ?? []).Select(item => (item.Name.In(account), principalIds.GetValueOrDefault(item.Name.Text)))]))];
+            statement, scope,
+            [.. (statement.Principals?.Items ?? []).Select(item => (item.Name.In(account), principalIds.GetValueOrDefault(item.Name.Text)))]))];
         _limitsOfPublic = [.. _statements.Where(statement => Kind == PolicyKind.Bucket
             && statement.Source.Effect == PolicyEffect.Deny
             && Array.Exists(statement.Source.Conditions,
@@ -50,6 +53,8 @@ public sealed class Policy
     public string Name { get; }
 
     public PolicyKind Kind { get; }
+
+    public PolicyScope Scope { get; }
 
     /// <summary>True if it lets in everybody, or a set of callers that nobody fixed. Only of bucket policies.</summary>
     public bool IsPublic { get; }
@@ -68,7 +73,14 @@ public sealed class Policy
     /// Unique ids of <see cref="PolicyDocument.NamedPrincipals"/> when the policy was saved. One that is missing is compared by its ARN.
     /// </param>
     public static Policy Compile(PolicyDocument document, string name, string account = "", IReadOnlyDictionary<string, string>? principalIds = null)
-        => new(document, name, account, principalIds ?? FrozenDictionary<string, string>.Empty);
+        => new(document, name, account, principalIds ?? FrozenDictionary<string, string>.Empty, PolicyScope.Account);
+
+    /// <summary>Compiles an identity policy that may grant <see cref="ScopedActions"/>.</summary>
+    public static Policy Compile(PolicyDocument document, string name, PolicyScope scope)
+        => new(document, name, "", FrozenDictionary<string, string>.Empty, scope);
+
+    /// <summary>True if an Allow names this scoped action, whatever its resources and conditions.</summary>
+    internal bool Names(string action) => Array.Exists(_statements, one => ScopedActions.Names(one.Source, action));
 
     /// <summary>The first Deny that fits, or else the Allow that reaches furthest.</summary>
     internal PolicyAnswer Ask(AccessRequest request)
@@ -103,7 +115,7 @@ public sealed class Policy
     private bool IsDeniedToPublic(AccessRequest unsigned)
         => Array.Exists(_limitsOfPublic, statement => statement.Test(unsigned, out _, out _) == StatementOutcome.Applies);
 
-    private sealed class Statement(PolicyStatement source, (PrincipalName Name, string? UniqueId)[] principals)
+    private sealed class Statement(PolicyStatement source, PolicyScope scope, (PrincipalName Name, string? UniqueId)[] principals)
     {
         public PolicyStatement Source { get; } = source;
 
@@ -115,10 +127,11 @@ public sealed class Policy
             if (!Source.Actions.Matches(request.ActionInLowerCase, request)
                 || (RewindAction.IsRead(request.Action) && !RewindAction.IsDecidedBy(Source)))
                 return StatementOutcome.OtherAction;
+            bool grantsScoped = request.Scope != PolicyScope.Account && Source.Effect == PolicyEffect.Allow;
+            if (grantsScoped && !ScopedActions.Names(Source, request.Action))
+                return StatementOutcome.NotNamed;
             bool oneIsEnough = request.IsPrefix && Source.Effect == PolicyEffect.Deny;
-            if (Source.Resources is { } resources && !(request.IsPrefix
-                ? resources.MatchesBelow(request, oneIsEnough)
-                : resources.Matches(request.Resource, request)))
+            if (!CoversResource(request, oneIsEnough))
                 return StatementOutcome.OtherResource;
             reach = ReachOf(request.Principal);
             if (reach == Reach.None)
@@ -132,8 +145,16 @@ public sealed class Policy
                 }
             }
 
-            return StatementOutcome.Applies;
+            return grantsScoped && scope < request.Scope ? StatementOutcome.OutOfScope : StatementOutcome.Applies;
         }
+
+        private bool CoversResource(AccessRequest request, bool oneIsEnough) => Source.Resources switch
+        {
+            _ when request.Scope == PolicyScope.Cluster => ScopedActions.CoversCluster(Source),
+            null => true,
+            var resources when request.IsPrefix => resources.MatchesBelow(request, oneIsEnough),
+            var resources => resources.Matches(request.Resource, request),
+        };
 
         private Reach ReachOf(PolicyPrincipal caller)
         {
@@ -179,6 +200,12 @@ public enum StatementOutcome
 
     /// <summary>Only a condition keeps it from counting.</summary>
     ConditionFails,
+
+    /// <summary>Only a wildcard or NotAction matches an action that must be named.</summary>
+    NotNamed,
+
+    /// <summary>It would allow the action, but its policy is not enabled for that.</summary>
+    OutOfScope,
 }
 
 /// <param name="Policy">Whose statement it is.</param>

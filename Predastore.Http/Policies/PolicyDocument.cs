@@ -72,7 +72,7 @@ public sealed class PolicyStatement
     /// <summary>Null in policies of an identity.</summary>
     internal PrincipalList? Principals { get; init; }
 
-    /// <summary>Null in trust policies.</summary>
+    /// <summary>Null in trust policies. As in MinIO, a statement of admin actions may omit it too.</summary>
     internal PatternList? Resources { get; init; }
 
     internal ConditionAt[] Conditions { get; init; } = [];

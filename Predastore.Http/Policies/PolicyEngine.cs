@@ -1,3 +1,5 @@
+using Predastore.Actors.Metadata;
+
 namespace Predastore.Http.Policies;
 
 /// <summary>
@@ -38,6 +40,12 @@ public static class PolicyEngine
                 return Denied(target.Policy, resource);
             resource = default;
         }
+
+        // Only an identity policy grants a scoped action.
+        if (request.Scope != PolicyScope.Account && !identity.IsAllowed)
+            return NotGranted(request);
+        if (request.Scope == PolicyScope.Cluster && caller.AdminBar is not null)
+            return new Decision(DecisionReason.NoAdminCredential);
 
         bool isRestricted = target is { RestrictsPublicPolicy: true, Policy.IsPublic: true }
             && resource.IsAllowed && caller.Account != bucketOwner && caller.Kind != PrincipalKind.Service;
@@ -108,6 +116,12 @@ public static class PolicyEngine
 
         return true;
     }
+
+    private static Decision NotGranted(AccessRequest request)
+        => request.Principal.Policies.SelectMany(policy => policy.Trace(request))
+            .FirstOrDefault(finding => finding.Outcome == StatementOutcome.OutOfScope) is { } idle
+            ? new Decision(DecisionReason.OutOfScope, idle.Policy, idle.Statement)
+            : new Decision(DecisionReason.NotAllowed, Missing: MissingPolicies.Identity);
 
     private static Decision Denied(Policy? policy, PolicyAnswer answer) => new(DecisionReason.ExplicitDeny, policy, answer.Statement);
 }

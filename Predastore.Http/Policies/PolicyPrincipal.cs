@@ -111,6 +111,15 @@ public sealed record PolicyPrincipal
     /// <summary>What that token said, such as <c>login.example.org:sub</c>; else null.</summary>
     public IRequestKeys? Claims { get; init; }
 
+    /// <summary>Who has assumed the role, as far as the store has verified it. The client chooses the session's name.</summary>
+    public string? Person { get; init; }
+
+    /// <summary>The caller in audit rows and explanations.</summary>
+    public string Title => Person is null ? Arn : $"{Arn} ({Person})";
+
+    /// <summary>Why this key or session has no admin permissions, whatever its policies allow; null if it can have them.</summary>
+    public string? AdminBar { get; init; }
+
     /// <summary>The account itself.</summary>
     public static PolicyPrincipal Root(string account) => new(PrincipalKind.Root, account, $"arn:aws:iam::{account}:root", account);
 

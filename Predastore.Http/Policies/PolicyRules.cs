@@ -40,7 +40,7 @@ public static class PolicyRules
             CheckSid(document, statement);
             foreach (PatternAt item in statement.Actions.Items)
                 CheckActionName(document, item);
-            foreach (PatternAt item in statement.Resources!.Items)
+            foreach (PatternAt item in statement.Resources?.Items ?? [])
             {
                 if (item.Text != "*" && (!item.Text.StartsWith("arn:", StringComparison.Ordinal) || !IsArn(document, item)))
                     throw document.Text.Error(item.Offset, $"\"{item.Text}\" is not a resource; write \"*\" or an ARN, such as arn:aws:s3:::BUCKET/*");
@@ -60,6 +60,12 @@ public static class PolicyRules
         {
             foreach ((int offset, string text) in IdleConditions.Find(statement))
                 remarks.Add(new PolicyRemark(document.Text.PlaceOf(offset), text));
+            foreach (PatternAt item in statement.Actions.Not ? [] : statement.Actions.Items)
+            {
+                if (ScopedActions.FindIdle(statement, item) is { } why)
+                    remarks.Add(new(document.Text.PlaceOf(item.Offset), $"{item.Text} has no effect in {statement}: {why}"));
+            }
+
             if (document.Kind != PolicyKind.Identity || statement.Actions.Not
                 || statement.Resources is not { Not: false } resources)
                 continue;
@@ -67,10 +73,12 @@ public static class PolicyRules
             bool isObject = Array.Exists(resources.Items, item => item.Pattern.Has('/') || item.Pattern.HasWildcards || item.Pattern.HasVariables);
             foreach (PatternAt item in statement.Actions.Items)
             {
-                if (RewindAction.IsOfService(item.Text) && !item.Pattern.Matches(RewindAction.Forms[0].InLowerCase, null))
+                if (RewindAction.IsOfService(item.Text)
+                    && !RewindAction.Forms.Any(form => item.Pattern.Matches(form.InLowerCase, null)))
                 {
                     remarks.Add(new PolicyRemark(document.Text.PlaceOf(item.Offset),
-                        $"{item.Text} has no effect in {statement}: the only rewind action is {RewindAction.Read}"));
+                        $"{item.Text} has no effect in {statement}: the rewind actions are "
+                        + $"{RewindAction.Read} and {RewindAction.Restore}"));
                 }
 
                 if (!item.Text.StartsWith("s3:", StringComparison.OrdinalIgnoreCase))
@@ -161,7 +169,7 @@ public static class PolicyRules
         if (RewindAction.IsOfService(name))
         {
             all = statement.Actions.Not || RewindAction.IsDecidedBy(statement) ? RewindAction.Forms : throw document.Text.Error(
-                item.Offset, $"A bucket policy can only deny {RewindAction.Read}; allow it in a policy of a user, group or role");
+                item.Offset, $"A bucket policy can only deny {name}; allow it in a policy of a user, group or role");
         }
 
         List<S3Action> known = [.. all

@@ -10,11 +10,19 @@ internal static class RewindAction
     public const string Service = "rewind:";
     public const string Read = Service + "Read";
 
-    /// <summary>The action applies both to a bucket and to its objects.</summary>
+    /// <summary>Applies to a bucket. <see cref="ScopedActions"/> says which policies can grant it.</summary>
+    public const string Restore = Service + "Restore";
+
+    /// <summary><see cref="Read"/> applies both to a bucket and to its objects.</summary>
     public static IReadOnlyList<S3Action> Forms { get; } =
-        [new(Read, S3ResourceType.Bucket, S3KeyGroups.Listing), new(Read, S3ResourceType.Object, S3KeyGroups.ExistingTags)];
+    [
+        new(Read, S3ResourceType.Bucket, S3KeyGroups.Listing), new(Read, S3ResourceType.Object, S3KeyGroups.ExistingTags),
+        new(Restore, S3ResourceType.Bucket, S3KeyGroups.None),
+    ];
 
     public static bool IsRead(string action) => action.Equals(Read, StringComparison.OrdinalIgnoreCase);
+
+    public static bool IsRestore(string action) => action.Equals(Restore, StringComparison.OrdinalIgnoreCase);
 
     public static bool IsOfService(string pattern) => pattern.StartsWith(Service, StringComparison.OrdinalIgnoreCase);
 

@@ -2,7 +2,9 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Migration;
 using Predastore.Http.Admin.Remotes;
+using Predastore.Http.Admin.Sites;
 using Predastore.Http.Iam;
 using Predastore.Http.Requests;
 
@@ -90,12 +92,19 @@ public sealed class RemoteAdmin(Gate gate, Func<RemoteRow, CancellationToken, Ta
     private async Task<RemoteList> ListAsync(CancellationToken cancel)
         => new([.. (await _metadata.AllAsync(cancel)).Remotes.Select(ViewOf)], await _keys.ListAsync(cancel));
 
-    private async Task<RemoteList> SetAsync(RemoteChange request, CancellationToken cancel)
+    private async Task<RemoteList> SetAsync(RemoteChange request, AdminCaller caller, CancellationToken cancel)
     {
         Change change = ChangeOf(request);
         RemoteRow? parsed = change == Change.Address ? RemoteRows.Read(request, gate.Masters) : null;
         MigrationPage all = await _metadata.AllAsync(cancel);
         RemoteRow? existing = all.Remotes.FirstOrDefault(one => one.Name == request.Name);
+
+        // The standby receives all access keys, and the source of a migration supplies objects and policies.
+        QueryResult site = await gate.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel);
+        if (site.Site?.Row?.Remote == request.Name)
+            caller.Require(SiteActions.Join.Name);
+        if (all.Moves.Any(migration => migration.Move.Remote == request.Name))
+            caller.Require(MigrationActions.Start.Name);
         RemoteRow row = parsed ?? existing?.Clone() ?? throw new AdminException(
             AdminFault.NotFound, $"There is no remote {request.Name}. A new one needs --address, --key-id and --secret-file.");
         RemoteRows.Require(!VolumeRemote.Is(row), $"{VolumeRemote.OnlyAtStart} It has no key and no options.");

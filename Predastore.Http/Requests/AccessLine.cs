@@ -33,6 +33,9 @@ internal sealed record AccessLine(
     /// <summary>In the audit log: see <see cref="AuditedCall.Target"/>.</summary>
     public string? Target { get; init; }
 
+    /// <summary>In the audit log: who has assumed the role of the session.</summary>
+    public string? Person { get; init; }
+
     /// <summary>Appends it to a batch, with the end of the line.</summary>
     public void WriteTo(Utf8JsonWriter json, ArrayBufferWriter<byte> batch)
     {

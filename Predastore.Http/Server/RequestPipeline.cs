@@ -62,7 +62,7 @@ internal sealed class RequestPipeline
         // Admission comes before authorization, so anonymous callers must not hold what the others need.
         (_signed, _unsigned) = (new(options.Limits.Machine, divisor: 1), new(options.Limits.Machine, divisor: 2));
         AdminActions actions = options.Admin(gate);
-        _admin = new AdminDoor(actions, gate.Authenticator);
+        _admin = new AdminDoor(actions, gate, RequireReadyAsync);
         _minio = new MinioPaths(gate, () => options.Health.IsReady);
         _mc = new McDoor(gate, actions, options.Health.StatusAsync);
         _stopCheck = new StopCheck(options.Health, gate.Time);
@@ -246,10 +246,7 @@ internal sealed class RequestPipeline
                 await _links.HandleAsync(http, RawTarget.Parse(raw), RequireReadyAsync);
                 return;
             case "/_/status":
-                AuthResult auth = _gate.Authenticator.Authenticate(
-                    http.Request.Method, RawTarget.Parse(raw), http.Request.Headers);
-                if (!AdminRights.Allows(auth.Key))
-                    throw new S3Exception(S3Error.AccessDenied);
+                await _admin.AuthorizeStatusAsync(http, raw);
                 ClusterStatus status = await _options.Health.StatusAsync(http.RequestAborted);
                 http.Response.ContentType = "application/json";
                 await JsonSerializer.SerializeAsync(

@@ -64,7 +64,8 @@ internal sealed class S3Session(StatusTarget target, TimeProvider time, Cancella
     {
         using var request = new HttpRequestMessage(method, uri) { Content = body.Length > 0 ? new ByteArrayContent(body) : null };
         string payload = Convert.ToHexStringLower(SHA256.HashData(body));
-        _signer.Sign(request, uri.Authority, uri.AbsolutePath, uri.Query.TrimStart('?'), payload, time.GetUtcNow(), headers);
+        _signer.Sign(request, uri.Authority, uri.AbsolutePath, uri.Query.TrimStart('?'), payload, time.GetUtcNow(),
+            [.. headers, .. target.SessionHeaders]);
         using HttpResponseMessage response = await _http.SendAsync(request, cancel);
         return new S3Response((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancel));
     }

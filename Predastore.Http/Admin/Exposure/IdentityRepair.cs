@@ -62,7 +62,7 @@ internal sealed class IdentityRepair(Gate gate, AccessRepairRequest asked, IMini
     {
         try
         {
-            IamCaller admin = IdentityAdmin.CallerOf(caller, seen.Account);
+            IamCaller admin = IdentityAdmin.CallerOf(caller, seen.Account) with { CopiesPolicies = true };
             await new IamApi(gate).RunAsync(admin, "RepairPolicy", new Dictionary<string, string>(), ChangeAsync, cancel);
             return finding with { State = AccessFinding.Repaired };
         }

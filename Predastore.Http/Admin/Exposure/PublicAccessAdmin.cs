@@ -52,7 +52,7 @@ public sealed class PublicAccessAdmin(Gate gate, IMinioOrigins minio)
     {
         await new AdminRows(gate, Feature.StoreAcls, "store-wide settings")
             .QueryAsync(new Query { FindIdentities = new FindIdentities() }, cancel);
-        var audit = new AuditRow { Who = AuditRow.Administrator(caller.KeyId), From = caller.From, RequestId = caller.RequestId };
+        var audit = new AuditRow { Who = caller.Name, From = caller.From, RequestId = caller.RequestId };
         CommandResult result = await PublicAclSettings.SetStoreAsync(gate.Store, ignores, audit, cancel);
         StoreResults.Require(result.Code, result.Message);
         return new PublicAclState(null, ignores ? PublicAclSettings.OfStore : null);

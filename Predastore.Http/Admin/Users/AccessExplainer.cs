@@ -28,8 +28,8 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
         AccessKey? key = await KeyAsync(asked, cancel);
         PolicyPrincipal caller = key?.Principal ?? await CallerAsync(asked, cancel);
         var given = new GivenKeys(asked.Keys, gate.Time, gate.Region);
-        AccessAnswer answer = asked.Resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal)
-            ? await OfBucketAsync(caller, asked, given, cancel)
+        AccessAnswer answer = ScopedActions.IsAdmin(asked.Action) ? OfCluster(key, caller, asked.Action, given)
+            : asked.Resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal) ? await OfBucketAsync(caller, asked, given, cancel)
             : await OfIdentityAsync(caller, asked, given, cancel);
         if (answer.Allowed && FindBar(key, asked) is { } bar)
             answer = answer with { Allowed = false, Reason = bar };
@@ -38,6 +38,18 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
         return new AccessAnswer(answer.Allowed, SafeText.Line(answer.Reason), [.. answer.Statements.Select(SafeText.Line)])
         {
             Warnings = [.. answer.Warnings.Concat(FindSlips(asked, given)).Select(SafeText.Line)],
+        };
+    }
+
+    private static AccessAnswer OfCluster(AccessKey? key, PolicyPrincipal caller, string action, GivenKeys given)
+    {
+        if (AdminRights.IsRootKey(key))
+            return new AccessAnswer(true, $"{key!.Id} may perform {action}: it is a root key of the cluster.", []);
+        Decision decision = AdminRights.Decide(caller, action, given, out AccessRequest request);
+        AccessAnswer answer = Answer(request, decision, null, given);
+        return caller.Kind != PrincipalKind.Root ? answer : answer with
+        {
+            Reason = $"{caller.Arn} may not perform {action}, except with a root key of the cluster. Specify a key with --key.",
         };
     }
 
@@ -56,8 +68,9 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
             yield return $"This result is for an anonymous request, not for {who}.";
         else if (asked is { Key: { } id, User: { } user })
             yield return $"This result is for the key {id}, not for the user {user}.";
-        if (asked.Action.StartsWith("s3:", StringComparison.OrdinalIgnoreCase)
-            && !BucketSettings.Actions.Any(known => known.Name.Equals(asked.Action, StringComparison.OrdinalIgnoreCase)))
+        if ((asked.Action.StartsWith("s3:", StringComparison.OrdinalIgnoreCase) || ScopedActions.IsAdmin(asked.Action))
+            && !BucketSettings.Actions.Select(known => known.Name).Concat(AdminRoutes.Actions)
+                .Contains(asked.Action, StringComparer.OrdinalIgnoreCase))
             yield return $"{asked.Action} is not an action that Predastore supports. Check its spelling.";
         if (asked.Resource is not ("" or "*") && !asked.Resource.StartsWith("arn:", StringComparison.Ordinal))
             yield return $"{asked.Resource} is not an ARN. For a bucket or object, write {S3Arn.Prefix}{asked.Resource}.";
@@ -97,6 +110,8 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
             StatementOutcome.OtherAction => "applies to other actions",
             StatementOutcome.OtherResource => "applies to other resources",
             StatementOutcome.OtherPrincipal => "applies to other callers",
+            StatementOutcome.NotNamed => "does not apply, because \"*\" and NotAction never grant this action",
+            StatementOutcome.OutOfScope => "does not apply, because its policy is not enabled for this action",
             _ => $"does not apply, because its condition {finding.Condition} is not met",
         };
         return $"{finding.Statement} of {finding.Policy.Name} {what}.";

@@ -6,6 +6,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Queries;
 using Predastore.Http.Admin.Imports;
 using Predastore.Http.Iam;
+using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
@@ -19,7 +20,7 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
 {
     private static readonly FrozenDictionary<string, IamAction> AdminOnly = AccountActions.All.Concat(ShortActions.All)
         .Concat(EncryptionKeyActions.All).Concat(LimitActions.OfCluster).Concat(LimitActions.OfUsers)
-        .ToFrozenDictionary(StringComparer.Ordinal);
+        .Concat(AdministratorActions.All).ToFrozenDictionary(StringComparer.Ordinal);
 
     private readonly IamApi _api = new(gate);
     private readonly AdminRows _rows = new(gate, Feature.Identities, "identities");
@@ -41,6 +42,34 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
     ];
 
     private async Task<IdentityAnswer> CallAsync(IdentityCall asked, AdminCaller admin, CancellationToken cancel)
+    {
+        if (AdminOnly.ContainsKey(asked.Action) || IamActions.All.ContainsKey(asked.Action))
+        {
+            foreach (string action in StepsOf(asked))
+                admin.Require(AdminRoutes.OfIdentity(action));
+        }
+
+        try
+        {
+            return await RunAsync(asked, admin, cancel);
+        }
+        catch (IamError error) when (error.Status == (int)AdminFault.Denied && !admin.IsRoot)
+        {
+            throw new AdminException(AdminFault.Denied, error.Message);
+        }
+    }
+
+    // A shortcut needs the permissions of the actions that it stands for.
+    private static IEnumerable<string> StepsOf(IdentityCall asked)
+        => asked.Parameters.Keys.Select(name => name.Split('.')[0] switch
+        {
+            "Groups" => "AddUserToGroup",
+            "Policies" => "AttachUserPolicy",
+            ['M', 'a', 'y', ..] when asked.Action != "AddKey" => "PutUserPolicy",
+            _ => asked.Action,
+        }).Prepend(asked.Action).Distinct();
+
+    private async Task<IdentityAnswer> RunAsync(IdentityCall asked, AdminCaller admin, CancellationToken cancel)
     {
         string account = asked.Account ?? firstAccount;
         bool isOfAccounts = asked.Action is "CreateAccount" or "ListAccounts" or "DeleteAccount" or "SetPublicAccess"
@@ -70,7 +99,8 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
     {
         string account = asked.Account ?? firstAccount;
         await _rows.RequireAccountAsync(account, cancel);
-        var import = new IdentityImport(_api, CallerOf(admin, account), asked.DryRun, asked.Replace);
+        var import = new IdentityImport(
+            _api, CallerOf(admin, account) with { CopiesPolicies = true }, asked.DryRun, asked.Replace);
         var buckets = new BucketImport(gate, account, asked.DryRun, asked.Replace);
         await _api.RequireLevelAsync(cancel);
         List<ImportResult> results = [.. await import.RunAsync([.. asked.Items.Where(item => item is not ImportedBucket)], cancel)];
@@ -80,8 +110,11 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
     }
 
     internal static IamCaller CallerOf(AdminCaller admin, string account)
-        => new(PolicyPrincipal.Root(account), account, AuditRow.Administrator(admin.KeyId), admin.From, admin.RequestId,
-            new RequestKeys());
+        => new(PolicyPrincipal.Root(account), account, admin.Name, admin.From, admin.RequestId, admin.Facts)
+        {
+            Signer = admin.Key?.Principal,
+            ManagesAdministrators = admin.Allows(AdminRoutes.ManageAdministrators),
+        };
 
     private async Task<AuditAnswer> AuditAsync(AuditQuestion asked, CancellationToken cancel)
     {

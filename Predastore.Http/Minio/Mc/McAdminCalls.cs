@@ -12,7 +12,11 @@ internal static class McAdminCalls
         this AdminActions actions, IamCall call, AdminContract<TRequest, TAnswer> contract, TRequest request)
     {
         AdminAction action = actions.Find(contract.Name) ?? throw McRefusals.Refuse(contract.Name);
-        var caller = new AdminCaller(call.Caller.Key!.Id, call.Caller.From, call.Caller.RequestId);
+        var caller = new AdminCaller(call.Caller.Key!.Id, call.Caller.From, call.Caller.RequestId)
+        {
+            Key = call.Caller.Key,
+            Facts = call.Caller.Keys,
+        };
         byte[]? answer = await action.RunAsync(
             JsonSerializer.SerializeToUtf8Bytes(request, contract.Request), caller, () => Stream.Null, call.Cancel);
         return JsonSerializer.Deserialize(answer, contract.Answer)!;

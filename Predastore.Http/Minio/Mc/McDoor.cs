@@ -2,8 +2,8 @@ using System.Collections.Frozen;
 using System.Text;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
-using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
@@ -15,7 +15,8 @@ using Predastore.Http.Requests.Rights;
 namespace Predastore.Http.Minio.Mc;
 
 /// <summary>
-/// The calls of <c>mc admin</c> that set a store up, below <c>/minio/admin/v3/</c>. Only administrators may send them.
+/// The calls of <c>mc admin</c> that set a store up, below <c>/minio/admin/v3/</c>.
+/// <see cref="AdminRoutes"/> has their permissions.
 /// </summary>
 internal sealed class McDoor(Gate gate, AdminActions adminActions, Func<CancellationToken, Task<ClusterStatus>> status)
 {
@@ -23,7 +24,7 @@ internal sealed class McDoor(Gate gate, AdminActions adminActions, Func<Cancella
 
     private readonly IamApi _api = new(gate);
 
-    private FrozenDictionary<string, McAction> Actions => field ??= McUsers.All.Concat(McPolicies.All).Concat(McKeys.All)
+    public FrozenDictionary<string, McAction> Actions => field ??= McUsers.All.Concat(McPolicies.All).Concat(McKeys.All)
         .Concat(McGroups.All).Concat(McPolicyEntities.All).Concat(McQuotas.All).Concat(McRefusals.All)
         .Concat(McEncryptionKeys.All).Concat(new McEventTargets(adminActions).All)
         .Concat(new McRemoteTargets(adminActions).All).Concat(new McImports(adminActions).All)
@@ -50,18 +51,16 @@ internal sealed class McDoor(Gate gate, AdminActions adminActions, Func<Cancella
             if (MinioPaths.IsMetrics(target.Path))
                 throw McRefusals.Refuse(http, "prometheus");
             await ready(cancel);
-            AuthResult auth = await AuthoriseAsync(http, target);
-            McAction action = Actions.GetValueOrDefault($"{http.Request.Method} {name}") ?? throw McRefusals.Refuse(http, name);
+            string route = $"{http.Request.Method} {name}";
+            AuthResult auth = await AuthoriseAsync(http, target, route);
+            McAction action = Actions.GetValueOrDefault(route) ?? throw McRefusals.Refuse(http, name);
             byte[] body = await AdminDoor.ReadBodyAsync(http.Request, auth);
             AccessKey key = auth.Key!;
             if (action.IsBodySealed)
                 body = await McCipher.OpenAsync(key.Secret, body, cancel);
             McCall asked = action.IsBodyRaw ? McCall.Of(target, []) with { Raw = body } : McCall.Of(target, body);
             Audit(asked.Names());
-            var caller = new IamCaller(
-                key.Principal, key.Account.Id, AuditRow.Administrator(key.Id), GeneralFacts.AddressOf(http) ?? "",
-            id, new RequestKeys())
-            { Key = key };
+            IamCaller caller = IdentityAdmin.CallerOf(AdminDoor.CallerOf(http, gate, key), key.Account.Id) with { Key = key };
             object?[] result = await _api.RunAsync(
                 caller, action.Action, NoParameters, async call => [await action.Run(call, asked)], cancel);
             if (name == "add-service-account" && result is [JsonNode made])
@@ -92,16 +91,23 @@ internal sealed class McDoor(Gate gate, AdminActions adminActions, Func<Cancella
         }
     }
 
-    private async Task<AuthResult> AuthoriseAsync(HttpContext http, RawTarget target)
+    private async Task<AuthResult> AuthoriseAsync(HttpContext http, RawTarget target, string route)
     {
         AccessKey? stored = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, http.RequestAborted);
         AuthResult auth = gate.Authenticator.Authenticate(
             http.Request.Method, target, http.Request.Headers, anyRegion: true, caller: stored);
         RequestRecord.Of(http)?.Caller = auth.Key;
-        return AdminRights.Allows(auth.Key) && auth is { Mode: AuthMode.Header, Payload: PayloadMode.Signed }
+        if (auth is not { Key: { } key, Mode: AuthMode.Header, Payload: PayloadMode.Signed })
+            throw IamError.Denied("Access Denied. Sign the request and its body in the Authorization header.");
+
+        // Any administrator gets the advice for an unsupported call.
+        var facts = new CallFacts(http, gate);
+        bool isAllowed = Actions.ContainsKey(route)
+            ? AdminRights.AllowsRoute(key, AdminRoutes.OfMc(route), facts)
+            : AdminRights.AllowsAny(key, facts);
+        return isAllowed
             ? auth
-            : throw IamError.Denied(
-                "Access Denied. Only the root key may use 'mc admin'. Users manage their keys with 'aws iam'.");
+            : throw IamError.Denied($"Access Denied. {AdminRights.DenialOf(key, AdminRoutes.OfMc(route), facts)}");
     }
 
     private static IamError? Translate(Exception error) => error switch
@@ -109,6 +115,7 @@ internal sealed class McDoor(Gate gate, AdminActions adminActions, Func<Cancella
         S3Exception known => new IamError(known.Error.Code, known.Error.Status, known.Error.Message),
         AdminException { Fault: AdminFault.Unavailable or AdminFault.Unknown } known
             => new IamError("ServiceUnavailable", (int)known.Fault, known.Message),
+        AdminException { Fault: AdminFault.Denied } => IamError.Denied(error.Message),
         AdminException or MinioArchiveException => IamError.Invalid(error.Message),
         _ => IdentityDoor.Translate(error),
     };

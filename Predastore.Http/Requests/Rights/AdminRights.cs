@@ -1,13 +1,49 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Tracing;
 using Predastore.Http.Auth;
+using Predastore.Http.Policies;
 
 namespace Predastore.Http.Requests.Rights;
 
-/// <summary>Who may see the status of the cluster and manage it. No policy gives that right or takes it away.</summary>
+/// <summary>Who may administer the cluster: the root key always, and others as their policies say.</summary>
 internal static class AdminRights
 {
     /// <summary>
-    /// True for a key that the cluster file marks so. Stored keys, users and sessions of the same account never manage the
-    /// cluster.
+    /// True for the root credentials of the server, or an admin key of the cluster file. They work without the metadata, and no
+    /// policy can lock them out. Stored keys and sessions of the same account are not root keys.
     /// </summary>
-    public static bool Allows(AccessKey? key) => key is { Account.IsAdmin: true, ReadAt: ulong.MaxValue };
+    public static bool IsRootKey(AccessKey? key) => key is { Account.IsAdmin: true, ReadAt: ulong.MaxValue };
+
+    public static bool Allows(AccessKey? key, string action, IRequestKeys facts)
+        => IsRootKey(key) || (key is not null && Decide(key.Principal, action, facts, out _).IsAllowed);
+
+    /// <summary>Whether the caller has all actions of a route of <see cref="AdminRoutes"/>.</summary>
+    public static bool AllowsRoute(AccessKey? key, string route, IRequestKeys facts)
+        => IsRootKey(key) || (AdminRoutes.All.Contains(route) && AdminRoutes.All[route].All(one => Allows(key, one, facts)));
+
+    /// <summary>True for a caller with at least one admin action.</summary>
+    public static bool AllowsAny(AccessKey? key, IRequestKeys facts) => AdminRoutes.Actions.Any(one => Allows(key, one, facts));
+
+    /// <summary>True if a policy of the caller grants <c>rewind:Restore</c> on some bucket.</summary>
+    public static bool MayRestoreSome(AccessKey? key) => key is not null
+        && key.Principal.Policies.Any(policy => policy.Scope >= PolicyScope.Restores && policy.Names(RewindAction.Restore));
+
+    public static Decision Decide(PolicyPrincipal caller, string action, IRequestKeys facts, out AccessRequest request)
+    {
+        request = new AccessRequest(caller, action, "*", facts);
+        return PolicyEngine.Decide(request, new AccessTarget { Owner = caller.Account });
+    }
+
+    /// <summary>What a caller is told about a denied route. Only the trace gets the deciding statement.</summary>
+    public static string DenialOf(AccessKey key, string route, IRequestKeys facts)
+    {
+        string action = AdminRoutes.All[route].FirstOrDefault(one => !Allows(key, one, facts)) ?? "";
+        if (action.Length == 0)
+            return $"{key.Principal.Title} has no admin permission for this request.";
+        Decision decision = Decide(key.Principal, action, facts, out AccessRequest request);
+        RequestTrace.Current?.Denial = decision.Explain(request);
+        return decision.Reason is DecisionReason.OutOfScope or DecisionReason.NoAdminCredential
+            ? decision.Explain(request)
+            : $"{key.Principal.Title} may not perform {action}. Ask an administrator for a policy that allows it.";
+    }
 }

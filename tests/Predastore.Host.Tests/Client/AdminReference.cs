@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Predastore.Http.Admin;
+using Predastore.Http.Policies;
 
 namespace Predastore.Host.Tests.Client;
 
@@ -17,6 +18,7 @@ internal sealed class AdminReference
 
         - [Actions](#actions)
         - [Identity actions](#identity-actions): accounts, users, access keys, KMS keys and rate limits
+        - [Permissions](#permissions)
         - [Requests and responses](#requests-and-responses)
         - [Status](#status)
 
@@ -25,7 +27,7 @@ internal sealed class AdminReference
         Send `POST /_/admin/ACTION` to the S3 port of any node, with a JSON body of at most 256 KiB. An empty body is
         treated as `{}`, and read-only actions also accept GET.
 
-        Sign the request with Signature Version 4, as for S3, using an administrator's access key from the cluster file.
+        Sign the request with Signature Version 4, as for S3, using the root key or a key with the [permission](#permissions).
         The signature must be in the `Authorization` header and must cover the body. Any other request gets 403.
 
         `GET /_/status` needs the same signature and returns [ClusterStatus](#clusterstatus), which is what
@@ -48,6 +50,7 @@ internal sealed class AdminReference
         | Status | `error` | Meaning |
         |---|---|---|
         | 400 | `invalid` | The request is malformed, or a value is not valid. |
+        | 403 | `denied` | The request needs a further permission. A denial of the whole action is an S3 error document. |
         | 404 | `notfound` | The action, or the resource that it refers to, does not exist. |
         | 409 | `refused` | The action would be unsafe, or is not possible in the current state. |
         | 503 | `unavailable` | Nothing was applied. You can retry, also on another node. |
@@ -83,6 +86,7 @@ internal sealed class AdminReference
         }
 
         page.Append('\n').Append(IdentityActionReference.Text);
+        page.Append(Permissions());
         page.Append("\n## Requests and responses\n");
         NameOf(AdminErrorJson.Default.AdminError);
         int status = Describe(page, 0);
@@ -91,6 +95,22 @@ internal sealed class AdminReference
         Describe(page, status);
         return page.ToString();
     }
+
+    private static string Permissions() => """
+
+        ## Permissions
+
+        [Administrators](../guides/administrators.md) explains how to grant these. A route in several rows needs all of them.
+        `AddUser` and similar actions also need the permissions for the groups and policies that they assign. Each built-in policy
+        includes those before it.
+
+        | Permission | Built-in policy | Actions, identity actions and calls of `mc admin` |
+        |---|---|---|
+
+        """ + string.Concat(AdminRoutes.Actions.Select(action => Row(
+            $"`{action}`", $"Cluster{Enum.GetValues<AdminRoutes.Tier>().First(tier => AdminRoutes.ActionsOf(tier).Contains(action))}",
+            string.Join(", ", AdminRoutes.All.Where(route => route.Contains(action))
+                .Select(route => $"`{route.Key.Replace(AdminRoutes.OfIdentity(""), "")}`")))));
 
     private static string Row(params string[] cells) => $"| {string.Join(" | ", cells)} |\n";
 

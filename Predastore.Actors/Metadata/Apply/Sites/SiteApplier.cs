@@ -43,6 +43,8 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
 
         if (ApplyStep(site, change) is { } refusal)
             return refusal;
+        if (change.HasPeerLevel)
+            site.PeerLevel = change.PeerLevel;
         Rows.Put(KeySchema.Site, site);
         return new CommandResult { Site = new SitePage { Row = site } };
     }

@@ -80,7 +80,7 @@ internal sealed class SitePairing(
         effects.RemoveInboundSiteStreams();
         _rows.Clear(KeySchema.StagedTable);
         site.SetRole(SiteRole.SiteNone, epoch: 0, context.TimeMs);
-        (site.Remote, site.PeerCluster, site.PeerEra) = ("", ByteString.Empty, 0);
+        (site.Remote, site.PeerCluster, site.PeerEra, site.PeerLevel) = ("", ByteString.Empty, 0, 0);
         (site.Settings, site.Confirmed, site.Whole, site.Inbox, site.UntilMs) = (null, 0, false, null, 0);
         site.Noted.Clear();
         _rows.Clear(KeySchema.SiteNoteTable);

@@ -12,7 +12,10 @@ internal static class AccessCommands
 {
     public static IEnumerable<Command> Create(CommandContext context)
     {
-        yield return new Command("access", "Explain why a request is allowed or denied.") { Explain().Create(context) };
+        yield return new Command("access", "Explain why a request is allowed or denied, and list the administrators.")
+        {
+            Explain().Create(context), AdministratorCommands.List().Create(context),
+        };
         yield return new Command("bucket-policy", "Manage the policy of any bucket, even one that locks out the bucket's owner.")
         {
             Policy("show", "Show the policy of a bucket.", needsFile: false, remove: false).Create(context),
@@ -29,7 +32,8 @@ internal static class AccessCommands
         Option<string?> token = IdentityVerb.Optional("--session-token", "The token, if the access key is temporary.", "TOKEN");
         Option<bool> anonymous = new("--anonymous") { Description = "Evaluate an anonymous (unsigned) request." };
         Option<string> action = IdentityVerb.Needed("--action", "The action, such as s3:GetObject.", "ACTION");
-        Option<string> resource = IdentityVerb.Needed("--resource", "The resource, such as arn:aws:s3:::BUCKET/KEY.", "ARN");
+        Option<string?> resource = IdentityVerb.Text(
+            "--resource", "The resource, such as arn:aws:s3:::BUCKET/KEY. Only an admin action needs none.", "ARN");
         Option<string[]> with = IdentityVerb.Several("--with", "A condition key of the request, such as aws:SourceIp=192.0.2.1.", "KEY=VALUE");
         return new(IdentityActions.Explain)
         {
@@ -38,7 +42,11 @@ internal static class AccessCommands
             Read = result => new AccessQuestion
             {
                 Account = result.GetValue(account), User = result.GetValue(user), Key = result.GetValue(key), Anonymous = result.GetValue(anonymous),
-                Action = result.GetValue(action)!, Resource = result.GetValue(resource)!, SessionToken = result.GetValue(token),
+                Action = result.GetValue(action)!, SessionToken = result.GetValue(token),
+                Resource = result.GetValue(resource)
+                    ?? (result.GetValue(action)!.StartsWith("admin:", StringComparison.OrdinalIgnoreCase)
+                        ? "*"
+                        : throw new StartupException("Option '--resource' is required.", ExitCode.Usage)),
                 Keys = (result.GetValue(with) ?? []).Select(pair => pair.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair.ElementAtOrDefault(1) ?? ""),
             },
             Show = (console, answer) =>

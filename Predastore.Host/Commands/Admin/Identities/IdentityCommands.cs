@@ -80,6 +80,8 @@ internal static class IdentityCommands
             Make("revoke", "Detach a policy from a user or group.", "RevokePolicy", [.. Holder(), (Needed("--policy", "The policy. The permissions from --may-read and --may-write are in the policy bucket-rights."), "PolicyName")],
                 Done("Revoked. The change takes effect immediately.")).Create(context),
             Make("remove", "Remove a policy that is not attached to anyone.", "DeletePolicy", [(Needed("--arn", "The policy's ARN, as shown by 'policy list'.", "ARN"), "PolicyArn")], Done("The policy is removed.")).Create(context),
+            AdministratorCommands.Enable().Create(context),
+            AdministratorCommands.Disable().Create(context),
         };
     }
 

@@ -1,0 +1,62 @@
+using System.Xml.Linq;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Identity;
+using Predastore.Http.PolicyRows;
+
+namespace Predastore.Http.Iam;
+
+/// <summary>Enables the admin actions of an existing or imported policy, and lists who has admin permissions.</summary>
+internal static class AdministratorActions
+{
+    public static readonly IReadOnlyDictionary<string, IamAction> All = new Dictionary<string, IamAction>
+    {
+        ["EnableAdminPolicy"] = call => SetAsync(call, isEnabled: true),
+        ["DisableAdminPolicy"] = call => SetAsync(call, isEnabled: false),
+        ["ListAdministrators"] = ListAsync,
+    };
+
+    private static async Task<object?[]> SetAsync(IamCall call, bool isEnabled)
+    {
+        IdentityRow policy = await call.FindAsync(IdentityType.IdentityPolicy, call.Needed("PolicyName"));
+        if (isEnabled)
+        {
+            await call.RequireLevelOfSitesAsync(Feature.Administrators, "Administration by policy");
+            PolicyTexts.Default(policy).Scope = PolicyScope.Cluster;
+        }
+        else
+        {
+            foreach (PolicyVersion version in policy.Versions.Where(version => version.Scope == PolicyScope.Cluster))
+                version.Scope = PolicyScopes.SpellsRestore(version.Text) ? PolicyScope.Restores : PolicyScope.Account;
+        }
+
+        bool isDryRun = call.OneOf("DryRun", "true", "false") == "true";
+        if (!isDryRun)
+            call.Put(policy);
+        List<IdentityRow> all = await PolicyActions.UsersAsync(call, "");
+        HashSet<string> direct = [.. all.Where(row => row.Policies.Contains(policy.Id)).Select(row => row.Id)];
+        return
+        [
+            IamXml.Flag("DryRun", isDryRun),
+            new XElement("PolicyDocument", PolicyTexts.Default(policy).Text.ToStringUtf8()),
+            IamXml.List("Holders", all.Where(row => direct.Contains(row.Id) || row.Groups.Any(direct.Contains)), Arns.Of),
+        ];
+    }
+
+    private static async Task<object?[]> ListAsync(IamCall call)
+    {
+        call.RequireNothing();
+        List<IdentityRow> holders = [];
+        IdentityType[] kinds = [IdentityType.IdentityUser, IdentityType.IdentityGroup, IdentityType.IdentityRole];
+        foreach (IdentityType kind in call.Gate.Store.FeatureLevel < Feature.Administrators ? [] : kinds)
+        {
+            var query = new ListIdentities { Kind = kind, AllAccounts = true };
+            holders.AddRange(await call.Gate.Store.ListIdentitiesAsync(query, call.Cancel).ToListAsync(call.Cancel));
+        }
+
+        var stored = new AdminIdentities(call);
+        List<XElement[]> found = [];
+        foreach (IdentityRow row in (await stored.AmongAsync(holders)).OrderBy(Arns.Of, StringComparer.Ordinal))
+            found.Add([new("Arn", Arns.Of(row)), new("Policies", string.Join(' ', (await stored.PoliciesAsync(row)).Distinct()))]);
+        return [IamXml.List("Administrators", found, one => one)];
+    }
+}

@@ -1,0 +1,157 @@
+namespace Predastore.Http.Policies;
+
+/// <summary>
+/// The policy actions that each admin route needs, with MinIO's names where MinIO has one. A route in several rows needs all of
+/// their actions. Only the root key can call a route that is in none.
+/// </summary>
+public static class AdminRoutes
+{
+    /// <summary>The route of <c>/_/status</c>.</summary>
+    public const string Status = "status";
+
+    /// <summary>Also needed for any change to an identity or policy that has admin permissions.</summary>
+    public const string ManageAdministrators = "admin:ManageAdministrators";
+
+    // An action, with its routes of the admin API, its identity actions, and its calls of mc.
+    private static readonly Row[] Table =
+    [
+        new("ServerInfo", Tier.Monitoring, Mc: "GET info", Api: """
+            status, backup/snapshots, backup/status, code/show, events/list, master-key/list, move/status, recovery/status,
+            replica/list, replication/status, rewind/status, upgrade/status
+            """),
+        new("StorageInfo", Tier.Monitoring, Api: "storage/list"),
+        new("DataUsageInfo", Tier.Monitoring, Api: "usage/list, usage/noncurrent", Mc: "GET datausageinfo"),
+        new("ServerTrace", Tier.Monitoring, Api: "trace/watch, traffic", Mc: "GET trace"),
+        new("GetBucketQuota", Tier.Monitoring, Mc: "GET get-bucket-quota"),
+        new("GetBucketTarget", Tier.Monitoring, Api: "remote/list", Mc: "GET list-remote-targets"),
+        new("SiteReplicationInfo", Tier.Monitoring, Api: "site/status"),
+
+        new("Heal", Tier.Operator, Api: "census, storage/scrub"),
+        new("Decommission", Tier.Operator, Api: "node/remove, storage/drain, storage/remove"),
+        new("ManageDisks", Tier.Operator, Api: "code/set, storage/add, storage/renew, storage/replace"),
+        new("ManageNodes", Tier.Operator,
+            Api: "node/add, node/maintenance, replica/add, replica/promote, replica/remove, replica/replace"),
+        new("ServerUpdate", Tier.Operator, Api: "upgrade/finish"),
+        new("ManageBackups", Tier.Operator, Api: "backup/accept, backup/resume"),
+        new("ExportBackup", Tier.Operator, Api: "backup/cluster-file, backup/data, backup/hold, backup/key, backup/metadata"),
+
+        new("RestoreBackup", Api: "backup/restore, backup/restore-data"),
+        new("Recover", Api: "recovery/accept-clock, recovery/release-shards, recovery/resume"),
+        new("ConfigUpdate", Mc: "GET get-config-kv, PUT set-config-kv, DELETE del-config-kv", Api: """
+            events/remove, events/resend, events/resume, events/set, events/skip, events/test, events/waiting, settings/set,
+            settings/show
+            """),
+        new("ManageMasterKeys", Api: "master-key/confirm-saved, master-key/distribute, master-key/use"),
+        new("KMSCreateKey", Identity: "CreateEncryptionKey", Mc: "POST kms/key/create"),
+        new("KMSKeyStatus", Identity: "ListEncryptionKeys", Mc: "GET kms/key/status, GET kms/key/list"),
+        new("KMSSetKeyStatus", Identity: "SetEncryptionKeyStatus"),
+        new("SetBucketQuota", Api: "quota/set", Mc: "PUT set-bucket-quota"),
+        new("ManageRateLimits", Identity: "ListRequestLimits, SetAccountLimits, SetBucketLimits, SetUserLimits"),
+        new("GetAuditTrail", Api: "identity/audit"),
+        new("ExplainAccess", Api: "access/explain, public-access/list"),
+        new("ManageBucketAccess", Api: "bucket/policy, public-access/repair, public-access/set", Identity: "SetPublicAccess"),
+        new("GetRewindLog", Api: "rewind/incidents, rewind/log"),
+        new("RewindRestore", Api: "rewind/cancel, rewind/plan, rewind/progress, rewind/restore"),
+        new("ManageRewind", Api: "rewind/limit, rewind/purge, rewind/set"),
+        new("Migrate", Api: "move/cancel, move/cut, move/finish, move/keys, move/limit, move/report, move/slashes, move/start"),
+        new("ImportIAM", Api: "identity/import, move/start", Mc: "PUT import-iam-v2"),
+        new("ImportBucketMetadata", Api: "identity/import, move/start", Mc: "PUT import-bucket-metadata"),
+        new("SetBucketTarget", Api: "remote/remove, remote/set", Mc: "PUT set-remote-target, DELETE remove-remote-target"),
+        new("AcceptReplication", Api: "remote/accept, remote/revoke"),
+        new("ReplicationDiff", Api: "replication/findings"),
+        new("ManageReplication", Api: """
+            replication/pause, replication/remove, replication/resend, replication/resume, replication/share, replication/verify
+            """),
+        new("SiteReplicationAdd", Api: "site/join"),
+        new("SiteReplicationRemove", Api: "site/leave"),
+        new("SiteReplicationOperation", Api: "site/promote, site/rejoin, site/report, site/switch"),
+
+        new("ManageAdministrators", Identity: "DisableAdminPolicy, EnableAdminPolicy"),
+        new("ManageAccounts", Identity: "CreateAccount, DeleteAccount"),
+        new("ListUsers", Identity: "GetAccountSummary, ListAccountAliases, ListAccounts, ListAdministrators, ListUsers",
+            Mc: "GET list-users"),
+        new("GetUser", Mc: "GET user-info", Identity: """
+            GetLoginProfile, GetUser, ListAttachedUserPolicies, ListGroupsForUser, ListMFADevices, ListSSHPublicKeys,
+            ListServiceSpecificCredentials, ListSigningCertificates, ListUserPolicies, ListUserTags, ListVirtualMFADevices
+            """),
+        new("CreateUser", Identity: "AddUser, CreateUser, SetUser, TagUser, UntagUser, UpdateUser", Mc: "PUT add-user"),
+        new("DeleteUser", Identity: "DeleteLoginProfile, DeleteUser, RemoveUser", Mc: "DELETE remove-user"),
+        new("EnableUser", Mc: "PUT set-user-status"),
+        new("ListGroups", Identity: "ListGroups", Mc: "GET groups"),
+        new("GetGroup", Identity: "GetGroup, ListAttachedGroupPolicies, ListGroupPolicies", Mc: "GET group"),
+        new("AddUserToGroup", Identity: "AddGroup, AddUserToGroup, CreateGroup, UpdateGroup", Mc: "PUT update-group-members"),
+        new("RemoveUserFromGroup", Identity: "DeleteGroup, RemoveGroup, RemoveUserFromGroup"),
+        new("EnableGroup", Mc: "PUT set-group-status"),
+        new("ListUserPolicies", Identity: "ListEntitiesForPolicy, ListPolicies",
+            Mc: "GET list-canned-policies, GET idp/builtin/policy-entities"),
+        new("GetPolicy", Mc: "GET info-canned-policy", Identity: """
+            GetGroupPolicy, GetPolicy, GetPolicyVersion, GetRolePolicy, GetUserPolicy, ListPolicyTags, ListPolicyVersions
+            """),
+        new("CreatePolicy", Mc: "PUT add-canned-policy", Identity: """
+            CreatePolicy, CreatePolicyVersion, PutGroupPolicy, PutRolePolicy, PutUserPolicy, SetDefaultPolicyVersion, SetPolicy,
+            TagPolicy, UntagPolicy
+            """),
+        new("DeletePolicy", Identity: "DeletePolicy, DeletePolicyVersion", Mc: "DELETE remove-canned-policy"),
+        new("UpdatePolicyAssociation", Mc: "POST idp/builtin/policy/attach, POST idp/builtin/policy/detach"),
+        new("AttachUserOrGroupPolicy", Mc: "PUT set-user-or-group-policy", Identity: """
+            AllowGroup, AttachGroupPolicy, AttachRolePolicy, AttachUserPolicy, DeleteGroupPolicy, DeleteRolePermissionsBoundary,
+            DeleteRolePolicy, DeleteUserPermissionsBoundary, DeleteUserPolicy, DetachGroupPolicy, DetachRolePolicy,
+            DetachUserPolicy, GrantRights, PutGroupPolicy, PutRolePermissionsBoundary, PutRolePolicy, PutUserPermissionsBoundary,
+            PutUserPolicy, RevokePolicy, SetUser
+            """),
+        new("ListServiceAccounts", Identity: "FindAccessKey, GetAccessKeyLastUsed, ListAccessKeys, ListKeysToReview",
+            Mc: "GET list-service-accounts, GET info-service-account, GET list-access-keys-bulk, GET info-access-key"),
+        new("CreateServiceAccount", Identity: "AddKey, CreateAccessKey, ImportAccessKey", Mc: "PUT add-service-account"),
+        new("UpdateServiceAccount", Identity: "ImportAccessKey, SetKeyStatus, UpdateAccessKey",
+            Mc: "POST update-service-account"),
+        new("RemoveServiceAccount", Identity: "DeleteAccessKey, EndSessions, RemoveKey", Mc: "DELETE delete-service-account"),
+        new("ListRoles", Identity: """
+            GetOpenIDConnectProvider, GetRole, ListAttachedRolePolicies, ListInstanceProfilesForRole,
+            ListOpenIDConnectProviderTags, ListOpenIDConnectProviders, ListRolePolicies, ListRoleTags, ListRoles
+            """),
+        new("ManageRoles", Identity: """
+            AddClientIDToOpenIDConnectProvider, AllowGroup, CreateOpenIDConnectProvider, CreateRole, DeleteOpenIDConnectProvider,
+            DeleteRole, DisallowGroup, RemoveClientIDFromOpenIDConnectProvider, TagOpenIDConnectProvider, TagRole,
+            UntagOpenIDConnectProvider, UntagRole, UpdateAssumeRolePolicy, UpdateOpenIDConnectProviderCa,
+            UpdateOpenIDConnectProviderThumbprint, UpdateRole, UpdateRoleDescription
+            """),
+    ];
+
+    /// <summary>The weakest built-in policy that allows an action.</summary>
+    public enum Tier
+    {
+        Monitoring,
+        Operator,
+        Administrator,
+    }
+
+    /// <summary>The actions of each route.</summary>
+    public static ILookup<string, string> All { get; } = Table
+        .SelectMany(row => row.Routes, (row, route) => (route, row.Action)).ToLookup(one => one.route, one => one.Action);
+
+    /// <summary>Routes that <c>rewind:Restore</c> also opens. Their handlers check the bucket.</summary>
+    public static IReadOnlyList<string> OfTeams { get; } = [];
+
+    /// <summary>Routes whose request names an identity action, which then decides.</summary>
+    public static IReadOnlyList<string> OfIdentityCalls { get; } = ["identity/change", "identity/read"];
+
+    public static IEnumerable<string> Actions => ActionsOf(Tier.Administrator);
+
+    public static IEnumerable<string> ActionsOf(Tier tier) => Table.Where(row => row.From <= tier).Select(row => row.Action);
+
+    /// <summary>The route of an identity action, such as <c>AddUser</c>.</summary>
+    public static string OfIdentity(string action) => $"identity {action}";
+
+    /// <summary>The route of a call of mc, such as <c>PUT add-user</c>.</summary>
+    public static string OfMc(string call) => $"mc {call}";
+
+    private sealed record Row(string Name, Tier From = Tier.Administrator, string Api = "", string Identity = "", string Mc = "")
+    {
+        public string Action => ScopedActions.Admin + Name;
+
+        public IEnumerable<string> Routes => [.. Split(Api), .. Split(Identity).Select(OfIdentity), .. Split(Mc).Select(OfMc)];
+
+        private static string[] Split(string list)
+            => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+    }
+}
