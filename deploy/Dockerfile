@@ -9,7 +9,7 @@ RUN set -- /program/* && if [ $# != 1 ]; then echo 'Name one archive with --buil
 
 FROM debian:13-slim AS root
 RUN apt-get update \
-  && apt-get install -y --no-install-recommends ca-certificates curl jq libnuma1 libssl3t64 libstdc++6 tzdata \
+  && apt-get install -y --no-install-recommends ca-certificates curl jq libldap2 libnuma1 libssl3t64 libstdc++6 tzdata \
   && rm -rf /var/lib/apt/lists/* \
   && useradd --uid 10001 --home-dir /var/lib/predastore --shell /usr/sbin/nologin predastore \
   && install -d -o predastore -g predastore /etc/predastore /var/lib/predastore \

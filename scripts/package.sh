@@ -15,6 +15,7 @@ DEPLOY=$ROOT/deploy
 IMAGE_SUITE=trixie
 # Shells and curl are for the commands and health checks of compose files. The jobs of the Helm chart also need jq.
 IMAGE_PACKAGES='base-files,bash,ca-certificates,coreutils,curl,dash,grep,jq,libc6,libgcc-s1,libnuma1,libssl3t64,libstdc++6,sed,tzdata'
+IMAGE_PACKAGES+=,libldap2
 # Not root, and not a user that the host knows.
 IMAGE_USER=10001
 OCI=application/vnd.oci
@@ -115,7 +116,7 @@ Section: net
 Priority: optional
 Installed-Size: $(du -sk "$tree" | cut -f 1)
 Depends: libc6 (>= 2.34), libgcc-s1, libssl3, libstdc++6, systemd | systemd-standalone-sysusers
-Recommends: ca-certificates, libmsquic, libnuma1
+Recommends: ca-certificates, libldap2 | libldap-2.5-0, libmsquic, libnuma1
 Description: distributed object store that speaks the S3 API
  Predastore splits each object into erasure-coded, encrypted shards on the
  disks of several hosts, and replicates the metadata with Raft.

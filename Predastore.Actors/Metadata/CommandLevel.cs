@@ -19,7 +19,8 @@ public static class CommandLevel
     /// <summary>The level from which gateways enforce the status of an identity.</summary>
     internal static uint OfStatus(IdentityRow? row) => Highest(
         From(Feature.DisabledUsers, row is { Inactive: true, Kind: IdentityType.IdentityUser or IdentityType.IdentityGroup }),
-        From(Feature.Administrators, row is { AffectsAdministration: true }));
+        From(Feature.Administrators, row is { AffectsAdministration: true }),
+        From(Feature.Ldap, row is { Directory: not null } or { Ldap: not null }));
 
     private static uint OfOperation(Command command, IReadOnlyDictionary<string, uint>? settings) => command.OpCase switch
     {

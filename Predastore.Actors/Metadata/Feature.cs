@@ -278,6 +278,9 @@ public static class Feature
     /// <summary>Policies can grant admin actions and restores. Two sites record each other's feature level.</summary>
     public const uint Administrators = 5;
 
+    /// <summary>The LDAP configuration, and the users and groups of the directory.</summary>
+    public const uint Ldap = 5;
+
     /// <summary>Nodes pass a new master key to each other.</summary>
     public const uint KeyDistribution = 5;
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
+using Predastore.Http.Admin.Ldap;
 using Predastore.Http.Migration.Volume;
 using Predastore.Http.Server;
 using Predastore.Shards.Transport;
@@ -148,6 +149,9 @@ public sealed record NodeOptions
 
     /// <summary>True to switch on the store-wide setting for public ACLs before the node is ready.</summary>
     public bool IgnoresPublicAcls { get; init; }
+
+    /// <summary>Null leaves the stored LDAP configuration as it is.</summary>
+    public LdapEnvironment? Ldap { get; init; }
 
     /// <summary>Makes the job that looks after the files of <c>s3d server</c>; null for a node of a cluster.</summary>
     public Func<ClusterNode, Job>? StoreJob { get; init; }

@@ -13,6 +13,7 @@ using Predastore.Host.Nats;
 using Predastore.Host.Operate;
 using Predastore.Host.Status;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Ldap;
 using Predastore.Http.Console;
 using Predastore.Http.Identity;
 using Predastore.Http.Identity.Vault;
@@ -60,6 +61,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private NodeTelemetry? _telemetry;
     private LeaderMetrics? _leaderMetrics;
     private BackupMonitor? _backups;
+    private LdapStartJob? _ldapStart;
     private Task _jobs = Task.CompletedTask;
 
     private RunningNode(NodeOptions options, ClusterNode node, ClusterTrust? trust, ILoggerFactory loggers)
@@ -92,6 +94,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         {
             // A job that has waited for the health check writes to these buckets at once.
             bool ready = HasJoined && !LacksRewind && _import.IsPrepared
+                && (Options.Ldap is null || _ldapStart is { IsPending: false })
                 && (_buckets.IsDone || Options.Cluster.IsFromFile);
             if (ready)
                 _hasBeenReady = true;
@@ -209,6 +212,14 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         AuthEntry root = Options.Cluster.Auths[0];
         foreach (Job job in _import.Jobs(door.Gate, root.AccountId, root.AccessKeyId, () => _node.IsReady))
             yield return job;
+        if (_node.LeaderRows is not null)
+            yield return new LdapSyncJob(door.Gate).Job;
+        if (Options.Ldap is { } ldap)
+        {
+            _ldapStart = new LdapStartJob(door.Gate, root.AccountId, ldap, () => HasJoined);
+            yield return _ldapStart.Job;
+        }
+
         yield return door.Site!.WatchJob(() => _node.IsReady);
         yield return door.Site.ComparisonJob;
         if (_node.LeaderRows is not null)

@@ -4,6 +4,7 @@ using Predastore.Host.Files;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Admin.Exposure;
+using Predastore.Http.Admin.Ldap;
 using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Admin.Rewind;
 using Predastore.Http.Admin.Users;
@@ -31,6 +32,7 @@ internal static class NodeAdmin
         CurrentFile current, ClusterNode node, Gate gate, LiveTraffic traffic, SiteOptions site) =>
     [
         .. new IdentityAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
+        .. new LdapAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new PublicAccessAdmin(gate, new MinioOrigins(gate)).Actions(),
         .. new QuotaAdmin(gate).Actions(),
         .. Events(gate, node).Actions(),

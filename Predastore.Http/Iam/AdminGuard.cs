@@ -83,6 +83,9 @@ internal sealed class AdminGuard(IamCall call)
             return "it has admin permissions";
         if (await _stored.AdministersAsync(row))
             return "it would have admin permissions";
+
+        // A group of the LDAP directory has members before it has a row.
+        old ??= row is { Directory: not null } ? row : null;
         bool isProvider = (old ?? row)?.Kind == IdentityType.IdentityProvider;
         if (!isProvider && old?.Kind is not (IdentityType.IdentityGroup or IdentityType.IdentityPolicy))
             return null;
@@ -94,7 +97,8 @@ internal sealed class AdminGuard(IamCall call)
         List<IdentityRow> groups =
             await _stored.FindAsync(IdentityType.IdentityGroup, _administrators.SelectMany(user => user.Groups));
         return _administrators.Concat(groups)
-            .Any(holder => holder.Id == old!.Id || holder.Boundary == old.Id || holder.Policies.Contains(old.Id))
+            .Any(holder => holder.Id == old!.Id || holder.Boundary == old.Id || holder.Policies.Contains(old.Id)
+                || holder.Groups.Contains(old.Id))
             ? "it applies to an administrator"
             : null;
     }

@@ -15,6 +15,7 @@ internal static class GivenUsers
     {
         if (await call.PeekAsync(IdentityType.IdentityUser, name) is { } known)
             return known.Name == name ? known : throw IamError.Exists($"Names are case-insensitive, and the user {known.Name}");
+        await DirectoryRows.RequireNoLoginAsync(call, name);
         IdentityRow user = call.New(IdentityType.IdentityUser, "AIDA", name);
         user.Path = "/";
         call.Put(user);

@@ -1,6 +1,7 @@
 using System.Xml.Linq;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
+using Predastore.Http.Identity.Ldap;
 using Predastore.Http.PolicyRows;
 
 namespace Predastore.Http.Iam;
@@ -59,7 +60,7 @@ internal static class GroupActions
             (IdentityRow group, IdentityRow user) = await MemberAsync(call);
             if (user.Groups.Contains(group.Id))
                 return [];
-            if (user.Groups.Count >= GroupsMax)
+            if (user.Groups.Count(id => !DirectoryNames.IsGroupId(id)) >= GroupsMax)
                 throw IamError.Limit($"Cannot exceed quota for GroupsPerUser: {GroupsMax}");
             user.Groups.Add(group.Id);
             call.Put(user);

@@ -5,6 +5,7 @@ using Predastore.Actors.Sites;
 using Predastore.Actors.Tracing;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
+using Predastore.Http.Identity.Ldap;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 using Predastore.Http.Requests;
@@ -77,6 +78,8 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
         {
             if (_change.Puts.Count + _change.Deletes.Count == 0)
                 return null;
+            foreach (IdentityRow row in _change.Puts)
+                DirectoryNames.RequireUnedited(row);
             _change.Expected = _readAt ?? 0;
             _change.Audit = caller.Name.Length == 0 ? null : new AuditRow
             {
@@ -243,7 +246,12 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
 
     /// <summary>An identity by name; null if there is none. Nobody's rights are asked for.</summary>
     public async Task<IdentityRow?> PeekAsync(IdentityType kind, string name)
-        => (await FindAsync(new IdentityName { Kind = kind, Account = Account, Folded = Arns.Fold(name) })).SingleOrDefault();
+    {
+        // The search for a login name reads all directory users, so only a root or an administrator may start it.
+        if (caller.Principal.Kind == PrincipalKind.Root || DirectoryNames.HasDn(name))
+            name = await DirectoryNames.ResolveAsync(gate.Store, Account, name, cancel);
+        return (await FindAsync(new IdentityName { Kind = kind, Account = Account, Folded = Arns.Fold(name) })).SingleOrDefault();
+    }
 
     /// <summary>Identities by name; those that do not exist are left out. Nobody's rights are asked for.</summary>
     public async Task<List<IdentityRow>> PeekAsync(IdentityType kind, IEnumerable<string> names)

@@ -26,7 +26,7 @@ internal sealed partial class IdentityDoor(Gate gate, ILogger log)
     private static readonly XNamespace Sts = "https://sts.amazonaws.com/doc/2011-06-15/";
 
     private readonly IamApi _api = new(gate);
-    private readonly StsActions _sts = new(new WebIdentities(gate.Store, gate.Time, log));
+    private readonly StsActions _sts = new(new WebIdentities(gate.Store, gate.Time, log), new LdapSignIn(gate));
 
     /// <summary>True for a request that is for this door and no operation of S3.</summary>
     public static bool IsFor(HttpRequest request, RawTarget target, ResourceName name)
@@ -56,6 +56,14 @@ internal sealed partial class IdentityDoor(Gate gate, ILogger log)
             object?[] content = isSts
                 ? await _sts.RunAsync(_api, caller, action, form, http.RequestAborted)
                 : await _api.RunAsync(caller, action, form, http.RequestAborted);
+
+            // The logs name the person who has signed in, however the login name was spelled.
+            if (action == LdapSignIn.Action && content is [XElement issued])
+            {
+                RequestRecord.Of(http)?.Caller = await gate.Identities.FindCallerAsync(
+                    issued.Element("AccessKeyId")?.Value, issued.Element("SessionToken")?.Value, http.RequestAborted);
+            }
+
             var answer = new XElement(action + "Response");
 
             // Programs look for the result of an action by its name, where the API has one.

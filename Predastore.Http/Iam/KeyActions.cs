@@ -106,6 +106,8 @@ internal static class KeyActions
     /// <param name="isForOwner">True if the new key is for the owner of that key.</param>
     public static string? FindBar(AccessKey maker, bool isForOwner) => maker switch
     {
+        // A session from a directory password takes the place of the long-term key, which such a user does not have at first.
+        { Session.Key: null, Principal: { Directory: not null, SessionPolicies: null } } => null,
         { Session.Kind: not IdentityType.IdentityRole }
             => "Temporary credentials of a user or root cannot create a long-term access key. Sign with a long-term access key.",
         { Principal.SessionPolicies: not null } when !isForOwner

@@ -13,6 +13,8 @@ internal static class Named
     {
         if (await call.PeekAsync(kind, name) is not null)
             throw IamError.Exists($"The {Arns.NameOf(kind)} {name}");
+        if (kind == IdentityType.IdentityUser)
+            await DirectoryRows.RequireNoLoginAsync(call, name);
     }
 
     /// <summary>Refuses to delete what still has policies.</summary>

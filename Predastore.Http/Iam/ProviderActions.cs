@@ -139,7 +139,6 @@ internal static class ProviderActions
         .Certificates(provider.Ca.ToStringUtf8(), "the CA")
         .Select(certificate => $"{certificate.Subject}, until {certificate.NotAfter.ToUniversalTime():u}");
 
-    // Only the certificates are stored, because the file may have a private key as well.
     private static ByteString Ca(IamCall call)
     {
         if (call["Ca"] is not { } text)
@@ -151,6 +150,12 @@ internal static class ProviderActions
                     + "Run 's3d admin upgrade finish' first.");
         }
 
+        return CertificatesOf(text);
+    }
+
+    /// <summary>Only the certificates of a CA are stored, because its file may have a private key as well.</summary>
+    public static ByteString CertificatesOf(string text)
+    {
         try
         {
             return text.Length <= CaCharactersMax

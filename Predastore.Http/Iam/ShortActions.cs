@@ -53,7 +53,11 @@ internal static class ShortActions
         ["RemoveGroup"] = async call =>
         {
             IdentityRow group = await call.FindAsync(IdentityType.IdentityGroup, call.Needed("GroupName"));
-            foreach (IdentityRow user in await call.ReferringAsync(IdentityType.IdentityUser, group.Id))
+
+            // The members of an LDAP group keep its id, because the group can get a row again.
+            List<IdentityRow> members =
+                group.Directory is null ? await call.ReferringAsync(IdentityType.IdentityUser, group.Id) : [];
+            foreach (IdentityRow user in members)
             {
                 user.Groups.Remove(group.Id);
                 call.Put(user);
@@ -65,7 +69,9 @@ internal static class ShortActions
         ["SetPolicy"] = SetPolicyAsync,
         ["GrantRights"] = async call =>
         {
-            IdentityRow row = await HolderAsync(call);
+            IdentityRow row = call["GroupName"] is { } group
+                ? await DirectoryRows.FindHolderAsync(call, IdentityType.IdentityGroup, group)
+                : await DirectoryRows.FindHolderAsync(call, IdentityType.IdentityUser, call.Needed("UserName"));
             XElement remarks = await GiveRightsAsync(call, row);
             call.Put(row);
             return [remarks];
@@ -133,7 +139,7 @@ internal static class ShortActions
     private static async Task<object?[]> AddKeyAsync(IamCall call)
     {
         IdentityRow owner = call["UserName"] is { } name
-            ? await call.FindAsync(IdentityType.IdentityUser, name)
+            ? await DirectoryRows.FindHolderAsync(call, IdentityType.IdentityUser, name)
             : new IdentityRow { Kind = IdentityType.IdentityAccount, Id = call.Account, Name = "root" };
         if (owner.Kind == IdentityType.IdentityAccount)
             call.Require(Arns.Of(owner));

@@ -11,7 +11,7 @@ using Predastore.Http.PolicyRows;
 namespace Predastore.Http.Iam;
 
 /// <summary>The API of STS: who am I, and sessions for users and roles.</summary>
-internal sealed class StsActions(WebIdentities providers)
+internal sealed class StsActions(WebIdentities providers, LdapSignIn ldap)
 {
     /// <summary>What the calls of this API say in <c>Version</c>.</summary>
     public const string Version = "2011-06-15";
@@ -23,7 +23,8 @@ internal sealed class StsActions(WebIdentities providers)
     private const int PoliciesMax = 10;
     private const string WithWebIdentity = "AssumeRoleWithWebIdentity";
 
-    public static readonly FrozenSet<string> Names = ["GetCallerIdentity", "GetSessionToken", "AssumeRole", WithWebIdentity];
+    public static readonly FrozenSet<string> Names =
+        ["GetCallerIdentity", "GetSessionToken", "AssumeRole", WithWebIdentity, LdapSignIn.Action];
 
     // The claims that the policies of a session can still ask for.
     private static readonly string[] KeptClaims = ["sub", "aud", "oaud", "azp", "amr", "email", "app_id"];
@@ -34,7 +35,7 @@ internal sealed class StsActions(WebIdentities providers)
     private static readonly string[] SignsOfRole = ["arn:aws", ":iam:", "role/"];
 
     /// <summary>True for actions that come without a signature.</summary>
-    public static bool IsUnsigned(string action) => action == WithWebIdentity;
+    public static bool IsUnsigned(string action) => action is WithWebIdentity or LdapSignIn.Action;
 
     public Task<object?[]> RunAsync(
         IamApi api, IamCaller caller, string action, IReadOnlyDictionary<string, string> form, CancellationToken cancel)
@@ -42,6 +43,8 @@ internal sealed class StsActions(WebIdentities providers)
         if (Array.Find(Unchecked, form.ContainsKey) is { } lacking)
             throw IamError.Invalid(
                 $"Predastore does not support MFA or trusted contexts, so it cannot check {lacking}. Leave it out.");
+        if (action == LdapSignIn.Action)
+            return SignInAsync(api, caller, form, cancel);
         if (action == WithWebIdentity)
         {
             string account = Arns.TryParse(form.GetValueOrDefault("RoleArn", ""), out _, out string named, out _) ? named : "";
@@ -96,6 +99,21 @@ internal sealed class StsActions(WebIdentities providers)
             new XElement("SubjectFromWebIdentityToken", web.Subject), new XElement("Provider", web.Provider),
             new XElement("Audience", web.Audience),
         ];
+    }
+
+    private async Task<object?[]> SignInAsync(
+        IamApi api, IamCaller caller, IReadOnlyDictionary<string, string> form, CancellationToken cancel)
+    {
+        IdentityRow user = await ldap.RunAsync(caller, form, cancel);
+        return await api.RunAsync(caller with { Account = user.Account }, LdapSignIn.Action, form, async call =>
+        {
+            call.RequireNothing();
+            if (!SessionLabels.Of(call).IsEmpty || (call["RoleArn"] ?? call["TokenRevokeType"]) is not null)
+                throw IamError.Invalid($"{call.Action} takes no RoleArn, Tags, SourceIdentity or TokenRevokeType.");
+            int seconds = call.Number("DurationSeconds", SecondsDefault, SecondsMin, SessionTimes.SecondsMax);
+            Session session = SessionMaker.New(call, user.Account, user.Kind, user.Id, user.Directory.Login, seconds);
+            return [await CredentialsAsync(call, await BoundAsync(call, session))];
+        }, cancel);
     }
 
     // Such a session has no more rights than its caller, so he needs no right to get it. Tags could give it more.

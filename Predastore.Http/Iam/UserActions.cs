@@ -1,6 +1,7 @@
 using System.Xml.Linq;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
+using Predastore.Http.Identity.Ldap;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 
@@ -73,6 +74,10 @@ internal static class UserActions
     private static async Task<object?[]> DeleteAsync(IamCall call)
     {
         IdentityRow user = await call.FindAsync(IdentityType.IdentityUser, call.Needed("UserName"));
+
+        // The next sign-in would create the user again, without the status and the limits that an administrator has set.
+        if (user.Directory is not null)
+            throw DirectoryNames.Unmodifiable("Only an administrator can remove an LDAP user, with 's3d admin user remove'.");
         if ((await call.KeysOfAsync(user.Id)).Count > 0)
             throw IamError.DeleteConflict("Cannot delete entity, must delete access keys first.");
         Named.RequireBare(user);

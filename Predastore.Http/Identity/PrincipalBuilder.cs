@@ -1,6 +1,7 @@
 using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
+using Predastore.Http.Identity.Ldap;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 
@@ -27,13 +28,15 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
 
     /// <summary>True if a user, or one of the user's groups, is disabled.</summary>
     public bool IsDisabled(IdentityRow user)
-        => user.Inactive || user.Groups.Any(id => Find(IdentityType.IdentityGroup, id) is { Inactive: true });
+        => user.Inactive || user.Directory is { Revoked.Length: > 0 }
+            || user.Groups.Any(id => Find(IdentityType.IdentityGroup, id) is { Inactive: true });
 
     /// <summary>A user, with everything that is attached to him and to his groups.</summary>
     public PolicyPrincipal User(IdentityRow user) => PolicyPrincipal.User(user.Account, user.Path, user.Name, user.Id) with
     {
         Tags = user.Tags.ToDictionary(tag => tag.Name, tag => tag.Value, StringComparer.OrdinalIgnoreCase),
         Policies = IsDisabled(user) ? [DisabledUser] : PoliciesOf(user),
+        Directory = user.Directory is { } entry ? new(entry.Dn, entry.Login, [.. entry.Groups], entry.LoginTaken) : null,
         Boundary = user.Boundary.Length > 0 ? Attached(user.Boundary) : null,
     };
 
@@ -70,7 +73,7 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
 
     /// <summary>Policies of an identity and of its groups. A group that was not found denies everything: it might have a Deny.</summary>
     public IReadOnlyList<Policy> PoliciesOf(IdentityRow identity)
-        => [.. OwnPolicies(identity), .. identity.Groups.SelectMany(id => Find(IdentityType.IdentityGroup, id) is { } group ? OwnPolicies(group) : [Compile([], id)])];
+        => [.. OwnPolicies(identity), .. identity.Groups.SelectMany(GroupPolicies)];
 
     /// <summary>A policy by its id or ARN. One that is gone or cannot be read denies everything.</summary>
     public Policy Attached(string id)
@@ -118,6 +121,14 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
             ? [CompileBound(Encoding.UTF8.GetBytes(text), $"the policy of session {session}")]
             : (Policy[])[],
     ];
+
+    private IEnumerable<Policy> GroupPolicies(string id) => Find(IdentityType.IdentityGroup, id) switch
+    {
+        { } group => OwnPolicies(group),
+
+        // A group of the LDAP directory has no row until it gets a policy.
+        null => DirectoryNames.IsGroupId(id) ? [] : [Compile([], id)],
+    };
 
     private IEnumerable<Policy> OwnPolicies(IdentityRow identity)
         => identity.Policies.Select(Attached).Concat(

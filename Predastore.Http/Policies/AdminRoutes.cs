@@ -66,7 +66,8 @@ public static class AdminRoutes
         new("SiteReplicationRemove", Api: "site/leave"),
         new("SiteReplicationOperation", Api: "site/promote, site/rejoin, site/report, site/switch"),
 
-        new("ManageAdministrators", Identity: "DisableAdminPolicy, EnableAdminPolicy"),
+        new("ManageLdap", Api: "ldap/remove, ldap/set, ldap/show, ldap/sync, ldap/test"),
+        new("ManageAdministrators", Api: "ldap/remove, ldap/set", Identity: "DisableAdminPolicy, EnableAdminPolicy"),
         new("ManageAccounts", Identity: "CreateAccount, DeleteAccount"),
         new("ListUsers", Identity: "GetAccountSummary, ListAccountAliases, ListAccounts, ListAdministrators, ListUsers",
             Mc: "GET list-users"),

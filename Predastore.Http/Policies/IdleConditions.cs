@@ -29,7 +29,7 @@ internal static class IdleConditions
 
         // The claim of a token begins with the address of its provider, and a key of another service with one word.
         if (service is not ("aws" or "s3"))
-            return service.AsSpan().ContainsAny('.', ':', '/') ? null : Unknown;
+            return service.AsSpan().ContainsAny('.', ':', '/') || DirectoryKeys.Has(key) ? null : Unknown;
         if (!S3ConditionKeys.CanHaveValue(key, action: null))
             return Unknown;
         return service == "aws" || statement.Actions.Not || S3Actions.All.Concat(RewindAction.Forms).Any(HasIt)

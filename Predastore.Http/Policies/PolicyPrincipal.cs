@@ -120,6 +120,9 @@ public sealed record PolicyPrincipal
     /// <summary>Why this key or session has no admin permissions, whatever its policies allow; null if it can have them.</summary>
     public string? AdminBar { get; init; }
 
+    /// <summary>Null unless it is a user of the LDAP directory.</summary>
+    public DirectoryKeys? Directory { get; init; }
+
     /// <summary>The account itself.</summary>
     public static PolicyPrincipal Root(string account) => new(PrincipalKind.Root, account, $"arn:aws:iam::{account}:root", account);
 
@@ -161,14 +164,14 @@ public sealed record PolicyPrincipal
             "aws:principalisawsservice" => (true, Kind == PrincipalKind.Service ? "true" : "false"),
             "aws:principalservicename" or "aws:principalservicenameslist" => (true, Kind == PrincipalKind.Service ? Arn : null),
             "aws:userid" => (true, UserId.Length > 0 ? UserId : null),
-            "aws:username" => (true, UserName),
+            "aws:username" => (true, Directory?.UserName ?? UserName),
             "aws:tokenissuetime" => (true, TokenIssueTime?.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)),
             "aws:multifactorauthpresent" => (true, TokenIssueTime is null ? null : "false"),
             "aws:sourceidentity" => (true, SourceIdentity),
             "aws:federatedprovider" => (true, FederatedProvider),
             _ => (false, null),
         };
-        values = known || Claims is null ? value : Claims.Find(key);
+        values = known || (Claims ?? Directory) is not { } external ? value : external.Find(key);
         return known || values.Count > 0;
     }
 

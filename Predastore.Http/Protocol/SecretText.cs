@@ -7,7 +7,7 @@ internal static class SecretText
 
     private static readonly string[] Secrets =
     [
-        "X-Amz-Signature", "Signature", "X-Amz-Security-Token",
+        "X-Amz-Signature", "Signature", "X-Amz-Security-Token", "LDAPPassword", "WebIdentityToken",
         "x-amz-server-side-encryption-customer-key", "x-amz-copy-source-server-side-encryption-customer-key",
     ];
 

@@ -15,7 +15,7 @@ internal sealed record AuditedCall(string Action, bool Changes, string? Target)
     private static readonly HashSet<string> Naming = new(StringComparer.OrdinalIgnoreCase)
     {
         "action", "account", "node", "ids", "old", "by", "bucket", "name", "UserName", "GroupName", "RoleName", "RoleArn", "PolicyName", "PolicyArn", "AccessKeyId",
-        "RoleSessionName", "newStatus", "isRemove",
+        "RoleSessionName", "newStatus", "isRemove", "LDAPUsername",
     };
 
     private static readonly string[] Reading = ["Get", "List", "Simulate"];

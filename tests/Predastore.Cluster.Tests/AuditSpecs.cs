@@ -31,6 +31,9 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // RewindRestoreSpecs and RewindAdminSpecs look for their rows.
         "rewind/set", "rewind/limit", "rewind/restore", "rewind/cancel", "rewind/purge",
 
+        // They need a directory. LdapSignInSpecs looks for their rows.
+        "ldap/set", "ldap/remove", "ldap/sync",
+
         // It needs a schedule. BackupScheduleSpecs looks for this row.
         "backup/accept",
 

@@ -35,6 +35,7 @@ internal static class AdminCommand
             ImportCommand.Create(context),
             EncryptionKeyCommands.Create(context),
             ProviderCommands.Create(context),
+            LdapCommands.Create(context),
             PublicAccessCommands.Create(context),
             LimitCommands.Create(context),
             QuotaCommands.Usage(context),

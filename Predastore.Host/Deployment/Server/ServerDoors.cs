@@ -53,6 +53,7 @@ internal static class ServerDoors
             S3 = certificate is null ? null : settings.Address,
             S3Plain = certificate is null ? settings.Address : settings.PlainAddress,
             Console = settings.Console,
+            Ldap = settings.Ldap,
             IgnoresPublicAcls = settings.IgnoresPublicAcls,
             IsConsolePlain = certificate is null,
             Certificate = certificate,

@@ -1,6 +1,7 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Ldap;
 using Predastore.Http.Protocol;
 using Predastore.Shards.Disk;
 
@@ -71,6 +72,9 @@ internal sealed record ServerSettings
     /// <summary>False leaves the stored setting as it is.</summary>
     public bool IgnoresPublicAcls { get; private init; }
 
+    /// <summary>Null leaves the stored LDAP configuration as it is.</summary>
+    public LdapEnvironment? Ldap { get; private init; }
+
     /// <summary>What has no effect, and what is unsafe.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
@@ -118,6 +122,7 @@ internal sealed record ServerSettings
             Buckets = [.. buckets?.Words.Select(word => ServerWords.Bucket(word, buckets)) ?? []],
             MinioDirectory = MinioImportStart.DirectoryOf(flags.MinioDirectory, variables),
             IgnoresPublicAcls = IgnoresAcls(variables.Find("S3D_PUBLIC_ACLS")),
+            Ldap = new LdapVariables(variables).Read(warnings),
             Domains = DomainsOf(variables),
             CorsOrigins = origins is null
                 ? null

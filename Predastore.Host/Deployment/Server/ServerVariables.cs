@@ -15,7 +15,7 @@ internal sealed class ServerVariables(Func<string, string?> environment, IEnumer
     [
         ("MINIO_NOTIFY_", "add event targets with 's3d admin events set'"),
         ("MINIO_IDENTITY_OPENID_", "add the provider with 's3d admin provider add --console'"),
-        ("MINIO_IDENTITY_LDAP_", "LDAP is not supported"),
+        (LdapVariables.Prefix, "'s3d admin ldap show' shows the LDAP configuration in force"),
         ("MINIO_KMS_", "objects are always encrypted, and 's3d admin encryption-key add' adds keys for SSE-KMS"),
         ("MINIO_PROMETHEUS_", "--metrics opens a port for Prometheus"),
         ("MINIO_STORAGE_CLASS_", "the number of directories determines the parity"),

@@ -2,6 +2,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
+using Predastore.Http.Identity.Ldap;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 using Predastore.Http.Protocol;
@@ -178,6 +179,7 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
         PolicyPrincipal caller = PolicyPrincipal.Root(account);
         if (asked.User is { } user)
         {
+            user = await DirectoryNames.ResolveAsync(gate.Store, account, user, cancel);
             QueryResult found = await FindAsync(IdentityType.IdentityUser, account, user, cancel);
             caller = new PrincipalBuilder(found.Identities).User(found.Identities[0]);
         }

@@ -167,7 +167,7 @@ public sealed class ConditionKeySpecs(IamDoor door) : IClassFixture<IamDoor>
     [InlineData("s3:*", "StringNotEquals", "aws:SourceVpce", "Predastore does not support it. So the condition is always true")]
     [InlineData("s3:*", "StringEquals", "s3:no-such-key", "Predastore does not support it")]
     [InlineData("iam:*", "StringEquals", "iam:PassedToService", "Predastore does not support it")]
-    [InlineData("s3:*", "StringEquals", "ldap:username", "Predastore does not support it")]
+    [InlineData("s3:*", "StringEquals", "jwt:groups", "Predastore does not support it")]
     [InlineData("s3:Get*", "StringEquals", "s3:ExistingObjectTag/k", null)]
     [InlineData("iam:*", "StringEquals", "iam:PolicyARN", null)]
     [InlineData("s3:*", "StringEquals", "login.example.org/realms/staff:sub", null)]

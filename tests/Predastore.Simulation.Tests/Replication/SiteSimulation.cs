@@ -193,6 +193,7 @@ internal sealed class SiteSimulation : TwoClusters
                 Folded = id,
                 Secret = Wrapped(site, id),
                 Minio = new MinioOriginal { KeyName = id },
+                Directory = new DirectoryEntry { Dn = $"uid={id}" },
             });
         else
             change.Deletes.Add(new IdentityName { Kind = IdentityType.IdentityKey, Id = id });

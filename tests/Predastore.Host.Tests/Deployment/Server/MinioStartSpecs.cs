@@ -53,7 +53,7 @@ public sealed class MinioStartSpecs : IDisposable
         AuthEntry root = node.Cluster.Auths[0];
         Assert.Equal(("admin", "a #long$secret", 2), (root.AccessKeyId, root.SecretAccessKey, node.Storages.Count));
         Assert.Equal("admin", RootKey.Find(_server.Variables.GetValueOrDefault)!.Id);
-        Assert.Contains("LDAP is not supported", _server.Error);
+        Assert.Contains("MINIO_IDENTITY_LDAP_* have no effect: Specify 1 to 20 base DNs", _server.Error);
         Assert.Contains("cannot set HTTPS_PROXY", _server.Error);
 
         _server.Temp.Write("env", "\nMINIO_ROOT_PASSWORD=\"unclosed");

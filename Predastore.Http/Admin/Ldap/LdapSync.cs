@@ -1,0 +1,123 @@
+using Predastore.Actors.Metadata;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
+using Predastore.Http.Identity.Ldap;
+using Predastore.Http.PolicyRows;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Admin.Ldap;
+
+/// <summary>
+/// One comparison of all directory users with the directory. It deletes nothing. A user whose lookup fails stays as before, and
+/// does not keep the others from being compared.
+/// </summary>
+/// <param name="gate">The services of the node.</param>
+/// <param name="who">The name in the audit trail.</param>
+/// <param name="acceptsNewIds">True to take an entry with a new UUID for the same person.</param>
+internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool acceptsNewIds = false)
+{
+    private const int UsersPerConnection = 100;
+
+    private int _checked, _changed;
+    private string? _error;
+
+    /// <summary>The directory users of all accounts, since an import can name any account.</summary>
+    public IAsyncEnumerable<IdentityRow> UsersAsync(CancellationToken cancel) => gate.Store.FeatureLevel < Feature.Ldap
+        ? AsyncEnumerable.Empty<IdentityRow>()
+        : gate.Store.ListIdentitiesAsync(new ListIdentities { Kind = IdentityType.IdentityAccount }, cancel).Select(row => row.Id)
+            .Union(gate.Identities.File.Accounts.Select(account => account.Id).ToAsyncEnumerable())
+            .SelectMany(account => DirectoryNames.UsersAsync(gate.Store, account, cancel));
+
+    /// <summary>Compares the users. Without a configuration, it revokes those whom a directory has confirmed before.</summary>
+    public async Task<LdapSyncResult> RunAsync(IdentityRow? provider, CancellationToken cancel)
+    {
+        try
+        {
+            // Without users, too, an outage must show in the status.
+            if (provider is not null)
+                await LdapWorkers.Administration.RunAsync(provider, gate.Masters, CheckSearches, cancel);
+            await foreach (IdentityRow[] users in UsersAsync(cancel).Chunk(UsersPerConnection))
+            {
+                for (var waiting = new Queue<IdentityRow>(users); waiting.Count > 0;)
+                {
+                    List<(IdentityRow, LdapEntry)> found = provider is null
+                        ? WithoutDirectory(waiting.Dequeue())
+                        : await LdapWorkers.Administration.RunAsync(provider, gate.Masters, one => Read(one, waiting), cancel);
+                    foreach ((IdentityRow user, LdapEntry entry) in found)
+                        await RecordAsync(user, entry, cancel);
+                }
+            }
+        }
+        catch (LdapStepException error)
+        {
+            _error = error.Message;
+        }
+
+        return new LdapSyncResult(_checked, _changed, _error);
+    }
+
+    private static bool CheckSearches(LdapDirectory directory)
+    {
+        directory.CheckSearches();
+        return true;
+    }
+
+    private List<(IdentityRow, LdapEntry)> WithoutDirectory(IdentityRow user)
+    {
+        if (user.Directory.EntryId.Length > 0)
+            return [(user, new LdapEntry(user.Directory.Dn) { Revoked = "suspended, because LDAP is no longer configured" })];
+        _error = "Imported directory users cannot be checked until LDAP is configured with 's3d admin ldap set'";
+        return [];
+    }
+
+    // Stops at the first failure, because the connection may be broken.
+    private List<(IdentityRow, LdapEntry)> Read(LdapDirectory directory, Queue<IdentityRow> waiting)
+    {
+        // A fault that hits everybody ends the sync, instead of costing a timeout for each user.
+        if (_error is not null)
+            directory.CheckSearches();
+        List<(IdentityRow, LdapEntry)> found = [];
+        while (waiting.TryDequeue(out IdentityRow? user))
+        {
+            try
+            {
+                found.Add((user, directory.ReadUser(user.Directory.Dn, gate.Time.GetUtcNow(), user.Directory.Login)));
+            }
+            catch (LdapStepException error)
+            {
+                _error ??= $"{error.Message} (for {user.Name})";
+                break;
+            }
+        }
+
+        return found;
+    }
+
+    private async Task RecordAsync(IdentityRow user, LdapEntry entry, CancellationToken cancel)
+    {
+        _checked++;
+        if (!acceptsNewIds && DirectoryRows.IsAnotherPerson(user, entry))
+            entry = new LdapEntry(user.Directory.Dn) { Revoked = DirectoryRows.Replaced };
+        try
+        {
+            object?[] result = await new IamApi(gate).RunAsync(
+                DirectoryRows.Writer(user.Account, who), "SyncLdapUser", new Dictionary<string, string>(), UpdateAsync, cancel);
+            _changed += result is [true] ? 1 : 0;
+        }
+        catch (IamError error)
+        {
+            _error ??= $"{error.Message.TrimEnd('.')} (for {user.Name})";
+        }
+
+        async Task<object?[]> UpdateAsync(IamCall call)
+        {
+            call.RequireNothing($"{Arns.Of(user)} {entry.Revoked}".TrimEnd());
+
+            // A sign-in may have recorded a newer state meanwhile.
+            if (await call.FindAsync(IdentityType.IdentityUser, [user.Id]) is [var now]
+                && now.Name == user.Name && now.Directory.Equals(user.Directory))
+                await DirectoryRows.UpdateAsync(call, now, entry);
+            return [call.Change is not null];
+        }
+    }
+}

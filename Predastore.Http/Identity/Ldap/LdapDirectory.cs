@@ -1,0 +1,103 @@
+using System.DirectoryServices.Protocols;
+using System.Globalization;
+using System.Text;
+using LdapSettings = Predastore.Actors.Metadata.LdapSettings;
+
+namespace Predastore.Http.Identity.Ldap;
+
+/// <summary>Finds users and groups. It calls a user removed or disabled only if complete responses show that.</summary>
+internal sealed class LdapDirectory(LdapSession session, LdapSettings settings)
+{
+    public const string UserSearch = "user search", GroupSearch = "group search";
+
+    /// <summary>The <see cref="LdapEntry.Id"/> of an entry whose UUID the lookup account cannot read.</summary>
+    public const string UnknownId = "unknown";
+
+    private const string NoAttributes = "1.1", LockedByAdministrator = "000001010000Z";
+    private const long AccountDisabled = 2;
+
+    private readonly string[] _attributes =
+    [
+        "entryUUID", "objectGUID", "userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock",
+        .. LdapFilter.LoginAttributes(settings.UserFilter).Select(attribute => attribute.Name).Distinct(),
+    ];
+
+    /// <summary>Runs both searches once, which checks their base DNs and the syntax of their filters.</summary>
+    public void CheckSearches()
+    {
+        const string Nobody = "predastore-test";
+        FindDns(Nobody);
+        GroupsOf(Nobody, $"cn={Nobody}");
+    }
+
+    /// <inheritdoc cref="LdapSession.HasPassword"/>
+    public bool HasPassword(string dn, string password) => session.HasPassword(dn, password);
+
+    /// <summary>The DNs of all entries that match a login name.</summary>
+    public List<string> FindDns(string login)
+        => session.Search(UserSearch, settings.UserBases, LdapFilter.Fill(settings.UserFilter, login), NoAttributes)
+            .ConvertAll(entry => entry.DistinguishedName);
+
+    public LdapEntry? FindGroup(string dn) => settings.GroupBases.Any(top => DistinguishedName.IsWithin(dn, top))
+        && session.Read(GroupSearch, dn, NoAttributes) is { } group ? new LdapEntry(DnOf(group)) : null;
+
+    /// <summary>The state of a user. The entry has no id if the DN is not that of a user.</summary>
+    /// <param name="dn">The user.</param>
+    /// <param name="now">For accounts that expire.</param>
+    /// <param name="knownLogin">A login name that the user keeps even if another entry has taken it too.</param>
+    public LdapEntry ReadUser(string dn, DateTimeOffset now, string knownLogin = "")
+    {
+        if (!settings.UserBases.Any(top => DistinguishedName.IsWithin(dn, top))
+            || session.Read(UserSearch, dn, _attributes) is not { } user)
+        {
+            // This throws if the whole base is missing, as in a directory that is being restored.
+            FindDns(dn);
+            return new LdapEntry(dn) { Revoked = "not found in the directory" };
+        }
+
+        // Policies use the login name, so it is never what the person typed, and never that of somebody else.
+        if (LoginsOf(user).FirstOrDefault(IsOwn) is not { } login)
+            return new LdapEntry(dn) { Revoked = "not matched by the user filter under a readable, unique login name" };
+        byte[]? id = Values(user, "objectGUID").Concat(Values(user, "entryUUID")).FirstOrDefault();
+        var entry = new LdapEntry(DnOf(user)) { Login = login, Id = id is null ? UnknownId : Convert.ToBase64String(id) };
+        return IsDisabled(user, now)
+            ? entry with { Revoked = "disabled or expired in the directory" }
+            : entry with { Groups = GroupsOf(login, user.DistinguishedName) };
+
+        bool IsOwn(string name) => FindDns(name) is var found && (found.Count == 1 || name == knownLogin)
+            && found.Select(DistinguishedName.Fold).Contains(DistinguishedName.Fold(user.DistinguishedName));
+    }
+
+    // A lockout after wrong passwords does not count, because anybody could then stop another person's keys.
+    private static bool IsDisabled(SearchResultEntry user, DateTimeOffset now)
+        => (Number(user, "userAccountControl") & AccountDisabled) != 0
+            || (Number(user, "accountExpires") is > 0 and long expires && expires <= now.ToFileTime())
+            || Texts(user, "pwdAccountLockedTime").Contains(LockedByAdministrator)
+            || Texts(user, "nsAccountLock").Contains("true", StringComparer.OrdinalIgnoreCase);
+
+    private static long Number(SearchResultEntry entry, string name)
+        => long.TryParse(Texts(entry, name).FirstOrDefault(), CultureInfo.InvariantCulture, out long number) ? number : 0;
+
+    private static IEnumerable<string> Texts(SearchResultEntry entry, string name)
+        => Values(entry, name).Select(value => Encoding.UTF8.GetString(value));
+
+    private static IEnumerable<byte[]> Values(SearchResultEntry entry, string name)
+        => entry.Attributes[name]?.GetValues(typeof(byte[])).Cast<byte[]>() ?? [];
+
+    private static string DnOf(SearchResultEntry entry) => DistinguishedName.Normalize(entry.DistinguishedName)
+        ?? throw new LdapStepException("read DN", $"the DN {entry.DistinguishedName} is too long, or has a binary value");
+
+    private IEnumerable<string> LoginsOf(SearchResultEntry user) =>
+        from attribute in LdapFilter.LoginAttributes(settings.UserFilter)
+        from value in Texts(user, attribute.Name)
+        where value.Length > attribute.Prefix.Length + attribute.Suffix.Length
+            && value.StartsWith(attribute.Prefix, StringComparison.OrdinalIgnoreCase)
+            && value.EndsWith(attribute.Suffix, StringComparison.OrdinalIgnoreCase)
+        select value[attribute.Prefix.Length..^attribute.Suffix.Length];
+
+    private List<string> GroupsOf(string login, string dn)
+        => session.Search(GroupSearch, settings.GroupBases, LdapFilter.Fill(settings.GroupFilter, login, dn), NoAttributes)
+            is { Count: <= LdapSession.EntriesMax } groups
+            ? groups.ConvertAll(DnOf)
+            : throw new LdapStepException(GroupSearch, $"more than {LdapSession.EntriesMax} groups match. Narrow the filter");
+}

@@ -1,0 +1,25 @@
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Predastore.Http.Identity.Ldap;
+
+/// <summary>Search filters (RFC 4515) in which <c>%s</c> stands for a login name, and <c>%d</c> for the user's DN.</summary>
+internal static partial class LdapFilter
+{
+    /// <summary>Fills in both in one pass, so that a placeholder inside a name stays text.</summary>
+    public static string Fill(string filter, string login, string dn = "")
+        => Placeholder().Replace(filter, match => Escape(match.Value == "%s" ? login : dn));
+
+    /// <summary>The attributes that a filter compares with the login name, each with the fixed text around that name.</summary>
+    public static IEnumerable<(string Name, string Prefix, string Suffix)> LoginAttributes(string filter)
+        => Comparison().Matches(filter).Select(match => (match.Groups[1].Value, match.Groups[2].Value, match.Groups[3].Value));
+
+    private static string Escape(string value) => string.Concat(
+        Encoding.UTF8.GetBytes(value).Select(one => char.IsAsciiLetterOrDigit((char)one) ? $"{(char)one}" : $"\\{one:x2}"));
+
+    [GeneratedRegex("%[sd]")]
+    private static partial Regex Placeholder();
+
+    [GeneratedRegex(@"\(([A-Za-z0-9-]+)(?::[A-Za-z0-9.]+:)?=([^()*%\\]*)%s([^()*%\\]*)\)")]
+    private static partial Regex Comparison();
+}

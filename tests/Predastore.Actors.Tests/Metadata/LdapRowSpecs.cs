@@ -1,0 +1,46 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Tests.Golden;
+
+namespace Predastore.Actors.Tests.Metadata;
+
+public sealed class LdapRowSpecs
+{
+    private static readonly IdentityRow[] Rows =
+    [
+        new()
+        {
+            Kind = IdentityType.IdentityUser, Id = "user", Folded = "ldap:uid=a",
+            Directory = new()
+                { Dn = "uid=a", Login = "a", Groups = { "cn=g" }, EntryId = "1", Revoked = "gone", LoginTaken = true },
+        },
+        new()
+        {
+            Kind = IdentityType.IdentityProvider, Id = "LDAP", Folded = "ldap", Url = "ldaps://dc:636",
+            Ldap = new()
+            {
+                Account = "1", Tls = "verify", BindDn = "cn=lookup", UserBases = { "ou=people" }, UserFilter = "(uid=%s)",
+                GroupBases = { "ou=groups" }, GroupFilter = "(member=%d)", SyncSeconds = 300,
+            },
+        },
+    ];
+
+    // An older standby would accept the keys of a revoked user.
+    [Fact]
+    public void Rows_should_need_their_level_at_the_standby() => Assert.All(Rows, row => Assert.Equal(5u, Setting.Of(row).Level));
+
+    /// <summary>With <c>GOLDEN_LOGS</c> it writes their golden log.</summary>
+    [Fact]
+    public void Rows_should_keep_the_configuration_and_what_the_directory_said()
+    {
+        using var bench = new Bench();
+        for (uint level = 2; level <= Feature.Ldap; level++)
+            bench.Execute(new Command { RaiseLevel = new() { Level = level, Origin = 7 }, FeatureLevel = level });
+
+        bench.Execute(new Command { ChangeIdentities = new() { Puts = { Rows } }, FeatureLevel = Feature.Ldap }.Clone());
+
+        var find = new FindIdentities { Names = { Rows.Select(row => new IdentityName { Kind = row.Kind, Id = row.Id }) } };
+        Assert.Equal(Rows, bench.Ask(new Query { FindIdentities = find }).Identities.Select(row => Setting.Of(row).Identity));
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+            new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "ldap.log.gz"));
+    }
+}
