@@ -41,6 +41,7 @@ public static class CommandLevel
         Op.MergeOffer => Highest(
             Feature.Links, From(Feature.CarriedTokens, command.MergeOffer.Token is not null),
             Highest([.. command.MergeOffer.Items.Select(item => Highest(Of(item.Version), Of(item.Removed)))])),
+        Op.ChangeRewind when command.ChangeRewind.Restore?.Limits is not null => Feature.LimitedRestores,
         Op.ChangeRewind when command.ChangeRewind.Restore is { Incident: not null } or { KeepSettings: true }
             => Feature.UndoableRestores,
         Op.ChangeRewind when command.ChangeRewind is { Evict: not null } or { HasLimitBytes: true } => Feature.RewindByNeed,

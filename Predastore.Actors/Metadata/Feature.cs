@@ -248,6 +248,9 @@ public static class Feature
     /// <summary>A restore protects what it replaces from eviction, and reports the keys that it leaves out.</summary>
     public const uint UndoableRestores = 5;
 
+    /// <summary>A restore stays within the permissions of the user who starts it.</summary>
+    public const uint LimitedRestores = 5;
+
     /// <summary>The changes of a bucket are grouped into incidents, and include overwrites in versioned buckets.</summary>
     public const uint RewindIncidents = 5;
 

@@ -21,6 +21,7 @@ internal static class IamAudit
             .. Members("policy", "Policies"),
             .. Members("may read", "MayRead"),
             .. Members("may write", "MayWrite"),
+            .. Members("may restore", "MayRestore"),
         ];
         string[] words = resource.Split(' ', '/');
         IEnumerable<string> told = details

@@ -218,6 +218,9 @@ internal static class ShortActions
         var statements = new List<JsonNode?>();
         Add(call.Members("MayRead"), Reading);
         Add(call.Members("MayWrite"), [.. Reading, .. Writing]);
+        statements.AddRange(call.Members("MayRestore").Select(bucket => Protocol.ResourceName.IsValidBucket(bucket)
+            ? Allow(RewindAction.Restore, S3Arn.Bucket(bucket))
+            : throw IamError.Invalid($"{bucket} is not a bucket name. To limit restores to a prefix, give it to --may-write.")));
         if (statements.Count == 0)
             return null;
         if (before is not null)
@@ -258,10 +261,10 @@ internal static class ShortActions
         yield return Allow("s3:GetBucketLocation", S3Arn.Bucket(names[0]));
 
         static JsonArray ListOf(IEnumerable<string> actions) => new([.. actions.Select(action => (JsonNode)action)]);
-
-        static JsonObject Allow(JsonNode action, string resource)
-            => new() { ["Effect"] = "Allow", ["Action"] = action, ["Resource"] = resource };
     }
+
+    private static JsonObject Allow(JsonNode action, string resource)
+        => new() { ["Effect"] = "Allow", ["Action"] = action, ["Resource"] = resource };
 
     private static async Task<object?[]> SetPolicyAsync(IamCall call)
     {

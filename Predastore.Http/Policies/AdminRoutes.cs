@@ -131,7 +131,8 @@ public static class AdminRoutes
         .SelectMany(row => row.Routes, (row, route) => (route, row.Action)).ToLookup(one => one.route, one => one.Action);
 
     /// <summary>Routes that <c>rewind:Restore</c> also opens. Their handlers check the bucket.</summary>
-    public static IReadOnlyList<string> OfTeams { get; } = [];
+    public static IReadOnlyList<string> OfTeams { get; } =
+        ["rewind/cancel", "rewind/incidents", "rewind/log", "rewind/plan", "rewind/progress", "rewind/restore", "rewind/status"];
 
     /// <summary>Routes whose request names an identity action, which then decides.</summary>
     public static IReadOnlyList<string> OfIdentityCalls { get; } = ["identity/change", "identity/read"];

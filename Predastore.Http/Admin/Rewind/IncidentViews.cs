@@ -7,7 +7,9 @@ namespace Predastore.Http.Admin.Rewind;
 /// <param name="bucket">The bucket.</param>
 /// <param name="undos">Its finished restores of incidents.</param>
 /// <param name="now">The server's clock.</param>
-internal sealed class IncidentViews(RewindBucket bucket, IReadOnlyList<RewindRestore> undos, DateTimeOffset now)
+/// <param name="team">Null for an administrator.</param>
+internal sealed class IncidentViews(
+    RewindBucket bucket, IReadOnlyList<RewindRestore> undos, DateTimeOffset now, TeamRights? team = null)
 {
     private const string Deleted = "deleted", Overwritten = "overwritten", Updated = "updated", Renamed = "renamed";
 
@@ -26,9 +28,9 @@ internal sealed class IncidentViews(RewindBucket bucket, IReadOnlyList<RewindRes
     public RewindIncident Of(BurstSplitter of, Burst burst, bool isCounted)
     {
         // The new keys of a rename may be in another folder.
-        string? prefix = burst.Path.Length == 0 || of.Kind == Renamed ? null : burst.Path;
+        string? prefix = of.Kind == Renamed ? team?.WidestPrefix(burst.Path) : burst.Path;
         var undo = new RewindRestoreRequest(
-            BucketId: RewindViews.Id(bucket.Row.BucketId), Prefix: prefix,
+            BucketId: RewindViews.Id(bucket.Row.BucketId), Prefix: prefix is "" ? null : prefix,
             Incident: new(burst.FirstChange, burst.LastChange, of.Principal, of.Kind));
         RewindRestore? undone = undos.LastOrDefault(restore
             => restore.Request.Incident == undo.Incident && restore is { Counts.Skipped: 0, Request.Keys: null }
@@ -71,6 +73,8 @@ internal sealed class IncidentViews(RewindBucket bucket, IReadOnlyList<RewindRes
             _ => name,
         } + (account == bucket.Owner ? "" : $" of account {account}"),
         _ when principal.StartsWith(AuditRow.Administrator(""), StringComparison.Ordinal) => $"a restore by {principal}",
+        _ when principal.StartsWith(RewindAccess.RestoreBy, StringComparison.Ordinal)
+            => $"a restore by {Who(principal[RewindAccess.RestoreBy.Length..])}",
         _ => principal,
     };
 
@@ -93,7 +97,7 @@ internal sealed class IncidentViews(RewindBucket bucket, IReadOnlyList<RewindRes
                 + "They are listed as a separate incident, and this undo leaves them as they are.";
         }
 
-        if (burst.Address.Length == 0 && of.Principal.StartsWith("arn:", StringComparison.Ordinal))
+        if (team is null && burst.Address.Length == 0 && of.Principal.StartsWith("arn:", StringComparison.Ordinal))
             yield return "The changes came from several addresses, so they may be those of several clients that share a user.";
         if (of.Kind == Updated)
         {

@@ -30,43 +30,51 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
         .. new RewindRestores(gate, TimeBudget).Actions(),
     ];
 
-    private async Task<RewindStatus> StatusAsync(RewindStatusRequest request, CancellationToken cancel)
+    private async Task<RewindStatus> StatusAsync(RewindStatusRequest request, AdminCaller caller, CancellationToken cancel)
     {
         long? second = request.At is null ? null : await RewindInput.SecondAsync(request.At, gate.Time, cancel);
         bool listsAll = request is { Bucket: null, BucketId: null };
-        var all = new ListRewind { After = RewindInput.Cursor(request.After), WithEarliest = true };
+        var access = new RewindAccess(gate, caller, cancel);
         RewindPage page = listsAll
-            ? await _metadata.QueryAsync(new QueryRewind { Buckets = all }, cancel)
-            : await _metadata.FindAsync(request.Bucket, request.BucketId, cancel);
-        IEnumerable<RestoreRow> restores = request.After is null ? await _metadata.RestoresAsync(cancel) : [];
+            ? await access.ListAsync(request.After)
+            : (await access.FindAsync(request.Bucket, request.BucketId)).Page;
+        List<RestoreRow> restores = request.After is not null ? [] : await access.RestoresAsync(restore => listsAll
+            || page.Buckets.Any(bucket => bucket.Row.BucketId == restore.BucketId || bucket.Row.BucketId == restore.TargetId));
         RewindCounters counters = page.Counters ?? new RewindCounters();
         DateTimeOffset now = gate.Time.GetUtcNow();
         List<string> notes = [];
-        if (await _metadata.SiteRoleAsync(cancel) != SiteRole.SiteNone)
+        if (!caller.IsTeam && await _metadata.SiteRoleAsync(cancel) != SiteRole.SiteNone)
             notes.Add("The other site has its own rewind settings, locks and history. Run 'set' and 'purge' at both sites.");
         if (second is not null && RestoreWarnings.OfClock(counters, now) is { } skew)
             notes.Add(skew);
-        if (allowsOverride)
+        if (!caller.IsTeam && allowsOverride)
             notes.Add($"This node runs with {RewindLockGuard.Flag}, so locks do not stop a stolen key. Restart it without.");
-        return new RewindStatus(
+        var status = new RewindStatus(
             now, RewindViews.Of(counters.DefaultSetting), counters.Rows, counters.Bytes,
             [.. page.Buckets.Select(bucket => RewindViews.Of(bucket, second, now))],
-            [.. restores.Where(restore => listsAll || page.Buckets.Any(bucket
-                => bucket.Row.BucketId == restore.BucketId || bucket.Row.BucketId == restore.TargetId)).Select(RewindViews.Of)],
+            [.. restores.Select(RewindViews.Of)],
             notes, RewindViews.Cursor(page.Next), counters.LimitBytes > 0 ? counters.LimitBytes : null);
+        return !caller.IsTeam ? status : status with
+        {
+            Limited = true,
+            Versions = 0,
+            Bytes = 0,
+            LimitBytes = null,
+            Buckets = [.. status.Buckets.Select(bucket => bucket with { Versions = 0, Bytes = 0 })],
+        };
     }
 
-    private async Task<RewindStatus> LimitAsync(RewindLimit limit, CancellationToken cancel)
+    private async Task<RewindStatus> LimitAsync(RewindLimit limit, AdminCaller caller, CancellationToken cancel)
     {
         if (limit.Bytes is not (>= 0 and long bytes))
             throw RewindInput.Invalid("Specify the limit in bytes, or 0 for none.");
         await new AdminRows(gate, Feature.RewindByNeed, "size limits of the rewind history").ChangeAsync(
             new Command { ChangeRewind = new() { LimitBytes = bytes } }, "SetRewindLimit", bytes == 0 ? "off" : $"{bytes} bytes",
             cancel);
-        return await StatusAsync(new RewindStatusRequest(), cancel);
+        return await StatusAsync(new RewindStatusRequest(), caller, cancel);
     }
 
-    private async Task<RewindStatus> SetAsync(RewindChange change, CancellationToken cancel)
+    private async Task<RewindStatus> SetAsync(RewindChange change, AdminCaller caller, CancellationToken cancel)
     {
         if (change.Default != change is { Bucket: null, BucketId: null })
             throw RewindInput.Invalid("Specify either a bucket or --default.");
@@ -89,13 +97,14 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
         await _metadata.ChangeAsync(new ChangeRewind { Set = set }, "SetRewind", target, cancel);
         try
         {
-            RewindStatus status = await StatusAsync(new(BucketId: row is null ? null : RewindViews.Id(row.BucketId)), cancel);
+            RewindStatus status =
+                await StatusAsync(new(BucketId: row is null ? null : RewindViews.Id(row.BucketId)), caller, cancel);
             return row is null ? status : status with { Notes = [.. status.Notes, .. await NamesakeNotesAsync(row, cancel)] };
         }
         catch (AdminException gone) when (gone.Fault == AdminFault.NotFound)
         {
             // A shorter window can remove a deleted bucket at once.
-            return await StatusAsync(new RewindStatusRequest(), cancel);
+            return await StatusAsync(new RewindStatusRequest(), caller, cancel);
         }
     }
 
@@ -106,12 +115,13 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
             .Select(row => $"The deleted {RewindViews.Name(row)} keeps its window of {RewindViews.Of(row.Setting)}. "
                 + $"To change that too, repeat the command with --bucket-id {RewindViews.Id(row.BucketId)}.");
 
-    private async Task<RewindLog> LogAsync(RewindLogRequest request, CancellationToken cancel)
+    private async Task<RewindLog> LogAsync(RewindLogRequest request, AdminCaller caller, CancellationToken cancel)
     {
         if (request.Limit is < 1 or > LogPageMax)
             throw RewindInput.Invalid($"The limit must be between 1 and {LogPageMax}.");
-        IReadOnlyList<RewindBucket> buckets = (await _metadata.FindAsync(request.Bucket, request.BucketId, cancel)).Buckets;
-        RewindRow row = buckets[0].Row;
+        (RewindPage found, TeamRights? team) =
+            await new RewindAccess(gate, caller, cancel).FindAsync(request.Bucket, request.BucketId);
+        RewindRow row = found.Buckets[0].Row;
         var list = new ListPast
         {
             BucketId = row.BucketId,
@@ -120,8 +130,8 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
             Limit = (uint)request.Limit,
             StillDeleted = request.Deleted,
         };
-        RewindPage page = await _metadata.QueryAsync(new QueryRewind { Log = list }, cancel);
-        List<string> notes = [.. RewindIncidents.Notes(buckets)];
+        RewindPage page = await _metadata.LogAsync(list, team, cancel);
+        List<string> notes = [.. RewindIncidents.Notes(found.Buckets, team)];
         return new RewindLog(
             row.Name, RewindViews.Id(row.BucketId), [.. page.Log.Select(RewindViews.Of)], notes, RewindViews.Cursor(page.Next));
     }

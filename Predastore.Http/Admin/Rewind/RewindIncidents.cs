@@ -18,9 +18,11 @@ internal sealed class RewindIncidents(Gate gate, TimeSpan timeBudget)
     private readonly RewindMetadata _metadata = new(gate);
 
     /// <summary>What the reader of the first bucket's log should know.</summary>
-    public static IEnumerable<string> Notes(IReadOnlyList<RewindBucket> buckets)
+    public static IEnumerable<string> Notes(IReadOnlyList<RewindBucket> buckets, TeamRights? team)
     {
         RewindRow row = buckets[0].Row;
+        if (team?.MaySeeAll("") == false)
+            yield return "This shows only the keys that you may list and read without conditions on the objects.";
         if (row.Deleted is { } deleted)
             yield return $"Bucket {row.Name} was deleted at {TimeText.Format(deleted.WallMs)}.";
         if (row.Setting is not { KeepSeconds: > 0 })
@@ -33,12 +35,14 @@ internal sealed class RewindIncidents(Gate gate, TimeSpan timeBudget)
             yield return $"This is the log of {RewindViews.Name(row)}. {BucketChoice.Ambiguity(buckets)}";
     }
 
-    public async Task<IncidentList> ListAsync(IncidentsRequest request, CancellationToken cancel)
+    public async Task<IncidentList> ListAsync(IncidentsRequest request, AdminCaller caller, CancellationToken cancel)
     {
         if (request is { Id: not null, Prefix: not null })
             throw RewindInput.Invalid("Specify either an incident or a prefix.");
         string prefix = RewindInput.Prefix(request.Prefix);
-        IReadOnlyList<RewindBucket> buckets = (await _metadata.FindAsync(request.Bucket, request.BucketId, cancel)).Buckets;
+        (RewindPage named, TeamRights? team) =
+            await new RewindAccess(gate, caller, cancel).FindAsync(request.Bucket, request.BucketId);
+        RewindBucket[] buckets = [.. named.Buckets];
         Anchor? anchor = request.Id is null ? null : await FindAsync(buckets, request.Id, cancel);
         RewindBucket bucket = anchor?.Bucket ?? buckets[0];
         ulong id = bucket.Row.BucketId;
@@ -55,21 +59,21 @@ internal sealed class RewindIncidents(Gate gate, TimeSpan timeBudget)
             Undone = undos.Select(restore => restore.Request.Incident!.LastChange).ToHashSet(),
         };
 
-        ByteString after = await ReadAsync(scan, cursor, anchor is null ? IncidentsWanted : 1, cancel);
+        ByteString after = await ReadAsync(scan, cursor, team, anchor is null ? IncidentsWanted : 1, cancel);
         bool isLast = after.IsEmpty || (anchor is not null && scan.Complete.Count > 0);
         string? next = isLast ? null : new IncidentCursor(id, after.ToByteArray(), scan.Open).Format();
         int counted = scan.Complete.Count;
         scan.End(scan.Open);
         if (isLast && anchor is not null && scan.Complete.Count == 0)
             throw NotFound(request.Id!, bucket);
-        List<string> notes = [.. Notes(anchor is null ? buckets : [bucket])];
+        List<string> notes = [.. Notes(anchor is null ? buckets : [bucket], team)];
         if (!isLast && next is null)
         {
             notes.Add("Too many principals were active at once to list older incidents. Find a change with "
                 + "'s3d admin rewind log --changes', and undo its incident, like --incident deleted-NUMBER.");
         }
 
-        var views = new IncidentViews(bucket, undos, gate.Time.GetUtcNow());
+        var views = new IncidentViews(bucket, undos, gate.Time.GetUtcNow(), team);
         IEnumerable<RewindIncident> incidents = scan.Complete
             .Select((found, at) => views.Of(found.Of, found.Burst, isCounted: after.IsEmpty || at < counted));
         return new(bucket.Row.Name, RewindViews.Id(id), [.. incidents.OrderByDescending(one => one.FirstChange)], notes, next);
@@ -79,14 +83,14 @@ internal sealed class RewindIncidents(Gate gate, TimeSpan timeBudget)
         AdminFault.NotFound, $"The history of bucket {bucket.Row.Name} has no incident {id}; it may have expired. "
             + $"'s3d admin rewind log --bucket {bucket.Row.Name}' lists the incidents.");
 
-    private async Task<ByteString> ReadAsync(IncidentScan scan, IncidentCursor cursor, int wanted, CancellationToken cancel)
+    private async Task<ByteString> ReadAsync(
+        IncidentScan scan, IncidentCursor cursor, TeamRights? team, int wanted, CancellationToken cancel)
     {
         long started = Stopwatch.GetTimestamp();
         ByteString after = ByteString.CopyFrom(cursor.After);
         for (int queries = 1; ; queries++)
         {
-            RewindPage page = await _metadata.QueryAsync(
-                new QueryRewind { Log = new ListPast { BucketId = cursor.BucketId, After = after } }, cancel);
+            RewindPage page = await _metadata.LogAsync(new ListPast { BucketId = cursor.BucketId, After = after }, team, cancel);
             scan.Add(page.Log);
             after = page.Next;
             if (after.IsEmpty || scan.Complete.Count >= wanted || queries == QueriesMax
@@ -96,7 +100,7 @@ internal sealed class RewindIncidents(Gate gate, TimeSpan timeBudget)
     }
 
     // A change number also tells apart the buckets that had one name.
-    private async Task<Anchor> FindAsync(IReadOnlyList<RewindBucket> buckets, string id, CancellationToken cancel)
+    private async Task<Anchor> FindAsync(RewindBucket[] buckets, string id, CancellationToken cancel)
     {
         if (id.Split('-') is not [var kind, var number] || !IncidentViews.IsKind(kind)
             || !ulong.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out ulong change))

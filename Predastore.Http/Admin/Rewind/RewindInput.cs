@@ -122,18 +122,6 @@ public static class RewindInput
     internal static ByteString Cursor(string? text)
         => Base64.IsValid(text ??= "") ? ByteString.FromBase64(text) : throw Invalid(BadCursor);
 
-    internal static PlanRestore PlanCursor(string? text)
-    {
-        try
-        {
-            return PlanRestore.Parser.ParseFrom(Cursor(text));
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            throw Invalid(BadCursor);
-        }
-    }
-
     private static string? ProblemOf(RewindRestoreRequest request) => request switch
     {
         { Incident: not null } and not { At: null, BeforeChange: null, Deleted: false, Exact: false }

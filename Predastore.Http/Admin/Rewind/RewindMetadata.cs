@@ -44,6 +44,32 @@ internal sealed class RewindMetadata(Gate gate)
         return name is null || name == row.Name ? page : throw RewindInput.Invalid($"Bucket {id} is {row.Name}, not {name}.");
     }
 
+    /// <summary>A page of the log. A team gets only the keys that it may see, and no client addresses.</summary>
+    public async Task<RewindPage> LogAsync(ListPast list, TeamRights? team, CancellationToken cancel)
+    {
+        if (team is null)
+            return await QueryAsync(new QueryRewind { Log = list }, cancel);
+
+        // If the query had the prefix, the end of its page would tell whether hidden keys match.
+        bool seesAll = team.MaySeeAll(list.Prefix);
+        RewindPage page = await QueryAsync(
+            new QueryRewind { Log = seesAll ? list : new ListPast(list) { Prefix = "", Limit = 0 } }, cancel);
+        var visible = new RewindPage { Next = page.Next };
+        foreach (PastRow row in page.Log.Where(row
+            => seesAll || (row.Version.Key.StartsWith(list.Prefix, StringComparison.Ordinal) && team.MaySee(row.Version.Key))))
+        {
+            if (list.Limit > 0 && visible.Log.Count == list.Limit)
+            {
+                visible.Next = ListPast.CursorAt(row.Until, row.Number);
+                break;
+            }
+
+            visible.Log.Add(new PastRow(row) { Address = "" });
+        }
+
+        return visible;
+    }
+
     public async Task<IReadOnlyList<RestoreRow>> RestoresAsync(CancellationToken cancel)
         => (await QueryAsync(new QueryRewind { Restores = true }, cancel)).Restores;
 

@@ -10,9 +10,11 @@ namespace Predastore.Http.Admin.Rewind;
 /// <param name="Notes">What the administrator should know.</param>
 /// <param name="Next">Null on the last page.</param>
 /// <param name="LimitBytes">The size limit of the unlocked history; null if there is none.</param>
+/// <param name="Limited">True for a caller with only <c>rewind:Restore</c>. All version counts and sizes are then 0.</param>
 public sealed record RewindStatus(
     DateTimeOffset Now, RewindWindow Default, long Versions, long Bytes, IReadOnlyList<RewindBucketStatus> Buckets,
-    IReadOnlyList<RewindRestore> Restores, IReadOnlyList<string> Notes, string? Next, long? LimitBytes = null);
+    IReadOnlyList<RewindRestore> Restores, IReadOnlyList<string> Notes, string? Next, long? LimitBytes = null,
+    bool Limited = false);
 
 /// <summary>A rewind setting.</summary>
 /// <param name="KeepSeconds">0 means off.</param>
@@ -83,7 +85,7 @@ public sealed record RewindPlan(
 /// <summary>What a restore does with one key.</summary>
 /// <param name="Outcome">
 /// restored, replaced, deleted or versions-restored; if it is left out: changed, refused, evicted, versions-evicted, recreated,
-/// renamed or unprotected.
+/// renamed, unprotected or denied.
 /// </param>
 /// <param name="Reason">Why it is left out, in words; otherwise null.</param>
 public sealed record RewindKey(string Key, string Outcome, string? Reason);
@@ -101,10 +103,11 @@ public sealed record RewindBucketSetting(string Name, string Value, bool Kept);
 /// <param name="Undo">The restore that undoes this one and all later changes. Null for a clone or an undeleted bucket.</param>
 /// <param name="LeftOut">A page of the keys that it left out. Null while it runs, and in <c>rewind/status</c>.</param>
 /// <param name="Next">Send it to <c>rewind/progress</c> for more of those keys. Null on the last page.</param>
+/// <param name="StartedBy">The user or administrator, as in the audit trail.</param>
 public sealed record RewindRestore(
     ulong Id, string State, string? Error, RewindRestoreRequest Request, string Bucket, string Target, bool UndeletesBucket,
     RewindCounts Counts, DateTimeOffset Started, DateTimeOffset? Ended, RewindRestoreRequest? Undo = null,
-    IReadOnlyList<RewindKey>? LeftOut = null, string? Next = null)
+    IReadOnlyList<RewindKey>? LeftOut = null, string? Next = null, string? StartedBy = null)
 {
     public const string Running = "running", Done = "done", Failed = "failed";
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Requests;
@@ -24,12 +23,13 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
         RewindActions.Cancel.By(CancelAsync),
     ];
 
-    private async Task<RewindPlan> PlanAsync(RewindPlanRequest request, CancellationToken cancel)
+    private async Task<RewindPlan> PlanAsync(RewindPlanRequest request, AdminCaller caller, CancellationToken cancel)
     {
-        PlanRestore position = RewindInput.PlanCursor(request.After);
         if (request.ListKeys)
             RequireUpgrade("Listing the keys");
-        (StartRestore start, RewindBucket bucket, BucketRow source) = await PrepareAsync(request.Request ?? new(), cancel);
+        (StartRestore start, RewindBucket bucket, BucketRow source, TeamRights? team) =
+            await PrepareAsync(request.Request ?? new(), caller, cancel);
+        PlanRestore position = PlanCursor.Parse(request.After, start, gate.Masters.Current);
         long started = Stopwatch.GetTimestamp();
         List<RewindKey> keys = [];
         RewindPage page;
@@ -53,10 +53,13 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
 
         (RestoreFindings findings, DateTimeOffset now) = (page.Findings ?? new(), gate.Time.GetUtcNow());
         var undo = UndoForecast.Of(row, findings, bucket.Row, gate.Store.FeatureLevel, now.ToUnixTimeMilliseconds());
+        if (team is not null)
+            findings.ClearRoomBytes();
+        List<RestoreRow> earlier = await new RewindAccess(gate, caller, cancel).RestoresAsync(one => one.BucketId == source.Id);
         string?[] warnings =
         [
             undo.Warning,
-            .. RestoreWarnings.Of(start, bucket, source, row, findings, await _metadata.RestoresAsync(cancel)),
+            .. RestoreWarnings.Of(start, bucket, team?.ReadableSettings() ?? source, row, findings, earlier),
             RestoreWarnings.OfPolicy(row, gate.Rules.Of(source)),
             start.Point.HasSecond ? RestoreWarnings.OfClock(page.Counters, now) : null,
             row.UndeletesBucket && await IsTakenAsync(source.Name, cancel)
@@ -70,19 +73,19 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
         return new RewindPlan(
             RewindViews.Of(start, source.Id) with { PlannedChange = start.PlannedIndex }, source.Name, row.Target,
             row.UndeletesBucket, RewindViews.Of(row.Counts), [.. warnings.OfType<string>()],
-            row.State == RestoreState.Running ? position.ToByteString().ToBase64() : null, keys,
+            row.State == RestoreState.Running ? PlanCursor.Format(position, start, gate.Masters.Current) : null, keys,
             row.UndeletesBucket ? [.. RestoredSettings.List(source, row.Target, start.KeepSettings)] : null,
             undo.Seconds, undo.Note);
     }
 
     private async Task<RewindRestore> StartAsync(RewindRestoreRequest request, AdminCaller caller, CancellationToken cancel)
     {
-        (StartRestore start, RewindBucket bucket, BucketRow source) = await PrepareAsync(request, cancel);
+        (StartRestore start, RewindBucket bucket, BucketRow source, _) = await PrepareAsync(request, caller, cancel);
         if (RestoredSettings.NewName(start, bucket.Row) is { } name)
             start.Documents.Add(RestoredSettings.Documents(source, name, start.KeepSettings));
         start.Origin = new EventOrigin
         {
-            Principal = AuditRow.Administrator(caller.KeyId),
+            Principal = RewindAccess.PrincipalOf(caller),
             Address = caller.From,
             RequestId = caller.RequestId,
         };
@@ -97,10 +100,11 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
         return await ViewAsync(page.Restores[0], after: null, cancel);
     }
 
-    private async Task<RewindRestore> ProgressAsync(RewindProgressRequest restore, CancellationToken cancel) => await ViewAsync(
-        (await _metadata.RestoresAsync(cancel)).FirstOrDefault(row => row.Id == restore.Id) ?? throw new AdminException(
-            AdminFault.NotFound, $"There is no restore {restore.Id}. 's3d admin rewind status' lists the recent ones."),
-        restore.After, cancel);
+    private async Task<RewindRestore> ProgressAsync(RewindProgressRequest restore, AdminCaller caller, CancellationToken cancel)
+        => await new RewindAccess(gate, caller, cancel).RestoresAsync(row => row.Id == restore.Id) is [var found]
+            ? await ViewAsync(found, restore.After, cancel)
+            : throw new AdminException(AdminFault.NotFound, $"{(caller.IsTeam ? "You have" : "There is")} no restore "
+                + $"{restore.Id}. 's3d admin rewind status' lists the recent ones.");
 
     private async Task<RewindRestore> ViewAsync(RestoreRow row, string? after, CancellationToken cancel)
     {
@@ -117,23 +121,28 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
         };
     }
 
-    private async Task<RewindRestore> CancelAsync(RewindRestoreId id, CancellationToken cancel)
+    private async Task<RewindRestore> CancelAsync(RewindRestoreId id, AdminCaller caller, CancellationToken cancel)
     {
-        RewindRestore restore = await ProgressAsync(new(id.Id), cancel);
+        RewindRestore restore = await ProgressAsync(new(id.Id), caller, cancel);
         if (restore.State != RewindRestore.Running)
             return restore;
-        var stop = new ChangeRewind { Stop = new StopRestore { Id = id.Id, Error = "An administrator cancelled it." } };
+        string who = caller.IsTeam ? "The user who started it" : "An administrator";
+        var stop = new ChangeRewind { Stop = new StopRestore { Id = id.Id, Error = $"{who} cancelled it." } };
         await _metadata.ChangeAsync(stop, "CancelRewindRestore", $"restore {id.Id} of bucket {restore.Bucket}", cancel);
-        return await ProgressAsync(new(id.Id), cancel);
+        return await ProgressAsync(new(id.Id), caller, cancel);
     }
 
-    // The state machine checks all of this again. These checks exist to tell the user what would work.
-    private async Task<Prepared> PrepareAsync(RewindRestoreRequest request, CancellationToken cancel)
+    // The state machine checks all of this again, except the permissions. The other checks tell the user what would work.
+    private async Task<Prepared> PrepareAsync(RewindRestoreRequest request, AdminCaller caller, CancellationToken cancel)
     {
         StartRestore start = await RewindInput.RestoreAsync(request, gate.Time, cancel);
         if (request.Incident is not null || request.KeepSettings)
             RequireUpgrade(request.KeepSettings ? "Keeping the settings" : "Undoing an incident");
-        RewindPage found = await _metadata.FindAsync(request.Bucket, request.BucketId, cancel);
+        (RewindPage found, TeamRights? team) =
+            await new RewindAccess(gate, caller, cancel).FindAsync(request.Bucket, request.BucketId);
+        if (team?.Refusal(start) is { } refusal)
+            throw new AdminException(AdminFault.Denied, refusal);
+        start.Limits = team?.LimitsOf(start);
         if (await _metadata.SiteRoleAsync(cancel) is not (SiteRole.SiteNone or SiteRole.SitePrimary))
         {
             throw Refused("This site is read-only. Restore at the primary site, "
@@ -183,7 +192,7 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
                 + "and apply the settings that the plan shows.");
         }
 
-        return new Prepared(start, bucket, resolved.Bucket);
+        return new Prepared(start, bucket, resolved.Bucket, team);
     }
 
     private async Task<bool> IsTakenAsync(string name, CancellationToken cancel)
@@ -212,5 +221,5 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
 
     private static AdminException Refused(string message) => new(AdminFault.Refused, message);
 
-    private sealed record Prepared(StartRestore Start, RewindBucket Bucket, BucketRow Source);
+    private sealed record Prepared(StartRestore Start, RewindBucket Bucket, BucketRow Source, TeamRights? Team);
 }

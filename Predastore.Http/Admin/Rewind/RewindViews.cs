@@ -51,7 +51,8 @@ internal static class RewindViews
     public static RewindRestore Of(RestoreRow row) => new(
         row.Id, Of(row.State), row.Error.Length == 0 ? null : Sentence(row.Error), Of(row.Request, row.BucketId), row.Bucket,
         row.Target, row.UndeletesBucket, Of(row.Counts ?? new RestoreCounts()), Time(row.StartedMs), TimeOrNull(row.EndedMs),
-        row.UndeletesBucket || row.TargetId != row.BucketId ? null : UndoOf(row));
+        row.UndeletesBucket || row.TargetId != row.BucketId ? null : UndoOf(row),
+        StartedBy: row.Request.Origin?.Principal[(row.Request.Limits is null ? 0 : RewindAccess.RestoreBy.Length)..]);
 
     public static RewindKey Of(RestoreKey one) => one.Result switch
     {
@@ -65,6 +66,7 @@ internal static class RewindViews
         KeyResult.Recreated => new(one.Key, "recreated", "recreated after the deletion"),
         KeyResult.Renamed => new(one.Key, "renamed", "renamed, so the object stays under its new key"),
         KeyResult.Unprotected => new(one.Key, "unprotected", "a version stays public or unlocked; change it by its version ID"),
+        KeyResult.Denied => new(one.Key, "denied", "your permissions do not cover the tags, lock or owner of a version"),
         _ => new(one.Key, "refused", "refused by the bucket"),
     };
 

@@ -25,8 +25,9 @@ internal static class IdentityActionReference
         - `Policies`: the names or ARNs of managed policies to attach.
         - `MayRead`: buckets, or `BUCKET/PREFIX`, that the identity may list and read.
         - `MayWrite`: buckets, or `BUCKET/PREFIX`, that the identity may list, read, write and delete in.
+        - `MayRestore`: buckets in which the identity may restore what it may read and write.
 
-        `MayRead` and `MayWrite` are stored as the inline policy `bucket-rights`. Actions that attach or store a managed
+        The last three are stored as the inline policy `bucket-rights`. Actions that attach or store a managed
         policy return `Remarks`, a list of warnings about parts of the policy that have no effect.
 
         ### Account actions
@@ -67,7 +68,7 @@ internal static class IdentityActionReference
 
         | Action | Parameters | Description |
         |---|---|---|
-        | `AddKey` | [`UserName`], [`AccessKeyId`, `SecretAccessKey`], [`Description`], [`MayRead`], [`MayWrite`] | Add a key. |
+        | `AddKey` | [`UserName`], [`AccessKeyId`, `SecretAccessKey`], [`Description`], [the `May` lists] | Add a key. |
         | `ImportAccessKey` | `AccessKeyId`, `SecretAccessKey`, and the options below | Store a key from another system. |
         | `SetKeyStatus` | `AccessKeyId`, `Status` | Set a key to `Active` or `Inactive`. |
         | `RemoveKey` | `AccessKeyId` | Delete a key. |
@@ -75,7 +76,7 @@ internal static class IdentityActionReference
         | `ListKeysToReview` | none | Return `Keys`: keys in any account that had unintended permissions in version 0.2.0. |
 
         Without `UserName`, a key belongs to the account root. `AddKey` generates the key unless you supply one, and returns
-        `UserName`, `AccessKeyId` and `SecretAccessKey`. Its `MayRead` and `MayWrite` restrict the key; they do not add to
+        `UserName`, `AccessKeyId` and `SecretAccessKey`. Its `May` lists restrict the key; they do not add to
         the permissions of its user.
 
         The options of `ImportAccessKey` are `UserName`, `Description`, `Status` (`Inactive` stores the key disabled),

@@ -84,7 +84,7 @@ public sealed class CommandSyntaxSpecs : IDisposable
     [Theory]
     [InlineData("admin us", "usage user")]
     [InlineData("help admin us", "usage user")]
-    [InlineData("admin user add ann --may", "--may-read --may-write")]
+    [InlineData("admin user add ann --may", "--may-read --may-restore --may-write")]
     [InlineData("admin user ls --js", "--json")]
     [InlineData("status --verbose --fail-if d", "degraded down")]
     [InlineData("bucket anonymous --wait 1m photos ", "download none public upload")]

@@ -66,6 +66,8 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             !mustBePrivate || !key.Live.Except(before).Any(version => ObjectAcl.IsPublic(version.Row)),
             $"{Name} has published {key}");
 
+        if (job.Request.Limits is not null)
+            CheckLimits(key, before);
         if (before.Any(version => version is { End: not null, Row.IsNull: false }))
             world.Reached.Add("delete marker removed");
 
@@ -74,6 +76,17 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             => (version.Row.IsNull && (version.Row.DeleteMarker || version.Order == key.ObjectAt(Start)?.Order))
                 || (version.Row.DeleteMarker && world.Rows.Bucket(job.TargetId)!.Quota is not null
                     && key.ObjectAt(world.Index)?.Order.CompareTo(version.Order) < 0);
+    }
+
+    // The limits of the simulation allow nothing. The current object may be copied to stay on top.
+    private void CheckLimits(KeyTimeline key, VersionState[] before)
+    {
+        Check(before.All(version => version.End is null || version.Row.IsNull), $"{Name} has removed a version of {key}");
+        Check(
+            key.Live.Except(before).All(version => !version.Row.LegalHold && (version.Content == key.ObjectAt(Start)?.Content
+                || (version.Row.Tags.Count == 0 && !ObjectAcl.IsPublic(version.Row)))),
+            $"{Name} has exceeded its limits for {key}");
+        world.Reached.Add("limited restore");
     }
 
     private bool IsNewerThanPlan(KeyTimeline key)
@@ -95,7 +108,7 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
         foreach (KeyTimeline source in world.Model.KeysOf(job.BucketId).Where(Covers))
         {
             KeyTimeline key = world.Model.Key(job.TargetId, source.Key);
-            if (IsNewerThanPlan(key))
+            if (IsNewerThanPlan(key) || (job.Request.Limits is not null && leftOut.ContainsKey(key.Key)))
                 _touched.Add(key);
             if (_touched.Contains(key) || (IsUndelete && _touched.Contains(source)))
                 continue;

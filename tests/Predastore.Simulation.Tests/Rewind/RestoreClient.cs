@@ -46,7 +46,9 @@ internal sealed class RestoreClient(RewindWorld world, PointChecker points)
         else if (world.Random.Chance(150))
             request.Keys.Add([world.Random.Pick(ObjectClient.Keys), world.Random.Pick(ObjectClient.Keys)]);
         request.To = world.Random.Chance(bucket.Dropped ? 500 : 200) ? $"copy{world.Random.Next(3)}" : "";
-        if (world.Random.Chance(500))
+        if (request.To == "" && !bucket.Dropped && world.Index % 5 == 0)
+            RunAlone(new StartRestore(request) { Limits = new RestoreLimits { BucketGeneration = bucket.Generation } }, at);
+        else if (world.Random.Chance(500))
             Start(new StartRestore(request) { PlannedIndex = world.Index % 2 == 0 ? (at.Index + world.Index) / 2 : 0 }, at);
         else if (RunAlone(request, at) is { State: RestoreState.Done } job && job.TargetId == bucket.Id)
             RepeatAndUndo(job, at);

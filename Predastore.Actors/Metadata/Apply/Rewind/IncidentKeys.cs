@@ -138,7 +138,8 @@ internal sealed class IncidentKeys(MetadataReader rows, RestorePlan plan, Restor
         Search(key, found, SourceRowsMax);
         return found is { IsComplete: true, FirstChange: > 0 } && plan.Covers(key) && plan.Target.RefusalOfKey(key) is null
             && !IsChanged(key, found) && _history.ObjectAt(key, found.FirstChange - 1) is { Evicted: false } wanted
-            && wanted.Version.Etag == etag && !(visited.Add(key) && IsLastKeyOfObject(key, found, visited));
+            && wanted.Version.Etag == etag && admission.MayCopy(wanted.Version)
+            && !(visited.Add(key) && IsLastKeyOfObject(key, found, visited));
     }
 
     // The object under its old key, if a rename of the incident has made this version.

@@ -28,11 +28,20 @@ internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bo
             && Equals(current.InnerSeal, row.InnerSeal)
             && (current.Attributes ?? new Attributes()).Equals(row.Attributes ?? new Attributes());
 
+    /// <summary>False if the user who started the restore could not copy this version.</summary>
+    public bool MayCopy(VersionRow row) => _job.Request.Limits is not { } limits || row.DeleteMarker
+        || ((limits.MaySetTags || row.Tags.Count == 0)
+            && (limits.MayReadForeign || row.Owner.Length == 0 || row.Owner == plan.Target.Owner));
+
+    /// <summary>The same for a version that comes back with its id, and so with its locks.</summary>
+    public bool MayReinsert(PastRow past) => MayCopy(past.Version) && (_job.Request.Limits is not { MaySetLocks: false }
+        || !(past.Version.LegalHold || past.Version.Retention?.UntilMs > past.Time.WallMs));
+
     /// <summary>A copy of the old version, with the ACL that it may have today.</summary>
     public VersionRow Prepare(PastRow past, VersionRow? current)
     {
         VersionRow row = past.Version.Clone();
-        if (row.Since < _privateBelow)
+        if (row.Since < _privateBelow || _job.Request.Limits is { MaySetAcls: false })
         {
             ObjectAcl.Clear(row);
             row.Owner = plan.Target.Owner;

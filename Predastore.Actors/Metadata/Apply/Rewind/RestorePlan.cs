@@ -27,6 +27,12 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
         if (FindSource(rows, index, request, out refusal) is not { } source)
             return null;
         BucketRow bucket = source.Bucket;
+        if (request.Limits is { } limits && (bucket.Dropped || bucket.Generation != limits.BucketGeneration))
+        {
+            refusal = Refuse(ResultCode.ResultConflict, "The bucket has just been changed or deleted. Repeat the request.");
+            return null;
+        }
+
         // A standby may still be erasing the versions of a deleted bucket. Until then it can only be cloned.
         bool undeletes = bucket.Dropped && rows.Dropped(bucket.Id) is null;
         string name = request.To.Length > 0 ? request.To : bucket.Name;
@@ -111,6 +117,7 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
         { Incident: { } scope } when request.Mode != RestoreMode.Exact || scope.FirstChange == 0
             || scope.FirstChange != request.Point.BeforeChange || scope.LastChange < scope.FirstChange
             => "An incident is restored exactly, to the point before its first change.",
+        { Limits: not null, To.Length: > 0 } => "A limited restore cannot create a bucket.",
         { Keys.Count: > 0, Prefix.Length: > 0 } => "A restore takes keys or a prefix, not both.",
         _ when request.Keys.Count > KeysMax || !request.Keys.All(RowRules.ValidKey)
             => $"A restore takes at most {KeysMax} keys, of 1 to 1024 bytes each.",

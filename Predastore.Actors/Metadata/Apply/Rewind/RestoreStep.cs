@@ -132,6 +132,8 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
                 continue;
             if (row.Evicted)
                 progress.HasEvicted = true;
+            else if (!_admission.MayReinsert(row))
+                progress.HasDenied = true;
             else if (!Reinsert(row, progress))
                 return false;
         }
@@ -193,11 +195,16 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
             && _history.IsRecreated(current, progress.Deletion) && !progress.HasEvicted)
             tally.LeftOut(key, KeyResult.Recreated);
 
-        if (wanted is not { Version.DeleteMarker: false, Evicted: false } || IsOnlyRenamed(wanted))
+        // The limits are no reason to touch, or to name, an object that already is as wanted.
+        bool isAsWanted = _job.Request.Limits is not null && wanted is not null
+            && RestoreAdmission.IsSameObject(current, wanted.Version);
+        bool isDenied = wanted is not null && !isAsWanted && !_admission.MayCopy(wanted.Version);
+        if (wanted is not { Version.DeleteMarker: false, Evicted: false } || IsOnlyRenamed(wanted) || isDenied)
         {
             bool isLeftOut = wanted is { Version.DeleteMarker: false };
+            KeyResult obstacle = isDenied ? KeyResult.Denied : KeyResult.Evicted;
             if (_isLevel5 && isLeftOut && !(IsUndelete && hadObject))
-                tally.LeftOut(key, IsOnlyRenamed(wanted!) ? KeyResult.Renamed : KeyResult.Evicted);
+                tally.LeftOut(key, IsOnlyRenamed(wanted!) ? KeyResult.Renamed : obstacle);
             bool removes = hadObject ? _job.Request.Mode == RestoreMode.Exact && !plan.IsClone && !isLeftOut : cameBack;
             if (removes && IsNewerThanPlan(key, progress))
                 tally.LeftOut(key, KeyResult.Changed);
@@ -211,7 +218,7 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         VersionRow row = _admission.Prepare(wanted, CurrentBefore(key, progress));
         bool isUntouched = !plan.IsClone && wanted.Until == 0 && wanted.Version.Position.Equals(current?.Position);
         bool isKept = IsUndelete && !plan.IsClone && (hadObject || wanted.Version.Position.Equals(current?.Position));
-        if (isUntouched || isKept || RestoreAdmission.IsSameObject(current, row))
+        if (isUntouched || isKept || isAsWanted || RestoreAdmission.IsSameObject(current, row))
         {
             if (cameBack)
                 CountRestored(current!, progress);
@@ -242,7 +249,7 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
     {
         if (!_isLevel5 || plan.IsClone || _target.Links.Count > 0 || _target.HasInboundStreams
             || !wanted.Position.Equals(hidden?.Position) || !RestoreAdmission.IsSameObject(hidden, wanted)
-            || !Quotas.Bind(rows, _target))
+            || !Quotas.Bind(rows, _target) || _job.Request.Limits is { MayRemoveMarkers: false })
             return false;
         List<VersionRow> above = [.. rows.Page(KeySchema.VersionsOf(_target.Id, wanted.Key), [], MarkersMax)
             .Select(row => VersionRow.Parser.ParseFrom(row.Value))

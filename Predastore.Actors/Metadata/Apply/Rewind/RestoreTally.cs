@@ -78,6 +78,8 @@ internal sealed class RestoreTally(RestoreCounts counts, RestoreFindings finding
             LeftOut(key, KeyResult.Unprotected);
         if (progress.HasEvicted)
             LeftOut(key, KeyResult.VersionsEvicted);
+        if (progress.HasDenied)
+            LeftOut(key, KeyResult.Denied);
     }
 
     private static long BytesOf(VersionRow row) => row.CalculateSize() + (KeyCopiesPerRow * row.Key.Length) + IndexBytesPerRow;

@@ -75,6 +75,8 @@ internal static class IdentityVerb
     [
         (Several("--may-read", "Allow listing and reading this bucket, or only its keys that start with PREFIX.", "BUCKET[/PREFIX]"), "MayRead"),
         (Several("--may-write", "Allow listing, reading, writing and deleting objects in this bucket, or only keys that start with PREFIX.", "BUCKET[/PREFIX]"), "MayWrite"),
+        (Several("--may-restore", "Allow rewind restores in this bucket, of the keys that may be read and written.", "BUCKET"),
+            "MayRestore"),
     ];
 
     /// <summary>A table of a list in an answer.</summary>

@@ -7,14 +7,15 @@ using Predastore.Http.Admin.Users;
 namespace Predastore.Host.Commands.Admin.Identities;
 
 /// <summary>
-/// Warns if <c>--may-read</c> or <c>--may-write</c> names a missing bucket. It is no error, because a script may create the
+/// Warns if a flag like <c>--may-read</c> names a missing bucket. It is no error, because a script may create the
 /// bucket later.
 /// </summary>
 internal static class MissingBuckets
 {
     public static async Task WarnAsync(CommandContext context, StatusTarget target, IdentityCall call, CancellationToken cancel)
     {
-        IEnumerable<string> buckets = call.Parameters.Where(parameter => parameter.Key.Split('.')[0] is "MayRead" or "MayWrite")
+        IEnumerable<string> buckets = call.Parameters
+            .Where(parameter => parameter.Key.Split('.')[0] is "MayRead" or "MayWrite" or "MayRestore")
             .Select(parameter => parameter.Value.Split('/')[0]).Distinct();
         foreach (string bucket in buckets)
         {

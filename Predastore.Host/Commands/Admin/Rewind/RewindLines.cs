@@ -1,6 +1,7 @@
 using Predastore.Host.Client;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Rewind;
+using Predastore.Http.Protocol;
 using Predastore.Shards;
 using Spectre.Console;
 
@@ -13,8 +14,10 @@ internal static class RewindLines
 
     public static void Status(CommandContext context, RewindStatus status)
     {
-        context.Out.WriteLine($"Default window: {status.Default}. "
-            + $"History of all buckets: {Plural.Count(status.Versions, "version")}, {StatusTable.Bytes(status.Bytes)}."
+        string totals = status.Limited
+            ? "This shows only the buckets that you may restore, and your own restores."
+            : $"History of all buckets: {Plural.Count(status.Versions, "version")}, {StatusTable.Bytes(status.Bytes)}.";
+        context.Out.WriteLine($"Default window: {status.Default}. {totals}"
             + (status.LimitBytes is { } limit ? $" Size limit: {StatusTable.Bytes(limit)}." : ""));
         if (status is { Default.KeepSeconds: 0, Buckets.Count: 0 })
             context.Out.WriteLine("To turn rewind on, run: s3d admin rewind set --default --keep 24h");
@@ -26,7 +29,7 @@ internal static class RewindLines
                 table, bucket.Name + (bucket.Deleted is null ? "" : " (deleted)"), bucket.Id,
                 bucket.Window + (bucket.Inherited ? ", default" : ""),
                 bucket.Earliest is { } earliest ? TimeText.Format(earliest) : "-",
-                $"{bucket.Versions:N0}", StatusTable.Bytes(bucket.Bytes));
+                status.Limited ? "-" : $"{bucket.Versions:N0}", status.Limited ? "-" : StatusTable.Bytes(bucket.Bytes));
         }
 
         // Aliases and commands stay outside the table, which a narrow terminal would wrap.
@@ -36,7 +39,8 @@ internal static class RewindLines
             .. buckets.SelectMany(Remarks),
             .. status.Restores
                 .Where((restore, at) => restore.Ended is null || at >= status.Restores.Count - EndedRestoresShown)
-                .Select(restore => $"{TimeText.Format(restore.Started)}: {RestoreLines.Summary(restore)}"),
+                .Select(restore => $"{TimeText.Format(restore.Started)}: {RestoreLines.Summary(restore)}"
+                    + (restore.StartedBy is { Length: > 0 } who ? $" Started by {SafeText.Line(who)}." : "")),
             .. status.Notes,
         ]);
     }
