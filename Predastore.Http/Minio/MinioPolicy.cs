@@ -15,7 +15,7 @@ internal sealed class MinioPolicy(string? bucket = null)
     /// <summary>A policy that takes everything away.</summary>
     public const string Nothing = """{"Version":"2012-10-17","Statement":[{"Sid":"NothingIsAllowed","Effect":"Deny","Action":"*","Resource":"*"}]}""";
 
-    private const string TypeKey = "aws:PrincipalType";
+    private const string TypeKey = "aws:PrincipalType", UserId = "aws:userid", UserName = "aws:username", UserDn = "ldap:user";
 
     // What is left of a policy that allowed nothing in MinIO. It can replace a wider text, and other policies still count.
     private const string Idle = """
@@ -25,7 +25,7 @@ internal sealed class MinioPolicy(string? bucket = null)
     private static readonly string[] KeysOfCaller = ["${", "aws:user", "aws:principal", "s3:authtype", "s3:signature"];
 
     private readonly List<string> _losses = [], _remarks = [];
-    private bool _hasIdleStatement;
+    private bool _hasIdleStatement, _allowsAllAdmin;
     private readonly HashSet<string> _sids = new(StringComparer.Ordinal);
 
     /// <summary>What does not carry over, and why.</summary>
@@ -39,6 +39,17 @@ internal sealed class MinioPolicy(string? bucket = null)
 
     /// <summary>See <see cref="MinioRights.OnlyNarrows"/>.</summary>
     public bool OnlyNarrows { get; init; }
+
+    /// <summary>True if directory users may get the policy. In MinIO their <c>aws:userid</c> is their DN.</summary>
+    public bool HasDirectory { get; init; }
+
+    /// <summary>True if the translation allows an admin action.</summary>
+    public bool AllowsAdmin { get; private set; }
+
+    /// <summary>How its effect on administration differs from what it says, or from what it did in MinIO.</summary>
+    public SortedSet<string> AdminRemarks { get; } = new(StringComparer.Ordinal);
+
+    private bool TranslatesAdmin => bucket is null && !OnlyNarrows;
 
     /// <summary>True for a policy of a key that stands for none. One that has a version and no statement allows nothing.</summary>
     public static bool IsEmpty(JsonElement policy)
@@ -79,10 +90,18 @@ internal sealed class MinioPolicy(string? bucket = null)
         string text = Document(statements);
         if (Problem(text) is { } problem)
             return Refuse(problem, statements.Any(statement => TextOf(statement!["Effect"]) == "Deny"));
-        _losses.AddRange(Parse(text).Statements.SelectMany(IdleConditions.Find).Select(idle =>
-            $"No effect in Predastore: {idle.Text}"));
+
+        // An admin request has no S3 condition keys in MinIO either.
+        _losses.AddRange(Parse(text).Statements
+            .SelectMany(statement => IdleConditions.Find(statement).Where(idle => !IsS3KeyOfAdminDeny(statement, idle.Offset)))
+            .Select(idle => $"No effect in Predastore: {idle.Text}"));
         return text;
     }
+
+    private static bool IsS3KeyOfAdminDeny(PolicyStatement statement, int offset)
+        => statement is { Effect: PolicyEffect.Deny, Actions.Not: false }
+            && statement.Actions.Items.All(item => ScopedActions.IsAdmin(item.Text))
+            && statement.Conditions.Any(one => one.Offset == offset && one.Key.Name.StartsWith("s3:", StringComparison.Ordinal));
 
     // Version 0.3.0 put "Version" first, which is how MinioRepair tells its texts from these.
     private static string Document(JsonArray statements)
@@ -118,7 +137,24 @@ internal sealed class MinioPolicy(string? bucket = null)
         }
     }
 
-    private IEnumerable<JsonObject> Convert(JsonObject from)
+    // No key has both the name of a local user and the DN of a directory user, so each kind gets its own statements.
+    private JsonObject[] Convert(JsonObject from)
+    {
+        if (!HasDirectory || !from.ToJsonString().Contains(UserId, StringComparison.OrdinalIgnoreCase))
+            return Convert(from, UserName);
+        return [.. Convert(from, UserName).Select(one => Limit(one, isLocal: true)),
+            .. Convert(from, UserDn).Select(one => Limit(one, isLocal: false))];
+
+        static JsonObject Limit(JsonObject statement, bool isLocal)
+        {
+            JsonNode absent = (statement["Condition"] ??= new JsonObject())["Null"] ??= new JsonObject();
+            return absent.AsObject().TryAdd(UserDn, isLocal ? "true" : "false")
+                ? statement
+                : throw new FormatException($"It has two conditions on {UserDn}");
+        }
+    }
+
+    private JsonObject[] Convert(JsonObject from, string userId)
     {
         bool allows = TextOf(from["Effect"]) is "Allow" or "Deny" ? TextOf(from["Effect"]) == "Allow" : throw new FormatException("Its effect is neither Allow nor Deny");
         if (bucket is not null && !IsForEverybody(from["Principal"]))
@@ -132,20 +168,21 @@ internal sealed class MinioPolicy(string? bucket = null)
             allows, from["NotAction"] is not null, from["NotResource"] is not null,
             TextsOf(from["NotAction"] ?? from["Action"]), TextsOf(from["NotResource"] ?? from["Resource"]))
         { IsOfBucket = bucket is not null, OnlyNarrows = OnlyNarrows };
-        if (named.Foreign is { Count: > 0 } foreign)
-            _losses.Add($"No effect in Predastore: {string.Join(", ", foreign)}. "
-                + "Only access keys from the cluster file can manage the cluster");
-        if (named.Unknown is { Count: > 0 } unknown)
-            _losses.Add($"No effect in Predastore: {string.Join(", ", unknown)}");
+        string[] idle = [.. named.Foreign
+            .Where(action => !TranslatesAdmin || !MinioAdminRights.IsAdmin(action) || MinioAdminRights.IsUnknown(action)),
+            .. named.Unknown];
+        if (idle.Length > 0)
+            _losses.Add($"No effect in Predastore: {string.Join(", ", idle)}");
 
-        if (named.Actions.Count == 0 || ConditionOf(from["Condition"], allows) is not { } condition
+        if (named.Actions.Count == 0 || ConditionOf(from["Condition"], allows, userId) is not { } condition
             || (bucket is not null && !LimitToAnonymous(named, condition)))
             return [];
-        JsonObject[] statements = [.. PartsOf(named.WithObjectPatterns()).Select(part => new JsonObject
+        MinioRights[] parts = TranslatesAdmin ? PartsWithAdmin(named) : PartsOf(named.WithObjectPatterns());
+        JsonObject[] statements = [.. parts.Select(part => new JsonObject
         {
             ["Effect"] = allows ? "Allow" : "Deny",
             [part.HasNotActions ? "NotAction" : "Action"] = ListOf(part.Actions),
-            [part.HasNotResources ? "NotResource" : "Resource"] = ListOf(part.Resources.Select(WithUserName)),
+            [part.HasNotResources ? "NotResource" : "Resource"] = ListOf(part.Resources.Select(one => WithUser(one, userId))),
         })];
         if (statements.Length == 0)
         {
@@ -163,10 +200,36 @@ internal sealed class MinioPolicy(string? bucket = null)
                 throw new FormatException(problem);
         }
 
+        string[] granted = [.. parts.Where(part => allows && !part.HasNotActions).SelectMany(part => part.Actions)];
+        AllowsAdmin |= granted.Any(ScopedActions.IsAdmin);
+        _allowsAllAdmin |= condition.Count == 0 && granted.Contains(MinioAdminRights.All);
         string sid = string.Concat((TextOf(from["Sid"]) ?? "").Where(char.IsAsciiLetterOrDigit));
         if (sid.Length > 0 && _sids.Add(sid))
             statements[0].Insert(0, "Sid", sid);
         return statements;
+    }
+
+    private MinioRights[] PartsWithAdmin(MinioRights named)
+    {
+        MinioRights others = named.HasNotActions
+            ? named
+            : named with { Actions = [.. named.Actions.Where(action => !MinioAdminRights.IsAdmin(action))] };
+        MinioRights[] parts = others.Actions.Count == 0 ? [] : PartsOf(others.WithObjectPatterns());
+        MinioRights? admin =
+            named.Allows ? MinioAdminRights.OfAllow(named, _allowsAllAdmin) : MinioAdminRights.OfDeny(named, parts);
+        if (named.Allows && MinioAdminRights.IsImplied(named))
+            AdminRemarks.Add("In MinIO its \"*\" or NotAction also allowed admin actions. In Predastore a policy must name them");
+        if (admin is null)
+            return parts;
+        if (admin.Actions.Except(named.Actions).Contains(AdminRoutes.ManageAdministrators))
+            AdminRemarks.Add("Stricter in Predastore: it also denies the admin actions that MinIO does not have");
+        if (named is { Allows: false, HasNotActions: false } && named.Actions.Contains("*"))
+        {
+            AdminRemarks.Add("MinIO 2025-01-20 ignores the Resource of a Deny of \"*\", and denies everything. "
+                + "Predastore denies admin actions and the named resources");
+        }
+
+        return [.. parts, admin];
     }
 
     private MinioRights[] PartsOf(MinioRights named)
@@ -228,7 +291,7 @@ internal sealed class MinioPolicy(string? bucket = null)
     }
 
     // Null if an Allow would be wider without one of its keys.
-    private JsonObject? ConditionOf(JsonNode? condition, bool allows)
+    private JsonObject? ConditionOf(JsonNode? condition, bool allows, string userId)
     {
         const string Malformed = "Its condition is malformed";
         var converted = new JsonObject();
@@ -237,11 +300,17 @@ internal sealed class MinioPolicy(string? bucket = null)
             var kept = new JsonObject();
             foreach ((string key, JsonNode? values) in keys as JsonObject ?? throw new FormatException(Malformed))
             {
-                // In MinIO both are the name of the user.
-                string here = key.Equals("aws:userid", StringComparison.OrdinalIgnoreCase) ? "aws:username" : key;
-                if (IsKnown(here))
+                string here = key.ToLowerInvariant() switch
                 {
-                    if (!kept.TryAdd(here, ListOf(ValuesOf(values).Select(WithUserName))))
+                    UserId => userId,
+
+                    // MinIO gives this key a value for local users too.
+                    "ldap:username" when !allows && TranslatesAdmin => UserName,
+                    _ => key,
+                };
+                if (IsKnown(here) && !(TranslatesAdmin && HasValueOnlyInMinio(here)))
+                {
+                    if (!kept.TryAdd(here, ListOf(ValuesOf(values).Select(value => WithUser(value, userId)))))
                         throw new FormatException($"It has two conditions on {here}");
                     continue;
                 }
@@ -263,9 +332,13 @@ internal sealed class MinioPolicy(string? bucket = null)
     private static bool IsKnown(string key)
         => S3ConditionKeys.GroupOf(ConditionKey.Parse(key)) is not null || key.Split(':')[0] is "jwt" or "ldap" or "sts" or "svc";
 
+    // A Deny with one of these keys would stop applying. In MinIO, jwt:groups also has the groups of a directory user.
+    private bool HasValueOnlyInMinio(string key) => key == "svc:DurationSeconds" || (HasDirectory && key == "jwt:groups");
+
     private static bool IsForEverybody(JsonNode? principal) => TextOf(principal) == "*" || (principal is JsonObject named && TextsOf(named["AWS"]).Contains("*"));
 
-    private static string WithUserName(string text) => text.Replace("${aws:userid}", "${aws:username}", StringComparison.OrdinalIgnoreCase);
+    private static string WithUser(string text, string userId)
+        => text.Replace("${aws:userid}", $"${{{userId}}}", StringComparison.OrdinalIgnoreCase);
 
     private static string? TextOf(JsonNode? node) => node is JsonValue value && value.TryGetValue(out string? text) ? text : null;
 

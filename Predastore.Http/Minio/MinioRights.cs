@@ -17,7 +17,7 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
     /// <summary>False if its list names what is forbidden: that of a Deny, and the NotAction of an Allow.</summary>
     public bool ListsPermitted => Allows != HasNotActions;
 
-    /// <summary>Actions of MinIO that do nothing here.</summary>
+    /// <summary>Actions of other services than S3.</summary>
     public IReadOnlyList<string> Foreign => [.. Actions.Where(action => action != "*" && !action.StartsWith("s3:", StringComparison.OrdinalIgnoreCase)).Order(StringComparer.Ordinal)];
 
     /// <summary>S3 actions that no request here needs.</summary>

@@ -11,8 +11,6 @@ namespace Predastore.Http.Minio.Volume;
 /// </summary>
 internal static class VolumeExport
 {
-    public const string AdminPolicy = "consoleAdmin";
-
     private const string Policies = "policies.json";
 
     private static readonly (string Field, string File)[] BucketFields =
@@ -21,13 +19,6 @@ internal static class VolumeExport
         ("LifecycleConfigXML", "lifecycle.xml"), ("VersioningConfigXML", "versioning.xml"), ("TaggingConfigXML", "tagging.xml"),
         ("ObjectLockConfigXML", "object-lock.xml"), ("EncryptionConfigXML", "bucket-encryption.xml"),
         ("ReplicationConfigXML", "replication.xml"),
-    ];
-
-    // MinIO does not store its built-in policies. These are their S3 permissions.
-    private static readonly (string Name, string Actions)[] BuiltInPolicies =
-    [
-        ("readonly", """["s3:GetBucketLocation","s3:GetObject"]"""), ("writeonly", """["s3:PutObject"]"""),
-        ("readwrite", """["s3:*"]"""), (AdminPolicy, """["s3:*"]"""),
     ];
 
     // The path below config/iam is Prefix, name, Suffix. A name may contain slashes.
@@ -70,13 +61,8 @@ internal static class VolumeExport
         foreach ((string prefix, string suffix, string file, Func<JsonObject, JsonNode> convert) in IdentityKinds)
         {
             JsonObject all = [];
-            foreach ((string name, string actions) in file == Policies ? BuiltInPolicies : [])
-            {
-                all[name] = JsonNode.Parse($$"""
-                    {"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":{{actions}},"Resource":["arn:aws:s3:::*"]}]}
-                    """);
-            }
-
+            foreach ((string name, string document) in StockPolicies.All.Where(_ => file == Policies))
+                all[name] = JsonNode.Parse(document);
             foreach (string key in KeyTree.Exists(root) ? volume.Tree.Keys(root, prefix) : [])
             {
                 string path = KeyTree.DirectoryOf(root, key), name = key[prefix.Length..];

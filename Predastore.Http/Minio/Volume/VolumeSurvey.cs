@@ -1,6 +1,5 @@
 using System.IO.Hashing;
 using System.Text;
-using Predastore.Http.Admin.Users;
 using Predastore.Http.Protocol;
 using Predastore.Shards;
 
@@ -111,9 +110,6 @@ public sealed class VolumeSurvey
         string uploads = _volume.SystemPath("multipart");
         if (KeyTree.Exists(uploads) && _volume.Tree.Keys(uploads).Count() is > 0 and int count)
             import.Lose("uploads", "in progress", $"Clients must repeat {Plural.Count(count, "unfinished multipart upload")}");
-        if (import.Items.OfType<ImportedUser>().SelectMany(user => user.Policies)
-            .Concat(import.Items.OfType<ImportedGroup>().SelectMany(group => group.Policies)).Contains(VolumeExport.AdminPolicy))
-            import.Lose("policy", VolumeExport.AdminPolicy, "It keeps only its S3 permissions. The root key manages the server");
     }
 
     private void AddKey(string name, string directory)
