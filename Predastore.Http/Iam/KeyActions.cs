@@ -23,7 +23,7 @@ internal static class KeyActions
         ["CreateAccessKey"] = CreateAsync,
         ["ListAccessKeys"] = async call =>
         {
-            IdentityRow owner = await UserActions.CallerOrNamedAsync(call);
+            IdentityRow owner = await OwnKeys.OwnerAsync(call);
             return Paging.List(call, "AccessKeyMetadata", await call.KeysOfAsync(owner.Id), key => Content(key, owner));
         },
         ["UpdateAccessKey"] = async call =>
@@ -115,6 +115,42 @@ internal static class KeyActions
         _ => null,
     };
 
+    /// <summary>A key passes its policy and expiry on to a new key of its owner. A key of another owner could do more.</summary>
+    /// <param name="key">The new key, with the limits that the caller asks for.</param>
+    /// <param name="maker">The key or session that signs the call.</param>
+    /// <param name="sibling">The row of that key, if both have the same owner.</param>
+    /// <exception cref="IamError">AccessDenied.</exception>
+    public static void KeepInside(IdentityRow key, AccessKey maker, IdentityRow? sibling)
+    {
+        if (FindBar(maker, isForOwner: sibling is not null) is { } bar)
+            throw IamError.Denied(bar);
+        if (sibling is { Document.IsEmpty: false })
+        {
+            key.Document = key.Document.IsEmpty || PolicyTexts.AreSame(key.Document.Span, sibling.Document.Span)
+                ? sibling.Document
+                : throw IamError.Denied("A new key inherits the policy of the key that signed this call. Omit the policy.");
+        }
+
+        if (sibling is not { ExpiresMs: > 0 })
+            return;
+        if (key.ExpiresMs > sibling.ExpiresMs)
+            throw IamError.Denied("A new key cannot outlast the key that signed this call. Omit the expiry to inherit it.");
+        if (key.ExpiresMs == 0)
+            key.ExpiresMs = sibling.ExpiresMs;
+    }
+
+    /// <summary>Refuses a caller who could escape their own limits by changing a key's secret, policy or expiry.</summary>
+    /// <exception cref="IamError">AccessDenied.</exception>
+    public static void RequireUnlimited(AccessKey editor, string owner)
+    {
+        if (FindBar(editor, isForOwner: false) is not null
+            || (editor is { Session: null, ExpiresMs: > 0 } && editor.Principal.UniqueId == owner))
+        {
+            throw IamError.Denied("The key or session that signed this call has a policy or an expiry, so it cannot enable this "
+                + "key or change its secret, policy or expiry. Sign with an unrestricted key.");
+        }
+    }
+
     private static object?[] Content(IdentityRow key, IdentityRow owner) =>
     [
         owner.Kind == IdentityType.IdentityUser ? new XElement("UserName", owner.Name) : null, new XElement("AccessKeyId", key.Id),
@@ -124,7 +160,7 @@ internal static class KeyActions
 
     private static async Task<object?[]> CreateAsync(IamCall call)
     {
-        IdentityRow owner = await UserActions.CallerOrNamedAsync(call);
+        IdentityRow owner = await OwnKeys.OwnerAsync(call);
         List<IdentityRow> keys = await call.KeysOfAsync(owner.Id);
         (IdentityRow key, string secret) = New(call, owner);
         if (call.Caller.Key is { } maker)
@@ -135,18 +171,9 @@ internal static class KeyActions
         return [new XElement("AccessKey", Content(key, owner), new XElement("SecretAccessKey", secret))];
     }
 
-    // A key passes its policy and its end on to a new key of the same owner. A key of another owner could do more.
-    private static void KeepInside(IdentityRow key, AccessKey maker, IdentityRow? sibling)
-    {
-        if (FindBar(maker, isForOwner: sibling is not null) is { } bar)
-            throw IamError.Denied(bar);
-        if (sibling is not null)
-            (key.Document, key.ExpiresMs) = (sibling.Document, sibling.ExpiresMs);
-    }
-
     private static async Task<(IdentityRow Owner, IdentityRow Key)> FindAsync(IamCall call)
     {
-        IdentityRow owner = await UserActions.CallerOrNamedAsync(call);
+        IdentityRow owner = await OwnKeys.OwnerAsync(call);
         string id = call.Needed("AccessKeyId");
         return (owner, (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(key => key.Owner == owner.Id)
             ?? throw IamError.NoSuchEntity($"The Access Key with id {id}"));

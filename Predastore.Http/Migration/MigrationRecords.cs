@@ -80,9 +80,9 @@ internal sealed class MigrationRecords(Gate gate)
     {
         IEnumerable<MigrationNote> notes =
             from result in results
-            where result.Outcome is ImportOutcome.Lost or ImportOutcome.Differs
+            where result.Outcome is ImportOutcome.Lost or ImportOutcome.Differs || result.Note is not null
             let outcome = result.Outcome == ImportOutcome.Differs ? "It was left unchanged on this cluster. " : ""
-            let text = Truncate(outcome + result.Reason, NoteCharsMax)
+            let text = Truncate($"{outcome}{result.Reason} {result.Note}".Trim(), NoteCharsMax)
             select new MigrationNote
             {
                 Kind = NoteKind.NoteSetting,

@@ -11,6 +11,9 @@ internal static class MinioAdminRights
 {
     public const string All = "admin:*";
 
+    public const string NotForRootKeys = "A service account of the root user has no admin permissions in Predastore. "
+        + "For admin calls, attach a policy to a user, and use that user's key";
+
     // MinIO checks the first action for both changes.
     private const string AddMember = "admin:AddUserToGroup", RemoveMember = "admin:RemoveUserFromGroup";
 

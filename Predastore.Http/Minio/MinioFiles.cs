@@ -12,7 +12,7 @@ internal sealed record MinioUser(string? SecretKey = null, string? Status = null
 internal sealed record MinioGroup(string? Status = null, string[]? Members = null);
 
 /// <summary>The policies of a user or group, with commas between them.</summary>
-internal sealed record MinioMapping(string? Policy = null);
+internal sealed record MinioMapping(string? Policy = null, DateTimeOffset? UpdatedAt = null);
 
 /// <summary>A service account, by its access key.</summary>
 internal sealed record MinioServiceAccount
@@ -21,6 +21,9 @@ internal sealed record MinioServiceAccount
     public string? Parent { get; init; }
 
     public string? SecretKey { get; init; }
+
+    /// <summary>The DNs of the groups of an LDAP user.</summary>
+    public string?[]? Groups { get; init; }
 
     public Dictionary<string, JsonElement>? Claims { get; init; }
 

@@ -25,6 +25,7 @@ internal sealed class MinioIdentities
     private readonly Dictionary<string, MinioUser> _users;
     private readonly ILookup<string, string> _groupsOf;
     private readonly MinioNames _policyNames, _groupNames, _userNames;
+    private bool _hasDirectory;
 
     public MinioIdentities(MinioImport import, string archive, IEnumerable<ArchiveFile> files, string? root, DateTimeOffset now)
     {
@@ -47,6 +48,23 @@ internal sealed class MinioIdentities
 
     public void Read()
     {
+        Dictionary<string, MinioMapping> ofGroups = ReadMappings("group"), ofUsers = ReadMappings("user");
+        Dictionary<string, MinioMapping> ofSessions = ReadMappings("stsuser");
+        Dictionary<string, MinioServiceAccount> accounts =
+            Read("svcaccts.json", MinioJson.Default.DictionaryStringMinioServiceAccount);
+        var directory = new MinioDirectory([.. accounts.Values.Where(account => !_users.ContainsKey(account.Parent ?? ""))]);
+        Dictionary<string, string?> ldapUsers = directory.PoliciesOf(_import, "user", ofSessions);
+        Dictionary<string, string?> ldapGroups =
+            directory.PoliciesOf(_import, "group", ofGroups.Where(pair => !_groups.ContainsKey(pair.Key)));
+        foreach (string name in directory.Logins.Keys)
+            ldapUsers.TryAdd(name, null);
+        _hasDirectory = ldapUsers.Count + ldapGroups.Count > 0;
+        if (_hasDirectory && _users.Count > 0)
+        {
+            _import.Lose("user", "(local users)", "MinIO has both local and LDAP users, and accepts only one kind. "
+                + "The local users are imported unless LDAP is configured in Predastore. If MinIO used LDAP, remove them");
+        }
+
         var made = new HashSet<string>();
         foreach ((string name, JsonElement policy) in _policies.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
@@ -56,8 +74,6 @@ internal sealed class MinioIdentities
             made.Add(name);
         }
 
-        Dictionary<string, MinioMapping> ofGroups = Read("group_mappings.json", MinioJson.Default.DictionaryStringMinioMapping);
-        Dictionary<string, MinioMapping> ofUsers = Read("user_mappings.json", MinioJson.Default.DictionaryStringMinioMapping);
         foreach (string name in _groups.Keys.Order(StringComparer.Ordinal))
         {
             if (_groups[name].Status is Disabled)
@@ -69,18 +85,34 @@ internal sealed class MinioIdentities
         foreach ((string name, MinioUser user) in _users.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
             string[] policies = PoliciesOf("user", name, $"{ofUsers.GetValueOrDefault(name)?.Policy},{user.Policy}");
-            _import.Add(new ImportedUser { Name = _userNames[name], Policies = policies, Groups = [.. _groupsOf[name].Select(group => _groupNames[group])] });
+            string here = _userNames[name];
+            string[] groups = [.. _groupsOf[name].Select(group => _groupNames[group])];
+            AddLocal(new ImportedUser { Name = here, Policies = policies, Groups = groups });
             if (user.SecretKey is { } secret)
-                _import.Add(new ImportedKey { Name = name, User = _userNames[name], Secret = secret, Inactive = IsOff(name) });
+                AddLocal(new ImportedKey { Name = name, User = here, Secret = secret, Inactive = IsOff(name) });
             else
                 _import.Lose("key", name, "It has no secret key in the archive");
         }
 
-        foreach ((string id, MinioServiceAccount account) in Read("svcaccts.json", MinioJson.Default.DictionaryStringMinioServiceAccount).OrderBy(pair => pair.Key, StringComparer.Ordinal))
+        foreach ((string name, string? policies) in ldapGroups)
+            _import.Add(new ImportedGroup { Name = name, Policies = PoliciesOf("group", name, policies) });
+        foreach ((string name, string? policies) in ldapUsers)
+        {
+            string? login = directory.Logins.GetValueOrDefault(name);
+            _import.Add(new ImportedUser { Name = name, Policies = PoliciesOf("user", name, policies), Login = login });
+        }
+
+        foreach ((string id, MinioServiceAccount account) in accounts.OrderBy(pair => pair.Key, StringComparer.Ordinal))
             Take(id, account);
-        TellMappings("group", ofGroups.Keys.Except(_groups.Keys));
+        TellMappings("group", ofGroups.Keys.Except(_groups.Keys).Where(name => MinioDirectory.NameOf(name) is null));
         TellMappings("user", ofUsers.Keys.Except(_users.Keys));
-        TellMappings("user", Read("stsuser_mappings.json", MinioJson.Default.DictionaryStringMinioMapping).Keys);
+        TellMappings("user", ofSessions.Keys.Where(name => MinioDirectory.NameOf(name) is null));
+        _import.NameHolders();
+
+        void AddLocal(ImportedItem item) => _import.Add(item with { OnlyWithoutLdap = _hasDirectory });
+
+        Dictionary<string, MinioMapping> ReadMappings(string kind)
+            => Read($"{kind}_mappings.json", MinioJson.Default.DictionaryStringMinioMapping);
 
         string[] PoliciesOf(string kind, string name, string? list)
         {
@@ -97,8 +129,10 @@ internal sealed class MinioIdentities
         DateTimeOffset? expires = account.Expiration is { } end && end > DateTimeOffset.UnixEpoch ? end : null;
 
         // MinIO does not list its root as a user. So a user of that name is somebody else, and must not get root keys.
-        bool isOfRoot = parent.Length > 0 && parent == _root && !_users.ContainsKey(parent);
-        if (!isOfRoot && !_users.ContainsKey(parent))
+        bool isLocal = _users.ContainsKey(parent);
+        string? user = isLocal ? _userNames[parent] : MinioDirectory.OwnerOf(account);
+        bool isOfRoot = parent.Length > 0 && parent == _root && user is null;
+        if (!isOfRoot && user is null)
             _import.Lose("key", id, $"It belongs to {parent}, {Explain(parent, account)}");
         else if (expires <= _now)
             _import.Lose("key", id, $"It expired at {expires:yyyy-MM-dd HH:mm:ss'Z'}");
@@ -110,36 +144,39 @@ internal sealed class MinioIdentities
             _import.Add(new ImportedKey
             {
                 Name = id,
-                User = isOfRoot ? null : _userNames[parent],
+                User = user,
+                OnlyWithoutLdap = isLocal && _hasDirectory,
                 Secret = secret,
-                Inactive = account.Status == "off" || (!isOfRoot && IsOff(parent)),
+                Inactive = account.Status == "off" || (isLocal && IsOff(parent)),
                 Description = string.Join(MinioOriginals.AfterName, new[] { account.Name, account.Description }.Where(text => !string.IsNullOrWhiteSpace(text))),
                 Expires = expires,
-                Policy = BoundOf(id, account.SessionPolicy, out string? original),
+                Policy = BoundOf(id, account.SessionPolicy, isOfRoot, out string? original),
                 MinioPolicy = original,
                 MinioName = account.Name ?? "",
             });
     }
 
-    private string? BoundOf(string id, JsonElement? policy, out string? original)
+    private string? BoundOf(string id, JsonElement? policy, bool isOfRoot, out string? original)
     {
         original = null;
         return policy is not { } bound || MinioPolicy.IsEmpty(bound)
             ? null
-            : TextOf("key", id, bound, out original) ?? MinioPolicy.Nothing;
+            : TextOf("key", id, bound, out original, isOfRoot) ?? MinioPolicy.Nothing;
     }
 
-    private string? TextOf(string kind, string name, JsonElement policy, out string? original)
+    private string? TextOf(string kind, string name, JsonElement policy, out string? original, bool isOfRoot = false)
     {
-        var conversion = new MinioPolicy();
+        var conversion = new MinioPolicy { HasDirectory = _hasDirectory };
         string? text = conversion.Convert(policy);
 
         // The original of a policy that has lost a statement would hide that loss from whoever reads it.
         original = text is not null && conversion.Losses.Count == 0 && MinioOriginals.Fits(policy.GetRawText())
             ? policy.GetRawText()
             : null;
-        foreach (string loss in conversion.Losses.Concat(conversion.Remarks))
+        foreach (string loss in conversion.Losses.Union(conversion.Remarks).Concat(conversion.AdminRemarks))
             _import.Lose(kind, name, loss);
+        if (isOfRoot && conversion.AllowsAdmin)
+            _import.Lose(kind, name, MinioAdminRights.NotForRootKeys);
         if (text is null && kind == "policy")
             _import.Lose(kind, name, "None of its statements carries over");
         return text;
@@ -150,7 +187,7 @@ internal sealed class MinioIdentities
         => _users[user].Status is Disabled or "off" || _groupsOf[user].Any(group => _groups[group].Status is Disabled);
 
     private static string Explain(string parent, MinioServiceAccount account)
-        => parent.Contains('=', StringComparison.Ordinal) ? "an LDAP user: Predastore does not support LDAP. "
+        => parent.Contains('=', StringComparison.Ordinal) ? "but was not issued through LDAP. "
             + "Create a user and a new key"
             : parent.Length == OpenIdNameLength || account.Claims?.ContainsKey("iss") == true ? "an OpenID Connect user: in "
                 + "Predastore such users get role sessions. Create a user and a new key"
@@ -161,8 +198,9 @@ internal sealed class MinioIdentities
     {
         foreach (string name in names.Order(StringComparer.Ordinal))
         {
-            _import.Lose(kind, name, name.Contains('=', StringComparison.Ordinal)
-                ? "Policies are mapped to this LDAP name, and Predastore does not support LDAP"
+            _import.Lose(kind, name, MinioDirectory.NameOf(name) is not null
+                ? "MinIO ignores this mapping, which it stores among those of local users. "
+                    + "If it should apply, use 'mc idp ldap policy attach'"
                 : "Policies are mapped to this name, which is not a user or group in the archive. "
                     + "If it comes from OpenID Connect, attach the policies to a role");
         }

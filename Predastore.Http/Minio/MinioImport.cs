@@ -5,6 +5,8 @@ namespace Predastore.Http.Minio;
 /// <summary>What is taken over from MinIO, made from the archives that its client mc writes.</summary>
 public sealed class MinioImport
 {
+    private const int HoldersNamedMax = 20;
+
     private readonly List<ImportedItem> _items = [];
     private readonly List<ImportResult> _losses = [];
 
@@ -46,6 +48,25 @@ public sealed class MinioImport
     }
 
     internal void Add(ImportedItem item) => _items.Add(item);
+
+    /// <summary>Records in each policy who has it, because the server sees only one batch of items at a time.</summary>
+    internal void NameHolders()
+    {
+        Dictionary<string, ImportedGroup> groups = _items.OfType<ImportedGroup>().ToDictionary(group => group.Name);
+        ILookup<string, string> holders = groups.Values
+            .SelectMany(group => group.Policies, (group, policy) => (policy, Holder: $"all members of group {group.Name}"))
+            .Concat(_items.OfType<ImportedUser>().SelectMany(
+                user => user.Policies.Union(user.Groups.SelectMany(group => groups[group].Policies)),
+                (user, policy) => (policy, Holder: $"user {user.Name}")))
+            .ToLookup(pair => pair.policy, pair => pair.Holder);
+        for (int at = 0; at < _items.Count; at++)
+        {
+            if (_items[at] is not ImportedPolicy policy || holders[policy.Name].ToArray() is not [_, ..] all)
+                continue;
+            string more = all.Length > HoldersNamedMax ? $"; and {all.Length - HoldersNamedMax} more" : "";
+            _items[at] = policy with { Holders = string.Join("; ", all.Take(HoldersNamedMax)) + more };
+        }
+    }
 
     internal void Lose(string kind, string name, string reason) => _losses.Add(new ImportResult(kind, name, ImportOutcome.Lost, reason.TrimEnd('.') + "."));
 }

@@ -43,7 +43,8 @@ public static class AdminRoutes
             """),
         new("ManageMasterKeys", Api: "master-key/confirm-saved, master-key/distribute, master-key/use"),
         new("KMSCreateKey", Identity: "CreateEncryptionKey", Mc: "POST kms/key/create"),
-        new("KMSKeyStatus", Identity: "ListEncryptionKeys", Mc: "GET kms/key/status, GET kms/key/list"),
+        new("KMSKeyStatus", Mc: "GET kms/key/status"),
+        new("KMSListKeys", Identity: "ListEncryptionKeys", Mc: "GET kms/key/list"),
         new("KMSSetKeyStatus", Identity: "SetEncryptionKeyStatus"),
         new("SetBucketQuota", Api: "quota/set", Mc: "PUT set-bucket-quota"),
         new("ManageRateLimits", Identity: "ListRequestLimits, SetAccountLimits, SetBucketLimits, SetUserLimits"),
@@ -84,7 +85,7 @@ public static class AdminRoutes
         new("RemoveUserFromGroup", Identity: "DeleteGroup, RemoveGroup, RemoveUserFromGroup"),
         new("EnableGroup", Mc: "PUT set-group-status"),
         new("ListUserPolicies", Identity: "ListEntitiesForPolicy, ListPolicies",
-            Mc: "GET list-canned-policies, GET idp/builtin/policy-entities"),
+            Mc: "GET list-canned-policies, GET idp/builtin/policy-entities, GET idp/ldap/policy-entities"),
         new("GetPolicy", Mc: "GET info-canned-policy", Identity: """
             GetGroupPolicy, GetPolicy, GetPolicyVersion, GetRolePolicy, GetUserPolicy, ListPolicyTags, ListPolicyVersions
             """),
@@ -93,16 +94,22 @@ public static class AdminRoutes
             TagPolicy, UntagPolicy
             """),
         new("DeletePolicy", Identity: "DeletePolicy, DeletePolicyVersion", Mc: "DELETE remove-canned-policy"),
-        new("UpdatePolicyAssociation", Mc: "POST idp/builtin/policy/attach, POST idp/builtin/policy/detach"),
+        new("UpdatePolicyAssociation", Mc: """
+            POST idp/builtin/policy/attach, POST idp/builtin/policy/detach, POST idp/ldap/policy/attach,
+            POST idp/ldap/policy/detach
+            """),
         new("AttachUserOrGroupPolicy", Mc: "PUT set-user-or-group-policy", Identity: """
             AllowGroup, AttachGroupPolicy, AttachRolePolicy, AttachUserPolicy, DeleteGroupPolicy, DeleteRolePermissionsBoundary,
             DeleteRolePolicy, DeleteUserPermissionsBoundary, DeleteUserPolicy, DetachGroupPolicy, DetachRolePolicy,
             DetachUserPolicy, GrantRights, PutGroupPolicy, PutRolePermissionsBoundary, PutRolePolicy, PutUserPermissionsBoundary,
             PutUserPolicy, RevokePolicy, SetUser
             """),
-        new("ListServiceAccounts", Identity: "FindAccessKey, GetAccessKeyLastUsed, ListAccessKeys, ListKeysToReview",
-            Mc: "GET list-service-accounts, GET info-service-account, GET list-access-keys-bulk, GET info-access-key"),
-        new("CreateServiceAccount", Identity: "AddKey, CreateAccessKey, ImportAccessKey", Mc: "PUT add-service-account"),
+        new("ListServiceAccounts", Identity: "FindAccessKey, GetAccessKeyLastUsed, ListAccessKeys, ListKeysToReview", Mc: """
+            GET list-service-accounts, GET info-service-account, GET list-access-keys-bulk, GET info-access-key,
+            GET idp/ldap/list-access-keys, GET idp/ldap/list-access-keys-bulk
+            """),
+        new("CreateServiceAccount", Identity: "AddKey, CreateAccessKey, ImportAccessKey",
+            Mc: "PUT add-service-account, PUT idp/ldap/add-service-account"),
         new("UpdateServiceAccount", Identity: "ImportAccessKey, SetKeyStatus, UpdateAccessKey",
             Mc: "POST update-service-account"),
         new("RemoveServiceAccount", Identity: "DeleteAccessKey, EndSessions, RemoveKey", Mc: "DELETE delete-service-account"),
@@ -134,12 +141,27 @@ public static class AdminRoutes
     public static IReadOnlyList<string> OfTeams { get; } =
         ["rewind/cancel", "rewind/incidents", "rewind/log", "rewind/plan", "rewind/progress", "rewind/restore", "rewind/status"];
 
+    /// <summary>Routes that directory users may call for their own keys, unless denied. The handlers check the owner.</summary>
+    public static IReadOnlyList<string> OfOwnKeys { get; } = [.. new Row("", Mc: """
+        PUT add-service-account, GET list-service-accounts, GET info-service-account, GET list-access-keys-bulk,
+        GET info-access-key, DELETE delete-service-account, PUT idp/ldap/add-service-account, GET idp/ldap/list-access-keys,
+        GET idp/ldap/list-access-keys-bulk
+        """).Routes];
+
     /// <summary>Routes whose request names an identity action, which then decides.</summary>
     public static IReadOnlyList<string> OfIdentityCalls { get; } = ["identity/change", "identity/read"];
 
     public static IEnumerable<string> Actions => ActionsOf(Tier.Administrator);
 
     public static IEnumerable<string> ActionsOf(Tier tier) => Table.Where(row => row.From <= tier).Select(row => row.Action);
+
+    /// <summary>The actions that each open a route of mc in place of its own action, as in MinIO.</summary>
+    public static IReadOnlyList<string> AlternativesTo(string route) => route switch
+    {
+        "mc POST idp/builtin/policy/attach" or "mc POST idp/builtin/policy/detach" => ["admin:AttachUserOrGroupPolicy"],
+        "mc GET idp/builtin/policy-entities" or "mc GET idp/ldap/policy-entities" => ["admin:ListGroups", "admin:ListUsers"],
+        _ => [],
+    };
 
     /// <summary>The route of an identity action, such as <c>AddUser</c>.</summary>
     public static string OfIdentity(string action) => $"identity {action}";

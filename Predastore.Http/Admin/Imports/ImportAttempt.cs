@@ -3,14 +3,17 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
+using Predastore.Http.Identity.Ldap;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 
 namespace Predastore.Http.Admin.Imports;
 
 /// <summary>One try to take items over: it compares each with what is there, and writes what is new or to be replaced.</summary>
-internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
+internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, IdentityRow? ldap)
 {
+    private const string Unconfirmed = "not yet confirmed by the directory";
+
     private readonly Dictionary<(IdentityType Kind, string Folded), IdentityRow> _named = [];
     private readonly Dictionary<string, IdentityRow> _keys = new(StringComparer.Ordinal);
 
@@ -52,6 +55,12 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
 
     private Task<ImportResult> TakeAsync(ImportedItem item) => item switch
     {
+        { OnlyWithoutLdap: true } when ldap is not null
+            => throw IamError.Invalid("A MinIO with LDAP denies everything to its local users and their keys."),
+        ImportedGroup group when DirectoryNames.IsName(item.Name)
+            => TakeMappingAsync(group, IdentityType.IdentityGroup, group.Policies, null),
+        ImportedUser { Groups: [] } user when DirectoryNames.IsName(item.Name)
+            => TakeMappingAsync(user, IdentityType.IdentityUser, user.Policies, user.Login),
         ImportedPolicy policy => Task.FromResult(Take(policy)),
         ImportedGroup group => TakeAsync(group, IdentityType.IdentityGroup, "AGPA", group.Policies, []),
         ImportedUser user => TakeAsync(user, IdentityType.IdentityUser, "AIDA", user.Policies, user.Groups),
@@ -65,25 +74,65 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
         IdentityRow? old = Find(IdentityType.IdentityPolicy, item.Name);
         string? difference = old is null || PolicyTexts.AreSame(PolicyTexts.Default(old).Text.Span, text.Span) ? null
             : "The existing policy has a different document.";
-        return Settle(item, old, difference, () =>
+        ImportResult result = Settle(item, old, difference, () =>
         {
             IdentityRow row = old?.Clone() ?? New(IdentityType.IdentityPolicy, "ANPA", item.Name);
             PolicyActions.Renew(row, text, call.NowMs);
             MinioOriginals.KeepPolicy(row, item.MinioPolicy);
             return row;
         });
+        return result with { Note = AdminNotes.Of(item, old, result.Outcome, call.Account) };
+    }
+
+    // The source may not know yet that a user has left the directory or a group. So only the directory activates a user.
+    private async Task<ImportResult> TakeMappingAsync(
+        ImportedItem item, IdentityType kind, IReadOnlyList<string> policies, string? login)
+    {
+        if (ldap is not null && ldap.Ldap.Account != call.Account)
+            throw IamError.Invalid($"The users and groups of the LDAP directory belong to account {ldap.Ldap.Account}.");
+        IdentityRow? old = Find(kind, item.Name);
+        var entry = new LdapEntry(item.Name[DirectoryNames.Prefix.Length..]) { Login = login ?? "", Revoked = Unconfirmed };
+        IdentityRow row = old?.Clone() ?? await DirectoryRows.FindOrAddAsync(call.In(call.Account), kind, entry);
+        if (Arns.Fold(row.Name) != Arns.Fold(item.Name))
+            throw IamError.Invalid($"Write its name in normalized form: {row.Name}");
+        try
+        {
+            row.Policies.Clear();
+            row.Policies.AddRange(PolicyIds(policies));
+        }
+        catch (IamError error) when (old is null)
+        {
+            // Without a row, the person could still sign in through a group, and a Deny of this mapping would be missing.
+            row.Inactive = true;
+            Settle(item, null, null, () => row);
+            throw IamError.Invalid($"{error.Message} It is imported as disabled. Attach its policies, and then enable it with "
+                + $"'mc admin {Arns.NameOf(kind)} enable'.");
+        }
+
+        string? difference = old is null || old.Policies.ToHashSet().SetEquals(row.Policies)
+            ? null
+            : await TellAsync(IdentityType.IdentityPolicy, "policies", old.Policies, policies);
+        return Settle(item, old, difference, () => row);
+    }
+
+    private string[] PolicyIds(IReadOnlyList<string> policies)
+    {
+        string[] ids = Ids(IdentityType.IdentityPolicy, policies);
+        return ids.Length <= Attachments.AttachedMax ? ids : throw IamError.Limit(
+            $"It has {ids.Length} policies, and the limit is {Attachments.AttachedMax}. Merge some of them.");
     }
 
     private async Task<ImportResult> TakeAsync(ImportedItem item, IdentityType kind, string prefix, IReadOnlyList<string> policies, IReadOnlyList<string> groups)
     {
-        string[] policyIds = Ids(IdentityType.IdentityPolicy, policies), groupIds = Ids(IdentityType.IdentityGroup, groups);
-        if (policyIds.Length > Attachments.AttachedMax)
-            throw IamError.Limit(
-                $"It has {policyIds.Length} policies, and the limit is {Attachments.AttachedMax}. Merge some of them.");
+        if (DirectoryNames.IsName(item.Name))
+            throw IamError.Invalid("The groups of a directory user come from the directory. Omit them.");
+        string[] policyIds = PolicyIds(policies), groupIds = Ids(IdentityType.IdentityGroup, groups);
         if (groupIds.Length > GroupActions.GroupsMax)
             throw IamError.Limit(
                 $"The user is in {groupIds.Length} groups, and the limit is {GroupActions.GroupsMax}. Merge some of the groups.");
         IdentityRow? old = Find(kind, item.Name);
+        if (old is null && ldap is not null && kind == IdentityType.IdentityUser)
+            await DirectoryRows.RequireNoLoginAsync(call, item.Name);
         string? difference = null;
         if (old is not null && !old.Policies.ToHashSet().SetEquals(policyIds))
             difference = await TellAsync(IdentityType.IdentityPolicy, "policies", old.Policies, policies);

@@ -15,6 +15,10 @@ public abstract record ImportedItem
 {
     /// <summary>Its name in this store; for a key, the access key ID.</summary>
     public required string Name { get; init; }
+
+    /// <summary>True to skip a user or key if LDAP is configured. A MinIO with LDAP denies everything to local users.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool OnlyWithoutLdap { get; init; }
 }
 
 /// <summary>A managed policy.</summary>
@@ -22,12 +26,16 @@ public sealed record ImportedPolicy : ImportedItem
 {
     public required string Text { get; init; }
 
+    /// <summary>Who has the policy in the source, for the note about admin permissions.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Holders { get; init; }
+
     /// <summary>The policy before its translation, which MinIO's admin API returns.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? MinioPolicy { get; init; }
 }
 
-/// <summary>A group with its policies.</summary>
+/// <summary>A group with its policies. The name of a directory group is <c>ldap:DN</c>.</summary>
 public sealed record ImportedGroup : ImportedItem
 {
     public IReadOnlyList<string> Policies { get; set; } = [];
@@ -39,6 +47,10 @@ public sealed record ImportedUser : ImportedItem
     public IReadOnlyList<string> Policies { get; set; } = [];
 
     public IReadOnlyList<string> Groups { get; set; } = [];
+
+    /// <summary>The login name of a directory user, whose name is <c>ldap:DN</c> and who has no groups in an import.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Login { get; init; }
 }
 
 /// <summary>An access key.</summary>
@@ -114,6 +126,10 @@ public sealed record ImportResult(string Kind, string Name, ImportOutcome Outcom
     /// <summary>True for a bucket that now ignores public ACLs, as it did at the source.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IgnoresPublicAcls { get; init; }
+
+    /// <summary>What is left to do or check: the admin actions of a policy, or an unconfirmed directory user.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Note { get; init; }
 
     /// <summary>The result for the given item.</summary>
     public static ImportResult Of(ImportedItem item, ImportOutcome outcome, string? reason = null)

@@ -128,8 +128,14 @@ public sealed partial class VolumeImport(VolumeImportOptions? options, ILogger l
         VolumeImportState state = begun?.After(survey)
             ?? new VolumeImportState(VolumeImportPhase.Preparing, survey.Id, survey.LastUsed, survey.Digest, Diverged: false);
         await state.WriteAsync(gate.Store, round.Cancel);
-        foreach (ImportResult loss in await migrations.StartAsync(import, round.Cancel))
-            Say(SafeText.Line($"Not imported from MinIO: {loss.Kind} {loss.Name}: {loss.Reason}"));
+        foreach (ImportResult result in await migrations.StartAsync(import, round.Cancel))
+        {
+            if (result.Outcome is ImportOutcome.Lost or ImportOutcome.Differs)
+                Say(SafeText.Line($"Not imported from MinIO: {result.Kind} {result.Name}: {result.Reason}"));
+            if (result.Note is not null)
+                Say(SafeText.Line($"Imported from MinIO: {result.Kind} {result.Name}: {result.Note}"));
+        }
+
         await (state with { Phase = VolumeImportPhase.Copying }).WriteAsync(gate.Store, round.Cancel);
         round.Pause = TimeSpan.Zero;
     }

@@ -54,7 +54,7 @@ internal sealed class VolumeMigrations(Gate gate, string account)
             => new($"{problem}; import into a new store, or first start without --import-minio and {remedy}");
     }
 
-    /// <summary>Creates the users and buckets, and cuts each bucket over. Returns what does not carry over.</summary>
+    /// <summary>Creates the users and buckets, and cuts each bucket over. Returns the result of each item.</summary>
     public async Task<List<ImportResult>> StartAsync(MinioImport import, CancellationToken cancel)
     {
         using ChangeScope change = BeginChange();
@@ -75,7 +75,7 @@ internal sealed class VolumeMigrations(Gate gate, string account)
             await _records.ChangeAsync(new ChangeMove { Bucket = bucket.Name, Cut = true }, "CutMove", cancel);
         }
 
-        return results.FindAll(result => result.Outcome is ImportOutcome.Lost or ImportOutcome.Differs);
+        return results;
     }
 
     /// <summary>Asks each migration to finish, and removes the remote after the last one. Returns the migrations.</summary>

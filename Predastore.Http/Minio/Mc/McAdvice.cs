@@ -9,7 +9,9 @@ internal static class McAdvice
     private static readonly (string[] Words, string Advice)[] Rows =
     [
         (["prometheus"], "Metrics have other names and their own port. See docs/reference/metrics.md."),
-        (["ldap"], "Predastore does not support LDAP. Add users with 's3d admin user add'."),
+        (["revoke-tokens", "temporary-account"], "Use 's3d admin session revoke'."),
+        (["ldap"], "Set the MINIO_IDENTITY_LDAP_* variables, or use 's3d admin ldap set', 's3d admin ldap show' and "
+            + "'s3d admin ldap remove'. See docs/guides/ldap.md."),
         (["idp", "openid"], "OpenID Connect users get roles, and no claim names their policies. Use 's3d admin provider'."),
         (["notify_"], "Events go to notify_webhook, notify_nats, notify_kafka and notify_amqp."),
         (["audit_", "logger_"], "Logs go to files or to standard output. See docs/reference/metrics.md."),
@@ -17,7 +19,6 @@ internal static class McAdvice
         (["kms/key/delete"], "Deleting a key would make its objects unreadable. Use 's3d admin encryption-key disable'."),
         (["-job"], "There are no batch jobs. Use lifecycle rules, replication or 's3d admin migrate'."),
         (["service-account", "access-key"], "Use 's3d admin key'."),
-        (["revoke-tokens", "temporary-account"], "Use 's3d admin session revoke'."),
         (["config"], "Only notify_* targets are served. For other settings, see docs/reference/configuration.md."),
         (["kms"], "Use 's3d admin encryption-key'."),
         (["trace", "top/", "profil"], "Use 's3d admin trace'."),

@@ -24,6 +24,9 @@ internal sealed record McAction(string Action, Func<IamCall, McCall, Task<JsonNo
     /// <summary>True if the response is a string that is sent as plain text.</summary>
     public bool IsAnswerText { get; init; }
 
+    /// <summary>True for a change of the configuration. Clients ask for a restart unless they hear that it is applied.</summary>
+    public bool AppliesConfig { get; init; }
+
     /// <summary>The status after a success.</summary>
     public int Status { get; init; } = 200;
 }
@@ -35,6 +38,12 @@ internal sealed record McCall(RawTarget Target, JsonElement Body)
 {
     /// <summary>The decrypted body of a call that takes no JSON.</summary>
     public byte[] Raw { get; init; } = [];
+
+    /// <summary>True if the caller lacks the admin action, and was let in by <see cref="OwnKeys"/>.</summary>
+    public bool IsSelfService { get; init; }
+
+    /// <summary>True for a call of <c>mc idp ldap</c>. Its names never mean local users or groups.</summary>
+    public bool IsOfLdap => Target.Path.Contains("/idp/ldap/", StringComparison.Ordinal);
 
     /// <exception cref="IamError">The body is no JSON object.</exception>
     public static McCall Of(RawTarget target, byte[] body)

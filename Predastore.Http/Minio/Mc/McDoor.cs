@@ -52,22 +52,21 @@ internal sealed class McDoor(Gate gate, AdminActions adminActions, Func<Cancella
                 throw McRefusals.Refuse(http, "prometheus");
             await ready(cancel);
             string route = $"{http.Request.Method} {name}";
-            AuthResult auth = await AuthoriseAsync(http, target, route);
+            (AuthResult auth, bool isSelfService) = await AuthoriseAsync(http, target, route);
             McAction action = Actions.GetValueOrDefault(route) ?? throw McRefusals.Refuse(http, name);
             byte[] body = await AdminDoor.ReadBodyAsync(http.Request, auth);
             AccessKey key = auth.Key!;
             if (action.IsBodySealed)
                 body = await McCipher.OpenAsync(key.Secret, body, cancel);
             McCall asked = action.IsBodyRaw ? McCall.Of(target, []) with { Raw = body } : McCall.Of(target, body);
+            asked = asked with { IsSelfService = isSelfService };
             Audit(asked.Names());
             IamCaller caller = IdentityAdmin.CallerOf(AdminDoor.CallerOf(http, gate, key), key.Account.Id) with { Key = key };
             object?[] result = await _api.RunAsync(
                 caller, action.Action, NoParameters, async call => [await action.Run(call, asked)], cancel);
-            if (name == "add-service-account" && result is [JsonNode made])
+            if (action.Action == "CreateAccessKey" && result is [JsonNode made])
                 Audit([("accessKey", $"{made["credentials"]?["accessKey"]}")]);
-
-            // Without this header, clients ask for a restart.
-            if (name is "set-config-kv" or "del-config-kv")
+            if (action.AppliesConfig)
                 http.Response.Headers["x-minio-config-applied"] = "true";
             byte[] response = result is [JsonNode answer]
                 ? Encoding.UTF8.GetBytes(action.IsAnswerText ? answer.GetValue<string>() : answer.ToJsonString())
@@ -79,8 +78,8 @@ internal sealed class McDoor(Gate gate, AdminActions adminActions, Func<Cancella
         catch (Exception error) when (Translate(error) is { } refusal)
         {
             // mc ends the message with a full stop of its own.
-            var document =
-                new JsonObject { ["Code"] = refusal.Code, ["Message"] = refusal.Message.TrimEnd('.'), ["RequestId"] = id };
+            string message = refusal.Message == McKeyOwners.Denied ? refusal.Message : refusal.Message.TrimEnd('.');
+            var document = new JsonObject { ["Code"] = refusal.Code, ["Message"] = message, ["RequestId"] = id };
             await WriteAsync(http, refusal.Status, Encoding.UTF8.GetBytes(document.ToJsonString()));
         }
 
@@ -91,7 +90,7 @@ internal sealed class McDoor(Gate gate, AdminActions adminActions, Func<Cancella
         }
     }
 
-    private async Task<AuthResult> AuthoriseAsync(HttpContext http, RawTarget target, string route)
+    private async Task<(AuthResult Auth, bool IsSelfService)> AuthoriseAsync(HttpContext http, RawTarget target, string route)
     {
         AccessKey? stored = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, http.RequestAborted);
         AuthResult auth = gate.Authenticator.Authenticate(
@@ -102,12 +101,14 @@ internal sealed class McDoor(Gate gate, AdminActions adminActions, Func<Cancella
 
         // Any administrator gets the advice for an unsupported call.
         var facts = new CallFacts(http, gate);
+        string row = AdminRoutes.OfMc(route);
         bool isAllowed = Actions.ContainsKey(route)
-            ? AdminRights.AllowsRoute(key, AdminRoutes.OfMc(route), facts)
+            ? AdminRights.AllowsRoute(key, row, facts)
+                || AdminRoutes.AlternativesTo(row).Any(action => AdminRights.Allows(key, action, facts))
             : AdminRights.AllowsAny(key, facts);
-        return isAllowed
-            ? auth
-            : throw IamError.Denied($"Access Denied. {AdminRights.DenialOf(key, AdminRoutes.OfMc(route), facts)}");
+        return isAllowed || (AdminRoutes.OfOwnKeys.Contains(row) && OwnKeys.Allows(key, AdminRoutes.All[row].Single(), facts))
+            ? (auth, !isAllowed)
+            : throw IamError.Denied($"Access Denied. {AdminRights.DenialOf(key, row, facts)}");
     }
 
     private static IamError? Translate(Exception error) => error switch

@@ -13,9 +13,10 @@ internal sealed class McEventTargets(AdminActions admin)
 {
     public (string Route, McAction Action)[] All =>
     [
-        ("PUT set-config-kv", new("SetEventTarget", SetAsync) { IsBodySealed = true, IsBodyRaw = true }),
+        ("PUT set-config-kv", new("SetEventTarget", SetAsync) { IsBodySealed = true, IsBodyRaw = true, AppliesConfig = true }),
         ("GET get-config-kv", new("GetEventTarget", GetAsync) { IsAnswerSealed = true, IsAnswerText = true }),
-        ("DELETE del-config-kv", new("RemoveEventTarget", RemoveAsync) { IsBodySealed = true, IsBodyRaw = true }),
+        ("DELETE del-config-kv",
+            new("RemoveEventTarget", RemoveAsync) { IsBodySealed = true, IsBodyRaw = true, AppliesConfig = true }),
     ];
 
     // No stored secret is carried over, because a caller could have it sent to a new address.

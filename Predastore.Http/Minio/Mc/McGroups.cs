@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
+using Predastore.Http.Identity.Ldap;
 
 namespace Predastore.Http.Minio.Mc;
 
@@ -22,14 +23,16 @@ internal static class McGroups
     public static async Task<IdentityRow> FindAsync(IamCall call, string name)
     {
         call.RequireNothing($"group {name}");
-        return await call.PeekAsync(IdentityType.IdentityGroup, name) ?? throw new IamError(
+        IdentityRow? group = await call.PeekAsync(IdentityType.IdentityGroup, name)
+            ?? await McDirectory.PeekAsync(call, IdentityType.IdentityGroup, name);
+        return group ?? throw new IamError(
             "XMinioAdminNoSuchGroup", 404, $"The specified group does not exist: {name}. Create it with 'mc admin group add'.");
     }
 
     private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)
     {
         call.RequireNothing();
-        return McCall.List((await call.ReferringAsync(IdentityType.IdentityGroup, "")).Select(group => group.Name));
+        return McCall.List((await call.ReferringAsync(IdentityType.IdentityGroup, "")).Select(McDirectory.NameOf));
     }
 
     private static async Task<JsonNode?> InfoAsync(IamCall call, McCall asked)
@@ -38,9 +41,9 @@ internal static class McGroups
         List<IdentityRow> members = await call.ReferringAsync(IdentityType.IdentityUser, group.Id);
         return new JsonObject
         {
-            ["name"] = group.Name,
+            ["name"] = McDirectory.NameOf(group),
             ["status"] = group.Inactive ? "disabled" : "enabled",
-            ["members"] = McCall.List(members.Select(user => user.Name)),
+            ["members"] = McCall.List(members.Select(McDirectory.NameOf)),
             ["policy"] = string.Join(',', (await McPolicyEntities.NamesAsync(call, [group]))[group.Id]),
         };
     }
@@ -87,6 +90,8 @@ internal static class McGroups
             throw IamError.Invalid($"A group name must have 1 to {NameMax} letters, digits or characters of _+=,.@-");
         if (await call.PeekAsync(IdentityType.IdentityGroup, name) is { } known)
             return known.Name == name ? known : throw IamError.Exists($"Names are case-insensitive, and the group {known.Name}");
+        if (await McDirectory.PeekAsync(call, IdentityType.IdentityGroup, name) is not null)
+            throw DirectoryNames.Unmodifiable("The members of an LDAP group can be changed only in the directory.");
         IdentityRow group = call.New(IdentityType.IdentityGroup, "AGPA", name);
         group.Path = "/";
         call.Put(group);
@@ -106,7 +111,7 @@ internal static class McGroups
     {
         if (user.Groups.Contains(group.Id))
             return false;
-        if (user.Groups.Count >= GroupActions.GroupsMax)
+        if (user.Groups.Count(id => !DirectoryNames.IsGroupId(id)) >= GroupActions.GroupsMax)
             throw IamError.Limit($"{user.Name} can be in at most {GroupActions.GroupsMax} groups. Merge some of them.");
         user.Groups.Add(group.Id);
         return true;

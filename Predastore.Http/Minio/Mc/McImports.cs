@@ -23,6 +23,10 @@ internal sealed class McImports(AdminActions admin)
     private async Task<JsonNode?> IdentitiesAsync(IamCall call, McCall asked)
     {
         MinioImport import = Read(call, ArchiveKind.Iam, asked);
+
+        // An archive can replace any key, including the caller's.
+        if (import.Items.OfType<ImportedKey>().Any())
+            KeyActions.RequireUnlimited(call.Caller.Key!, call.Caller.Key!.Principal.UniqueId);
         List<ImportResult> results = [.. import.Losses, .. await ImportAsync(call, import.Items)];
 
         // To MinIO, the key with a user's name is the user.
@@ -31,7 +35,8 @@ internal sealed class McImports(AdminActions admin)
         foreach ((string kind, string field) in Kinds)
         {
             ILookup<bool, ImportResult> byLoss = results.Where(one => one.Kind == kind).ToLookup(IsLost);
-            added[field] = McCall.List(byLoss[false].Select(one => one.Name).Except(kind == "key" ? users : []));
+            added[field] = McCall.List(byLoss[false].Select(one => one.Note is null ? one.Name : $"{one.Name} ({one.Note})")
+                .Except(kind == "key" ? users : []));
             failed[field] = new JsonArray([.. byLoss[true].Select(DescribeLoss)]);
         }
 
@@ -68,7 +73,7 @@ internal sealed class McImports(AdminActions admin)
     private static MinioImport Read(IamCall call, ArchiveKind kind, McCall asked)
     {
         call.RequireNothing();
-        return MinioImport.Read(kind, asked.Raw, call.Caller.Key!.Id, call.Gate.Time.GetUtcNow());
+        return MinioImport.Read(kind, asked.Raw, McKeyOwners.RootNameOf(call), call.Gate.Time.GetUtcNow());
     }
 
     // mc cannot parse the field "error", and prints only the name.

@@ -7,7 +7,8 @@ using Predastore.Http.Protocol;
 namespace Predastore.Http.Minio.Mc;
 
 /// <summary>
-/// <c>mc admin accesskey</c> and <c>mc admin user svcacct</c>. A service account is a further key of a user, or of the root.
+/// <c>mc admin accesskey</c>, <c>mc admin user svcacct</c> and <c>mc idp ldap accesskey</c>. A service account is a further key
+/// of a user, or of the root.
 /// </summary>
 internal static class McKeys
 {
@@ -25,12 +26,16 @@ internal static class McKeys
         ("GET info-access-key", new("GetAccessKey", InfoAsync) { IsAnswerSealed = true }),
         ("POST update-service-account", new("UpdateAccessKey", EditAsync) { IsBodySealed = true, Status = 204 }),
         ("DELETE delete-service-account", new("DeleteAccessKey", RemoveAsync) { Status = 204 }),
+        ("PUT idp/ldap/add-service-account", new("CreateAccessKey", AddAsync) { IsBodySealed = true, IsAnswerSealed = true }),
+        ("GET idp/ldap/list-access-keys", new("ListAccessKeys", ListAsync) { IsAnswerSealed = true }),
+        ("GET idp/ldap/list-access-keys-bulk", new("ListAccessKeys", ListByUserAsync) { IsAnswerSealed = true }),
     ];
 
     private static async Task<JsonNode?> AddAsync(IamCall call, McCall asked)
     {
-        IdentityRow owner = await OwnerAsync(call, asked.Text("targetUser"));
-        if ((await call.KeysOfAsync(owner.Id)).Count >= KeyActions.KeysMax)
+        IdentityRow owner = await McKeyOwners.FindAsync(call, asked, asked.Text("targetUser"), isForNewKey: true);
+        List<IdentityRow> keys = await call.KeysOfAsync(owner.Id);
+        if (keys.Count >= KeyActions.KeysMax)
             throw IamError.Limit($"A user can have at most {KeyActions.KeysMax} access keys. Remove one first.");
         (IdentityRow key, string secret) = KeyActions.New(call, owner, asked.Text("accessKey"), asked.Text("secretKey"));
         KeyActions.CheckImported(call, key.Id, secret);
@@ -40,6 +45,7 @@ internal static class McKeys
         key.ExpiresMs = EndOf(asked.Text("expiration"), call.NowMs);
         if (asked.Member("policy") is { } policy)
             McPolicies.Write(call, key, policy);
+        KeyActions.KeepInside(key, call.Caller.Key!, keys.Find(own => own.Id == call.Caller.Key!.Id));
         call.RequireNothing($"access key {key.Id} of {owner.Name}");
         call.Put(key);
         return new JsonObject
@@ -51,42 +57,46 @@ internal static class McKeys
 
     private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)
     {
-        IdentityRow owner = await OwnerAsync(call, asked.Target["user"]);
-        return new JsonObject { ["accounts"] = Describe(await call.KeysOfAsync(owner.Id), owner) };
+        if (asked.Target["listType"] == "sts-only")
+            throw NoSessions();
+        (string parameter, string field) = asked.IsOfLdap ? ("userDN", "serviceAccounts") : ("user", "accounts");
+        IdentityRow owner = await McKeyOwners.FindAsync(call, asked, asked.Target[parameter]);
+        return new JsonObject { [field] = Describe(await call.KeysOfAsync(owner.Id), owner) };
     }
 
     private static async Task<JsonNode?> ListByUserAsync(IamCall call, McCall asked)
     {
         call.RequireNothing();
         string type = asked.Parameter("listType");
+        List<IdentityRow> owners = await McKeyOwners.ListAsync(call, asked);
         List<IdentityRow> keys = type switch
         {
             "users-only" => [],
+            "all" or "svcacc-only" when owners is [var only] => await call.KeysOfAsync(only.Id),
             "all" or "svcacc-only" => await call.ReferringAsync(IdentityType.IdentityKey, ""),
-            "sts-only" => throw new IamError(
-                "NotImplemented", 501, "Temporary keys are not stored, so they cannot be listed. "
-                + "Revoke them with 's3d admin session revoke'."),
+            "sts-only" => throw NoSessions(),
             _ => throw IamError.Invalid("listType must be all, users-only or svcacc-only."),
         };
-        List<IdentityRow> owners = asked.Target["all"] == "true" ? await call.ReferringAsync(IdentityType.IdentityUser, "") : [];
-        foreach (string? name in asked.Parameters("users").DefaultIfEmpty())
-            owners.Add(await OwnerAsync(call, name));
         ILookup<string, IdentityRow> keysOf = keys.ToLookup(key => key.Owner);
         var answer = new JsonObject();
         foreach (IdentityRow owner in owners)
         {
             JsonArray accounts = Describe(keysOf[owner.Id], owner);
             if (accounts.Count > 0 || type != "svcacc-only")
-                answer[owner.Name] = new JsonObject { ["serviceAccounts"] = accounts };
+                answer[McDirectory.NameOf(owner)] = new JsonObject { ["serviceAccounts"] = accounts };
         }
 
         return answer;
     }
 
+    private static IamError NoSessions() => new("NotImplemented", 501,
+        "Temporary keys are not stored, so they cannot be listed. Revoke them with 's3d admin session revoke'.");
+
     // What the request omits stays unchanged. An empty policy removes the restriction.
     private static async Task<JsonNode?> EditAsync(IamCall call, McCall asked)
     {
-        (IdentityRow key, IdentityRow owner) = await FindAsync(call, asked.Parameter("accessKey"));
+        (IdentityRow key, IdentityRow owner) = await FindAsync(call, asked);
+        IdentityRow old = key.Clone();
         if (asked.Text("newSecretKey") is { } secret)
         {
             KeyActions.CheckImported(call, key.Id, secret);
@@ -100,6 +110,9 @@ internal static class McKeys
         string? status = asked.Text("newStatus");
         if (status is not null)
             KeyActions.SetStatus(call, key, McCall.MeansDisabled(status));
+        if ((old.Secret, old.Document, old.ExpiresMs) != (key.Secret, key.Document, key.ExpiresMs)
+            || (old.Inactive && !key.Inactive))
+            KeyActions.RequireUnlimited(call.Caller.Key!, owner.Id);
         SetTexts(key, asked.Text("newName"), asked.Text("newDescription"));
         call.RequireNothing($"access key {key.Id} of {owner.Name}{(status is null ? "" : $", {status}")}");
         call.Put(key);
@@ -121,18 +134,20 @@ internal static class McKeys
 
     private static async Task<JsonNode?> InfoAsync(IamCall call, McCall asked)
     {
-        (IdentityRow key, IdentityRow owner) = await FindAsync(call, asked.Parameter("accessKey"));
+        (IdentityRow key, IdentityRow owner) = await FindAsync(call, asked);
         JsonObject answer = Describe(key, owner);
         if (key.ExpiresMs == 0)
             answer.Remove("expiration");
-        (answer["userType"], answer["userProvider"]) = ("Service Account", "builtin");
+        (answer["userType"], answer["userProvider"]) = ("Service Account", owner.Directory is null ? "builtin" : "ldap");
+        if (owner.Directory is { } entry)
+            answer["ldapSpecificInfo"] = new JsonObject { ["username"] = entry.Login };
         answer["policy"] = MinioOriginals.PolicyOf(key);
         return answer;
     }
 
     private static async Task<JsonNode?> RemoveAsync(IamCall call, McCall asked)
     {
-        (IdentityRow key, IdentityRow owner) = await FindAsync(call, asked.Parameter("accessKey"));
+        (IdentityRow key, IdentityRow owner) = await FindAsync(call, asked);
         call.RequireNothing($"access key {key.Id} of {owner.Name}");
         call.Delete(key);
         return null;
@@ -147,7 +162,7 @@ internal static class McKeys
         return new JsonObject
         {
             ["accessKey"] = key.Id,
-            ["parentUser"] = owner.Name,
+            ["parentUser"] = McDirectory.NameOf(owner),
             ["accountStatus"] = key.Inactive ? "off" : "on",
             ["impliedPolicy"] = key.Document.IsEmpty,
             ["name"] = name,
@@ -157,29 +172,15 @@ internal static class McKeys
         };
     }
 
-    private static async Task<(IdentityRow Key, IdentityRow Owner)> FindAsync(IamCall call, string id)
+    private static async Task<(IdentityRow Key, IdentityRow Owner)> FindAsync(IamCall call, McCall asked)
     {
+        string id = asked.Parameter("accessKey");
         call.RequireNothing($"access key {id}");
-        IdentityRow? key = (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(row => row.Account == call.Account);
-        IdentityRow? owner = key is null
-            ? null
-            : (await call.FindAsync(IdentityType.IdentityUser, [key.Owner])).FirstOrDefault() ?? Root(call);
-        return owner is not null && owner.Name != id
-            ? (key!, owner)
+        return await call.FindAsync(IdentityType.IdentityKey, [id]) is [var key]
+            && await McKeyOwners.OfKeyAsync(call, asked, key) is { } owner && owner.Name != id
+            ? (key, owner)
             : throw new IamError("XMinioInvalidIAMCredentials", 404, Missing);
     }
-
-    // MinIO calls its root by the root's key.
-    private static async Task<IdentityRow> OwnerAsync(IamCall call, string? name)
-    {
-        call.RequireNothing();
-        return string.IsNullOrEmpty(name) || call.Gate.Identities.File.FindKey(name)?.Account.Id == call.Account
-            ? Root(call)
-            : await McUsers.FindAsync(call, name);
-    }
-
-    private static IdentityRow Root(IamCall call)
-        => new() { Kind = IdentityType.IdentityAccount, Id = call.Account, Name = call.Caller.Key!.Id };
 
     // Clients write the year 1970, or the year 1, for no end.
     private static long EndOf(string? text, long nowMs)

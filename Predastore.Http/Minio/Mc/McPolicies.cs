@@ -20,25 +20,13 @@ internal static class McPolicies
         ("DELETE remove-canned-policy", new("DeletePolicy", RemoveAsync)),
         ("GET list-canned-policies", new("ListPolicies", ListAsync)),
         ("GET info-canned-policy", new("GetPolicy", InfoAsync)),
-        ("POST idp/builtin/policy/attach", new("AttachPolicy", (call, asked) => ChangeAsync(call, asked, attaches: true))
-        {
-            IsBodySealed = true, IsAnswerSealed = true,
-        }),
-        ("POST idp/builtin/policy/detach", new("DetachPolicy", (call, asked) => ChangeAsync(call, asked, attaches: false))
-        {
-            IsBodySealed = true, IsAnswerSealed = true,
-        }),
+        ("POST idp/builtin/policy/attach", Change(attaches: true)),
+        ("POST idp/builtin/policy/detach", Change(attaches: false)),
+        ("POST idp/ldap/policy/attach", Change(attaches: true)),
+        ("POST idp/ldap/policy/detach", Change(attaches: false)),
         // 'mc admin policy set' of the versions before 2023.
         ("PUT set-user-or-group-policy", new("AttachPolicy", SetAsync)),
     ];
-
-    // Every MinIO has these. Here each becomes a policy of the account when somebody gets it.
-    private static readonly Dictionary<string, string> Stock = new()
-    {
-        ["readonly"] = "\"s3:GetBucketLocation\", \"s3:GetObject\"",
-        ["readwrite"] = "\"s3:*\"",
-        ["writeonly"] = "\"s3:PutObject\"",
-    };
 
     /// <summary>Puts the translation of a document in force for a policy or key, and keeps the original beside it.</summary>
     /// <exception cref="IamError">A part of it would have no effect, or another one.</exception>
@@ -48,18 +36,42 @@ internal static class McPolicies
             row.Document = MinioPolicy.IsEmpty(document) ? ByteString.Empty : Translate(document);
         else
             PolicyActions.Renew(row, Translate(document), call.NowMs);
+        if (row.Owner == call.Account && !row.Document.IsEmpty && PolicyScopes.NeededBy(row.Document) == PolicyScope.Cluster)
+            throw Malformed(MinioAdminRights.NotForRootKeys);
         MinioOriginals.KeepPolicy(row, MinioPolicy.IsEmpty(document) ? null : document.GetRawText());
     }
 
     private static ByteString Translate(JsonElement policy)
     {
-        var conversion = new MinioPolicy();
+        var conversion = new MinioPolicy { HasDirectory = true };
         string? text = conversion.Convert(policy);
         return text is not null && conversion.Losses.Count == 0
             ? PolicyActions.Checked(text, PolicyKind.Identity)
-            : throw new IamError(
-                "XMinioMalformedIAMPolicy", 400, "The policy would behave differently than in MinIO, so nothing was changed. "
-                + string.Join(". ", conversion.Losses.DefaultIfEmpty("It has no statement")));
+            : throw Malformed(string.Join(". ", conversion.Losses.Distinct().DefaultIfEmpty("It has no statement")));
+    }
+
+    private static IamError Malformed(string why) => new(
+        "XMinioMalformedIAMPolicy", 400, $"The policy would behave differently than in MinIO, so nothing was changed. {why}");
+
+    private static McAction Change(bool attaches)
+        => new(attaches ? "AttachPolicy" : "DetachPolicy", (call, asked) => ChangeAsync(call, asked, attaches))
+        {
+            IsBodySealed = true,
+            IsAnswerSealed = true,
+        };
+
+    // mc shows no warnings, so a policy whose admin actions would have no effect is refused.
+    private static async Task PutPolicyAsync(IamCall call, IdentityRow policy)
+    {
+        if (await AdminGuard.FindBarAsync(call, policy) is { } bar)
+        {
+            await call.RequireLevelOfSitesAsync(Feature.Administrators, "A policy with admin actions");
+            throw call.Caller.ManagesAdministrators
+                ? Malformed($"{bar}. Then repeat this command")
+                : IamError.Denied($"Access Denied. A policy with admin actions needs {AdminRoutes.ManageAdministrators}.");
+        }
+
+        call.Put(policy);
     }
 
     private static async Task<JsonNode?> AddAsync(IamCall call, McCall asked)
@@ -72,7 +84,7 @@ internal static class McPolicies
         if (policy.Name != name)
             throw IamError.Exists($"Names are case-insensitive, and the policy {policy.Name}");
         Write(call, policy, asked.Body);
-        call.Put(policy);
+        await PutPolicyAsync(call, policy);
         return null;
     }
 
@@ -92,7 +104,7 @@ internal static class McPolicies
     {
         call.RequireNothing();
         IEnumerable<IdentityRow> all = (await call.ReferringAsync(IdentityType.IdentityPolicy, ""))
-            .Concat(Stock.Keys.Select(name => OfStock(call, name)));
+            .Concat(StockPolicies.All.Keys.Select(name => OfStock(call, name)));
         return new JsonObject(
             all.DistinctBy(policy => policy.Name).Select(policy => KeyValuePair.Create(policy.Name, TextOf(policy))));
     }
@@ -112,12 +124,13 @@ internal static class McPolicies
 
     private static async Task<JsonNode?> ChangeAsync(IamCall call, McCall asked, bool attaches)
     {
-        IdentityRow holder = (asked.Text("user"), asked.Text("group")) switch
+        (IdentityType kind, string holderName) = (asked.Text("user"), asked.Text("group")) switch
         {
-            ({ } user, null) => await McUsers.FindAsync(call, user),
-            (null, { } group) => await McGroups.FindAsync(call, group),
+            ({ } user, null) => (IdentityType.IdentityUser, user),
+            (null, { } group) => (IdentityType.IdentityGroup, group),
             _ => throw IamError.Invalid("Specify either a user or a group."),
         };
+        IdentityRow holder = await HolderAsync(call, kind, holderName, asked.IsOfLdap, attaches);
         if (asked.Member("policies") is not { ValueKind: JsonValueKind.Array } names)
             throw IamError.Invalid("Specify at least one policy.");
         var changed = new JsonArray();
@@ -143,14 +156,22 @@ internal static class McPolicies
     private static async Task<JsonNode?> SetAsync(IamCall call, McCall asked)
     {
         string name = asked.Parameter("userOrGroup");
-        IdentityRow holder = await (
-            asked.Target["isGroup"] == "true" ? McGroups.FindAsync(call, name) : McUsers.FindAsync(call, name));
-        holder.Policies.Clear();
+        IdentityType kind = asked.Target["isGroup"] == "true" ? IdentityType.IdentityGroup : IdentityType.IdentityUser;
         string[] policies = [.. (asked.Target["policyName"] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries).Distinct()];
+        IdentityRow holder =
+            await HolderAsync(call, kind, name, await McDirectory.IsMeantAsync(call, kind, name), grants: policies.Length > 0);
+        holder.Policies.Clear();
         foreach (string policy in policies)
             await AttachAsync(call, holder, policy);
         Put(call, holder, policies);
         return null;
+    }
+
+    private static Task<IdentityRow> HolderAsync(IamCall call, IdentityType kind, string name, bool isOfLdap, bool grants)
+    {
+        if (isOfLdap)
+            return grants ? McDirectory.ResolveAsync(call, kind, name) : McDirectory.FindAsync(call, kind, name);
+        return kind == IdentityType.IdentityGroup ? McGroups.FindAsync(call, name) : McUsers.FindAsync(call, name);
     }
 
     // The audit row names the holder and the policies.
@@ -171,7 +192,7 @@ internal static class McPolicies
         if (holder.Policies.Count >= Attachments.AttachedMax)
             throw IamError.Limit($"{holder.Name} can have at most {Attachments.AttachedMax} policies. Merge some of them.");
         if (isNew)
-            call.Put(policy);
+            await PutPolicyAsync(call, policy);
         holder.Policies.Add(policy.Id);
         return true;
     }
@@ -180,19 +201,16 @@ internal static class McPolicies
     {
         IdentityRow? policy = await call.PeekAsync(IdentityType.IdentityPolicy, name)
             ?? await Attachments.PeekPolicyAsync(call, Arns.BuiltInPolicy + name);
-        if (policy is not null || Stock.ContainsKey(name))
+        if (policy is not null || StockPolicies.All.ContainsKey(name))
             return (policy ?? OfStock(call, name), policy is null);
-        throw new IamError("XMinioAdminNoSuchPolicy", 404, name is "consoleAdmin" or "diagnostics"
-            ? $"Predastore has no policy {name}, because only the root key manages the store. "
-                + "Attach readwrite, and IAMFullAccess for users."
-            : $"The canned policy does not exist: {name}.");
+        throw new IamError("XMinioAdminNoSuchPolicy", 404, $"The canned policy does not exist: {name}.");
     }
 
+    // A stock policy becomes a policy of the account when somebody gets it.
     private static IdentityRow OfStock(IamCall call, string name)
     {
         IdentityRow policy = New(call, name);
-        string statement = $$"""{"Effect": "Allow", "Action": [{{Stock[name]}}], "Resource": ["{{S3Arn.Everything}}"]}""";
-        Write(call, policy, JsonElement.Parse($$"""{"Version": "2012-10-17", "Statement": [{{statement}}]}"""));
+        Write(call, policy, JsonElement.Parse(StockPolicies.All[name]));
         return policy;
     }
 

@@ -11,6 +11,7 @@ internal static class McPolicyEntities
     public static readonly (string Route, McAction Action)[] All =
     [
         ("GET idp/builtin/policy-entities", new("ListEntitiesForPolicy", ListAsync) { IsAnswerSealed = true }),
+        ("GET idp/ldap/policy-entities", new("ListEntitiesForPolicy", ListAsync) { IsAnswerSealed = true }),
     ];
 
     /// <summary>The names of the attached and inline policies, by the ID of the user or group.</summary>
@@ -28,10 +29,13 @@ internal static class McPolicyEntities
     private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)
     {
         call.RequireNothing();
-        List<IdentityRow> users = await call.ReferringAsync(IdentityType.IdentityUser, "");
-        List<IdentityRow> groups = await call.ReferringAsync(IdentityType.IdentityGroup, "");
-        Dictionary<string, string[]> policies = await NamesAsync(call, [.. users, .. groups]);
         string[] userNames = asked.Parameters("user"), groupNames = asked.Parameters("group"), names = asked.Parameters("policy");
+        List<IdentityRow> users = await HoldersAsync(IdentityType.IdentityUser);
+        List<IdentityRow> groups = await HoldersAsync(IdentityType.IdentityGroup);
+        List<IdentityRow> named = asked.IsOfLdap
+            ? await DirectoryUsersAsync(call, userNames)
+            : users.FindAll(user => userNames.Contains(user.Name));
+        Dictionary<string, string[]> policies = await NamesAsync(call, [.. users, .. named, .. groups]);
         bool listsAll = userNames.Length + groupNames.Length + names.Length == 0;
         IEnumerable<IGrouping<string, IdentityRow>> byPolicy = users.Concat(groups)
             .SelectMany(row => policies[row.Id], (row, policy) => (row, policy))
@@ -40,26 +44,48 @@ internal static class McPolicyEntities
         return new JsonObject
         {
             ["timestamp"] = McCall.Time(call.NowMs),
-            ["userMappings"] = new JsonArray([.. users.Where(user => userNames.Contains(user.Name)).Select(OfUser)]),
-            ["groupMappings"] = OfGroups(group => groupNames.Contains(group.Name)),
+            ["userMappings"] = new JsonArray([.. named.Select(OfUser)]),
+            ["groupMappings"] = OfGroups(group => groupNames.Any(name => McDirectory.HasName(group, name))),
             ["policyMappings"] = new JsonArray([.. byPolicy.Select(OfPolicy)]),
         };
 
+        async Task<List<IdentityRow>> HoldersAsync(IdentityType kind)
+            => (await call.ReferringAsync(kind, "")).FindAll(row => McDirectory.IsCurrent(row) == asked.IsOfLdap);
+
         JsonObject OfUser(IdentityRow user) => new()
         {
-            ["user"] = user.Name,
+            ["user"] = McDirectory.NameOf(user),
             ["policies"] = McCall.List(policies[user.Id]),
             ["memberOfMappings"] = OfGroups(group => user.Groups.Contains(group.Id)),
         };
 
-        JsonArray OfGroups(Func<IdentityRow, bool> filter) => new([.. groups.Where(filter)
-            .Select(group => new JsonObject { ["group"] = group.Name, ["policies"] = McCall.List(policies[group.Id]) })]);
+        JsonArray OfGroups(Func<IdentityRow, bool> filter) => new([.. groups.Where(filter).Select(group
+            => new JsonObject { ["group"] = McDirectory.NameOf(group), ["policies"] = McCall.List(policies[group.Id]) })]);
+    }
+
+    // A member of a group has no row before their first sign-in.
+    private static async Task<List<IdentityRow>> DirectoryUsersAsync(IamCall call, string[] names)
+    {
+        List<IdentityRow> users = [];
+        foreach (string name in names)
+        {
+            try
+            {
+                users.Add(await McDirectory.FindAsync(call, IdentityType.IdentityUser, name));
+            }
+            catch (IamError error) when (error.Status == 404)
+            {
+                // The filter matches nothing.
+            }
+        }
+
+        return users;
     }
 
     private static JsonObject OfPolicy(IGrouping<string, IdentityRow> holders) => new()
     {
         ["policy"] = holders.Key,
-        ["users"] = McCall.List(holders.Where(row => row.Kind == IdentityType.IdentityUser).Select(row => row.Name)),
-        ["groups"] = McCall.List(holders.Where(row => row.Kind == IdentityType.IdentityGroup).Select(row => row.Name)),
+        ["users"] = McCall.List(holders.Where(row => row.Kind == IdentityType.IdentityUser).Select(McDirectory.NameOf)),
+        ["groups"] = McCall.List(holders.Where(row => row.Kind == IdentityType.IdentityGroup).Select(McDirectory.NameOf)),
     };
 }

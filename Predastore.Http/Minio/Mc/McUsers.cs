@@ -25,7 +25,8 @@ internal static class McUsers
         call.RequireNothing($"user {name}");
         return await call.PeekAsync(IdentityType.IdentityUser, name) is { } user && user.Name == name
             ? user
-            : throw new IamError("XMinioAdminNoSuchUser", 404, $"The specified user does not exist: {name}.");
+            : await McDirectory.PeekAsync(call, IdentityType.IdentityUser, name)
+                ?? throw new IamError("XMinioAdminNoSuchUser", 404, $"The specified user does not exist: {name}.");
     }
 
     // An existing user gets the new secret. Every 'user add' says "enabled", and a job that runs again must not undo a lockout.
@@ -38,7 +39,10 @@ internal static class McUsers
         if (!IamCall.IsName(name, NameMax))
             throw IamError.Invalid($"A user name must have 1 to {NameMax} letters, digits or characters of _+.@-");
         IdentityRow user = await GivenUsers.FindOrAddAsync(call, name);
+        bool isNew = call.Change is not null;
         await GivenUsers.SetKeyAsync(call, user, name, asked.Text("secretKey") ?? "");
+        if (!isNew && call.Change is not null)
+            KeyActions.RequireUnlimited(call.Caller.Key!, user.Id);
         if (McCall.MeansDisabled(asked.Text("status") ?? "enabled"))
         {
             await UserStatus.SetAsync(call, user, isDisabled: true);
@@ -63,7 +67,7 @@ internal static class McUsers
     private static async Task<JsonNode?> InfoAsync(IamCall call, McCall asked)
     {
         IdentityRow user = await FindAsync(call, asked.Parameter("accessKey"));
-        return (await DescribeAsync(call, [user]))[user.Name]!.DeepClone();
+        return (await DescribeAsync(call, [user]))[McDirectory.NameOf(user)]!.DeepClone();
     }
 
     private static async Task<JsonNode?> SetStatusAsync(IamCall call, McCall asked)
@@ -94,19 +98,25 @@ internal static class McUsers
         Dictionary<string, string[]> policies = await McPolicyEntities.NamesAsync(call, users);
         Dictionary<string, string> groups =
             (await call.FindAsync(IdentityType.IdentityGroup, users.SelectMany(user => user.Groups).Distinct()))
-            .ToDictionary(group => group.Id, group => group.Name);
+            .ToDictionary(group => group.Id, McDirectory.NameOf);
         HashSet<(string, string)> off = [.. (await call.FindAsync(IdentityType.IdentityKey, users.Select(user => user.Name)))
             .Where(key => key.Inactive).Select(key => (key.Id, key.Owner))];
-        var described = new JsonObject(users.Select(user => KeyValuePair.Create<string, JsonNode?>(user.Name, new JsonObject
+        var described = new JsonObject();
+        foreach (IdentityRow user in users)
         {
-            ["status"] = user.Inactive || off.Contains((user.Name, user.Id)) ? "disabled" : "enabled",
-            ["memberOf"] = McCall.List(user.Groups.Select(id => groups.GetValueOrDefault(id, id))),
-            ["updatedAt"] = McCall.Time(user.CreatedMs),
-        })));
+            bool isDisabled = user.Inactive || user.Directory is { Revoked.Length: > 0 } || off.Contains((user.Name, user.Id));
+            JsonNode one = described[McDirectory.NameOf(user)] = new JsonObject
+            {
+                ["status"] = isDisabled ? "disabled" : "enabled",
+                ["memberOf"] = McCall.List(user.Groups.Where(groups.ContainsKey).Select(id => groups[id])),
+                ["updatedAt"] = McCall.Time(user.CreatedMs),
+            };
 
-        // Ansible takes an empty policyName for a policy, and tries to detach it.
-        foreach (IdentityRow user in users.Where(user => policies[user.Id].Length > 0))
-            described[user.Name]!["policyName"] = string.Join(',', policies[user.Id]);
+            // Ansible takes an empty policyName for a policy, and tries to detach it.
+            if (policies[user.Id].Length > 0)
+                one["policyName"] = string.Join(',', policies[user.Id]);
+        }
+
         return described;
     }
 }

@@ -16,6 +16,10 @@ internal static class ImportReport
         Names("Already present", ImportOutcome.Same);
         Reasons("Already present but different. These are kept, and also apply to imported users. --replace overwrites them with MinIO's", ImportOutcome.Differs);
         Reasons("Not imported", ImportOutcome.Lost);
+        if (results.Any(result => result.Note is not null))
+            to.WriteLine("To review:");
+        foreach (ImportResult result in results.Where(result => result.Note is not null))
+            to.WriteLine($"  {result.Kind} {Clean(result.Name)}: {Clean(result.Note!)}");
         if (results.Where(result => result.IgnoresPublicAcls).Select(result => Clean(result.Name)).ToArray() is [_, ..] ignoring)
         {
             to.WriteLine($"These buckets {(dryRun ? "would " : "")}ignore public ACLs, as in MinIO (IgnorePublicAcls): "
