@@ -59,8 +59,10 @@ internal sealed class OtherStore : IDisposable
     /// <param name="domain">Buckets are also reached as names below it.</param>
     /// <param name="kms">False for no KMS key, so that MinIO stores its users unencrypted.</param>
     /// <param name="name">The name of the release in <c>scripts/clients.sh</c>.</param>
+    /// <param name="more">Further environment variables.</param>
     public static Task<OtherStore> MinioAsync(
-        string? data = null, bool tls = false, bool isolated = false, string domain = "", bool kms = true, string name = "minio")
+        string? data = null, bool tls = false, bool isolated = false, string domain = "", bool kms = true, string name = "minio",
+        Dictionary<string, string>? more = null)
     {
         string program = Program(name);
         return new OtherStore().StartedAsync(isolated, async store =>
@@ -69,7 +71,7 @@ internal sealed class OtherStore : IDisposable
             if (tls)
                 store.WriteCertificate();
             string[] words = ["server", "--certs-dir", store["certs"], "--address", $"{store.Host}:9000", data ?? store["data"]];
-            Dictionary<string, string> variables = new()
+            Dictionary<string, string> variables = new(more ?? [])
             {
                 ["MINIO_ROOT_USER"] = store.KeyId,
                 ["MINIO_ROOT_PASSWORD"] = store.Secret,

@@ -1,4 +1,5 @@
 using System.Text;
+using Predastore.Http.Auth;
 using Predastore.Http.Minio.Mc;
 using Predastore.Http.Tests.Wire;
 
@@ -7,14 +8,15 @@ namespace Predastore.Http.Tests.Minio;
 internal static class McRequests
 {
     /// <summary>A request such as <c>GET group?group=a</c>. Single quotes in its body become double.</summary>
-    public static S3Call Mc(this WireDoor door, string line, string body = "")
+    public static S3Call Mc(this WireDoor door, string line, string body = "", AccessKey? caller = null)
     {
         string[] words = line.Split(' ', '?', '&');
         byte[] bytes = Encoding.UTF8.GetBytes(body.Replace('\'', '"'));
-        if (words[1] is "add-user" or "update-service-account" or "set-remote-target")
-            bytes = McCipher.Seal(WireDoor.Main.Secret, bytes);
+        if (words[1] is "add-user" or "add-service-account" or "update-service-account" or "set-remote-target")
+            bytes = McCipher.Seal((caller ?? WireDoor.Main).Secret, bytes);
         return door.Call(words[0], $"/minio/admin/v3/{words[1]}", bytes) with
         {
+            Key = caller ?? WireDoor.Main,
             Query = words[2..],
             Unsigned = [("User-Agent", "madmin-go")],
         };

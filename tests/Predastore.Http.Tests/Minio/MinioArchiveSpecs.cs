@@ -67,7 +67,7 @@ public sealed class MinioArchiveSpecs : IDisposable
         Assert.Equal(MinioPolicy.Nothing, import.Items.OfType<ImportedKey>().Single(key => key.Name == "8").Policy);
         string[] losses =
         [
-            "gone: It is disabled", "4: It expired at 2001", "5: It belongs to uid=x,dc=min, an LDAP user",
+            "gone: It is disabled", "4: It expired at 2001", "5: It belongs to uid=x,dc=min, but was not issued through LDAP",
             "6: It belongs to oCnAoSQFtdVQtKwrB73jnVDnvzRWg0ct22FkRXURbq4, an OpenID",
             "7: It belongs to minioadmin, who is not in the archive. If this is the root user of MinIO, add --root-user minioadmin",
         ];

@@ -114,7 +114,7 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
 
     [Theory]
     [InlineData("""{"Statement":[{"Effect":"Allow","Action":["s3:ListBucket"],"Resource":["arn:aws:s3:::b/*"]}]}""", "arn:aws:s3:::b\"", "")]
-    [InlineData("""{"Statement":[{"Effect":"Allow","Action":["admin:*"]}]}""", "admin:*", "No effect in Predastore: admin:*")]
+    [InlineData("""{"Statement":[{"Effect":"Allow","Action":["sts:*"]}]}""", "sts:*", "No effect in Predastore: sts:*")]
     [InlineData("""{"Statement":[{"Sid":"one two","Effect":"Allow","Action":["s3:*"],"Resource":["*"]},{"Sid":"one-two","Effect":"Allow","Action":["s3:*"],"Resource":["*"]}]}""", "onetwo", "")]
     [InlineData("""{"Statement":[{"Effect":"Deny","Action":["s3:*"],"Resource":["*"],"Condition":{"Other":{"a:b":["c"]}}}]}""", null,
         "Predastore does not support the condition key a:b. It denies without this condition")]

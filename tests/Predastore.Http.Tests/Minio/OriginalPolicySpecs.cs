@@ -42,7 +42,7 @@ public sealed class OriginalPolicySpecs(IamDoor iam) : IClassFixture<IamDoor>
     public void Import_should_keep_no_original_that_would_hide_a_loss()
     {
         using var export = new MinioExport();
-        string lossy = Reader.Replace("[\"s3:", "[\"admin:*\",\"s3:", StringComparison.Ordinal);
+        string lossy = Reader.Replace("[\"s3:", "[\"sts:*\",\"s3:", StringComparison.Ordinal);
         export.Iam["policies.json"] = $$"""{"exact":{{Reader}},"lossy":{{lossy}}}""";
 
         MinioImport import = MinioImport.Read(export.WriteIam(), null, null, DateTimeOffset.UnixEpoch);

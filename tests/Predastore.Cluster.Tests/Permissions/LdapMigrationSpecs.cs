@@ -1,0 +1,172 @@
+using System.IO.Compression;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Predastore.Cluster.Tests.Migration;
+using Predastore.Cluster.Tests.Server;
+using Predastore.Testing;
+using Predastore.Testing.Disk;
+using Xunit.Abstractions;
+using static Predastore.Cluster.Tests.Permissions.LdapCompany;
+
+namespace Predastore.Cluster.Tests.Permissions;
+
+/// <summary>A real MinIO with a real slapd moves to Predastore in every way, and nobody gains a permission.</summary>
+public sealed partial class LdapMigrationSpecs(ITestOutputHelper output) : IDisposable
+{
+    private const string RemoveGone = $"dn: uid=gone,{Slapd.People}\nchangetype: delete";
+
+    private readonly HttpClient _http = OneServer.Http();
+    private readonly TemporaryFolder _folder = new();
+    private Dictionary<string, string> _variables = [];
+    private List<string> _allowed = [];
+
+    private string Archive => Path.Combine(_folder.Path, "iam.zip");
+
+    [SkippableFact]
+    public async Task Directory_users_should_keep_their_access_and_gain_none()
+    {
+        using Slapd slapd = await Slapd.StartAsync();
+        slapd.Modify(Entries);
+        _variables = slapd.Variables;
+        string volume = Path.Combine(_folder.Path, "volume");
+        using OtherStore minio = await OtherStore.MinioAsync(volume, kms: false, more: _variables);
+        var old = new Caller(_http, minio.Url, minio.KeyId, minio.Secret);
+        using (OneServer scripted = Create())
+        {
+            await Task.WhenAll(RequireMcAsync(old, Setup), SetUpAsync(scripted));
+            slapd.Modify(RemoveGone);
+            await LdapMatrix.FillAsync(old);
+
+            // MinIO accepts the keys of a removed user until its next sync.
+            _allowed = (await LdapMatrix.AllowedAsync(old)).FindAll(one => !one.StartsWith("gone-key", StringComparison.Ordinal));
+            output.WriteLine($"MinIO allows {_allowed.Count} of {LdapMatrix.Count} requests");
+            Assert.InRange(_allowed.Count, LdapMatrix.Count / 4, LdapMatrix.Count / 2);
+            await scripted.TypeAsync("admin ldap sync");
+            await RequireAllowedAsync(scripted, _allowed);
+            await RequireKeyRulesAsync(RootOf(scripted));
+        }
+
+        await MigrateAsync(old);
+        await ImportArchiveAsync(old);
+        minio.Stop();
+        using OneServer imported = Create();
+        await imported.StartAsync(imported["data"], "--import-minio", volume);
+        await OptInAsync(imported, await imported.TypeAsync("admin migrate report"));
+    }
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _folder.Dispose();
+    }
+
+    private static async Task RequireKeyRulesAsync(Caller root)
+    {
+        // mc insists on a terminal for the login.
+        string login = $"$MC idp ldap accesskey create-with-login {root.Url} --ldap-username alice --ldap-password alice-secret";
+        await RequireMcAsync(root, $"script -qec \"{login} --json --access-key own-key --secret-key {Secret}\" log < /dev/null");
+        string info = await RequireMcAsync(
+            root.WithKey("own"), "mc --json idp ldap accesskey info store own-key; mc idp ldap accesskey rm store own-key");
+        Assert.Contains($"\"parentUser\":\"{Slapd.DnOf("alice")}\"", info);
+        Assert.Equal(403, (await root.WithKey("own").SendAsync("GET /files/team")).Status);
+
+        string entities = await RequireMcAsync(root, $"""
+            mc idp ldap policy detach store readwrite --user {Slapd.DnOf("gone")} > /dev/null
+            mc --json idp ldap policy entities store --policy readwrite --policy guarded --user alice
+            """);
+        Assert.All([Slapd.DnOf("bob"), Slapd.Developers], dn => Assert.Contains(dn, entities));
+        Assert.DoesNotContain("gone", entities);
+        Assert.Contains("s3d admin ldap set", (await McAsync(root, "mc idp ldap info store")).Said);
+    }
+
+    private async Task SetUpAsync(OneServer server)
+    {
+        await server.StartAsync(server["data"]);
+        await RequireMcAsync(RootOf(server), Setup);
+        await LdapMatrix.FillAsync(RootOf(server));
+    }
+
+    private async Task MigrateAsync(Caller old)
+    {
+        string mapping = $"PUT {LdapMatrix.Admin}set-user-or-group-policy?isGroup=false&userOrGroup=guest&policyName=";
+        using OneServer server = Create();
+        await server.StartAsync(server["data"]);
+        await File.WriteAllTextAsync(server["secret"], old.Secret);
+        await server.TypeAsync(
+            $"admin remote set --name old --address {old.Url} --key-id {old.KeyId} --secret-file {server["secret"]} --plain-http");
+        await old.RequireAsync(mapping + "readwrite");
+        await RequireMcAsync(old, $"mc idp ldap accesskey create store bob --access-key revoked-key --secret-key {Secret}");
+        string report = await server.TypeAsync("admin migrate start --remote old");
+        Assert.Matches("uid=gone.*has no access", report);
+
+        await old.RequireAsync(mapping);
+        await old.RequireAsync($"DELETE {LdapMatrix.Admin}delete-service-account?accessKey=revoked-key");
+        Assert.Matches("(?s)revoked-key.*uid=guest", await server.TypeAsync("admin migrate cutover --remote old"));
+        await RootOf(server).RequireAsync(mapping);
+        await OptInAsync(server, report);
+
+        List<string>[] commands =
+            await Task.WhenAll(LdapMatrix.AllowedCommandsAsync(old), LdapMatrix.AllowedCommandsAsync(RootOf(server)));
+        Assert.Equal(commands[0], commands[1]);
+        Assert.Equal(4, commands[0].Count);
+        string again = await server.TypeAsync("admin migrate start --remote old --replace");
+        Assert.Matches("consoleAdmin: .*already enabled.*cn=admins", again);
+        Assert.DoesNotContain("Replaced", again);
+    }
+
+    private async Task ImportArchiveAsync(Caller old)
+    {
+        using OneServer server = Create();
+        await Task.WhenAll(
+            server.StartAsync(server["data"]), RequireMcAsync(old, $"mc admin cluster iam export store; mv *.zip {Archive}"));
+        await LdapMatrix.FillAsync(RootOf(server));
+        BackdateExpiry();
+        string report = await RequireMcAsync(RootOf(server), $"mc admin cluster iam import store {Archive}");
+        Assert.Contains("expiring-key (It expired", report);
+        await OptInAsync(server, report, without: "expiring-key");
+        Assert.Contains("already enabled", await server.TypeAsync($"admin import minio --iam {Archive} --dry-run"));
+    }
+
+    // A key of MinIO lasts at least 15 minutes.
+    private void BackdateExpiry()
+    {
+        using ZipArchive zip = ZipFile.Open(Archive, ZipArchiveMode.Update);
+        using Stream file = zip.GetEntry("iam-assets/svcaccts.json")!.Open();
+        JsonNode keys = JsonNode.Parse(file)!;
+        keys["expiring-key"]!["expiration"] = "2020-01-01T00:00:00Z";
+        file.SetLength(0);
+        using var writer = new StreamWriter(file);
+        writer.Write(keys.ToJsonString());
+    }
+
+    private async Task OptInAsync(OneServer server, string report, string? without = null)
+    {
+        output.WriteLine(report);
+        Assert.Contains($"all members of group ldap:cn=admins,{Slapd.Groups}", report);
+        List<string> expected = _allowed.FindAll(one => one.Split(':')[0] != without);
+        await RequireAllowedAsync(server, expected.FindAll(one => !one.Contains(LdapMatrix.Admin, StringComparison.Ordinal)));
+        await Task.WhenAll(OptIn().Matches(report).Select(command => server.TypeAsync(command.Groups[1].Value)));
+        await RequireAllowedAsync(server, expected);
+    }
+
+    private async Task RequireAllowedAsync(OneServer server, List<string> expected)
+    {
+        List<string> allowed = await LdapMatrix.AllowedAsync(RootOf(server));
+        Assert.True(
+            allowed.SequenceEqual(expected),
+            string.Join('\n', ["Gained:", .. allowed.Except(expected), "Lost:", .. expected.Except(allowed)]));
+    }
+
+    private OneServer Create()
+    {
+        var server = new OneServer();
+        foreach ((string name, string value) in _variables)
+            server.Variables[name] = value;
+        return server;
+    }
+
+    private Caller RootOf(OneServer server) => new(_http, server.Url, OneServer.User, OneServer.Password);
+
+    [GeneratedRegex("'s3d (admin policy enable-admin [^']+)'")]
+    private static partial Regex OptIn();
+}
