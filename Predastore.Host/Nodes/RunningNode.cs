@@ -93,8 +93,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         get
         {
             // A job that has waited for the health check writes to these buckets at once.
-            bool ready = HasJoined && !LacksRewind && _import.IsPrepared
-                && (Options.Ldap is null || _ldapStart is { IsPending: false })
+            bool ready = HasJoined && !LacksRewind && _import.IsPrepared && HasTriedLdap
                 && (_buckets.IsDone || Options.Cluster.IsFromFile);
             if (ready)
                 _hasBeenReady = true;
@@ -112,6 +111,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private bool LacksRewind => Options.Cluster.IsAlone && _node.Levels.IsRaising;
 
     private bool HasJoined => _node.IsReady && _file.Membership.IsFormed;
+
+    private bool HasTriedLdap => Options.Ldap is null || _ldapStart is { IsPending: false };
 
     public Task Completion { get; }
 
@@ -210,7 +211,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         if (_node.Replica is not null)
             yield return reconciler.Job;
         AuthEntry root = Options.Cluster.Auths[0];
-        foreach (Job job in _import.Jobs(door.Gate, root.AccountId, root.AccessKeyId, () => _node.IsReady))
+        foreach (Job job in _import.Jobs(door.Gate, root.AccountId, root.AccessKeyId, () => _node.IsReady && HasTriedLdap))
             yield return job;
         if (_node.LeaderRows is not null)
             yield return new LdapSyncJob(door.Gate).Job;

@@ -141,7 +141,7 @@ internal static class KeyActions
 
     /// <summary>Refuses a caller who could escape their own limits by changing a key's secret, policy or expiry.</summary>
     /// <exception cref="IamError">AccessDenied.</exception>
-    public static void RequireUnlimited(AccessKey editor, string owner)
+    public static void RequireUnlimited(AccessKey editor, string? owner)
     {
         if (FindBar(editor, isForOwner: false) is not null
             || (editor is { Session: null, ExpiresMs: > 0 } && editor.Principal.UniqueId == owner))

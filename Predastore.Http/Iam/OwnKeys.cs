@@ -39,7 +39,7 @@ internal static class OwnKeys
     {
         PolicyPrincipal caller = call.Caller.Principal;
         if (caller.Directory is null || (call["UserName"] ?? caller.UserName) != caller.UserName
-            || await call.FindAsync(IdentityType.IdentityUser, [caller.UniqueId]) is not [var own]
+            || await call.FindAsync(IdentityType.IdentityUser, [caller.UniqueId!]) is not [var own]
             || !Allows(caller, "iam:" + call.Action, new IamFacts(call, own)))
             return await UserActions.CallerOrNamedAsync(call);
         call.RequireNothing(caller.Arn);

@@ -21,6 +21,9 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
     private int _checked, _changed;
     private string? _error;
 
+    /// <summary>The users to compare; null for all.</summary>
+    public IReadOnlyList<IdentityRow>? Only { get; init; }
+
     /// <summary>The directory users of all accounts, since an import can name any account.</summary>
     public IAsyncEnumerable<IdentityRow> UsersAsync(CancellationToken cancel) => gate.Store.FeatureLevel < Feature.Ldap
         ? AsyncEnumerable.Empty<IdentityRow>()
@@ -36,7 +39,7 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
             // Without users, too, an outage must show in the status.
             if (provider is not null)
                 await LdapWorkers.Administration.RunAsync(provider, gate.Masters, CheckSearches, cancel);
-            await foreach (IdentityRow[] users in UsersAsync(cancel).Chunk(UsersPerConnection))
+            await foreach (IdentityRow[] users in (Only?.ToAsyncEnumerable() ?? UsersAsync(cancel)).Chunk(UsersPerConnection))
             {
                 for (var waiting = new Queue<IdentityRow>(users); waiting.Count > 0;)
                 {

@@ -129,7 +129,8 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
             target = PolicyPrincipals.TargetOf((await FindAsync(kind, account, name, cancel)).Identities[0]);
         Decision decision = PolicyEngine.Decide(request, target);
         AccessAnswer answer = Answer(request, decision, target.Policy, given);
-        bool needsNoRight = !isOfRole && caller.Account.Length > 0 && NeedNoRight.Contains(asked.Action);
+        bool needsNoRight = (!isOfRole && caller.Account.Length > 0 && NeedNoRight.Contains(asked.Action))
+            || (request.Resource == caller.Arn && OwnKeys.Allows(caller, asked.Action, given));
         string reason = $"{caller.Arn} may perform {asked.Action}: it needs no permission, and no statement denies it.";
         return needsNoRight && decision.Reason == DecisionReason.NotAllowed
             ? answer with { Allowed = true, Reason = reason }

@@ -55,7 +55,7 @@ internal static class McKeyOwners
         PolicyPrincipal caller = call.Caller.Key!.Principal;
         IdentityRow? own = caller.Kind == PrincipalKind.Root
             ? Root(call)
-            : (await call.FindAsync(IdentityType.IdentityUser, [caller.UniqueId])).FirstOrDefault();
+            : (await call.FindAsync(IdentityType.IdentityUser, [caller.UniqueId!])).FirstOrDefault();
         if (own is null || (asked.IsOfLdap && own.Directory is null))
             throw IamError.Invalid($"The caller is not {(asked.IsOfLdap ? "an LDAP" : "a")} user. Specify the owner of the key.");
         return string.IsNullOrEmpty(name) || McDirectory.HasName(own, name)

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Predastore.Cluster.Tests.Manual;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
@@ -91,9 +92,12 @@ public sealed partial class LdapMigrationSpecs(ITestOutputHelper output) : IDisp
         string mapping = $"PUT {LdapMatrix.Admin}set-user-or-group-policy?isGroup=false&userOrGroup=guest&policyName=";
         using OneServer server = Create();
         await server.StartAsync(server["data"]);
-        await File.WriteAllTextAsync(server["secret"], old.Secret);
+        await File.WriteAllTextAsync(server["secret"], Secret);
+        await File.WriteAllTextAsync(server["policy"], PageRunner.Read("guides/migration.md").Split("```json")[1].Split('`')[0]);
+        await RequireMcAsync(
+            old, $"mc admin accesskey create store --access-key migrator --secret-key {Secret} --policy {server["policy"]}");
         await server.TypeAsync(
-            $"admin remote set --name old --address {old.Url} --key-id {old.KeyId} --secret-file {server["secret"]} --plain-http");
+            $"admin remote set --name old --address {old.Url} --key-id migrator --secret-file {server["secret"]} --plain-http");
         await old.RequireAsync(mapping + "readwrite");
         await RequireMcAsync(old, $"mc idp ldap accesskey create store bob --access-key revoked-key --secret-key {Secret}");
         string report = await server.TypeAsync("admin migrate start --remote old");
