@@ -64,8 +64,8 @@ public sealed partial class LdapMigrationSpecs(ITestOutputHelper output) : IDisp
     private static async Task RequireKeyRulesAsync(Caller root)
     {
         // mc insists on a terminal for the login.
-        string login = $"$MC idp ldap accesskey create-with-login {root.Url} --ldap-username alice --ldap-password alice-secret";
-        await RequireMcAsync(root, $"script -qec \"{login} --json --access-key own-key --secret-key {Secret}\" log < /dev/null");
+        string login = $"$MC idp ldap accesskey create-with-login {root.Url} --access-key own-key --secret-key {Secret}";
+        await RequireMcAsync(root, $"printf '%s\\n' alice alice-secret | TERM=dumb script -qec \"{login}\" log");
         string info = await RequireMcAsync(
             root.WithKey("own"), "mc --json idp ldap accesskey info store own-key; mc idp ldap accesskey rm store own-key");
         Assert.Contains($"\"parentUser\":\"{Slapd.DnOf("alice")}\"", info);

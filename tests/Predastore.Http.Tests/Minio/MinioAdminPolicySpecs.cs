@@ -26,7 +26,7 @@ public sealed class MinioAdminPolicySpecs
     [Theory]
     [InlineData("'Action':'*','Resource':'@b/*'", "")]
     [InlineData("'Action':'*','NotResource':'@*'", "")]
-    [InlineData("'Action':'*','Resource':'@b','Condition':{'StringNotEquals':{'s3:prefix':'a'}}", "")]
+    [InlineData("'Action':'*','Resource':'@b/*','Condition':{'StringNotEquals':{'s3:prefix':'a'}}", "")]
     [InlineData("'NotAction':'s3:DeleteObjectVersion','Resource':'@*'", "")]
     [InlineData("'NotAction':'admin:ListGroups','Resource':'@*/*'", "ListGroups")]
     public void Deny_should_cover_admin_actions_where_it_did_in_MinIO(string deny, string expected)
