@@ -52,7 +52,7 @@ internal sealed class ConsoleDoor(RequestDelegate serve, Gate gate, ConsoleLinks
         headers["Referrer-Policy"] = "no-referrer";
 
         // A browser adds this header to nothing by itself. So no stored object can be opened as a page or script beside the keys of the user.
-        // The other request gets a session for a token, and it names no object.
+        // The other request gets a session for a token or a password, and it names no object.
         if (http.Request.Headers.Authorization.Count > 0 || (http.Request is { Method: "POST", Path.Value: "/" } && IsForSession(http.Request)))
         {
             http.Response.OnStarting(ForbidCaching, headers);
@@ -63,8 +63,8 @@ internal sealed class ConsoleDoor(RequestDelegate serve, Gate gate, ConsoleLinks
         string path = http.Request.Path.Value ?? "/";
         string name = path == "/" ? Home : path.StartsWith(Prefix, StringComparison.Ordinal) ? path[Prefix.Length..] : "";
         bool isHead = HttpMethods.IsHead(http.Request.Method);
-        if (path.StartsWith(ConsoleSignIn.Prefix, StringComparison.Ordinal))
-            await _signIn.HandleAsync(http, path[ConsoleSignIn.Prefix.Length..]);
+        if (path.StartsWith(ConsoleSignIn.Prefix, StringComparison.Ordinal) || path == ConsoleSignIn.DirectoryPath)
+            await _signIn.HandleAsync(http, path);
         else if (!HttpMethods.IsGet(http.Request.Method) && !isHead)
             await WriteAsync(http, StatusCodes.Status403Forbidden, "text/plain; charset=utf-8", "The console accepts only signed requests. S3 clients must use the S3 port.\n"u8.ToArray(), isHead);
         else if (name == "settings.json")
@@ -88,7 +88,8 @@ internal sealed class ConsoleDoor(RequestDelegate serve, Gate gate, ConsoleLinks
 
     private ConsoleSettings SettingsOf(HttpContext http) => new(gate.Region, links.EndpointOf(http), authority is not null);
 
-    private static bool IsForSession(HttpRequest request) => request.QueryString.Value == "?Action=AssumeRoleWithWebIdentity";
+    private static bool IsForSession(HttpRequest request)
+        => request.QueryString.Value is "?Action=AssumeRoleWithWebIdentity" or "?Action=AssumeRoleWithLDAPIdentity";
 
     private static async Task WriteAsync(HttpContext http, int status, string type, byte[] bytes, bool isHead)
     {

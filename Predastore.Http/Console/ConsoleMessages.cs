@@ -11,6 +11,9 @@ internal sealed record ConsoleSettings(string Region, string Endpoint, bool HasC
 /// <summary>A provider that people can sign in with.</summary>
 internal sealed record SignInOffer(string Arn, string Name);
 
+/// <summary>Whether people can sign in with the password of an LDAP directory.</summary>
+internal sealed record DirectoryOffer(bool Configured);
+
 /// <summary>A step of a sign-in. Only the last one has more than the provider's ARN.</summary>
 internal sealed record SignInStep(string Provider, string Code = "", string Verifier = "", string Redirect = "");
 
@@ -37,8 +40,18 @@ internal sealed record ExposureAnswer(string Name, string Access, IReadOnlyList<
 
 /// <summary>Who signed a request.</summary>
 /// <param name="User">Null for the root of an account and for a role.</param>
-/// <param name="IsAdmin">True if the key manages the cluster.</param>
-internal sealed record ConsoleCaller(string Arn, string Account, string? User, bool IsAdmin);
+/// <param name="IsAdmin">True for the root key.</param>
+/// <param name="Name">The person, for the menu.</param>
+/// <param name="Routes">The admin routes that the caller may use.</param>
+/// <param name="IsTeam">True if a policy of the caller grants <c>rewind:Restore</c> on some bucket.</param>
+internal sealed record ConsoleCaller(
+    string Arn, string Account, string? User, bool IsAdmin, string Name, IReadOnlyList<string> Routes, bool IsTeam);
+
+/// <summary>Asks what <c>rewind:Restore</c> lets the caller do in a bucket.</summary>
+internal sealed record RestoreQuestion(string Bucket, string Prefix = "");
+
+/// <param name="Refusal">Why the caller may not restore the whole prefix.</param>
+internal sealed record RestoreAnswer(bool MayRestore, string? Refusal = null);
 
 /// <summary>Asks which of some actions the caller is certain to be refused.</summary>
 /// <param name="Resource">An ARN.</param>
@@ -67,6 +80,7 @@ internal sealed record PolicyProblem(int Line, int Column, string Message, bool 
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(ConsoleSettings))]
 [JsonSerializable(typeof(SignInOffer[]))]
+[JsonSerializable(typeof(DirectoryOffer))]
 [JsonSerializable(typeof(SignInStep))]
 [JsonSerializable(typeof(SignInStart))]
 [JsonSerializable(typeof(SignInEnd))]
@@ -75,6 +89,8 @@ internal sealed record PolicyProblem(int Line, int Column, string Message, bool 
 [JsonSerializable(typeof(ExposureQuestion))]
 [JsonSerializable(typeof(ExposureAnswer[]))]
 [JsonSerializable(typeof(ConsoleCaller))]
+[JsonSerializable(typeof(RestoreQuestion))]
+[JsonSerializable(typeof(RestoreAnswer))]
 [JsonSerializable(typeof(RightsQuestion))]
 [JsonSerializable(typeof(FoldersQuestion))]
 [JsonSerializable(typeof(AliasQuestion))]

@@ -4,7 +4,9 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Exposure;
+using Predastore.Http.Admin.Rewind;
 using Predastore.Http.Auth;
+using Predastore.Http.Iam;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
@@ -34,12 +36,15 @@ internal sealed class ConsoleQuestions(Gate gate)
         AccessKey? stored = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, cancel);
         AccessKey key = gate.Authenticator.AuthenticateApi("s3", http.Request.Method, target, http.Request.Headers, body, stored);
         PolicyPrincipal caller = key.Principal;
+        var facts = new CallFacts(http, gate);
         ConsoleJson json = ConsoleJson.Default;
         await (target.Path[Prefix.Length..] switch
         {
-            "caller" => WriteAsync(
-                new ConsoleCaller(caller.Arn, caller.Account, caller.UserName, AdminRights.IsRootKey(key)), json.ConsoleCaller),
-            "refused" => WriteAsync(await RefusedAsync(caller, isSecure, Read(body, json.RightsQuestion), cancel), json.StringArray),
+            "caller" => WriteAsync(Describe(key, facts), json.ConsoleCaller),
+            "restore" => WriteAsync(
+                await RestoreAsync(caller, facts, Read(body, json.RestoreQuestion), cancel), json.RestoreAnswer),
+            "refused" => WriteAsync(
+                await RefusedAsync(caller, isSecure, facts, Read(body, json.RightsQuestion), cancel), json.StringArray),
             "folders" => WriteAsync(await FoldersAsync(caller, isSecure, Read(body, json.FoldersQuestion).Bucket, cancel), json.StringArray),
             "alias" => WriteAsync(await AliasAsync(caller, isSecure, Read(body, json.AliasQuestion), cancel), json.AliasAnswer),
             "policy" => WriteAsync(Check(Read(body, json.PolicyQuestion)), json.PolicyProblemArray),
@@ -48,7 +53,8 @@ internal sealed class ConsoleQuestions(Gate gate)
                 await new VisibleExposure(gate, caller, http).OfAsync(Read(body, json.ExposureQuestion), cancel),
                 json.ExposureAnswerArray),
             _ => throw S3Error.InvalidRequest.Because(
-                "There is no such console query. Valid queries: caller, refused, folders, alias, policy, public, exposure."),
+                "There is no such console query. "
+                + "Valid queries: caller, refused, folders, alias, policy, public, exposure, restore."),
         });
 
         Task WriteAsync<T>(T answer, JsonTypeInfo<T> form) => http.Response.WriteAsJsonAsync(answer, form, cancellationToken: cancel);
@@ -63,6 +69,27 @@ internal sealed class ConsoleQuestions(Gate gate)
         byte[] body = new byte[length];
         await http.Request.Body.ReadExactlyAsync(body, http.RequestAborted);
         return body;
+    }
+
+    private static ConsoleCaller Describe(AccessKey key, IRequestKeys facts)
+    {
+        PolicyPrincipal caller = key.Principal;
+        return new ConsoleCaller(
+            caller.Arn, caller.Account, caller.UserName, AdminRights.IsRootKey(key),
+            caller.Directory?.Login ?? caller.UserName ?? caller.Arn.Split(':', '/')[^1],
+            [.. AdminRoutes.All.Select(route => route.Key).Where(route => AdminRights.AllowsRoute(key, route, facts))],
+            AdminRights.MayRestoreSome(key));
+    }
+
+    private async Task<RestoreAnswer> RestoreAsync(
+        PolicyPrincipal caller, IRequestKeys facts, RestoreQuestion asked, CancellationToken cancel)
+    {
+        if (asked.Prefix.Length > NameLengthMax)
+            throw S3Error.InvalidRequest.Because($"The prefix of a console query has at most {NameLengthMax} characters.");
+        return await FindAsync(asked.Bucket, cancel) is { } row
+            && new TeamRights(caller, facts, row, gate.Rules.Of(row)) is { MayRestore: true } team
+            ? new RestoreAnswer(MayRestore: true, team.Refusal(new StartRestore { Prefix = asked.Prefix }))
+            : new RestoreAnswer(MayRestore: false);
     }
 
     private async Task<string[]> PublicAsync(PolicyPrincipal caller, IReadOnlyList<string> names, CancellationToken cancel)
@@ -80,14 +107,16 @@ internal sealed class ConsoleQuestions(Gate gate)
         ? (await AclScanner.QueryAsync(gate, new Query { GetBucket = new GetBucket { Name = bucket } }, cancel)).Bucket
         : null;
 
-    private async Task<string[]> RefusedAsync(PolicyPrincipal caller, bool isSecure, RightsQuestion asked, CancellationToken cancel)
+    private async Task<string[]> RefusedAsync(
+        PolicyPrincipal caller, bool isSecure, IRequestKeys facts, RightsQuestion asked, CancellationToken cancel)
     {
         if (asked.Actions.Count > ActionsMax || asked.Actions.Append(asked.Resource).Any(name => name is not { Length: > 0 and <= NameLengthMax }))
             throw S3Error.InvalidRequest.Because($"A console query must have a resource and at most {ActionsMax} actions, "
                 + $"each of 1 to {NameLengthMax} characters.");
         string bucket = asked.Resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal) ? asked.Resource[S3Arn.Prefix.Length..].Split('/')[0] : "";
         OwnRights rights = await RightsAsync(caller, isSecure, bucket, cancel);
-        return [.. asked.Actions.Where(action => rights.IsRefused(action, asked.Resource, asked.IsPrefix))];
+        return [.. asked.Actions.Where(action => rights.IsRefused(action, asked.Resource, asked.IsPrefix)
+            && !(asked.Resource == caller.Arn && OwnKeys.Allows(caller, action, facts)))];
     }
 
     private async Task<string[]> FoldersAsync(PolicyPrincipal caller, bool isSecure, string bucket, CancellationToken cancel)

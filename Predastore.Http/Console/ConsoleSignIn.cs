@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
+using Predastore.Http.Identity.Ldap;
 using Predastore.Http.Identity.Providers;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
@@ -22,17 +23,29 @@ internal sealed class ConsoleSignIn(Gate gate, ILogger log)
     /// <summary>Everything below it is a step.</summary>
     public const string Prefix = "/_/console/openid/";
 
+    /// <summary>Tells the page whether to offer the form for a directory password, which it sends to STS.</summary>
+    public const string DirectoryPath = "/_/console/ldap";
+
     private const int BodyBytesMax = 16 << 10, ExchangesMax = 16;
 
     private readonly WebIdentities _providers = new(gate.Store, gate.Time, log);
     private int _exchanges;
 
-    public async Task HandleAsync(HttpContext http, string step)
+    public async Task HandleAsync(HttpContext http, string path)
     {
         ConsoleJson json = ConsoleJson.Default;
         http.Response.Headers.CacheControl = "no-store";
         try
         {
+            if (path == DirectoryPath)
+            {
+                await http.Response.WriteAsJsonAsync(
+                    new DirectoryOffer(await LdapProvider.IsConfiguredAsync(gate.Store, http.RequestAborted)),
+                    json.DirectoryOffer);
+                return;
+            }
+
+            string step = path[Prefix.Length..];
             List<(IdentityRow Row, string Client)> offered = await OfferedAsync(http.RequestAborted);
             if (step == "list")
             {

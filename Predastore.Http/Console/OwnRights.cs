@@ -73,7 +73,9 @@ internal sealed class OwnRights(PolicyPrincipal caller, (BucketRow Row, BucketRu
     }
 
     // The text before the first wildcard or variable.
-    private string HeadOf(string pattern) => pattern.Replace("${aws:username}", caller.UserName ?? "*", StringComparison.Ordinal).Split('*', '?', '$')[0];
+    private string HeadOf(string pattern) => pattern
+        .Replace("${aws:username}", caller.Directory?.UserName ?? caller.UserName ?? "*", StringComparison.Ordinal)
+        .Replace("${ldap:username}", caller.Directory?.Login ?? "*", StringComparison.Ordinal).Split('*', '?', '$')[0];
 
     private sealed class UnknownKeys(bool isSecure) : IRequestKeys
     {

@@ -43,7 +43,7 @@ async function show(isReload = false) {
   leaving = new AbortController();
   const { signal } = leaving;
   const [name, ...parts] = location.hash.slice(2).split('/');
-  const view = Object.hasOwn(VIEWS, name) ? name : 'buckets';
+  const view = Object.hasOwn(VIEWS, name) ? name : start;
   const page = { signal, reload: () => signal.aborted || show(true) };
   markMenu(view);
   main.ariaBusy = 'true';
@@ -64,7 +64,7 @@ async function show(isReload = false) {
 }
 
 await signIn(main);
-await showMenu(main);
+const start = await showMenu(main);
 showUnfinished();
 addEventListener('hashchange', () => {
   document.querySelectorAll('dialog').forEach(dialog => dialog.close());

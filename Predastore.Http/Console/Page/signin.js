@@ -1,6 +1,7 @@
-// Asks for an access key or sends the user to a provider, and keeps the key for as long as the tab lives.
+// Asks for an access key or a directory password, or sends the user to a provider, and keeps the key for as long as the tab lives.
 import { consoleAsk, fetchSettings, session } from './api/client.js';
 import { assume, begin, finish, providers } from './api/openid.js';
+import { directoryKeys, hasDirectory } from './api/sts.js';
 import { button, field, form, submit } from './ui/controls.js';
 import { el, fill } from './ui/dom.js';
 import { notice, problem } from './ui/messages.js';
@@ -10,6 +11,24 @@ const PLAIN_WORDS = {
   InvalidAccessKeyId: 'This access key is unknown, inactive or expired.',
   ExpiredToken: 'Your session has expired. Sign in again.',
   RequestTimeTooSkewed: 'The clock of this computer and that of the server differ by more than 15 minutes.',
+};
+const KEY = {
+  offer: 'Use an access key', hint: 'The secret stays in this tab. It signs your requests and is never sent.', exposed: 'files',
+  fields: () => [
+    field('Access key', 'id', { required: true, autocomplete: 'username' }),
+    field('Secret key', 'secret', { required: true, type: 'password', autocomplete: 'current-password' }),
+    el('details', {}, el('summary', {}, 'I have a session token'), field('Session token', 'token')),
+  ],
+  keysOf: ({ id, secret, token }) => ({ id: id.trim(), secret: secret.trim(), token: token.trim() }),
+};
+const DIRECTORY = {
+  offer: 'Use a directory account', hint: 'The server checks your password with the directory, and does not store it.',
+  exposed: 'password and your files',
+  fields: () => [
+    field('Directory user name', 'login', { required: true, autocomplete: 'section-directory username' }),
+    field('Password', 'password', { required: true, type: 'password', autocomplete: 'section-directory current-password' }),
+  ],
+  keysOf: ({ login, password }) => directoryKeys(login.trim(), password),
 };
 
 /** Resolves when the server has accepted a key. */
@@ -28,25 +47,41 @@ export async function signIn(main) {
     refusal = problem(error);
   }
   const choices = el('div.choices', { hidden: true });
-  // Keys work without the list, so the form does not wait for it.
+  const offerAccounts = () => fill(main.querySelector('p.soft'), 'Sign in with your account or an access key.');
+  // Keys work without the metadata, so their form does not wait for the other ways.
   providers().then(offered => {
     if (offered.length === 0 || !choices.isConnected) return;
     fill(choices, offered.map(({ arn, name }) => button(`Sign in with ${name}`, () => begin(arn), { kind: 'main' })));
     choices.hidden = false;
-    main.querySelector('p.soft').textContent = 'Sign in with your account or an access key.';
+    offerAccounts();
     main.querySelector('form .main').classList.remove('main');
   }, () => {});
   return new Promise(resolve => {
-    show('Sign in with an access key.', refusal, choices,
-      form([
-        field('Access key', 'id', { required: true, autocomplete: 'username' }),
-        field('Secret key', 'secret', { required: true, type: 'password', autocomplete: 'current-password' }),
-        el('details', {}, el('summary', {}, 'I have a session token'), field('Session token', 'token')),
-      ], submit('Sign in', 'main'),
-      ({ id, secret, token }) => enter({ id: id.trim(), secret: secret.trim(), token: token.trim() }).then(resolve)),
-      el('p.hint', {}, 'The secret stays in this tab. It signs your requests and is never sent.'),
-      !isSecureContext && notice('warn', 'bad', 'This page was loaded over plain HTTP. Others on the network can read your files, and change the page.'));
-    main.querySelector('input').focus();
+    const current = el('div');
+    const other = el('div.choices', { hidden: true });
+    // Each way has its own form, so that a secret key is never sent as a password.
+    function draw(way) {
+      fill(current,
+        form(way.fields(), submit('Sign in', choices.hidden ? 'main' : ''),
+          async values => resolve(await enter(await way.keysOf(values)))),
+        el('p.hint', {}, way.hint), !isSecureContext && notice('warn', 'bad',
+          `This page was loaded over plain HTTP. Others on the network can read your ${way.exposed}, and change the page.`));
+      current.querySelector('input').focus();
+    }
+    const offer = (way, back) => fill(other, button(way.offer, () => {
+      offer(back, way);
+      draw(way);
+    }));
+    show('Sign in with an access key.', refusal, choices, current, other);
+    draw(KEY);
+    hasDirectory().then(isConfigured => {
+      if (!isConfigured || !current.isConnected) return;
+      offerAccounts();
+      other.hidden = false;
+      const isInUse = [...current.querySelectorAll('input')].some(one => one.value);
+      if (!isInUse) draw(DIRECTORY);
+      offer(...isInUse ? [DIRECTORY, KEY] : [KEY, DIRECTORY]);
+    }, () => {});
   });
 }
 

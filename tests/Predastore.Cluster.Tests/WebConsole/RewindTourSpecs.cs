@@ -69,19 +69,5 @@ public sealed partial class RewindTourSpecs(ITestOutputHelper output) : IDisposa
     [GeneratedRegex(@"(LINK-[\w-]+).*?Secret:\s+(\S+)", RegexOptions.Singleline)]
     private static partial Regex ReplicationKey();
 
-    private Task PlayAsync(string script) => Tour.PlayAsync(script, TimeSpan.FromMinutes(9), output, new(_server.Variables)
-    {
-        ["CONSOLE_URL"] = $"http://{_server.Host}:9001/",
-        ["S3_ENDPOINT"] = _server.Url,
-        ["SERVER_FOLDER"] = _server[""],
-        ["S3D_COMMAND"] = S3dProcess.ShellCommand,
-        ["AWS_ACCESS_KEY_ID"] = OneServer.User,
-        ["AWS_SECRET_ACCESS_KEY"] = OneServer.Password,
-        ["AWS_DEFAULT_REGION"] = "us-east-1",
-        ["AWS_EC2_METADATA_DISABLED"] = "true",
-        ["no_proxy"] = _server.Host,
-
-        // The time picker shows local time, and sends UTC.
-        ["TZ"] = "Asia/Kolkata",
-    });
+    private Task PlayAsync(string script) => Tour.PlayAsync(script, _server, output);
 }

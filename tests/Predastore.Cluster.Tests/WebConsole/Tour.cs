@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Server;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.WebConsole;
@@ -46,6 +47,24 @@ internal static class Tour
             Directory.Exists(Path.Combine(Packages, "node_modules", "playwright-core")),
             "Playwright is not here; scripts/clients.sh fetches it");
     }
+
+    /// <summary>Runs a script against the console of a running server.</summary>
+    public static Task PlayAsync(string script, OneServer server, ITestOutputHelper output)
+        => PlayAsync(script, TimeSpan.FromMinutes(9), output, new(server.Variables)
+        {
+            ["CONSOLE_URL"] = $"http://{server.Host}:9001/",
+            ["S3_ENDPOINT"] = server.Url,
+            ["SERVER_FOLDER"] = server[""],
+            ["S3D_COMMAND"] = S3dProcess.ShellCommand,
+            ["AWS_ACCESS_KEY_ID"] = OneServer.User,
+            ["AWS_SECRET_ACCESS_KEY"] = OneServer.Password,
+            ["AWS_DEFAULT_REGION"] = "us-east-1",
+            ["AWS_EC2_METADATA_DISABLED"] = "true",
+            ["no_proxy"] = server.Host,
+
+            // The time picker shows local time, and sends UTC.
+            ["TZ"] = "Asia/Kolkata",
+        });
 
     /// <summary>Runs a script against the console that the variables name.</summary>
     public static async Task PlayAsync(

@@ -91,15 +91,18 @@ export const s3 = (method, path, options) => page.evaluate(async request => {
 }, [method, path, options]);
 
 /** Takes a screenshot in each look, and notes what axe finds and what is wider than the screen. */
-export async function look(name) {
-  if (!env.CONSOLE_SHOTS) return;
+export const look = async name => env.CONSOLE_SHOTS && audit(name);
+
+/** As look, but without CONSOLE_SHOTS it still checks the desktop look. */
+export async function audit(name) {
   if (!await page.evaluate(() => 'axe' in window)) await page.evaluate(require('axe-core').source);
   await page.evaluate(() => document.querySelectorAll('#messages > .good').forEach(message => message.remove()));
-  for (const [kind, viewport, colorScheme] of LOOKS) {
+  for (const [kind, viewport, colorScheme] of env.CONSOLE_SHOTS ? LOOKS : LOOKS.slice(-1)) {
     await page.setViewportSize(viewport);
     await page.emulateMedia({ colorScheme });
     await page.evaluate(() => scrollTo(0, 0));
-    await page.screenshot({ path: join(env.CONSOLE_SHOTS, `${name}-${kind}.png`), caret: 'initial', fullPage: await dialog.count() === 0 });
+    const path = env.CONSOLE_SHOTS && join(env.CONSOLE_SHOTS, `${name}-${kind}.png`);
+    if (path) await page.screenshot({ path, caret: 'initial', fullPage: await dialog.count() === 0 });
     const found = await page.evaluate(async () => [
       ...(await axe.run({ resultTypes: ['violations'], preload: false })).violations.map(({ impact, id, nodes }) => `${impact} ${id}: ${nodes[0].html}`),
       ...(document.documentElement.scrollWidth > innerWidth ? ['the page is wider than the screen'] : []),

@@ -5,9 +5,20 @@ import { createServer } from 'node:https';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { click, context, page } from './browser.mjs';
 
 const require = createRequire(join(process.env.JS_PACKAGES, 'any.js'));
 const { default: Provider } = await import(pathToFileURL(require.resolve('oidc-provider')));
+
+export async function signInAs(name) {
+  await context.clearCookies();
+  await page.getByRole('button', { name: /^Sign in with/ }).click();
+  await page.waitForURL('**/interaction/*');
+  await page.locator('[name=login]').fill(name);
+  await page.locator('[name=password]').fill('any');
+  await click('Sign-in');
+  await click('Continue');
+}
 
 export async function startProvider(folder, host, redirect) {
   const [ca, key] = [join(folder, 'provider.pem'), join(folder, 'provider.key')];

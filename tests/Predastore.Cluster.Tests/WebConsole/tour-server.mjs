@@ -4,9 +4,9 @@ import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import {
-  answer, choose, click, context, dialog, download, escape, file, follow, gone, look, page, role, run, s3, scratch, see,
+  answer, choose, click, dialog, download, escape, file, follow, gone, look, page, role, run, s3, scratch, see,
 } from './browser.mjs';
-import { startProvider } from './provider.mjs';
+import { signInAs, startProvider } from './provider.mjs';
 
 const { env } = process;
 const admin = (...words) =>
@@ -15,15 +15,6 @@ const admin = (...words) =>
 const { url, ca } = await startProvider(scratch, env.CONSOLE_HOST, 'http://store.test:9001/');
 await admin('provider', 'add', '--url', url, '--ca', ca, '--client-id', 'console', '--console');
 await admin('provider', 'allow', '--url', url, '--group', 'ann', '--may-write', 'home/ann/');
-
-async function signInAs(name) {
-  await context.clearCookies();
-  await page.getByRole('button', { name: /^Sign in with/ }).click();
-  await page.locator('[name=login]').fill(name);
-  await page.locator('[name=password]').fill('any');
-  await click('Sign-in');
-  await click('Continue');
-}
 
 await run({
   async 'somebody whose groups have no rights is told so'() {

@@ -1,4 +1,5 @@
 // The steps of the tour that every run of the tests has time for. They need only one node.
+import assert from 'node:assert/strict';
 import { click, dialog, escape, follow, look, page, role, run, s3, see, visit } from './browser.mjs';
 import access from './tour-access.mjs';
 import objects from './tour-objects.mjs';
@@ -14,6 +15,12 @@ const chosen = [
 ];
 
 await run({
+  async 'without a directory there is no form for a password'() {
+    await see('Sign in with an access key.');
+    assert.equal(await page.evaluate(async () => (await import('/_/console/api/sts.js')).hasDirectory()), false);
+    assert.equal(await page.getByText(/directory/i).count(), 0);
+  },
+
   ...Object.fromEntries(chosen.map(name => [name, steps[name]])),
 
   async 'see which buckets are public, and why'() {

@@ -194,6 +194,14 @@ public sealed class TeamRestoreSpecs : IAsyncLifetime
         Assert.StartsWith("400", await ReplyAsync(RewindActions.Plan, new(Undelete with { Prefix = "team/sub/" }, first.Next)));
     }
 
+    [Fact]
+    public async Task Standby_should_show_the_log_and_refuse_a_restore()
+    {
+        _door.Store.Bend = (_, result) => result.Site?.Row = new SiteRow { Role = SiteRole.SiteStandby };
+        Assert.Equal(2, (await AskAsync(RewindActions.Log, new("one"))).Changes.Count);
+        Assert.Contains("read-only", await ReplyAsync(RewindActions.Restore, Undelete));
+    }
+
     private static IEnumerable<AdminAction> ActionsOf(Gate gate) => new RewindAdmin(gate) { TimeBudget = TimeSpan.Zero }.Actions()
         .Concat(new IdentityAdmin(gate, WireDoor.Main.Account.Id).Actions());
 

@@ -1,7 +1,7 @@
 // Find out whether a user may perform an action, and why.
 import { admin, session } from '../api/client.js';
 import { iamList } from '../api/iam.js';
-import { iamArn, s3Arn } from '../api/rights.js';
+import { iamArn, refusals, s3Arn } from '../api/rights.js';
 import { field, form, submit } from '../ui/controls.js';
 import { el, fill } from '../ui/dom.js';
 import { heading } from '../ui/layout.js';
@@ -10,11 +10,14 @@ import { notice } from '../ui/messages.js';
 const ACTIONS = ['s3:GetObject', 's3:PutObject', 's3:DeleteObject', 's3:DeleteObjectVersion', 's3:ListBucket', 's3:DeleteBucket', 's3:PutBucketPolicy', 'iam:CreateAccessKey'];
 
 export async function checkView(page, user) {
-  const users = (await iamList('ListUsers', 'Users')).map(one => one.UserName);
+  const no = await refusals(['iam:ListUsers'], iamArn(''), true);
+  const users = !no('iam:ListUsers') && (await iamList('ListUsers', 'Users')).map(one => one.UserName);
   const answer = el('div.stack', { ariaLive: 'polite' });
   const fields = el('div.stack', { oninput: () => fill(answer) },
     el('div.pair', {},
-      field('User', 'who', { choices: [...users, ['', 'Anonymous caller']], value: user }),
+      field('User', 'who', users
+        ? { choices: [...users, ['', 'Anonymous caller']], value: user }
+        : { value: user, hint: 'Leave it empty for an anonymous caller.' }),
       field('Action', 'action', { required: true, suggestions: ACTIONS, placeholder: ACTIONS[0] })),
     field('Resource', 'place', { required: true, placeholder: 'bucket/folder/file.txt', hint: 'A bucket, a bucket and a key, or an ARN.' }),
     el('details', {}, el('summary', {}, 'Request context'),

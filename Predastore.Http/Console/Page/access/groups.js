@@ -3,7 +3,7 @@ import { button } from '../ui/controls.js';
 import { confirmDialog } from '../ui/dialogs.js';
 import { go, href } from '../ui/dom.js';
 import { heading } from '../ui/layout.js';
-import { deleteHolder, holdersView, readHolder } from './holders.js';
+import { deleteHolder, holdersView, readHolder, whyNotDeletable } from './holders.js';
 import { endMemberships, membersCard } from './members.js';
 import { permissionsCard } from './permissions.js';
 
@@ -12,8 +12,8 @@ export const groupsView = () => holdersView('Group', 'The members of a group hav
 export async function groupView(page, name) {
   const group = await readHolder('Group', name);
   const remove = () => confirmDialog(`Delete ${name}?`, 'Its members are kept, but lose the permissions of the group.',
-    { work: () => endMemberships(group).then(() => deleteHolder(group)), done: () => go('groups') });
-  const actions = button('Delete group', remove, { kind: 'risky', refused: group.no('iam:DeleteGroup') });
+    { work: () => deleteHolder(group, () => endMemberships(group)), done: () => go('groups') });
+  const actions = button('Delete group', remove, { kind: 'risky', refused: whyNotDeletable(group) });
   return Promise.all([
     heading(name, { parent: ['Groups', href('groups')], about: group.arn, actions }), membersCard(group, page.reload), permissionsCard(group, page.reload),
   ]);

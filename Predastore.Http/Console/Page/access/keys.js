@@ -48,5 +48,5 @@ export async function keysCard(UserName, arn, done) {
     ['Key', key => el('div.row', {}, el('code', {}, key.AccessKeyId), key.Status === 'Active' ? badge('active', 'good') : badge('off'))],
     ['Created', key => time(key.CreateDate), 'extra.soft'],
     ['Actions', actionsOf, 'actions'],
-  ], await keysOf(UserName), empty('key', 'No keys', 'A user needs a key to sign in and to send requests.'))));
+  ], await keysOf(UserName), empty('key', 'No keys', 'Programs need a key to send requests.'))));
 }

@@ -5,6 +5,7 @@ import { button, field, iconButton } from '../ui/controls.js';
 import { formDialog } from '../ui/dialogs.js';
 import { href } from '../ui/dom.js';
 import { card, empty, guarded, named, table } from '../ui/layout.js';
+import { isOfDirectory } from './holders.js';
 
 const SIDES = {
   User: { other: 'Group', listing: 'ListGroupsForUser', title: 'Groups', add: 'Add to group', none: 'In no group', leave: 'Leave' },
@@ -27,8 +28,14 @@ export async function membersCard(holder, done) {
   const join = async () => formDialog(add, field(other, 'name', { required: true, suggestions: await namesOf(`List${other}s`, other).catch(() => []) }),
     { action: 'Add', work: ({ name }) => change('AddUserToGroup', holder, name), done });
   const remove = name => change('RemoveUserFromGroup', holder, name).then(done);
-  return card(title, button(add, join, { refused: no('iam:AddUserToGroup') }), await guarded('', async () => table(title, [
-    ['Name', name => named(view, name, href(view, name))],
-    ['Actions', name => iconButton('close', `${leave} ${name}`, () => remove(name), { refused: no('iam:RemoveUserFromGroup') }), 'actions'],
+  const hidden = holder.no(`iam:${SIDES[holder.kind].listing}`);
+  const opens = !(await refusals([`iam:Get${other}`], iamArn(`${view}/`), true))(`iam:Get${other}`);
+  // The directory decides who is in its groups.
+  const isFixed = partner => isOfDirectory(isUser ? partner : holder.name);
+  const adding = !isFixed('') && button(add, join, { refused: no('iam:AddUserToGroup') });
+  return card(title, adding, await guarded(hidden, async () => table(title, [
+    ['Name', name => named(view, name, opens ? href(view, name) : undefined)],
+    ['Actions', name => !isFixed(name)
+      && iconButton('close', `${leave} ${name}`, () => remove(name), { refused: no('iam:RemoveUserFromGroup') }), 'actions'],
   ], await partnersOf(holder), empty('group', none))));
 }

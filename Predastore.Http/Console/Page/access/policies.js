@@ -14,7 +14,8 @@ const OLDER_VERSIONS_MAX = 4;
 
 export async function policiesView({ reload: done }) {
   const [policies, no] = await Promise.all([
-    iamList('ListPolicies', 'Policies'), refusals(['iam:CreatePolicy', 'iam:CreatePolicyVersion', 'iam:DeletePolicy'], iamArn('policy/'), true),
+    iamList('ListPolicies', 'Policies'),
+    refusals(['iam:GetPolicyVersion', 'iam:CreatePolicy', 'iam:CreatePolicyVersion', 'iam:DeletePolicy'], iamArn('policy/'), true),
   ]);
   const add = () => formDialog('New policy', [nameField(), policyEditor(EXAMPLE)],
     { kind: 'wide', work: ({ name, text }) => iam('CreatePolicy', { PolicyName: name, PolicyDocument: text }), done });
@@ -33,7 +34,8 @@ export async function policiesView({ reload: done }) {
   return [
     heading('Policies', { about: 'A policy defines permissions. Attach it to users or groups.', actions: addButton('New policy', add, no('iam:CreatePolicy')) }),
     filteredTable('Policies', [
-      ['Name', policy => button(el('span', {}, policy.PolicyName), () => open(policy), { kind: 'named', picture: 'shield' })],
+      ['Name', policy => button(el('span', {}, policy.PolicyName), () => open(policy),
+        { kind: 'named', picture: 'shield', refused: no('iam:GetPolicyVersion') })],
       ['Kind', policy => (isBuiltIn(policy) ? badge('built in') : badge('your own', 'good')), 'extra'],
       ['Attached to', policy => !isBuiltIn(policy) && policy.AttachmentCount, 'number.extra'],
       ['Actions', policy => !isBuiltIn(policy) && removal(policy), 'actions'],

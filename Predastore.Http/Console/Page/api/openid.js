@@ -1,7 +1,7 @@
 // Sign-in with an OpenID Connect provider: the code flow with PKCE, and then a session of a role from STS.
 import { home, postUnsigned } from './client.js';
 import { base64, digest, randomText, utf8 } from './hashes.js';
-import { of, parseXml } from './xml.js';
+import { sessionKeys } from './sts.js';
 
 /** @typedef {{ arn: string, name: string, seconds: number }} Role */
 /** @typedef {{ token: string, roles: Role[] }} Identity */
@@ -61,16 +61,13 @@ export async function finish() {
  * @param {string} token
  * @param {Role} role
  */
-export async function assume(token, role) {
+export function assume(token, role) {
   const claims = claimsOf(token);
   const name = String(claims.preferred_username ?? claims.email ?? claims.sub).replace(/[^\w+=,.@-]/g, '-');
-  const form = new URLSearchParams({
+  return sessionKeys('AssumeRoleWithWebIdentity', {
     RoleArn: role.arn, RoleSessionName: name.slice(0, NAME_CHARACTERS_MAX).padEnd(2, '-'), WebIdentityToken: token,
     DurationSeconds: String(role.seconds),
   });
-  const made = parseXml(
-    (await postUnsigned('/?Action=AssumeRoleWithWebIdentity', 'application/x-www-form-urlencoded', form)).body);
-  return { id: of(made, 'AccessKeyId'), secret: of(made, 'SecretAccessKey'), token: of(made, 'SessionToken') };
 }
 
 /**

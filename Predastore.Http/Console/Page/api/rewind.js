@@ -1,14 +1,16 @@
 // The rewind actions of the admin API. docs/reference/admin-api.md describes their fields.
 import { admin, consoleAsk } from './client.js';
+import { HISTORY, isTeam, may, RESTORING } from './routes.js';
 
 /** @typedef {{ keepSeconds: number, locked: boolean }} RewindWindow */
 /**
  * @typedef {{ name: string, id: string, account: string, deleted: ?string, window: RewindWindow, inherited: boolean,
  *   pending: ?RewindWindow, pendingAt: ?string, earliest: ?string, versions: number, bytes: number, evicted: ?string,
- *   migrating: boolean, alias: ?string }} RewindBucket
+ *   migrating: boolean, alias: ?string, mayRestore?: boolean }} RewindBucket
  */
 /**
- * @typedef {{ now: string, default: RewindWindow, buckets: RewindBucket[], restores: Restore[], notes: string[] }} RewindStatus
+ * @typedef {{ now: string, default: RewindWindow, buckets: RewindBucket[], restores: Restore[], notes: string[],
+ *   limited: boolean }} RewindStatus
  */
 /**
  * @typedef {{ change: number, time: string, cause: string, key: string, size: number, principal: string, address: string,
@@ -31,7 +33,7 @@ import { admin, consoleAsk } from './client.js';
  * @typedef {Outcome & { warnings: string[], next: ?string, keys: ?RestoreKey[], settings: ?BucketSetting[],
  *   undoNote: ?string }} Plan
  * @typedef {Outcome & { id: number, state: string, error: ?string, started: string, undo: ?RestoreRequest,
- *   leftOut: ?RestoreKey[], next: ?string }} Restore
+ *   leftOut: ?RestoreKey[], next: ?string, startedBy: ?string }} Restore
  */
 
 /**
@@ -53,8 +55,22 @@ export const readRewind = async (filter, signal) => {
  */
 export const readRewindBucket = async (name, id) => {
   const status = await readRewind(id ? { bucketId: id } : { bucket: name });
-  return { ...status, bucket: status.buckets[0] };
+  const [bucket] = status.buckets;
+  const mayRestore = may(...RESTORING) || (!bucket.deleted && (await teamRights(bucket.name)).mayRestore);
+  return { ...status, bucket: { ...bucket, mayRestore } };
 };
+
+/** @type {(bucket: string, prefix?: string) => Promise<{ mayRestore: boolean, refusal?: string }>} */
+const teamRights = async (bucket, prefix = '') => (isTeam() ? consoleAsk('restore', { bucket, prefix }) : { mayRestore: false });
+
+/** @param {string} bucket */
+export const seesHistory = async bucket => may(...HISTORY) || (await teamRights(bucket)).mayRestore;
+
+/**
+ * Why a team may not restore a whole folder.
+ * @type {(bucket: string, folder: string) => Promise<string | undefined>}
+ */
+export const folderRefusal = async (bucket, folder) => (may(...RESTORING) ? '' : (await teamRights(bucket, folder)).refusal);
 
 /** @type {(request: object, signal: AbortSignal) => Promise<{ changes: Change[], next: ?string }>} */
 export const readChanges = (request, signal) => admin('rewind/log', request, signal);

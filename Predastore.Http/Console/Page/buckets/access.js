@@ -1,6 +1,8 @@
 // What the pages of buckets ask beforehand: which are public, and whether the key has any use for their settings.
-import { consoleAsk } from '../api/client.js';
+import { consoleAsk, session } from '../api/client.js';
 import { refusals, s3Arn } from '../api/rights.js';
+import { href } from '../ui/dom.js';
+import { named } from '../ui/layout.js';
 
 const BUCKETS_A_QUESTION = 100;
 const SETTINGS = [
@@ -8,6 +10,13 @@ const SETTINGS = [
   'BucketPolicy', 'BucketPublicAccessBlock', 'BucketOwnershipControls', 'BucketAcl', 'BucketNotification', 'BucketCORS',
   'BucketWebsite', 'BucketLogging',
 ].map(name => `s3:Get${name}`).concat('s3:DeleteBucket');
+
+/**
+ * A bucket on a page about the cluster. It is a link only for a key that works with objects.
+ * @param {string} name
+ */
+export const bucketLink = name => named('bucket', name,
+  /** @type {{ usesBuckets?: boolean }} */ (session).usesBuckets ? href('objects', name) : undefined);
 
 /**
  * Those of some buckets that let everybody in.

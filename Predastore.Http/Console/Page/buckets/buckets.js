@@ -1,6 +1,7 @@
 // The list of buckets.
 import { send, session } from '../api/client.js';
 import { refusals, s3Arn } from '../api/rights.js';
+import { may } from '../api/routes.js';
 import { listBuckets, pathOf } from '../api/s3.js';
 import { tag } from '../api/xml.js';
 import { readUsage, usedBytes } from '../cluster/quotas.js';
@@ -24,7 +25,11 @@ export async function bucketsView() {
 
 async function bucketTable() {
   // The list is of use without the figures, and the page Usage shows why they are missing.
-  const [buckets, usage] = await Promise.all([listBuckets(), session.isAdmin && readUsage({ account: session.account }).catch(() => null)]);
+  const [buckets, usage] = await Promise.all([
+    listBuckets().catch(error => (error.code === 'AccessDenied' ? null : Promise.reject(error))),
+    may('usage/list') && readUsage({ account: session.account }).catch(() => null),
+  ]);
+  if (!buckets) return el('div.card', {}, empty('lock', 'Your key may not list any bucket', 'Ask an administrator for access.'));
   const showsSettings = await hasSettings();
   const accessOf = accessCells();
   const rows = new Map(usage ? usage.buckets.map(row => [row.name, row]) : []);

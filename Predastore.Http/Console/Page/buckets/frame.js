@@ -1,6 +1,6 @@
 // What the pages of one bucket have in common.
-import { session } from '../api/client.js';
-import { readAlias } from '../api/rewind.js';
+import { readAlias, seesHistory } from '../api/rewind.js';
+import { refusals, s3Arn } from '../api/rights.js';
 import { iconButton, searchBox } from '../ui/controls.js';
 import { el, fill, href } from '../ui/dom.js';
 import { badge, heading } from '../ui/layout.js';
@@ -11,14 +11,18 @@ const publicBadge = () => Object.assign(badge('public', 'warn'),
   { title: 'Anyone can access all or part of this bucket without a key.' });
 
 export async function bucketHeading(view, bucket, folder, actions) {
-  const [open, showsSettings, showsRewind] = await Promise.all([
-    publicAmong([bucket]), hasSettings(bucket), session.isAdmin || readAlias(bucket).catch(() => null),
+  const showsHistory = await seesHistory(bucket);
+  const [open, showsSettings, showsRewind, no] = await Promise.all([
+    publicAmong([bucket]), hasSettings(bucket), showsHistory || readAlias(bucket).catch(() => null),
+    refusals(['s3:ListBucket', 's3:ListBucketVersions'], s3Arn(bucket)),
   ]);
   const tab = (name, label, ...names) => el('a', { href: href(name, bucket, ...names), ariaCurrent: name === view ? 'page' : null }, label);
   return [
     heading(bucket, { parent: ['Buckets', href('buckets')], actions, mark: open.has(bucket) && publicBadge() }),
-    el('nav.tabs', { ariaLabel: 'Bucket' }, tab('objects', 'Objects', folder), tab('versions', 'Versions', folder),
-      showsRewind && tab('rewind', 'Rewind', folder), session.isAdmin && tab('undelete', 'Deleted objects', folder),
+    el('nav.tabs', { ariaLabel: 'Bucket' },
+      (!no('s3:ListBucket') || view === 'objects') && tab('objects', 'Objects', folder),
+      (!no('s3:ListBucketVersions') || view === 'versions') && tab('versions', 'Versions', folder),
+      showsRewind && tab('rewind', 'Rewind', folder), showsHistory && tab('undelete', 'Deleted objects', folder),
       (showsSettings || view === 'settings') && tab('settings', 'Settings')),
   ];
 }

@@ -1,5 +1,5 @@
 // The objects and folders of one folder.
-import { send, session } from '../api/client.js';
+import { send } from '../api/client.js';
 import { copyObject } from '../api/multipart.js';
 import { refusals, s3Arn } from '../api/rights.js';
 import { deleteObjects, folderOf, pathOf } from '../api/s3.js';
@@ -59,7 +59,7 @@ export async function objectsView(page, bucket, place = '', text = '') {
     async function load(after) {
       const part = order ? { items: await content.whole(prefix, order) } : await content.page(prefix, after);
       // The list must also work without rewind, as during an upgrade.
-      const offer = session.isAdmin && prefix === folder && !after && part.items.length === 0
+      const offer = prefix === folder && !after && part.items.length === 0
         && await emptiedOffer(page, bucket, folder).catch(() => null);
       if (offer) fill(ifEmpty, offer);
       return part;

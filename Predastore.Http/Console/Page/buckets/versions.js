@@ -4,7 +4,7 @@ import { refusals, s3Arn } from '../api/rights.js';
 import { deleteObjects, listVersions } from '../api/s3.js';
 import { iconButton } from '../ui/controls.js';
 import { confirmDialog } from '../ui/dialogs.js';
-import { el } from '../ui/dom.js';
+import { el, fill } from '../ui/dom.js';
 import { size, time } from '../ui/format.js';
 import { badge, empty, named } from '../ui/layout.js';
 import { say } from '../ui/messages.js';
@@ -28,7 +28,7 @@ export async function versionsView(page, bucket, folder = '', text = '') {
     'A copy of it becomes the current version. The version that is current now is kept if versioning is enabled.',
     { action: 'Restore', isDanger: false, work: () => copyObject(bucket, version), done: ended('The version is restored.') });
   const askToRemove = version => confirmDialog(`Delete ${titleOf(version)}?`,
-    'This version is permanently deleted, unless rewind is on and an administrator restores it in time.',
+    'This version is permanently deleted, unless rewind is on and it is restored in time.',
     { work: () => remove(version), done: ended('The version is deleted.') });
 
   function actions(version) {
@@ -41,10 +41,19 @@ export async function versionsView(page, bucket, folder = '', text = '') {
     ];
   }
 
+  const ifEmpty = el('div');
+  async function load(prefix, after) {
+    fill(ifEmpty, empty('restore', 'No versions here', 'A bucket keeps older versions if versioning is on in its settings.'));
+    return listVersions(bucket, { prefix, after, signal: page.signal }).catch(error => {
+      if (error.code !== 'AccessDenied' || after) throw error;
+      fill(ifEmpty, empty('lock', 'Your key may not list these versions', 'Open one of your folders under “Objects” first.'));
+      return { items: [] };
+    });
+  }
+
   const list = await listCard('versions', bucket, folder, text, prefix => ({
     label: 'Versions', noun: 'version',
-    load: after => listVersions(bucket, { prefix, after, signal: page.signal }),
-    ifEmpty: empty('restore', 'No versions here', 'A bucket keeps older versions if versioning is on in its settings.'),
+    load: after => load(prefix, after), ifEmpty,
     columns: [
       ['Name', version => (version.isMarker ? named('close', labelOf(version)) : objectButton(bucket, version, labelOf(version), { remove: askToRemove })), 'name'],
       ['State', ({ isMarker, isLatest }) => (isMarker ? badge('deleted', 'warn') : isLatest ? badge('current', 'good') : badge('older')), 'mark'],

@@ -1,5 +1,6 @@
 // The targets of events, and what waits for them.
 import { admin } from '../api/client.js';
+import { may } from '../api/routes.js';
 import { addButton, button, field, iconButton } from '../ui/controls.js';
 import { confirmDialog, dialog, formDialog } from '../ui/dialogs.js';
 import { el } from '../ui/dom.js';
@@ -10,6 +11,7 @@ import { KINDS, targetDialog } from './target.js';
 
 const REFRESH_MS = 5000;
 const WAITING_SHOWN = 100;
+const MANAGING = ['set', 'remove', 'test', 'resend', 'waiting', 'skip'].map(verb => `events/${verb}`);
 
 export async function eventsView(page) {
   const done = ({ message }) => {
@@ -20,10 +22,11 @@ export async function eventsView(page) {
     const { targets } = await admin('events/list', {}, page.signal);
     return targets.length
       ? targets.map(status => targetCard(status, done))
-      : el('div.card', {}, empty('bell', 'No targets yet', 'Add a webhook, or a NATS, Kafka or AMQP server.'));
+      : el('div.card', {}, empty('bell', 'No targets yet', may('events/set') && 'Add a webhook, or a NATS, Kafka or AMQP server.'));
   });
   const about = 'Targets receive an event when objects change. The notification settings of each bucket select the events.';
-  return [heading('Events', { about, actions: [pause, addButton('New target', () => targetDialog(null, done))] }), content];
+  const add = may('events/set') && addButton('New target', () => targetDialog(null, done));
+  return [heading('Events', { about, actions: [pause, add] }), content];
 }
 
 function targetCard(status, done) {
@@ -35,7 +38,7 @@ function targetCard(status, done) {
   const resend = () => formDialog(`Send to ${name} again`,
     field('Also repeat what was delivered since', 'since', { type: 'datetime-local', hint: 'Without a time, only the queued events are sent.' }),
     { action: 'Send', work: ({ since }) => admin('events/resend', { name, since: since ? new Date(since).toISOString() : null }), done });
-  return card(name, [
+  return card(name, may(...MANAGING) && [
     action('Test', () => admin('events/test', { name }).then(done)), action('Show queued', () => waitingDialog(name, done)), action('Send again', resend),
     iconButton('pen', `Edit ${name}`, () => targetDialog(status.target, done)), iconButton('trash', `Remove ${name}`, remove),
   ], el('div.padded.stack', {}, status.lastError && notice('bad', 'bad', `The last attempt failed: ${status.lastError}`), facts([

@@ -1,9 +1,10 @@
 // The buckets that are being moved in from other stores.
 import { admin } from '../api/client.js';
+import { bucketLink } from '../buckets/access.js';
 import { meter } from '../ui/charts.js';
-import { el, href } from '../ui/dom.js';
+import { el } from '../ui/dom.js';
 import { count, number, size, time } from '../ui/format.js';
-import { badge, card, facts, named, table } from '../ui/layout.js';
+import { badge, card, facts, table } from '../ui/layout.js';
 import { notice } from '../ui/messages.js';
 
 /** @typedef {'versions' | 'versionsLeft' | 'bytes' | 'bytesLeft' | 'bytesPerSecond' | 'limit' | 'failing' | 'notes'} Figure */
@@ -47,7 +48,7 @@ const percentOf = ({ versions, versionsLeft, bytes, bytesLeft, listed }) => (lis
 
 /** @type {[string, (one: Moved) => unknown, string?][]} */
 const COLUMNS = [
-  ['Bucket', ({ bucket }) => named('bucket', bucket, href('objects', bucket))],
+  ['Bucket', ({ bucket }) => bucketLink(bucket)],
   ['Phase', ({ phase, failing }) => [
     badge(phase, TONES[phase] ?? 'warn'), ' ', failing > 0 && badge(`${number(failing)} failing`, 'bad'),
   ]],

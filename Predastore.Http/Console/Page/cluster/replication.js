@@ -1,10 +1,12 @@
 // How far replication is: what goes to each destination, and what comes in.
 import { admin } from '../api/client.js';
+import { may } from '../api/routes.js';
+import { bucketLink } from '../buckets/access.js';
 import { button, field } from '../ui/controls.js';
 import { dialog, formDialog } from '../ui/dialogs.js';
-import { el, href } from '../ui/dom.js';
+import { el } from '../ui/dom.js';
 import { count, moment, number, size, span } from '../ui/format.js';
-import { badge, card, empty, facts, heading, live, named, table } from '../ui/layout.js';
+import { badge, card, empty, facts, heading, live, table } from '../ui/layout.js';
 import { notice, say } from '../ui/messages.js';
 
 /** @typedef {{ class: string, text: string, advice: string }} Fault */
@@ -86,7 +88,7 @@ const siteCard = ({ role, era, remote, completeUntil }) => card('This site', nul
 
 /** @type {[string, (one: Incoming) => unknown, string?][]} */
 const INCOMING = [
-  ['Into', ({ bucket, buckets }) => (bucket ? named('bucket', bucket, href('objects', bucket)) : count(buckets, 'bucket'))],
+  ['Into', ({ bucket, buckets }) => (bucket ? bucketLink(bucket) : count(buckets, 'bucket'))],
   ['From', ({ site, key, source }) => (site ? 'the other site' : `${key}/${source}`)],
   ['Recovery point', ({ completeUntil }) => moment(completeUntil) || 'none yet'],
   ['Last contact', ({ heard }) => moment(heard), 'extra.soft'],
@@ -119,7 +121,8 @@ function outgoingCard(one, reload) {
     reload();
   };
   /** @type {(label: string, work: () => unknown) => unknown} */
-  const action = (label, work) => button(label, work, { ariaLabel: `${label}: ${title}` });
+  const action = (label, work) => may(`replication/${label.toLowerCase()}`)
+    && button(label, work, { ariaLabel: `${label}: ${title}` });
   const verify = () => formDialog(`Verify ${title}`,
     field('Also compare the content', 'deep', { type: 'checkbox', hint: 'Slower: both sides read every version.' }), {
       action: 'Verify',

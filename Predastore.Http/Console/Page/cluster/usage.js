@@ -1,8 +1,10 @@
 // What buckets and accounts hold.
 import { readRewind } from '../api/rewind.js';
+import { may } from '../api/routes.js';
+import { bucketLink } from '../buckets/access.js';
 import { ring } from '../ui/charts.js';
 import { iconButton } from '../ui/controls.js';
-import { el, href } from '../ui/dom.js';
+import { el } from '../ui/dom.js';
 import { number, size, sum } from '../ui/format.js';
 import { card, empty, filteredTable, heading, named, table } from '../ui/layout.js';
 import { notice } from '../ui/messages.js';
@@ -13,21 +15,23 @@ const COLOURS = ['series0', 'series1', 'series2', 'series3', 'series4'];
 
 export async function usageView(page) {
   // A cluster has no rewind until its upgrade is finished.
-  const [{ buckets, accounts }, rewind] = await Promise.all([readUsage({}), readRewind({}, page.signal).catch(() => null)]);
+  const [{ buckets, accounts }, rewind] = await Promise.all([
+    readUsage({}), may('rewind/status') ? readRewind({}, page.signal).catch(() => null) : null,
+  ]);
   const split = usageSplit(buckets, sum(rewind?.buckets.filter(row => row.deleted) ?? [], row => row.bytes), page.signal);
   const figures = (whose, more = []) => [
     ['Objects', row => number(row.used.objects), 'number.extra'],
     ['Size', row => size(usedBytes(row)), 'number'],
     ...more,
     ['Quota', quotaOf, 'extra.gauge'],
-    ['Actions', row => iconButton('pen', `Quota of ${row.name ?? row.id}`, () => quotaDialog(whose(row), row.quota, page.reload)), 'actions'],
+    may('quota/set') && ['Actions', row => iconButton('pen', `Quota of ${row.name ?? row.id}`, () => quotaDialog(whose(row), row.quota, page.reload)), 'actions'],
   ];
   return [
     heading('Usage', { about: 'What the buckets of all accounts hold, including noncurrent versions and incomplete uploads, excluding parity.' }),
     buckets.some(row => row.counting) && notice('warn', 'bad', 'The cluster is still counting older data, so some figures are too low.'),
     split.element,
     el('div.halves', {}, shares('Size by bucket', buckets, usedBytes, size), shares('Objects by bucket', buckets, row => row.used.objects, number)),
-    filteredTable('Buckets', [['Bucket', row => named('bucket', row.name, href('objects', row.name))],
+    filteredTable('Buckets', [['Bucket', row => bucketLink(row.name)],
       ...figures(row => ({ bucket: row.name }), split.columns)],
       largestFirst(buckets, usedBytes), row => row.name, empty('bucket', 'No buckets yet')),
     accounts.length > 0 && card('Accounts', null, table('Accounts', [['Account', row => named('group', row.id)], ...figures(row => ({ account: row.id }))], accounts)),

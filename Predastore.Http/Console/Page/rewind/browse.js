@@ -1,6 +1,7 @@
 // The Rewind tab: the incidents, and a folder at a point in time. That is read through the bucket alias, as any S3 client would.
-import { session } from '../api/client.js';
-import { readAlias, readIncidents, readRewind, readRewindBucket } from '../api/rewind.js';
+import { folderRefusal, readAlias, readIncidents, readRewind, readRewindBucket, seesHistory } from '../api/rewind.js';
+import { refusals } from '../api/rights.js';
+import { may, RESTORING } from '../api/routes.js';
 import { Folder } from '../buckets/folder.js';
 import { bucketHeading, listCard } from '../buckets/frame.js';
 import { selection } from '../buckets/objects.js';
@@ -18,18 +19,19 @@ import { requestsFor, restore, restoreWithOptions } from './restore.js';
 /** @import { Incident, RewindBucket } from '../api/rewind.js' */
 /** @import { Item } from '../buckets/folder.js' */
 /** @typedef {{ signal: AbortSignal, reload: () => void }} Page */
-/** @typedef {{ bucket: Pick<RewindBucket, 'name' | 'id' | 'deleted'>, alias: string, at: string, folder: string }} Place */
+/**
+ * @typedef {{ bucket: Pick<RewindBucket, 'name' | 'id' | 'deleted' | 'mayRestore'>, alias: string, at: string,
+ *   folder: string }} Place
+ */
 
 const READER_AGE_MS = 600_000;
-
-const isAdmin = () => /** @type {{ isAdmin?: boolean }} */ (session).isAdmin;
 
 /**
  * @param {Page} page
  * @param {string} name
  */
 export async function rewindView(page, name, folder = '', text = '', id = '', picked = '') {
-  if (!isAdmin()) return readerView(page, name, folder, text, picked);
+  if (!await seesHistory(name)) return readerView(page, name, folder, text, picked);
   const { bucket, now } = await readRewindBucket(name, id);
   const { earliest } = bucket;
   if (!earliest) {
@@ -48,7 +50,8 @@ export async function rewindView(page, name, folder = '', text = '', id = '', pi
       bucket.migrating && el('div.card', {}, whyNoHistory(bucket)),
       evictionNotice(bucket, now),
       incidentCard(page, bucket, folder, list),
-      card('Browse, clone or restore a point in time', null, el('div.padded', {}, picker)),
+      card(may(...RESTORING) ? 'Browse, clone or restore a point in time' : 'Choose a point in time', null,
+        el('div.padded', {}, picker)),
     ];
   }
   let alias;
@@ -62,12 +65,16 @@ export async function rewindView(page, name, folder = '', text = '', id = '', pi
     return [await rewindHeading('rewind', bucket, folder), picker, problem(error)];
   }
   const place = { bucket, alias, at, folder };
+  const mayBrowse = bucket.deleted
+    ? !(await refusals(['rewind:Read'], `arn:aws:rewind:::deleted/${name}/${bucket.id}`))('rewind:Read')
+    : await readAlias(name);
   return [
-    await rewindHeading('rewind', bucket, folder, actions(place, page.reload)),
+    await rewindHeading('rewind', bucket, folder, bucket.mayRestore && await actions(place, page.reload)),
     picker,
-    aliasNotice(place),
+    mayBrowse && aliasNotice(place),
     insideNotice(place, incidents),
-    await objectList(page, place, text),
+    mayBrowse ? await objectList(page, place, text)
+      : locked("To browse the objects of that time, a key of the bucket's account needs rewind:Read."),
   ];
 }
 
@@ -89,7 +96,7 @@ async function readerView(page, name, folder, text, picked) {
     top,
     timePicker({ at, now: secondOf(Date.now()) }, next => go('rewind', name, folder, '', '', next)),
     aliasNotice(place),
-    locked('Your key may browse and download earlier objects. Only an administrator can restore them in place.'),
+    locked('Your key may browse and download earlier objects. To restore them in place, it needs rewind:Restore.'),
     await objectList(page, place, text),
   ];
 }
@@ -105,24 +112,25 @@ function insideNotice({ bucket, at, folder }, incidents) {
     el('a.link', { href: href('rewind', bucket.name, folder, '', bucket.id) }, 'Undo all of it instead'));
 }
 
-/** @type {(place: Place, done: () => void) => unknown} */
-function actions({ bucket, at, folder }, done) {
+/** @type {(place: Place, done: () => void) => Promise<unknown>} */
+async function actions({ bucket, at, folder }, done) {
   const main = { kind: 'main', picture: 'restore' };
   if (bucket.deleted) {
     const context = el('p', {}, `The bucket comes back with the objects of ${moment(at)}.`);
     return button('Restore bucket', () => askToRestoreBucket(bucket, done, { at }, context), main);
   }
   const common = { bucketId: bucket.id, at, prefix: folder || undefined };
+  const refused = await folderRefusal(bucket.name, folder);
   const path = folder ? `${bucket.name}/${folder}` : bucket.name;
   return [
-    button('Clone', () => restoreWithOptions(`Clone ${path}`, [
+    may(...RESTORING) && button('Clone', () => restoreWithOptions(`Clone ${path}`, [
       el('p', {}, `A new, private bucket gets the objects of ${moment(at)}. No data is copied.`),
       field('Name of the new bucket', 'to', { required: true }),
     ], ({ to }) => ({ ...common, to }), done), { picture: 'copy' }),
     button(folder ? 'Restore folder' : 'Restore bucket', () => restoreWithOptions(`Restore ${path}`, [
       el('p', {}, `Every object of ${moment(at)} becomes current again. What it replaces goes into the rewind history.`),
       field('Also delete the objects created since', 'exact', { type: 'checkbox' }),
-    ], ({ exact }) => ({ ...common, exact: Boolean(exact) }), done), main),
+    ], ({ exact }) => ({ ...common, exact: Boolean(exact) }), done), { ...main, refused }),
   ];
 }
 
@@ -136,7 +144,7 @@ async function objectList(page, { bucket, alias, at, folder }, text) {
   const restoreItems = items => restore(requestsFor({ bucketId: bucket.id, at }, items), page.reload);
   const chosen = selection((/** @type {Item[]} */ items) => [
     button('Download', () => downloadAll(alias, folder, items), { picture: 'download' }),
-    isAdmin() && button('Restore', () => restoreItems(items), { picture: 'restore', refused }),
+    bucket.mayRestore && button('Restore', () => restoreItems(items), { picture: 'restore', refused }),
   ]);
   /** @type {(prefix: string) => [string, (item: Item) => unknown, string, unknown?][]} */
   const columnsOf = prefix => [
@@ -148,7 +156,7 @@ async function objectList(page, { bucket, alias, at, folder }, text) {
     ['Changed', item => time(item.changed), 'when.extra'],
     ['Actions', item => [
       iconButton('download', `Download ${nameOf(item)}`, () => downloadAll(alias, folder, [item])),
-      isAdmin() && iconButton('restore', `Restore ${nameOf(item)}`, () => restoreItems([item]), { refused }),
+      bucket.mayRestore && iconButton('restore', `Restore ${nameOf(item)}`, () => restoreItems([item]), { refused }),
     ], 'actions.extra'],
   ];
   const { element } = await listCard('rewind', bucket.name, folder, text, (/** @type {string} */ prefix) => {

@@ -40,7 +40,7 @@ export async function changesView(page, name, folder = '', text = '', id = '') {
     ['Change', ({ cause }) => CAUSES[cause] ?? cause, 'number'],
     ['Time', item => time(item.time), 'when.extra'],
     ['By', whoChanged, 'by.extra'],
-    ['Actions', item => iconButton('restore', `Restore ${nameOf(item)} as it was before`,
+    ['Actions', item => bucket.mayRestore && iconButton('restore', `Restore ${nameOf(item)} as it was before`,
       () => restore([{ bucketId: bucket.id, beforeChange: item.change, keys: [item.key] }], page.reload),
       { refused: whyNotRestorable(bucket, item) }), 'actions'],
   ];

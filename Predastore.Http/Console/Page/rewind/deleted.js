@@ -1,6 +1,8 @@
 // "Recently deleted": the deleted buckets, the buckets that have a rewind history, and the latest restores.
-import { admin, session } from '../api/client.js';
+import { admin } from '../api/client.js';
 import { readRewind } from '../api/rewind.js';
+import { HISTORY, may, RESTORING } from '../api/routes.js';
+import { bucketLink } from '../buckets/access.js';
 import { button, searchBox } from '../ui/controls.js';
 import { el, fill, href } from '../ui/dom.js';
 import { count, number, size, time } from '../ui/format.js';
@@ -18,40 +20,53 @@ const BUCKETS_SHOWN = 100;
 const RESTORES_SHOWN = 10;
 /** @type {Record<string, string>} */
 const TONES = { running: 'warn', done: 'good', failed: 'bad' };
-/** @type {Column[]} */
-const COMMON = [
-  ['Bucket', ({ name, id }) => named('bucket', name, href('rewind', name, '', '', id))],
+/** @type {(isLink: boolean) => Column} */
+const nameColumn = isLink => ['Bucket',
+  ({ name, id }) => named('bucket', name, isLink ? href('rewind', name, '', '', id) : undefined)];
+/** @type {Column} */
+const EARLIEST = ['Earliest time', bucket => time(bucket.earliest), 'number.soft'];
+/** @type {() => Column[]} */
+const common = () => [
+  nameColumn(may(...HISTORY)),
   ['Account', bucket => bucket.account, 'extra.soft'],
   ['History', ({ versions, bytes }) => `${count(versions, 'version')}, ${size(bytes)}`, 'number.extra'],
 ];
 
 /** @param {{ signal: AbortSignal, reload: () => void }} page */
 export async function deletedView(page) {
-  const { buckets, restores, default: standard } = await readRewind({}, page.signal);
+  const { buckets, restores, limited, default: standard } = await readRewind({}, page.signal);
+  const latest = restores.length > 0 && restoreCard(restores, page.reload, limited || may(...RESTORING));
+  if (limited) {
+    return [
+      heading('Recently deleted', { about: 'Open a bucket to undo changes. Only an administrator restores a deleted bucket.' }),
+      bucketCard('Buckets that you may restore', buckets, empty('bucket', 'No buckets'), [nameColumn(true), EARLIEST]),
+      latest,
+    ];
+  }
   const deleted = buckets.filter(bucket => bucket.deleted)
     .sort((a, b) => Date.parse(`${b.deleted}`) - Date.parse(`${a.deleted}`));
   const changed = buckets.filter(bucket => !bucket.deleted && bucket.versions > 0).sort((a, b) => b.bytes - a.bytes);
   return [
     heading('Recently deleted', {
       about: `Rewind keeps deleted buckets and objects. The default window is ${windowText(standard)}.`,
-      actions: button('Set the default window', () => windowDialog(null, standard, page.reload)),
+      actions: may('rewind/set') && button('Set the default window', () => windowDialog(null, standard, page.reload)),
     }),
     bucketCard('Deleted buckets', deleted, empty('bucket', 'No deleted buckets'), [
+      ...common(),
       ['Deleted', bucket => time(bucket.deleted), 'number.extra.soft'],
-      ['Actions', bucket => button('Restore', () => askToRestoreBucket(bucket, page.reload),
+      ['Actions', bucket => may(...RESTORING) && button('Restore', () => askToRestoreBucket(bucket, page.reload),
         { picture: 'restore', ariaLabel: `Restore ${bucket.name}` }), 'actions'],
     ]),
     bucketCard('Buckets with deleted or overwritten objects', changed, empty('trash', 'No existing bucket has a history'), [
-      ['Earliest time', bucket => time(bucket.earliest), 'number.soft'],
+      ...common(), EARLIEST,
     ]),
-    restores.length > 0 && restoreCard(restores, page.reload),
+    latest,
   ];
 }
 
 /** For the list of buckets, which must also work without rewind. */
 export async function deletedNotice() {
-  const { isAdmin } = /** @type {{ isAdmin?: boolean }} */ (session);
-  const status = isAdmin ? await readRewind({}).catch(() => null) : null;
+  const status = may('rewind/status', ...RESTORING) ? await readRewind({}).catch(() => null) : null;
   const deleted = status?.buckets.filter(bucket => bucket.deleted).length ?? 0;
   return deleted > 0 && notice('plain', 'restore', `${count(deleted, 'deleted bucket')} can still be restored. `,
     el('a.link', { href: href('deleted') }, 'Show deleted buckets'));
@@ -64,7 +79,7 @@ function bucketCard(title, buckets, ifEmpty, columns) {
   /** @param {string} text */
   function draw(text) {
     const found = buckets.filter(bucket => bucket.name.includes(text.toLowerCase()));
-    fill(rows, table(title, [...COMMON, ...columns], found.slice(0, BUCKETS_SHOWN), empty('search', 'No name matches')),
+    fill(rows, table(title, columns, found.slice(0, BUCKETS_SHOWN), empty('search', 'No name matches')),
       found.length > BUCKETS_SHOWN
         && el('p.hint.padded', {}, `Filter by name to see ${number(found.length - BUCKETS_SHOWN)} more.`));
   }
@@ -72,15 +87,17 @@ function bucketCard(title, buckets, ifEmpty, columns) {
   return card(title, searchBox('Filter by name', '', draw), rows);
 }
 
-/** @type {(restores: Restore[], reload: () => void) => HTMLElement} */
-function restoreCard(restores, reload) {
+/** @type {(restores: Restore[], reload: () => void, mayRestore: boolean) => HTMLElement} */
+function restoreCard(restores, reload, mayRestore) {
   /** @type {[string, (job: Restore) => unknown, string?][]} */
   const columns = [
-    ['Into', ({ target }) => named('bucket', target, href('objects', target))],
+    ['Into', ({ target }) => bucketLink(target)],
     ['State', ({ state, error }) => [badge(state, TONES[state]), error && el('p.hint', {}, error)]],
-    ['Restored', job => [count(job.counts.restored, 'object'), job.state !== 'running' && leftOutKeys([job], false)]],
+    ['Restored', job => [count(job.counts.restored, 'object'),
+      mayRestore && job.state !== 'running' && leftOutKeys([job], false)]],
+    ['By', job => job.startedBy?.replace(/arn:aws:\w+::\d+:/, ''), 'extra'],
     ['Started', job => time(job.started), 'number.extra.soft'],
-    ['Actions', job => (job.state === 'running'
+    ['Actions', job => mayRestore && (job.state === 'running'
       ? button('Stop', () => admin('rewind/cancel', { id: job.id }).then(reload))
       : undoButton([job], reload)), 'actions'],
   ];

@@ -1,5 +1,6 @@
 // Bursts of changes, each with a button that undoes it.
-import { readIncidents, readRewindBucket } from '../api/rewind.js';
+import { readIncidents, readRewindBucket, seesHistory } from '../api/rewind.js';
+import { HISTORY, may } from '../api/routes.js';
 import { button } from '../ui/controls.js';
 import { withProgress } from '../ui/dialogs.js';
 import { el, fill, href } from '../ui/dom.js';
@@ -53,7 +54,7 @@ const listOf = (page, bucket, incidents) => el('ul.incidents', { ariaLabel: 'Inc
       undoneBy && badge('undone', 'good'), evicted > 0 && badge(`${number(evicted)} evicted`, 'bad'),
       el('p.hint', {}, details.filter(Boolean).join(' · '),
         isBrowsable && [' · ', el('a.link', { href: before }, 'Browse before')])),
-    button(undoneBy ? 'Undo again' : 'Undo', () => undo(page, bucket, id),
+    bucket.mayRestore && button(undoneBy ? 'Undo again' : 'Undo', () => undo(page, bucket, id),
       { kind: index === 0 && !undoneBy ? 'main' : '', picture: 'restore', ariaDescription: incident.summary }));
 }));
 
@@ -85,20 +86,21 @@ export function incidentCard(page, bucket, folder, first) {
 }
 
 /**
- * What an administrator sees in a folder without objects. Null if the history knows of no deletion in it.
+ * What a folder without objects shows. Null if the key sees no deletion in its history.
  * @type {(page: Page, name: string, folder: string) => Promise<?HTMLElement>}
  */
 export async function emptiedOffer(page, name, folder) {
+  if (!await seesHistory(name)) return null;
   const { bucket, buckets, now } = await readRewindBucket(name);
   const { incidents, next } = await readIncidents({ bucketId: bucket.id, prefix: folder }, page.signal);
   const all = incidents.filter(incident => incident.kind === 'deleted');
   const deletions = all.filter(incident => !incident.undoneBy);
-  const former = buckets.find(one => one.deleted && one.versions > 0);
+  const former = may(...HISTORY) && buckets.find(one => one.deleted && one.versions > 0);
   const evicted = evictionNotice(bucket, now);
   if (all.length === 0 && !next && !former && !evicted) return null;
   return el('div.emptied.stack.tight', {},
     empty('restore', `This ${folder ? 'folder' : 'bucket'} ${all.length > 0 ? 'was emptied' : 'has no objects'}`,
-      deletions.length > 0 && 'Undo shows a preview before it changes anything.'),
+      deletions.length > 0 && bucket.mayRestore && 'Undo shows a preview before it changes anything.'),
     deletions.length > 0 && el('div.card', {}, listOf(page, bucket, deletions.slice(0, OFFERED_MAX))),
     evicted,
     former && notice('plain', 'restore', `A bucket with this name was deleted on ${moment(former.deleted)}. `,

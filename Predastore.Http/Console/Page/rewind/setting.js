@@ -1,6 +1,7 @@
 // Shows and sets the rewind window of a bucket, and the default.
 import { admin } from '../api/client.js';
 import { readRewindBucket } from '../api/rewind.js';
+import { may } from '../api/routes.js';
 import { settingCard } from '../settings/document.js';
 import { button, field } from '../ui/controls.js';
 import { confirmDialog, formDialog } from '../ui/dialogs.js';
@@ -37,7 +38,7 @@ export const rewindCard = name => settingCard(
         ['Last evicted for space', moment(bucket.evicted)],
         ['Suspended', bucket.migrating && 'Nothing is kept until the import or migration ends.'],
       ]),
-      el('div.row', {}, button('Edit', () => windowDialog(bucket, standard, done))),
+      may('rewind/set') && el('div.row', {}, button('Edit', () => windowDialog(bucket, standard, done))),
     ];
   });
 

@@ -1,5 +1,5 @@
 // The deleted objects below a folder that the rewind history still has, newest first.
-import { readChanges, readRewindBucket } from '../api/rewind.js';
+import { folderRefusal, readChanges, readRewindBucket } from '../api/rewind.js';
 import { listCard } from '../buckets/frame.js';
 import { selection } from '../buckets/objects.js';
 import { button, iconButton } from '../ui/controls.js';
@@ -43,15 +43,16 @@ export async function undeleteView(page, name, folder = '', text = '', id = '') 
   /** @param {Change[]} items */
   const restoreItems = items => restore(requestsFor(common, items), page.reload);
   const chosen = selection((/** @type {Change[]} */ items) =>
-    button('Restore', () => restoreItems(items), { picture: 'restore', refused }));
+    bucket.mayRestore && button('Restore', () => restoreItems(items), { picture: 'restore', refused }));
   /** @type {(prefix: string) => [string, (item: Change) => unknown, string, unknown?][]} */
   const columnsOf = prefix => [
-    ['Choose', item => chosen.box(item, nameOf(item)), 'choose', chosen.boxOfAll(() => loadAll(prefix))],
+    ['Choose', item => bucket.mayRestore && chosen.box(item, nameOf(item)), 'choose',
+      bucket.mayRestore && chosen.boxOfAll(() => loadAll(prefix))],
     ['Name', item => nameCell(item, nameOf(item)), 'name'],
     ['Size', item => size(item.size), 'number'],
     ['Deleted', item => time(item.time), 'when.extra'],
     ['By', whoChanged, 'by.extra'],
-    ['Actions', item => iconButton('restore', `Restore ${nameOf(item)}`, () => restoreItems([item]),
+    ['Actions', item => bucket.mayRestore && iconButton('restore', `Restore ${nameOf(item)}`, () => restoreItems([item]),
       { refused: whyNotRestorable(bucket, item) }), 'actions.extra'],
   ];
   let shownPrefix = '';
@@ -69,6 +70,7 @@ export async function undeleteView(page, name, folder = '', text = '', id = '') 
   const main = { kind: 'main', picture: 'restore' };
   const action = bucket.deleted
     ? button('Restore bucket', () => askToRestoreBucket(bucket, page.reload), main)
-    : button('Restore all', () => restore([{ ...common, prefix: shownPrefix || undefined }], page.reload), main);
-  return [await rewindHeading('undelete', bucket, folder, action), evictionNotice(bucket, now), element];
+    : button('Restore all', () => restore([{ ...common, prefix: shownPrefix || undefined }], page.reload),
+      { ...main, refused: await folderRefusal(bucket.name, folder) });
+  return [await rewindHeading('undelete', bucket, folder, bucket.mayRestore && action), evictionNotice(bucket, now), element];
 }

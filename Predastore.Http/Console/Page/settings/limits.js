@@ -1,5 +1,6 @@
 // The bounds that an administrator puts on a bucket.
 import { admin } from '../api/client.js';
+import { may } from '../api/routes.js';
 import { quotaDialog, quotaOf, readUsage } from '../cluster/quotas.js';
 import { button, field } from '../ui/controls.js';
 import { formDialog } from '../ui/dialogs.js';
@@ -11,7 +12,7 @@ import { settingCard } from './document.js';
 export const quotaCard = bucket => settingCard({ title: 'Quota', about: 'Refuses writes when the bucket is full.' }, '', async (done, mark) => {
   const [row] = (await readUsage({ bucket })).buckets;
   mark(Boolean(row.quota));
-  return [quotaOf(row), el('div.row', {}, button('Edit', () => quotaDialog({ bucket }, row.quota, done)))];
+  return [quotaOf(row), may('quota/set') && el('div.row', {}, button('Edit', () => quotaDialog({ bucket }, row.quota, done)))];
 });
 
 export const rateCard = bucket => settingCard({ title: 'Rate limit', about: 'Throttles all clients of the bucket.' }, '', async (done, mark) => {

@@ -1,6 +1,7 @@
 // All settings of a bucket.
-import { admin, session } from '../api/client.js';
+import { admin } from '../api/client.js';
 import { refusals, s3Arn } from '../api/rights.js';
+import { may } from '../api/routes.js';
 import { askToDeleteBucket, askToEmpty } from '../buckets/deleting.js';
 import { bucketHeading } from '../buckets/frame.js';
 import { rewindCard } from '../rewind/setting.js';
@@ -34,10 +35,12 @@ export async function settingsView(page, bucket) {
   const danger = (title, about, ask, refused) => settingCard({ title, about }, refused, () => el('div.row', {}, button(title, () => ask(bucket), { kind: 'risky' })));
   const parts = await Promise.all([
     bucketHeading('settings', bucket, ''),
-    group('Data', [...session.isAdmin ? [rewindCard(bucket)] : [], ...documents(data)]),
+    group('Data', [...may('rewind/status') ? [rewindCard(bucket)] : [], ...documents(data)]),
     group('Access', [policyCard(bucket, no), ...documents(access)]),
     group('Connections', documents(connections)),
-    session.isAdmin && group('Limits', [quotaCard(bucket), rateCard(bucket)]),
+    group('Limits', [
+      ...may('usage/list') ? [quotaCard(bucket)] : [], ...may('identity ListRequestLimits') ? [rateCard(bucket)] : [],
+    ]),
     group('Removal', [
       danger('Empty bucket', 'Deletes all objects, versions and incomplete multipart uploads.', askToEmpty, no(...EMPTYING)),
       danger('Delete bucket', 'Works only for an empty bucket.', askToDeleteBucket, no('s3:DeleteBucket')),
@@ -47,7 +50,7 @@ export async function settingsView(page, bucket) {
 }
 
 // They are only suggestions, so the page does without them.
-const targetArns = () => (session.isAdmin ? admin('events/list').then(({ targets }) => targets.map(target => target.arn), () => []) : []);
-const destinationArns = bucket => (session.isAdmin
+const targetArns = () => (may('events/list') ? admin('events/list').then(({ targets }) => targets.map(target => target.arn), () => []) : []);
+const destinationArns = bucket => (may('remote/list')
   ? admin('remote/list').then(({ remotes }) => remotes.map(remote => `arn:aws:s3:::${remote.name}/${bucket}`), () => [])
   : []);
