@@ -11,7 +11,7 @@ namespace Predastore.Http.Iam;
 /// </summary>
 internal static class PolicyScopes
 {
-    public static PolicyScope NeededBy(ByteString text) => ScopedActions.ScopeOf(StatementsOf(text));
+    public static PolicyScope NeededBy(ByteString text) => (PolicyScope)ScopedActions.ScopeOf(StatementsOf(text));
 
     /// <exception cref="Identity.IamError">An older node or site would misread the row.</exception>
     public static async Task AssignAsync(IamCall call, IdentityRow row, IdentityRow? old)

@@ -12,7 +12,7 @@ internal sealed record BuiltInPolicy(string Name, string Description, string Tex
     public string Arn => Arns.BuiltInPolicy + Name;
 
     public Policy Policy { get; } = Policy.Compile(
-        PolicyDocument.Parse(Encoding.UTF8.GetBytes(Text), PolicyKind.Identity), Arns.BuiltInPolicy + Name, Scope);
+        PolicyDocument.Parse(Encoding.UTF8.GetBytes(Text), PolicyKind.Identity), Arns.BuiltInPolicy + Name, (ActionScope)Scope);
 }
 
 /// <summary>The policies that people attach by name.</summary>
@@ -38,5 +38,5 @@ internal static class BuiltInPolicies
     private static BuiltInPolicy Make(string name, string description, params string[] actions) => new(
         name, description,
         $$"""{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": [{{string.Join(", ", actions.Select(action => $"\"{action}\""))}}], "Resource": "*"}]}""",
-        actions.Max(ScopedActions.ScopeOf));
+        (PolicyScope)actions.Max(ScopedActions.ScopeOf));
 }

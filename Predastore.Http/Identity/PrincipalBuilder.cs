@@ -87,7 +87,7 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
 
     /// <summary>A policy of an identity that was saved.</summary>
     public static Policy Compile(ReadOnlySpan<byte> text, string name, PolicyScope scope = PolicyScope.Account)
-        => Policy.Compile(PolicyTexts.Read(text, PolicyKind.Identity), name, scope);
+        => Policy.Compile(PolicyTexts.Read(text, PolicyKind.Identity), name, (ActionScope)scope);
 
     /// <summary>The policy of a key or session. It grants nothing by itself, so it needs no stored scope.</summary>
     public static Policy CompileBound(ReadOnlySpan<byte> text, string name) => Compile(text, name, PolicyScope.Cluster);

@@ -1,5 +1,3 @@
-using Predastore.Actors.Metadata;
-
 namespace Predastore.Http.Policies;
 
 /// <summary>One right that is asked for: who would do what with which resource. An operation that needs several rights asks several times.</summary>
@@ -25,7 +23,7 @@ public sealed class AccessRequest(PolicyPrincipal principal, string action, stri
     internal string ActionInLowerCase { get; } = S3Actions.Find(action)?.InLowerCase ?? action.ToLowerInvariant();
 
     /// <summary>The scope that a policy needs to allow it.</summary>
-    internal PolicyScope Scope { get; } = ScopedActions.ScopeOf(action);
+    internal ActionScope Scope { get; } = ScopedActions.ScopeOf(action);
 
     /// <summary>The same request without a signature.</summary>
     internal AccessRequest Unsigned() => new(PolicyPrincipal.Anonymous, Action, Resource, keys) { IsPrefix = IsPrefix };

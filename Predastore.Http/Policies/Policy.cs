@@ -1,5 +1,4 @@
 using System.Collections.Frozen;
-using Predastore.Actors.Metadata;
 
 namespace Predastore.Http.Policies;
 
@@ -33,7 +32,7 @@ public sealed class Policy
     private readonly Statement[] _statements, _limitsOfPublic;
 
     private Policy(
-        PolicyDocument document, string name, string account, IReadOnlyDictionary<string, string> principalIds, PolicyScope scope)
+        PolicyDocument document, string name, string account, IReadOnlyDictionary<string, string> principalIds, ActionScope scope)
     {
         (Name, Scope) = (name, scope);
         Kind = document.Kind;
@@ -54,7 +53,7 @@ public sealed class Policy
 
     public PolicyKind Kind { get; }
 
-    public PolicyScope Scope { get; }
+    public ActionScope Scope { get; }
 
     /// <summary>True if it lets in everybody, or a set of callers that nobody fixed. Only of bucket policies.</summary>
     public bool IsPublic { get; }
@@ -73,10 +72,10 @@ public sealed class Policy
     /// Unique ids of <see cref="PolicyDocument.NamedPrincipals"/> when the policy was saved. One that is missing is compared by its ARN.
     /// </param>
     public static Policy Compile(PolicyDocument document, string name, string account = "", IReadOnlyDictionary<string, string>? principalIds = null)
-        => new(document, name, account, principalIds ?? FrozenDictionary<string, string>.Empty, PolicyScope.Account);
+        => new(document, name, account, principalIds ?? FrozenDictionary<string, string>.Empty, ActionScope.Account);
 
     /// <summary>Compiles an identity policy that may grant <see cref="ScopedActions"/>.</summary>
-    public static Policy Compile(PolicyDocument document, string name, PolicyScope scope)
+    public static Policy Compile(PolicyDocument document, string name, ActionScope scope)
         => new(document, name, "", FrozenDictionary<string, string>.Empty, scope);
 
     /// <summary>True if an Allow names this scoped action, whatever its resources and conditions.</summary>
@@ -115,7 +114,7 @@ public sealed class Policy
     private bool IsDeniedToPublic(AccessRequest unsigned)
         => Array.Exists(_limitsOfPublic, statement => statement.Test(unsigned, out _, out _) == StatementOutcome.Applies);
 
-    private sealed class Statement(PolicyStatement source, PolicyScope scope, (PrincipalName Name, string? UniqueId)[] principals)
+    private sealed class Statement(PolicyStatement source, ActionScope scope, (PrincipalName Name, string? UniqueId)[] principals)
     {
         public PolicyStatement Source { get; } = source;
 
@@ -127,7 +126,7 @@ public sealed class Policy
             if (!Source.Actions.Matches(request.ActionInLowerCase, request)
                 || (RewindAction.IsRead(request.Action) && !RewindAction.IsDecidedBy(Source)))
                 return StatementOutcome.OtherAction;
-            bool grantsScoped = request.Scope != PolicyScope.Account && Source.Effect == PolicyEffect.Allow;
+            bool grantsScoped = request.Scope != ActionScope.Account && Source.Effect == PolicyEffect.Allow;
             if (grantsScoped && !ScopedActions.Names(Source, request.Action))
                 return StatementOutcome.NotNamed;
             bool oneIsEnough = request.IsPrefix && Source.Effect == PolicyEffect.Deny;
@@ -150,7 +149,7 @@ public sealed class Policy
 
         private bool CoversResource(AccessRequest request, bool oneIsEnough) => Source.Resources switch
         {
-            _ when request.Scope == PolicyScope.Cluster => ScopedActions.CoversCluster(Source),
+            _ when request.Scope == ActionScope.Cluster => ScopedActions.CoversCluster(Source),
             null => true,
             var resources when request.IsPrefix => resources.MatchesBelow(request, oneIsEnough),
             var resources => resources.Matches(request.Resource, request),

@@ -1,5 +1,3 @@
-using Predastore.Actors.Metadata;
-
 namespace Predastore.Http.Policies;
 
 /// <summary>
@@ -42,9 +40,9 @@ public static class PolicyEngine
         }
 
         // Only an identity policy grants a scoped action.
-        if (request.Scope != PolicyScope.Account && !identity.IsAllowed)
+        if (request.Scope != ActionScope.Account && !identity.IsAllowed)
             return NotGranted(request);
-        if (request.Scope == PolicyScope.Cluster && caller.AdminBar is not null)
+        if (request.Scope == ActionScope.Cluster && caller.AdminBar is not null)
             return new Decision(DecisionReason.NoAdminCredential);
 
         bool isRestricted = target is { RestrictsPublicPolicy: true, Policy.IsPublic: true }

@@ -1,5 +1,3 @@
-using Predastore.Actors.Metadata;
-
 namespace Predastore.Http.Policies;
 
 /// <summary>
@@ -13,15 +11,15 @@ internal static class ScopedActions
     public static bool IsAdmin(string action) => action.StartsWith(Admin, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>The scope that a policy needs to allow an action.</summary>
-    public static PolicyScope ScopeOf(string action) => IsAdmin(action) ? PolicyScope.Cluster
-        : RewindAction.IsRestore(action) ? PolicyScope.Restores
-        : PolicyScope.Account;
+    public static ActionScope ScopeOf(string action) => IsAdmin(action) ? ActionScope.Cluster
+        : RewindAction.IsRestore(action) ? ActionScope.Restores
+        : ActionScope.Account;
 
     /// <summary>The scope with which all Allows of a policy take effect.</summary>
-    public static PolicyScope ScopeOf(IEnumerable<PolicyStatement> statements)
-        => statements.SelectMany(Allowed).Any(item => IsAdmin(item.Text)) ? PolicyScope.Cluster
-            : statements.Any(statement => Names(statement, RewindAction.Restore)) ? PolicyScope.Restores
-            : PolicyScope.Account;
+    public static ActionScope ScopeOf(IEnumerable<PolicyStatement> statements)
+        => statements.SelectMany(Allowed).Any(item => IsAdmin(item.Text)) ? ActionScope.Cluster
+            : statements.Any(statement => Names(statement, RewindAction.Restore)) ? ActionScope.Restores
+            : ActionScope.Account;
 
     /// <summary>True for an Allow with a pattern that matches the action and spells out its service.</summary>
     public static bool Names(PolicyStatement statement, string action) => Allowed(statement).Any(item
@@ -39,7 +37,8 @@ internal static class ScopedActions
     {
         if (statement.Resources is not { } resources)
             return true;
-        bool listsAll = Array.Exists(resources.Items, item => item.Text is "*" or S3Arn.Everything);
+        bool listsAll = Array.Exists(resources.Items,
+            item => !item.Pattern.HasVariables && item.Pattern.MatchesAllFrom(S3Arn.Prefix, null!));
         return statement.Effect == PolicyEffect.Allow ? listsAll && !resources.Not
             : listsAll != resources.Not || (!statement.Actions.Not && statement.Actions.Items.Any(item => IsAdmin(item.Text)));
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
@@ -11,7 +12,9 @@ namespace Predastore.Host.Deployment.Joining;
 /// <param name="s3Host">The address that S3 listens on.</param>
 internal sealed class OwnAddress(ClusterFlags flags, string s3Host)
 {
-    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(3), InterfaceInterval = TimeSpan.FromMinutes(1);
+
+    private (IPAddress? Address, long Timestamp) _lastListed;
 
     /// <summary>Debian resolves a machine's own name to 127.0.1.1, so a node normally listens on all addresses.</summary>
     public string BindFor(string host) => HostAddress.IsLoopback(host) || host == s3Host ? host : ServerWords.Everywhere;
@@ -57,11 +60,20 @@ internal sealed class OwnAddress(ClusterFlags flags, string s3Host)
             : known;
 
     // With ip_nonlocal_bind every address can be bound. An interface lists only one of the loopback addresses.
-    private static bool IsLocal(IPAddress address)
+    private bool IsLocal(IPAddress address)
         => Probe(address, socket => socket.Bind(new IPEndPoint(address, 0))) is not null
             && (IPAddress.IsLoopback(address) || IsOfInterface(address));
 
-    private static bool IsOfInterface(IPAddress address)
+    // A host of containers has hundreds of interfaces, which are too many to list in every watch round.
+    private bool IsOfInterface(IPAddress address)
+    {
+        if (address.Equals(_lastListed.Address) && Stopwatch.GetElapsedTime(_lastListed.Timestamp) < InterfaceInterval)
+            return true;
+        _lastListed = (IsListed(address) ? address : null, Stopwatch.GetTimestamp());
+        return _lastListed.Address is not null;
+    }
+
+    private static bool IsListed(IPAddress address)
     {
         try
         {

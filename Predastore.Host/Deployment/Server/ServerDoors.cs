@@ -40,6 +40,9 @@ internal static class ServerDoors
     public static NodeOptions WithDoors(NodeOptions node, ServerSettings settings)
     {
         CertificateFiles? certificate = settings.Certificate ?? node.Certificate;
+        if (node.Metrics.Listen?.Port is { } metrics && (metrics == settings.Address.Port || metrics == settings.Console?.Port))
+            throw new StartupException($"--metrics: port {metrics} is already in use; "
+                + "choose another port for metrics", ExitCode.Usage);
         if (settings.PlainAddress is { Port: var port })
         {
             if (certificate is null)
@@ -66,9 +69,6 @@ internal static class ServerDoors
 
     public static async Task CheckAsync(NodeOptions node, CancellationToken cancel)
     {
-        if (node.Metrics.Listen is { Port: var port } && (port == node.Door.Address.Port || port == node.Console?.Port))
-            throw new StartupException($"--metrics: port {port} is already in use; "
-                + "choose another port for metrics", ExitCode.Usage);
         await Preflight.CheckDoorsAsync(node, ofServer: true, cancel);
         RequireLogDirectories(node);
     }

@@ -112,7 +112,8 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
     internal static IamCaller CallerOf(AdminCaller admin, string account)
         => new(PolicyPrincipal.Root(account), account, admin.Name, admin.From, admin.RequestId, admin.Facts)
         {
-            Signer = admin.Key?.Principal,
+            // These actions pass no expiry on, so temporary credentials do not count as the owner of a key.
+            Signer = admin.Key is { ExpiresMs: 0 } key ? key.Principal : null,
             ManagesAdministrators = admin.Allows(AdminRoutes.ManageAdministrators),
         };
 

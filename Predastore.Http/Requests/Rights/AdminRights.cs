@@ -1,4 +1,3 @@
-using Predastore.Actors.Metadata;
 using Predastore.Actors.Tracing;
 using Predastore.Http.Auth;
 using Predastore.Http.Policies;
@@ -26,7 +25,7 @@ internal static class AdminRights
 
     /// <summary>True if a policy of the caller grants <c>rewind:Restore</c> on some bucket.</summary>
     public static bool MayRestoreSome(AccessKey? key) => key is not null
-        && key.Principal.Policies.Any(policy => policy.Scope >= PolicyScope.Restores && policy.Names(RewindAction.Restore));
+        && key.Principal.Policies.Any(policy => policy.Scope >= ActionScope.Restores && policy.Names(RewindAction.Restore));
 
     public static Decision Decide(PolicyPrincipal caller, string action, IRequestKeys facts, out AccessRequest request)
     {

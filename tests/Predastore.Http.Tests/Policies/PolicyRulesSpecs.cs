@@ -91,7 +91,9 @@ public sealed class PolicyRulesSpecs
     [InlineData("s3:GetObject", "arn:aws:s3:::b*", null)]
     [InlineData("s3:ListBucket", "arn:aws:s3:::${aws:PrincipalTag/bucket}", null)]
     [InlineData("s3:ListAllMyBuckets", "*", null)]
-    [InlineData("admin:Info", "arn:aws:s3:::b", null)]
+    [InlineData("sns:Publish", "arn:aws:s3:::b", null)]
+    [InlineData("admin:Info", "*", "no such admin action")]
+    [InlineData("admin:Heal", "arn:aws:s3:::b", "the whole cluster")]
     public void What_a_policy_says_in_vain_should_be_found(string action, string resource, string? remark)
     {
         IReadOnlyList<PolicyRemark> found = PolicyRules.FindIdle(PolicyCases.Document(PolicyKind.Identity, PolicyCases.Statement("Allow", action, resource)));

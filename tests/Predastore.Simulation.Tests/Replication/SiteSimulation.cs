@@ -89,6 +89,8 @@ internal sealed class SiteSimulation : TwoClusters
 
         Await(Unsettled);
         _judge.CheckEnd();
+        InvariantException.Check(
+            Both.All(site => site.Rows.Site()!.PeerLevel == FeatureLevels.Max), "A site does not know the level of the other.");
     }
 
     private SiteContext PartsOf(SimNode node)
@@ -194,6 +196,7 @@ internal sealed class SiteSimulation : TwoClusters
                 Secret = Wrapped(site, id),
                 Minio = new MinioOriginal { KeyName = id },
                 Directory = new DirectoryEntry { Dn = $"uid={id}" },
+                Delegated = true,
             });
         else
             change.Deletes.Add(new IdentityName { Kind = IdentityType.IdentityKey, Id = id });

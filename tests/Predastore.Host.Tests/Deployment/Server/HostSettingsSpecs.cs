@@ -15,6 +15,7 @@ public sealed class HostSettingsSpecs : IDisposable
     [InlineData("[vault]\naddress = 'https://127.0.0.1'\ntoken_file = 'token'", "", "[vault] token_file")]
     [InlineData("[s3]\naccess_log = '/no/such/directory/log'", "", "log directory")]
     [InlineData("", " --encryption-key-file @/missing.key", "missing.key")]
+    [InlineData("", " --address 127.0.0.1:9200 --metrics 127.0.0.1:9200", "port 9200")]
     [InlineData("", " --plain-address :9200", "no certificate")]
     [InlineData("", " --config @/settings.toml", "either --config or --local-config")]
     public async Task Check_should_name_the_mistake(string settings, string flags, string why)

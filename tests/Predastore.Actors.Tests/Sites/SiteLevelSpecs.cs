@@ -1,0 +1,40 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Tests.Sites;
+
+public sealed class SiteLevelSpecs
+{
+    [Fact]
+    public async Task Admin_permissions_should_reach_only_a_standby_that_guards_them()
+    {
+        using var pair = new SitePair();
+        pair.Upgrade();
+        await pair.JoinAsync();
+        pair.East.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
+        IdentityRow[] rows =
+        [
+            new() { Kind = IdentityType.IdentityPolicy, Versions = { new PolicyVersion { Scope = PolicyScope.Cluster } } },
+            new() { Kind = IdentityType.IdentityUser, Inline = { new NamedPolicy { Scope = PolicyScope.Restores } } },
+            new() { Kind = IdentityType.IdentityGroup, Policies = { "arn:aws:iam::aws:policy/ClusterOperator" } },
+            new() { Kind = IdentityType.IdentityKey, Delegated = true },
+        ];
+        Array.ForEach(rows, row => (row.Id, row.Folded) = ("ann", "ann"));
+        Assert.All(rows, row => Assert.Equal(Feature.Administrators, Setting.Of(row).Level));
+        pair.East.Must(new Command { ChangeIdentities = new() { Account = "admins", Puts = { rows } } });
+        var find = new Query
+        {
+            FindIdentities = new() { Names = { rows.Select(row => new IdentityName { Kind = row.Kind, Id = "ann" }) } },
+        };
+
+        await pair.RunAsync(withObjects: false);
+        Assert.All(pair.West.Bench.Ask(find).Identities, row => Assert.Empty(row.Id));
+        Assert.True(pair.East.View.CommonLevel < Feature.Administrators);
+        Assert.Equal(0u, pair.West.View.Row.PeerLevel);
+
+        pair.West.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
+        await pair.RunAsync(rounds: 30);
+        Assert.All(pair.West.Bench.Ask(find).Identities, row => Assert.True(row.AffectsAdministration));
+        Assert.All([pair.East, pair.West], site => Assert.Equal(Feature.Administrators, site.View.CommonLevel));
+        pair.East.WriteGoldenLog("administrators");
+    }
+}

@@ -1,0 +1,93 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Predastore.Http.Outbound;
+using Predastore.Http.Policies;
+
+namespace Predastore.Cluster.Tests.Administrators;
+
+/// <summary>A caller of the admin routes. Without a key, the requests are anonymous.</summary>
+internal sealed record Person(string? Id = null, string Secret = "", string? Token = null)
+{
+    public async Task<(int Status, string Body)> SendAsync(HttpClient node, string method, string path, string body = "")
+    {
+        byte[] bytes = Encoding.UTF8.GetBytes(body);
+        using var request = new HttpRequestMessage(new HttpMethod(method), path);
+        request.Content = bytes.Length > 0 ? new ByteArrayContent(bytes) : null;
+        if (Id is not null)
+        {
+            new SigV4Signer(Id, Secret, "us-east-1").Sign(
+                request, node.BaseAddress!.Authority, path, "", Convert.ToHexStringLower(SHA256.HashData(bytes)),
+                DateTimeOffset.UtcNow, Token is null ? [] : [("x-amz-security-token", Token)]);
+        }
+
+        using HttpResponseMessage response = await node.SendAsync(request);
+        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+
+    /// <summary>Calls an identity action with parameters like <c>UserName=ann</c>.</summary>
+    public Task<(int Status, string Body)> TryAsync(HttpClient node, string action, params string[] pairs) => SendAsync(
+        node, "POST", "/_/admin/identity/change", JsonSerializer.Serialize(
+            new { action, parameters = pairs.Select(pair => pair.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]) }));
+
+    /// <summary>The same for an action that must succeed. Returns the key that it has created, if any.</summary>
+    public async Task<Person> RunAsync(HttpClient node, string action, params string[] pairs)
+    {
+        (int status, string body) = await TryAsync(node, action, pairs);
+        Assert.True(status == 200, $"{action}: {body}");
+        JsonNode result = JsonNode.Parse(body)!["result"]!;
+        return new Person((string?)result["AccessKeyId"], $"{result["SecretAccessKey"]}");
+    }
+
+    /// <summary>Calls IAM or STS, whose signatures name their own service.</summary>
+    public async Task<string> FormAsync(HttpClient node, string service, string form)
+    {
+        string time = SigV4Signer.TimestampOf(DateTimeOffset.UtcNow), scope = $"{time[..8]}/us-east-1/{service}/aws4_request";
+        string canonical = $"POST\n/\n\nhost:{node.BaseAddress!.Authority}\nx-amz-date:{time}\n\nhost;x-amz-date\n{Hash(form)}";
+        byte[] signature = scope.Split('/').Append($"AWS4-HMAC-SHA256\n{time}\n{scope}\n{Hash(canonical)}").Aggregate(
+            Encoding.UTF8.GetBytes("AWS4" + Secret), (key, part) => HMACSHA256.HashData(key, Encoding.UTF8.GetBytes(part)));
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/");
+        request.Content = new StringContent(form, null, "application/x-www-form-urlencoded");
+        request.Headers.Add("x-amz-date", time);
+        request.Headers.TryAddWithoutValidation("Authorization",
+            $"AWS4-HMAC-SHA256 Credential={Id}/{scope}, SignedHeaders=host;x-amz-date, "
+            + $"Signature={Convert.ToHexStringLower(signature)}");
+        using HttpResponseMessage response = await node.SendAsync(request);
+        return await response.Content.ReadAsStringAsync();
+
+        static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    }
+
+    public async Task<Person> SessionAsync(HttpClient node, string more = "")
+    {
+        string response = await FormAsync(node, "sts", "Action=AssumeRole" + more);
+        Assert.Contains("<SessionToken>", response);
+        return new Person(Field("AccessKeyId"), Field("SecretAccessKey"), Field("SessionToken"));
+
+        string Field(string name) => response.Split($"<{name}>")[1].Split('<')[0];
+    }
+
+    /// <summary>Calls every route, and returns those that admit the caller. Each change is invalid, so none happens.</summary>
+    public async Task<string[]> OpenRoutesAsync(HttpClient node)
+    {
+        List<string> open = [];
+        foreach (string route in AdminRoutes.All.Select(one => one.Key).Order(StringComparer.Ordinal))
+        {
+            (int status, string body) = await (route.Split(' ') switch
+            {
+                [AdminRoutes.Status] => SendAsync(node, "GET", "/_/status"),
+                ["identity", var action]
+                    => SendAsync(node, "POST", "/_/admin/identity/change", $$"""{"account": "0", "action": "{{action}}"}"""),
+                ["mc", var method, var call] => SendAsync(
+                    node, method, $"/minio/admin/v3/{call}".Replace("admin/v3/kms", "kms/v1"), method == "GET" ? "" : "{"),
+                _ => SendAsync(node, "POST", $"/_/admin/{route}", "{"),
+            });
+            Assert.True(status is < 500 or 501, $"{route}: {status} {body}");
+            if (status != 403)
+                open.Add(route);
+        }
+
+        return [.. open];
+    }
+}
