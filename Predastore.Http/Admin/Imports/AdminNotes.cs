@@ -17,7 +17,8 @@ internal static class AdminNotes
     public static string? Of(ImportedPolicy item, IdentityRow? old, ImportOutcome outcome, string account)
     {
         string flags = $"--name {item.Name} --account {account}", holders = item.Holders ?? "nobody";
-        bool wasEnabled = old is not null && PolicyTexts.Default(old).Scope == PolicyScope.Cluster;
+        bool wasEnabled = old is not null && PolicyTexts.Default(old) is { Scope: PolicyScope.Cluster } stored
+            && PolicyScopes.NeededBy(stored.Text) == PolicyScope.Cluster;
         if (wasEnabled && outcome != ImportOutcome.Replaced)
         {
             return $"Its admin actions are already enabled in this store, so the import gives them to: {holders}. "

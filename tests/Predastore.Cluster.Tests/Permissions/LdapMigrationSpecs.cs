@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Manual;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Server;
@@ -18,45 +19,49 @@ public sealed partial class LdapMigrationSpecs(ITestOutputHelper output) : IDisp
 
     private readonly HttpClient _http = OneServer.Http();
     private readonly TemporaryFolder _folder = new();
-    private Dictionary<string, string> _variables = [];
+    private Slapd? _slapd;
+    private OtherStore? _minio;
     private List<string> _allowed = [];
 
     private string Archive => Path.Combine(_folder.Path, "iam.zip");
 
+    private string Volume => Path.Combine(_folder.Path, "volume");
+
     [SkippableFact]
-    public async Task Directory_users_should_keep_their_access_and_gain_none()
+    public async Task Live_migration_should_keep_the_access_of_directory_users()
     {
-        using Slapd slapd = await Slapd.StartAsync();
-        slapd.Modify(Entries);
-        _variables = slapd.Variables;
-        string volume = Path.Combine(_folder.Path, "volume");
-        using OtherStore minio = await OtherStore.MinioAsync(volume, kms: false, more: _variables);
-        var old = new Caller(_http, minio.Url, minio.KeyId, minio.Secret);
-        using (OneServer scripted = Create())
-        {
-            await Task.WhenAll(RequireMcAsync(old, Setup), SetUpAsync(scripted));
-            slapd.Modify(RemoveGone);
-            await LdapMatrix.FillAsync(old);
-
-            // MinIO accepts the keys of a removed user until its next sync.
-            _allowed = (await LdapMatrix.AllowedAsync(old)).FindAll(one => !one.StartsWith("gone-key", StringComparison.Ordinal));
-            output.WriteLine($"MinIO allows {_allowed.Count} of {LdapMatrix.Count} requests");
-            Assert.InRange(_allowed.Count, LdapMatrix.Count / 4, LdapMatrix.Count / 2);
-            await scripted.TypeAsync("admin ldap sync");
-            await RequireAllowedAsync(scripted, _allowed);
-            await RequireKeyRulesAsync(RootOf(scripted));
-        }
-
+        Caller old = await StartMinioAsync();
+        await RecordAsync(old);
         await MigrateAsync(old);
+    }
+
+    [SkippableFact]
+    public async Task Script_archive_and_volume_should_keep_the_access_of_directory_users()
+    {
+        ChaosOptions.RequireTime();
+        Caller old = await StartMinioAsync();
+        using OneServer scripted = Create(), imported = Create();
+        await scripted.StartAsync(scripted["data"]);
+        await SetUpAsync(RootOf(scripted));
+        await RecordAsync(old);
+        await scripted.TypeAsync("admin ldap sync");
+        await RequireAllowedAsync(scripted, _allowed);
+        await RequireKeyRulesAsync(RootOf(scripted));
+
         await ImportArchiveAsync(old);
-        minio.Stop();
-        using OneServer imported = Create();
-        await imported.StartAsync(imported["data"], "--import-minio", volume);
+
+        List<string> commands = await LdapMatrix.AllowedCommandsAsync(old);
+        _minio!.Stop();
+        await imported.StartAsync(imported["data"], "--import-minio", Volume);
         await OptInAsync(imported, await imported.TypeAsync("admin migrate report"));
+        Assert.Equal(commands, await LdapMatrix.AllowedCommandsAsync(RootOf(imported)));
+        Assert.Equal(4, commands.Count);
     }
 
     public void Dispose()
     {
+        _minio?.Dispose();
+        _slapd?.Dispose();
         _http.Dispose();
         _folder.Dispose();
     }
@@ -80,11 +85,29 @@ public sealed partial class LdapMigrationSpecs(ITestOutputHelper output) : IDisp
         Assert.Contains("s3d admin ldap set", (await McAsync(root, "mc idp ldap info store")).Said);
     }
 
-    private async Task SetUpAsync(OneServer server)
+    private static async Task SetUpAsync(Caller root)
     {
-        await server.StartAsync(server["data"]);
-        await RequireMcAsync(RootOf(server), Setup);
-        await LdapMatrix.FillAsync(RootOf(server));
+        await RequireMcAsync(root, Setup);
+        await LdapMatrix.FillAsync(root);
+    }
+
+    private async Task<Caller> StartMinioAsync()
+    {
+        _slapd = await Slapd.StartAsync();
+        _slapd.Modify(Entries);
+        _minio = await OtherStore.MinioAsync(Volume, kms: false, more: _slapd.Variables);
+        var root = new Caller(_http, _minio.Url, _minio.KeyId, _minio.Secret);
+        await SetUpAsync(root);
+        return root;
+    }
+
+    // MinIO accepts the keys of a removed user until its next sync, and Predastore must not.
+    private async Task RecordAsync(Caller old)
+    {
+        _slapd!.Modify(RemoveGone);
+        _allowed = (await LdapMatrix.AllowedAsync(old)).FindAll(one => !one.StartsWith("gone-key", StringComparison.Ordinal));
+        output.WriteLine($"{_allowed.Count} of {LdapMatrix.Count} requests must be allowed");
+        Assert.InRange(_allowed.Count, LdapMatrix.Count / 4, LdapMatrix.Count / 2);
     }
 
     private async Task MigrateAsync(Caller old)
@@ -109,10 +132,6 @@ public sealed partial class LdapMigrationSpecs(ITestOutputHelper output) : IDisp
         await RootOf(server).RequireAsync(mapping);
         await OptInAsync(server, report);
 
-        List<string>[] commands =
-            await Task.WhenAll(LdapMatrix.AllowedCommandsAsync(old), LdapMatrix.AllowedCommandsAsync(RootOf(server)));
-        Assert.Equal(commands[0], commands[1]);
-        Assert.Equal(4, commands[0].Count);
         string again = await server.TypeAsync("admin migrate start --remote old --replace");
         Assert.Matches("consoleAdmin: .*already enabled.*cn=admins", again);
         Assert.DoesNotContain("Replaced", again);
@@ -164,7 +183,7 @@ public sealed partial class LdapMigrationSpecs(ITestOutputHelper output) : IDisp
     private OneServer Create()
     {
         var server = new OneServer();
-        foreach ((string name, string value) in _variables)
+        foreach ((string name, string value) in _slapd!.Variables)
             server.Variables[name] = value;
         return server;
     }

@@ -9,7 +9,7 @@ using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Minio;
 
-/// <summary>Imports of LDAP mappings and admin policies that a fresh MinIO cannot produce.</summary>
+/// <summary>Unusual imports of LDAP mappings and admin policies, and what an imported directory user may do.</summary>
 [Trait("Tier", "CI")]
 public sealed class LdapImportSpecs : IAsyncLifetime, IDisposable
 {
@@ -99,6 +99,40 @@ public sealed class LdapImportSpecs : IAsyncLifetime, IDisposable
 
         async Task<(int, int)> CreateKeysAsync() => ((await _iam.SendAsync(Alice, "CreateAccessKey")).Status,
             (await _iam.Door.Mc("PUT add-service-account", "{}", Alice).SendAsync()).Status);
+    }
+
+    [Fact]
+    public async Task Directory_user_should_reach_only_their_own_keys()
+    {
+        await ConfigureAsync();
+        await ImportAsync();
+        await _iam.Door.McAsync("PUT idp/ldap/add-service-account", "{'targetUser':'bob','accessKey':'bob-key'}");
+        (string Line, string Body, int Status)[] calls =
+        [
+            ("GET idp/ldap/list-access-keys?userDN=alice", "", 200), ("GET idp/ldap/list-access-keys?userDN=bob", "", 403),
+            ("GET list-access-keys-bulk?listType=all&all=true", "", 403), ("GET info-access-key?accessKey=bob-key", "", 404),
+            ("PUT add-service-account", $"{{'targetUser':'{WireDoor.Main.Id}'}}", 403),
+            ("DELETE delete-service-account?accessKey=bob-key", "", 404),
+            ("POST update-service-account?accessKey=alice-key", "{}", 403),
+            ("DELETE delete-service-account?accessKey=alice-key", "", 204),
+        ];
+        foreach ((string line, string body, int status) in calls)
+            Assert.Equal((line, status), (line, (await _iam.Door.Mc(line, body, Alice).SendAsync()).Status));
+    }
+
+    [Fact]
+    public async Task Policy_should_be_detachable_while_the_directory_is_offline()
+    {
+        string change = $"{{'group':'{Slapd.Developers.ToUpperInvariant()}','policies':['consoleAdmin']}}";
+        await ConfigureAsync();
+        await ImportAsync();
+        await _iam.Door.McAsync("POST idp/ldap/policy/attach", change);
+        Assert.Equal(200, (await _iam.Door.Mc("GET groups", "", Alice).SendAsync()).Status);
+
+        _slapd!.Stop();
+        await _iam.Door.McAsync("POST idp/ldap/policy/detach", change);
+
+        Assert.Equal(403, (await _iam.Door.Mc("GET groups", "", Alice).SendAsync()).Status);
     }
 
     // The texts that release 0.4.0 stored from an archive and from a volume.

@@ -12,7 +12,8 @@ internal static class McRequests
     {
         string[] words = line.Split(' ', '?', '&');
         byte[] bytes = Encoding.UTF8.GetBytes(body.Replace('\'', '"'));
-        if (words[1] is "add-user" or "add-service-account" or "update-service-account" or "set-remote-target")
+        if (words[1] is "add-user" or "add-service-account" or "update-service-account" or "set-remote-target"
+            || (words[0] != "GET" && words[1].StartsWith("idp/", StringComparison.Ordinal)))
             bytes = McCipher.Seal((caller ?? WireDoor.Main).Secret, bytes);
         return door.Call(words[0], $"/minio/admin/v3/{words[1]}", bytes) with
         {

@@ -30,6 +30,8 @@ internal static class AdministratorCommands
             console.Profile.Out.Writer.WriteLine(SafeText.Lines($"{result["PolicyDocument"]}"));
             Table("Holders", ("Applies to", ""))(console, result);
             console.WriteLine($"{result["DryRun"]}" == "true" ? "Nothing was changed." : $"Its admin actions are {state}.");
+            if (state == "enabled" && !$"{result["PolicyDocument"]}".Contains("\"admin:", StringComparison.OrdinalIgnoreCase))
+                console.WriteLine("But it names none yet. Add them with 's3d admin policy set'.");
         }
     }
 }
