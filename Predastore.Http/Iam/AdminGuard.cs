@@ -43,7 +43,7 @@ internal sealed class AdminGuard(IamCall call)
         foreach ((IdentityType kind, string id, IdentityRow? row) in changes)
         {
             IdentityRow? old = (await _stored.FindAsync(kind, id)).FirstOrDefault();
-            bool isTrusted = call.Caller.ManagesAdministrators || (IsOwnKey(old) && IsOwnKey(row));
+            bool isTrusted = call.Caller.ManagesAdministrators || (IsOwnKey(old) && IsOwnKey(row) && !Reactivates(old, row));
             if (!isTrusted && !Equals(old, row) && await FindProtectionAsync(old, row) is { } reason)
             {
                 throw IamError.Denied($"{call.Caller.Name} is not authorized to change {(old ?? row)!.Name}, because {reason}. "
@@ -56,6 +56,8 @@ internal sealed class AdminGuard(IamCall call)
                 await MarkKeyAsync(row, old, isTrusted);
         }
     }
+
+    private static bool Reactivates(IdentityRow? old, IdentityRow? row) => (old?.Inactive, row?.Inactive) is (true, false);
 
     private static bool TrustsProvider(IdentityRow role) => role.Kind == IdentityType.IdentityRole
         && PolicyTexts.Read(role.Document.Span, PolicyKind.Trust).Statements
@@ -70,11 +72,11 @@ internal sealed class AdminGuard(IamCall call)
     {
         bool isNew = old is null || old.Secret != key.Secret;
         bool mayDoMore = isNew || (old!.Owner, old.Document, old.ExpiresMs) != (key.Owner, key.Document, key.ExpiresMs)
-            || (old.Inactive && !key.Inactive);
+            || Reactivates(old, key);
         if (!isTrusted && mayDoMore && await call.LevelOfSitesAsync() >= Feature.Administrators)
             key.Delegated = true;
-        else
-            key.Delegated = old is { Delegated: true } && !(isTrusted && isNew);
+        else if (old is { Delegated: true })
+            key.Delegated = !(isTrusted && isNew) || call.Caller.CopiesPolicies;
     }
 
     private async Task<string?> FindProtectionAsync(IdentityRow? old, IdentityRow? row)

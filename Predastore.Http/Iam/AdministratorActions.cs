@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Xml.Linq;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
@@ -8,6 +10,8 @@ namespace Predastore.Http.Iam;
 /// <summary>Enables the admin actions of an existing or imported policy, and lists who has admin permissions.</summary>
 internal static class AdministratorActions
 {
+    private const int RevisionBytes = 16;
+
     public static readonly IReadOnlyDictionary<string, IamAction> All = new Dictionary<string, IamAction>
     {
         ["EnableAdminPolicy"] = call => SetAsync(call, isEnabled: true),
@@ -34,11 +38,20 @@ internal static class AdministratorActions
             call.Put(policy);
         List<IdentityRow> all = await PolicyActions.UsersAsync(call, "");
         HashSet<string> direct = [.. all.Where(row => row.Policies.Contains(policy.Id)).Select(row => row.Id)];
+        string[] holders = [.. all.Where(row => direct.Contains(row.Id) || row.Groups.Any(direct.Contains)).Select(Arns.Of)];
+        string document = PolicyTexts.Default(policy).Text.ToStringUtf8();
+
+        // Until it is enabled, the managers of the account can still edit and attach the policy.
+        string revision = Convert.ToHexStringLower(
+            SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', [document, .. holders]))), 0, RevisionBytes);
+        if ((call["IfRevision"] ?? revision) != revision)
+            throw new IamError("ConcurrentModification", 409, "The policy or its holders have changed. Repeat the dry run.");
         return
         [
+            new XElement("Revision", revision),
             IamXml.Flag("DryRun", isDryRun),
-            new XElement("PolicyDocument", PolicyTexts.Default(policy).Text.ToStringUtf8()),
-            IamXml.List("Holders", all.Where(row => direct.Contains(row.Id) || row.Groups.Any(direct.Contains)), Arns.Of),
+            new XElement("PolicyDocument", document),
+            IamXml.List("Holders", holders, arn => arn),
         ];
     }
 

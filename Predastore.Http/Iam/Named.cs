@@ -35,8 +35,13 @@ internal static class Named
         await call.RequireAsync(Arns.Of(kind, call.Account, path, name), row);
         if (Arns.Fold(name) != row.Folded)
             await RequireFreeAsync(call, kind, name);
+        bool takesName = kind == IdentityType.IdentityUser && Arns.Fold(name) != row.Folded;
         (row.Name, row.Path) = (name, path);
         call.Put(row);
+
+        // Admin permissions that are later granted to this name may be meant for somebody else.
+        if (takesName && !call.Caller.ManagesAdministrators && await call.LevelOfSitesAsync() >= Feature.Administrators)
+            (await call.KeysOfAsync(row.Id)).ForEach(key => call.Put(new IdentityRow(key) { Delegated = true }));
         return [];
     }
 

@@ -206,6 +206,9 @@ internal static class ShortActions
             PolicyDocument document = PolicyTexts.Read(PolicyTexts.Default(policy).Text.Span, PolicyKind.Identity);
             remarks.AddRange(PolicyRules.FindIdle(document, BucketSettings.Actions)
                 .Select(remark => $"{remark.Text} ({policy.Name}, line {remark.Place.Line}, column {remark.Place.Column})"));
+            if (BuiltInPolicies.Find(Arns.BuiltInPolicy + policy.Name) is { Scope: PolicyScope.Cluster, Arn: var arn }
+                && arn != policy.Id)
+                remarks.Add($"{policy.Name} is a policy of this account. For the built-in one, specify {arn}");
             remarks.Add(await AdminGuard.FindBarAsync(call, policy));
         }
 

@@ -159,6 +159,7 @@ internal sealed class StsActions(WebIdentities providers, LdapSignIn ldap)
     {
         var request = new AccessRequest(caller, "sts:" + call.Action, Arns.Of(role), facts);
         bool isNamed = caller is { Kind: PrincipalKind.User or PrincipalKind.Federated, AdminBar: null }
+            && (caller.Kind == PrincipalKind.Federated || AdminIdentities.Trusts(role, caller.Account, caller.UniqueId))
             && PolicyPrincipals.TargetOf(role).Policy!.Ask(request).Reach == Reach.Direct;
         return (isNamed || call.Caller.ManagesAdministrators) && await new AdminIdentities(call).AdministersAsync(role);
     }

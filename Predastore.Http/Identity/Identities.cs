@@ -270,7 +270,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
                     SessionPolicies = key.Document.IsEmpty ? null
                         : [PrincipalBuilder.CompileBound(key.Document.Span, $"the policy of access key {id}")],
                     AdminBar = key.Delegated
-                        ? $"the access key {id} was issued by somebody who is not an administrator. Ask one for a new key."
+                        ? $"no administrator has issued the access key {id} for this user. Ask one for a new key."
                         : null,
                 },
                 ReadAt = readAt,

@@ -107,7 +107,7 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
             Boundary = role.Boundary.Length > 0 ? Attached(role.Boundary) : null,
             AdminBar = session.Administers ? null
                 : "a role session has admin permissions only if the role had them when it was assumed, and its trust policy "
-                    + "names the user or the identity provider.",
+                    + "names the identity provider, or the user in the role's own account.",
             SourceIdentity = session.SourceIdentity,
             FederatedProvider = session.Provider,
             Claims = session.Claims is { } claims ? new KeptClaims(claims) : null,

@@ -33,8 +33,9 @@ public static class AdminRoutes
             Api: "node/add, node/maintenance, replica/add, replica/promote, replica/remove, replica/replace"),
         new("ServerUpdate", Tier.Operator, Api: "upgrade/finish"),
         new("ManageBackups", Tier.Operator, Api: "backup/accept, backup/resume"),
-        new("ExportBackup", Tier.Operator, Api: "backup/cluster-file, backup/data, backup/hold, backup/key, backup/metadata"),
 
+        // The metadata has all identities. And backup/data trusts the caller's record, which can make it reveal plaintext.
+        new("ExportBackup", Api: "backup/cluster-file, backup/data, backup/hold, backup/key, backup/metadata"),
         new("RestoreBackup", Api: "backup/restore, backup/restore-data"),
         new("Recover", Api: "recovery/accept-clock, recovery/release-shards, recovery/resume"),
         new("ConfigUpdate", Mc: "GET get-config-kv, PUT set-config-kv, DELETE del-config-kv", Api: """

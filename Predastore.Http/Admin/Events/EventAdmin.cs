@@ -24,11 +24,12 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
         EventActions.Resume.By(ResumeAsync),
     ];
 
-    private async Task<TargetList> ListAsync(CancellationToken cancel)
+    private async Task<TargetList> ListAsync(NoArguments _, AdminCaller caller, CancellationToken cancel)
     {
         QueryResult found = await _rows.QueryAsync(new Query { ListOutboxes = new ListOutboxes() }, cancel);
         return new TargetList([.. found.Outboxes.Where(state => state.Target is not null).Select(state => new TargetStatus(
-            TargetRows.Show(state.Target), TargetNames.Arn(found.Cluster.Region, state.Target.Name), state.Outbox.WaitingCount, state.Outbox.WaitingBytes, TimeOf(state.WaitingMs),
+            TargetRows.Show(state.Target, withPath: caller.Allows("admin:ConfigUpdate")),
+            TargetNames.Arn(found.Cluster.Region, state.Target.Name), state.Outbox.WaitingCount, state.Outbox.WaitingBytes, TimeOf(state.WaitingMs),
             state.Outbox.Sent, state.Outbox.Failed, state.Outbox.Dropped, TimeOf(state.Outbox.SentMs), state.Outbox.Error.Length > 0 ? state.Outbox.Error : null)
         {
             Paused = state.Outbox.IsPaused,

@@ -54,7 +54,9 @@ public static class TargetRows
         return row;
     }
 
-    public static EventTarget Show(TargetRow row) => new(row.Name, NameOf(row.Kind), row.Address)
+    /// <summary>The target without its secrets. The path of a webhook is often a secret too.</summary>
+    public static EventTarget Show(TargetRow row, bool withPath = true)
+        => new(row.Name, NameOf(row.Kind), withPath ? row.Address : string.Join('/', row.Address.Split('/').Take(3)))
     {
         Topic = OrNull(row.Topic), Exchange = OrNull(row.Exchange), User = OrNull(row.User), Mechanism = OrNull(row.Mechanism), Ca = OrNull(row.Ca),
         Accounts = [.. row.Accounts], MaxBytes = (long)row.BytesMax, MaxDays = (int)row.DaysMax, Batch = (int)row.Batch,

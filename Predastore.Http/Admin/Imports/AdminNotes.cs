@@ -9,6 +9,10 @@ namespace Predastore.Http.Admin.Imports;
 /// <summary>Tells who administers through an imported policy, or would after the opt-in.</summary>
 internal static class AdminNotes
 {
+    public static string OfKey(ImportedKey key)
+        => $"{key.User} has admin permissions in this store, and an import gives them to no key. "
+            + $"If they are intended, run 's3d admin key add --user {key.User}'.";
+
     /// <summary>Null if the policy allows no admin action in either store.</summary>
     /// <param name="item">The policy of the source.</param>
     /// <param name="old">The policy of that name before the import; null if there was none.</param>

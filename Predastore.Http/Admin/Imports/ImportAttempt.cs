@@ -16,6 +16,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
 
     private readonly Dictionary<(IdentityType Kind, string Folded), IdentityRow> _named = [];
     private readonly Dictionary<string, IdentityRow> _keys = new(StringComparer.Ordinal);
+    private readonly AdminIdentities _administrators = new(call);
 
     public async Task<IReadOnlyList<ImportResult>> RunAsync(IReadOnlyList<ImportedItem> items)
     {
@@ -64,7 +65,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
         ImportedPolicy policy => Task.FromResult(Take(policy)),
         ImportedGroup group => TakeAsync(group, IdentityType.IdentityGroup, "AGPA", group.Policies, []),
         ImportedUser user => TakeAsync(user, IdentityType.IdentityUser, "AIDA", user.Policies, user.Groups),
-        ImportedKey key => Task.FromResult(Take(key)),
+        ImportedKey key => TakeAsync(key),
         _ => throw IamError.Invalid($"{item.Name} is not an identity."),
     };
 
@@ -149,7 +150,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
         });
     }
 
-    private ImportResult Take(ImportedKey item)
+    private async Task<ImportResult> TakeAsync(ImportedKey item)
     {
         KeyActions.CheckImported(call, item.Name, item.Secret);
         ByteString policy = item.Policy is null ? ByteString.Empty : PolicyActions.Checked(item.Policy, PolicyKind.Identity);
@@ -163,12 +164,17 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
             .. Differs(old.Owner != owner, "user"), .. Differs(!GivenUsers.HasSecret(call, old, item.Secret), "secret"), .. Differs(old.Inactive != item.Inactive, "status"),
             .. Differs(old.ExpiresMs != expires, "end"), .. Differs(!PolicyTexts.AreSame(old.Document.Span, policy.Span), "policy"),
         ];
-        return Settle(item, old, differences.Length == 0 ? null : "The existing entry has a different "
+
+        // A local user, group or policy of the source may share only its name with one that administers this store.
+        bool isDelegated = (old is null || differences.Intersect(["user", "secret"]).Any()) && item.User is not null
+            && Find(IdentityType.IdentityUser, item.User) is { Directory: null } user
+            && await _administrators.AdministersAsync(user);
+        ImportResult result = Settle(item, old, differences.Length == 0 ? null : "The existing entry has a different "
             + $"{string.Join(", ", differences)}.", () =>
         {
             (IdentityRow row, _) = KeyActions.New(call, new IdentityRow { Id = owner }, item.Name, item.Secret);
             (row.Inactive, row.ExpiresMs, row.Document, row.Description) = (item.Inactive, expires, policy, item.Description);
-            row.CreatedMs = old?.CreatedMs ?? row.CreatedMs;
+            (row.CreatedMs, row.Delegated) = (old?.CreatedMs ?? row.CreatedMs, isDelegated);
             MinioOriginals.KeepPolicy(row, item.MinioPolicy);
             MinioOriginals.KeepName(row, item.MinioName);
 
@@ -178,6 +184,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
                 SessionGrounds.End(row, call.NowMs);
             return row;
         });
+        return isDelegated && result.Outcome != ImportOutcome.Differs ? result with { Note = AdminNotes.OfKey(item) } : result;
 
         static string[] Differs(bool differs, string what) => differs ? [what] : [];
     }
@@ -193,6 +200,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
             call.Put(row);
 
         // What follows may refer to it, or have the same name.
+        _administrators.Remember(row);
         if (row.Kind == IdentityType.IdentityKey)
             _keys[row.Id] = row;
         else

@@ -49,6 +49,9 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
                 admin.Require(AdminRoutes.OfIdentity(action));
         }
 
+        if (asked.Action is "AddKey" or "CreateAccessKey" or "ImportAccessKey" && !admin.Allows(AdminRoutes.ManageAdministrators)
+            && KeyActions.FindBar(admin.Key!, isForOwner: false) is { } bar)
+            throw new AdminException(AdminFault.Denied, bar);
         try
         {
             return await RunAsync(asked, admin, cancel);

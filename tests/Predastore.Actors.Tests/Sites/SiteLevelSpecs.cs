@@ -1,9 +1,22 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Sites;
 
 namespace Predastore.Actors.Tests.Sites;
 
 public sealed class SiteLevelSpecs
 {
+    [Fact]
+    public async Task Join_should_refuse_a_standby_that_cannot_store_the_identities()
+    {
+        using var pair = new SitePair();
+        pair.Upgrade();
+        pair.East.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
+        pair.East.SetKey("app", "its-secret", key => key.Delegated = true);
+
+        Assert.Contains("Upgrade it first", (await Assert.ThrowsAsync<SiteException>(() => pair.JoinAsync())).Message);
+        Assert.Equal(SiteRole.SiteNone, pair.West.View.Row.Role);
+    }
+
     [Fact]
     public async Task Admin_permissions_should_reach_only_a_standby_that_guards_them()
     {

@@ -17,7 +17,7 @@ internal sealed class AdminMatrix(Person root)
 
     private static readonly string[] Operating =
     [
-        .. Monitoring, "backup/accept", "backup/cluster-file", "backup/data", "backup/hold", "backup/key", "backup/metadata",
+        .. Monitoring, "backup/accept",
         "backup/resume", "census", "code/set", "node/add", "node/maintenance", "node/remove", "replica/add", "replica/promote",
         "replica/remove", "replica/replace", "storage/add", "storage/drain", "storage/remove", "storage/renew", "storage/replace",
         "storage/scrub", "upgrade/finish",

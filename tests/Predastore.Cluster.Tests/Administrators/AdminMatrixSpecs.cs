@@ -15,7 +15,7 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
     private static readonly string[] Grant = ["UserName=plain", "Policies.member.1=ClusterMonitoring"];
 
     [Fact]
-    public async Task Permissions_should_hold_on_a_server_and_after_the_restore_of_an_operators_backup()
+    public async Task Permissions_should_hold_on_a_server_and_after_a_restore()
     {
         using var server = new OneServer();
         await server.StartAsync(server["data"]);
@@ -37,7 +37,11 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
             node, "POST", "/_/admin/settings/set", """{"toml": "[backup]\nrepository = \"/mnt/backups\"\nevery = \"1d\""}""");
         Assert.True(status == 409 && refusal.Contains("host"), refusal);
 
-        await TypeAsync("session", $"admin backup --out {server["backup"]}");
+        await TypeAsync(
+            "ann", "admin events set --name hook --kind webhook --address http://127.0.0.1:1/secret-path --skip-test");
+        Assert.Contains("\"http://127.0.0.1:1\"", await TypeAsync("session", "admin events list --json"));
+
+        await TypeAsync("ann", $"admin backup --out {server["backup"]}");
         Assert.All(Directory.GetFiles(server["backup"]).Select(File.ReadAllText), text => Assert.DoesNotContain(
             ["confidential", OneServer.Password, matrix["ann"].Secret], secret => text.Contains(secret)));
         await server.Process.KillAsync();

@@ -55,8 +55,8 @@ internal static class IdentityActionReference
         | `SetPolicy` | `PolicyName`, `PolicyDocument` | Create a managed policy, or replace its document. Returns `Arn`. |
         | `GrantRights` | `UserName` or `GroupName`, *permissions* | Add permissions to a user or group. |
         | `RevokePolicy` | `UserName` or `GroupName`, `PolicyName` | Delete an inline policy, or detach a managed one. |
-        | `EnableAdminPolicy` | `PolicyName`, [`DryRun`] | Let the admin actions of a policy take effect. Returns `Holders`. |
-        | `DisableAdminPolicy` | `PolicyName`, [`DryRun`] | Withdraw them. |
+        | `EnableAdminPolicy` | `PolicyName`, [`DryRun`], [`IfRevision`] | Enable admin actions. Returns `Holders`, `Revision`. |
+        | `DisableAdminPolicy` | `PolicyName`, [`DryRun`], [`IfRevision`] | Withdraw them. |
         | `ListAdministrators` | none | Return `Administrators` of all accounts, each with `Arn` and `Policies`. |
         | `EndSessions` | `UserName`, `RoleName` or `Root` | Revoke the temporary credentials of a user, role or root. |
 

@@ -3,6 +3,7 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Tests.Iam.IamCast;
 
@@ -98,13 +99,15 @@ public sealed class AdminGuardSpecs(IamDoor door) : IClassFixture<IamDoor>
         (_, AccessKey manager) = await door.UserWithAsync(Manage);
         (string role, string arn) = await door.RoleAsync(
             Trust().Replace($"\"{MainAccount}\"", $"[\"{MainAccount}\", \"arn:aws:iam::{MainAccount}:user/{ann}\"]"));
-        AccessKey early = await door.AssumeAsync(own, arn);
+        AccessKey early = await door.AssumeAsync(own, arn), planted = await NewKeyAsync(manager, ann);
         await door.DoneAsync("AttachRolePolicy", ("RoleName", role), ("PolicyArn", Monitoring));
         AccessKey limited = await door.KeyAsync($"UserName={ann}", $"PolicyDocument={PolicyOf(Manage)}");
 
         Assert.True(await AdministersAsync(await door.AssumeAsync(own, arn)));
         Assert.False(await AdministersAsync(early));
-        foreach (AccessKey key in new[] { manager, await NewKeyAsync(manager, ann), await door.KeyAsync(), limited, early })
+        Assert.Equal("AccessDenied", await door.TryAsync(manager, "TagUser", $"UserName={ann}", "Tags.member.1.Key=k"));
+        Assert.Contains($"user/{ann}", $"{await door.AdminAsync("ListAdministrators")}");
+        foreach (AccessKey key in new[] { manager, planted, await door.KeyAsync(), limited, early })
             Assert.False(await AdministersAsync(await door.AssumeAsync(key, arn)));
     }
 
@@ -162,6 +165,51 @@ public sealed class AdminGuardSpecs(IamDoor door) : IClassFixture<IamDoor>
 
         await ChangeAsync(key, "AddKey", $"UserName={name}");
         await Assert.ThrowsAsync<AdminException>(() => ChangeAsync(expiring, "AddKey", $"UserName={name}"));
+        AccessKey limited = await door.KeyAsync($"UserName={name}", $"PolicyDocument={PolicyOf(Statement("Allow", "admin:*"))}");
+        await Assert.ThrowsAsync<AdminException>(() => ChangeAsync(limited, "AddKey"));
+    }
+
+    [Fact]
+    public async Task Administrator_should_not_reactivate_their_revoked_key()
+    {
+        (string name, AccessKey key) = await door.UserWithAsync(Manage, Admin);
+        AccessKey revoked = await door.KeyAsync($"UserName={name}", "Status=Inactive");
+
+        Assert.Equal("AccessDenied", await door.TryAsync(key, "UpdateAccessKey", $"AccessKeyId={revoked.Id}", "Status=Active"));
+    }
+
+    [Fact]
+    public async Task Namesake_of_an_administrator_should_gain_nothing()
+    {
+        (string me, AccessKey manager) = await door.UserWithAsync(Manage);
+        string ann = NewName();
+        var imported = new AccessKey(NewName(), NewName(), WireDoor.Main.Account);
+        Assert.Equal("ok", await door.TryAsync(manager, "UpdateUser", $"UserName={me}", $"NewUserName={ann}"));
+        await door.DoneAsync("AttachUserPolicy", ("UserName", ann), ("PolicyArn", Monitoring));
+
+        ImportAnswer report = await new IdentityAdmin(door.Door.Gate, MainAccount).Actions().AskAsync(IdentityActions.Import,
+            new ImportRequest { Items = [new ImportedKey { Name = imported.Id, Secret = imported.Secret, User = ann }] });
+
+        Assert.Contains("key add", Assert.Single(report.Results).Note);
+        foreach (AccessKey key in new[] { manager, imported })
+            Assert.Equal((false, "200"), (await AdministersAsync(key), await door.ListAsync(key)));
+    }
+
+    [Fact]
+    public async Task Opt_in_should_refuse_a_policy_that_was_attached_after_its_review()
+    {
+        (string me, AccessKey manager) = await door.UserWithAsync(Manage);
+        IamReply made = await door.SendAsync(manager, "CreatePolicy", ("PolicyName", me), ("PolicyDocument", PolicyOf(Admin)));
+        string reviewed = await EnableAsync("DryRun=true");
+        Assert.Equal("ok", await door.TryAsync(manager, "AttachUserPolicy", $"UserName={me}", $"PolicyArn={made["Arn"]}"));
+
+        await Assert.ThrowsAsync<AdminException>(() => EnableAsync(reviewed));
+        Assert.False(await AdministersAsync(manager));
+        await EnableAsync(await EnableAsync("DryRun=true"));
+        Assert.True(await AdministersAsync(manager));
+
+        async Task<string> EnableAsync(string option)
+            => $"IfRevision={(await door.AdminInAsync(MainAccount, "EnableAdminPolicy", $"PolicyName={me}", option))["Revision"]}";
     }
 
     private async Task ChangeAsync(AccessKey key, string action, params string[] pairs)

@@ -86,6 +86,6 @@ public sealed class MinioAdminPolicySpecs
         var conversion = new MinioPolicy { HasDirectory = true };
         string text = conversion.Convert(Document(statement))!;
         Assert.Empty(conversion.Losses);
-        return Policy.Compile(PolicyDocument.Parse(Encoding.UTF8.GetBytes(text), PolicyKind.Identity), "p", PolicyScope.Cluster);
+        return Policy.Compile(PolicyDocument.Parse(Encoding.UTF8.GetBytes(text), PolicyKind.Identity), "p", ActionScope.Cluster);
     }
 }

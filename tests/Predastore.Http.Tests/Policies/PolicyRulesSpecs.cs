@@ -93,7 +93,7 @@ public sealed class PolicyRulesSpecs
     [InlineData("s3:ListAllMyBuckets", "*", null)]
     [InlineData("sns:Publish", "arn:aws:s3:::b", null)]
     [InlineData("admin:Info", "*", "no such admin action")]
-    [InlineData("admin:Heal", "arn:aws:s3:::b", "the whole cluster")]
+    [InlineData("admin:Heal", "arn:aws:s3:::b", "the whole cluster; write \"Resource\": \"*\"")]
     public void What_a_policy_says_in_vain_should_be_found(string action, string resource, string? remark)
     {
         IReadOnlyList<PolicyRemark> found = PolicyRules.FindIdle(PolicyCases.Document(PolicyKind.Identity, PolicyCases.Statement("Allow", action, resource)));

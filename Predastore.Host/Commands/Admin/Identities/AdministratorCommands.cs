@@ -23,13 +23,17 @@ internal static class AdministratorCommands
     private static AdminVerb<IdentityCall, IdentityAnswer> Switch(string verb, string description, string action, string state)
     {
         var dryRun = new Option<bool>("--dry-run") { Description = "Only show the policy and who has it." };
-        return Make(verb, description, action, [(Needed("--name", "The policy."), "PolicyName"), (dryRun, "DryRun")], Show);
+        Option<string?> revision = Optional("--if-revision", "Refuse if the dry run that printed this is outdated.", "REVISION");
+        return Make(verb, description, action,
+            [(Needed("--name", "The policy."), "PolicyName"), (dryRun, "DryRun"), (revision, "IfRevision")], Show);
 
         void Show(IAnsiConsole console, JsonObject result)
         {
             console.Profile.Out.Writer.WriteLine(SafeText.Lines($"{result["PolicyDocument"]}"));
             Table("Holders", ("Applies to", ""))(console, result);
-            console.WriteLine($"{result["DryRun"]}" == "true" ? "Nothing was changed." : $"Its admin actions are {state}.");
+            console.WriteLine($"{result["DryRun"]}" == "true"
+                ? $"Nothing was changed. To apply exactly this, replace --dry-run with --if-revision {result["Revision"]}"
+                : $"Its admin actions are {state}.");
             if (state == "enabled" && !$"{result["PolicyDocument"]}".Contains("\"admin:", StringComparison.OrdinalIgnoreCase))
                 console.WriteLine("But it names none yet. Add them with 's3d admin policy set'.");
         }
