@@ -53,7 +53,7 @@ export async function showMenu(main) {
 
 // False for an administrator without any permission for S3. Others may still open a bucket of another account by its name.
 async function usesBuckets() {
-  if (session.isAdmin || session.routes.length === 0) return true;
+  if (session.isAdmin || !session.routes?.length) return true;
   const actions = ['s3:ListAllMyBuckets', 's3:ListBucket', 's3:CreateBucket'];
   const no = await refusals(actions, s3Arn(''), true);
   // A bucket policy can also let the key in.

@@ -1,4 +1,4 @@
-// Asks for an access key or a directory password, or sends the user to a provider, and keeps the key for as long as the tab lives.
+// Asks for an access key or a directory password, or sends the user to a provider. The key lives as long as the tab.
 import { consoleAsk, fetchSettings, session } from './api/client.js';
 import { assume, begin, finish, providers } from './api/openid.js';
 import { directoryKeys, hasDirectory } from './api/sts.js';

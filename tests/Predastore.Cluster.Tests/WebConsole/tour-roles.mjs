@@ -90,7 +90,7 @@ await run({
     for (const path of ['media/team/a.txt', 'media/hr/pay.txt', 'media/team/b.txt', 'old']) await s3('DELETE', `/${path}`);
     await api('identity/import', { items: [{ kind: 'policy', name: 'consoleAdmin', text: policy('admin:*', 's3:*') }] });
     await change('EnableAdminPolicy', { PolicyName: 'consoleAdmin' });
-    for (const name of ['ListUsers', 'ExplainAccess']) {
+    for (const name of ['ListUsers', 'ExplainAccess', 'RewindRestore']) {
       await change('SetPolicy', { PolicyName: name, PolicyDocument: policy(`admin:${name}`) });
       await addUser(name, attached(name));
     }
@@ -209,6 +209,11 @@ await run({
     await answer('Delete');
     await gone(role('button', `Delete ${teamKey[0]}`));
     assert.deepEqual(denied, []);
+  },
+
+  async 'the CLI restores a deleted bucket with admin:RewindRestore alone'() {
+    const { stdout } = await admin(['rewind', 'restore', '--bucket', 'old', '--deleted', '--yes'], ['RewindRestore', SECRET]);
+    assert.match(stdout, /is done/);
   },
 
   async 'above her folder she gets advice instead of an error'() {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Rewind;
+using Predastore.Http.Policies;
 using Predastore.Shards;
 
 namespace Predastore.Host.Commands.Admin.Rewind;
@@ -162,8 +163,19 @@ internal sealed class RewindRestoreCommand(RewindRun run)
     }
 
     private async Task<RewindRestore?> FindLatestAsync(RewindRestoreRequest request)
-        => (await run.AskAsync(RewindActions.Status, new(BucketId: request.BucketId))).Restores
-            .LastOrDefault(restore => restore.Request.ToCommand() == request.ToCommand());
+    {
+        try
+        {
+            return (await run.AskAsync(RewindActions.Status, new(BucketId: request.BucketId))).Restores
+                .LastOrDefault(restore => restore.Request.ToCommand() == request.ToCommand());
+        }
+        catch (StartupException denied) when (
+            AdminRoutes.All[RewindActions.Status.Name].Any(action => denied.Message.Contains(action, StringComparison.Ordinal)))
+        {
+            // The permission to restore does not include the status.
+            return null;
+        }
+    }
 
     private async Task<RewindRestore> WaitAsync(RewindRestore restore, long plannedKeys)
     {

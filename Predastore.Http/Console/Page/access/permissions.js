@@ -52,7 +52,8 @@ export async function permissionsCard(holder, done) {
     : [iconButton('pen', `Edit ${PolicyName}`, () => edit(PolicyName), needs('Get')), iconButton('trash', `Delete ${PolicyName}`, () => remove(PolicyName), needs('Delete'))]);
 
   const actions = [button('Allow a bucket', allow, needs('Put')), button('Attach policy', attach, needs('Attach')), button('Write policy', write, needs('Put'))];
-  return card('Permissions', actions, await guarded(no(`iam:List${kind}Policies`, `iam:ListAttached${kind}Policies`), async () => {
+  const hidden = no(`iam:List${kind}Policies`, `iam:ListAttached${kind}Policies`);
+  return card('Permissions', actions, await guarded(hidden, async () => {
     const [attached, inline] = await policiesOf(holder);
     return table('Policies', [
       ['Policy', policy => named('shield', policy.PolicyName)],

@@ -15,7 +15,8 @@ const OLDER_VERSIONS_MAX = 4;
 export async function policiesView({ reload: done }) {
   const [policies, no] = await Promise.all([
     iamList('ListPolicies', 'Policies'),
-    refusals(['iam:GetPolicyVersion', 'iam:CreatePolicy', 'iam:CreatePolicyVersion', 'iam:DeletePolicy'], iamArn('policy/'), true),
+    refusals(['iam:GetPolicyVersion', 'iam:CreatePolicy', 'iam:CreatePolicyVersion', 'iam:DeletePolicy'],
+      iamArn('policy/'), true),
   ]);
   const add = () => formDialog('New policy', [nameField(), policyEditor(EXAMPLE)],
     { kind: 'wide', work: ({ name, text }) => iam('CreatePolicy', { PolicyName: name, PolicyDocument: text }), done });

@@ -25,7 +25,8 @@ export async function userView(page, name) {
     done: () => go('users'),
   });
   const refused = user.arn === session.arn ? 'You cannot delete the user that you are signed in as.' : whyNotDeletable(user);
-  const actions = [mayOpen('check') && el('a.button', { href: href('check', name) }, 'Check access'), button('Delete user', remove, { kind: 'risky', refused })];
+  const actions = [mayOpen('check') && el('a.button', { href: href('check', name) }, 'Check access'),
+    button('Delete user', remove, { kind: 'risky', refused })];
   return Promise.all([
     heading(name, { parent: ['Users', href('users')], about: user.arn, actions }),
     keysCard(name, user.arn, page.reload), permissionsCard(user, page.reload), membersCard(user, page.reload),

@@ -8,7 +8,7 @@ const TRIES = 5;
 /** The URL of the console. A proxy may serve it below a path, which it removes, so that path is not signed. */
 export const home = new URL('.', location.href).href;
 
-/** Who is signed in (keys, arn, account, user, name, isAdmin, isTeam, routes, usesBuckets), and where (region, endpoint, hasCa). */
+/** Who is signed in (keys, usesBuckets, and the fields of ConsoleCaller), and where (region, endpoint, hasCa). */
 export const session = {};
 
 export class StoreError extends Error {

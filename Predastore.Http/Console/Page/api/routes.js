@@ -1,7 +1,7 @@
 // What the signed-in person may use of the admin API. The server has listed the allowed routes, and decides each request again.
 import { session } from './client.js';
 
-/** @type {{ routes?: string[], isTeam?: boolean }} */
+/** @type {{ routes?: string[], isAdmin?: boolean, isTeam?: boolean }} */
 const caller = session;
 
 export const RESTORING = ['rewind/plan', 'rewind/restore', 'rewind/progress', 'rewind/cancel'];
@@ -18,8 +18,11 @@ const PAGES = {
   safety: ['status', 'rewind/status', 'usage/list', 'backup/status', 'backup/snapshots', 'replication/status', 'site/status'],
 };
 
-/** @param {string[]} routes */
-export const may = (...routes) => routes.every(route => caller.routes?.includes(route));
+/**
+ * During an upgrade, an older node lists no routes.
+ * @param {string[]} routes
+ */
+export const may = (...routes) => caller.isAdmin || routes.every(route => caller.routes?.includes(route));
 
 /** True with rewind:Restore on some bucket. */
 export const isTeam = () => Boolean(caller.isTeam);

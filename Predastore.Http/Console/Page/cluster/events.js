@@ -22,7 +22,8 @@ export async function eventsView(page) {
     const { targets } = await admin('events/list', {}, page.signal);
     return targets.length
       ? targets.map(status => targetCard(status, done))
-      : el('div.card', {}, empty('bell', 'No targets yet', may('events/set') && 'Add a webhook, or a NATS, Kafka or AMQP server.'));
+      : el('div.card', {}, empty('bell', 'No targets yet',
+        may('events/set') && 'Add a webhook, or a NATS, Kafka or AMQP server.'));
   });
   const about = 'Targets receive an event when objects change. The notification settings of each bucket select the events.';
   const add = may('events/set') && addButton('New target', () => targetDialog(null, done));

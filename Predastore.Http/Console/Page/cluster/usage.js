@@ -24,7 +24,8 @@ export async function usageView(page) {
     ['Size', row => size(usedBytes(row)), 'number'],
     ...more,
     ['Quota', quotaOf, 'extra.gauge'],
-    may('quota/set') && ['Actions', row => iconButton('pen', `Quota of ${row.name ?? row.id}`, () => quotaDialog(whose(row), row.quota, page.reload)), 'actions'],
+    may('quota/set') && ['Actions',
+      row => iconButton('pen', `Quota of ${row.name ?? row.id}`, () => quotaDialog(whose(row), row.quota, page.reload)), 'actions'],
   ];
   return [
     heading('Usage', { about: 'What the buckets of all accounts hold, including noncurrent versions and incomplete uploads, excluding parity.' }),

@@ -50,7 +50,9 @@ export async function settingsView(page, bucket) {
 }
 
 // They are only suggestions, so the page does without them.
-const targetArns = () => (may('events/list') ? admin('events/list').then(({ targets }) => targets.map(target => target.arn), () => []) : []);
+const targetArns = () => (may('events/list')
+  ? admin('events/list').then(({ targets }) => targets.map(target => target.arn), () => [])
+  : []);
 const destinationArns = bucket => (may('remote/list')
   ? admin('remote/list').then(({ remotes }) => remotes.map(remote => `arn:aws:s3:::${remote.name}/${bucket}`), () => [])
   : []);
