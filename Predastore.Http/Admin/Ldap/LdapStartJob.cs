@@ -19,10 +19,14 @@ public sealed class LdapStartJob(Gate gate, string account, LdapEnvironment envi
 {
     private const string Variables = "MINIO_IDENTITY_LDAP_*";
 
-    private bool _wasStored;
+    // A node that has just started cannot write at once. But a full disk or an unfinished upgrade must not keep it unready.
+    private const int QuickAttempts = 30;
 
-    /// <summary>True until the first attempt has ended. A sign-in would not find the configuration yet.</summary>
-    public bool IsPending { get; private set; } = true;
+    private bool _wasStored;
+    private long _attempts;
+
+    /// <summary>True during the first attempts. A sign-in would not find the configuration yet.</summary>
+    public bool IsPending => !_wasStored && _attempts < QuickAttempts;
 
     /// <summary>The job. It fails while the variables are not in force.</summary>
     public Job Job => new("LDAP variables", JobEffects.None, TimeSpan.FromMilliseconds(100), RoundAsync)
@@ -34,7 +38,6 @@ public sealed class LdapStartJob(Gate gate, string account, LdapEnvironment envi
     {
         if (IsPending && !isNodeReady())
             return;
-        round.Pause = TimeSpan.FromSeconds(_wasStored ? 30 : 2);
         try
         {
             await StoreAsync(round.Cancel);
@@ -45,7 +48,8 @@ public sealed class LdapStartJob(Gate gate, string account, LdapEnvironment envi
         }
         finally
         {
-            IsPending = false;
+            _attempts++;
+            round.Pause = IsPending ? null : TimeSpan.FromSeconds(_wasStored ? 30 : 2);
         }
     }
 

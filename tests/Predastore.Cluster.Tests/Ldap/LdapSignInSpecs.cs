@@ -49,7 +49,8 @@ public sealed class LdapSignInSpecs : SlapdSpecs
         ];
         foreach ((string flags, string error) in faults)
             Assert.Contains(error, await SetAsync(flags, Refused));
-        Assert.Contains("never reused", await AdminAsync($"ldap set {tls} {ca} --bind-dn {Slapd.Admin} {Searches}", 2));
+        Assert.Contains(
+            "never reused", await AdminAsync($"ldap set {tls} {ca} --bind-dn {Slapd.Admin} {Searches}", Refused));
 
         foreach (string flags in (string[])[$"{tls} --tls unverified", $"--url {Ldap.Url} {ca}", $"{tls} {ca}"])
         {
@@ -61,6 +62,10 @@ public sealed class LdapSignInSpecs : SlapdSpecs
         Assert.Contains("0 entries match", await AdminAsync("ldap test --user nobody", Refused));
         Assert.DoesNotContain("secret", await AdminAsync("ldap show --json"));
         Assert.DoesNotContain("LDAP", await AdminAsync("provider list --json"));
+
+        await AdminAsync($"ldap set {tls} {ca} {Searches}");
+        Assert.Equal(HttpStatusCode.OK, (await Store.SignInAsync("alice")).Status);
+        Assert.Equal(Wrong, (await Store.SignInAsync("alice", "wrong"))["Message"]);
 
         AWSCredentials key = await Store.AddKeyAsync("ldap:alice");
         await AdminAsync("ldap remove");
@@ -129,7 +134,8 @@ public sealed class LdapSignInSpecs : SlapdSpecs
     private async Task EditDirectoryRowsAsync()
     {
         foreach (string change in (string[])["join --user dave", "join --user ldap:dave", "leave --user ldap:alice"])
-            Assert.Contains("only in the directory", await AdminAsync($"group {change} --name ldap:{Slapd.Developers}", 2));
+            Assert.Contains(
+                "only in the directory", await AdminAsync($"group {change} --name ldap:{Slapd.Developers}", Refused));
         Assert.Contains("has no group", await Store.TypeAsync(
             $"admin policy grant --group ldap:cn=typo,{Slapd.Groups} --may-read team", exit: null));
     }
