@@ -39,8 +39,8 @@ internal sealed class LdapSignIn(Gate gate)
             // A client that disconnects must not cancel the count of its failure.
             LdapEntry entry = await LdapWorkers.SignIns.RunAsync(
                 provider, gate.Masters, directory => Authenticate(directory, login, password, address), gate.Closing);
-            IamCaller writer = DirectoryRows.Writer(provider.Ldap.Account, DirectoryNames.Of(entry.Dn))
-                with { From = caller.From, RequestId = caller.RequestId };
+            IamCaller writer = DirectoryRows.Writer(provider.Ldap.Account, DirectoryNames.Of(entry.Dn));
+            writer = writer with { From = caller.From, RequestId = caller.RequestId };
             object?[] result = await new IamApi(gate).RunAsync(
                 writer, Action, new Dictionary<string, string>(), async call => [await RecordAsync(call, entry)], cancel);
             return result[0] as IdentityRow ?? throw (IamError)result[0]!;

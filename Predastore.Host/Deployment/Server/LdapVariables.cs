@@ -40,8 +40,10 @@ internal sealed class LdapVariables(ServerVariables variables)
             Url = $"{(startsTls || isPlain ? "ldap" : "ldaps")}://{address}{(hasPort ? "" : ":636")}",
             Tls = isPlain ? "off" : tls,
             BindDn = password.Length > 0 ? bindDn : "",
-            UserBases = Bases("USER_DN_SEARCH_BASE_DN"), UserFilter = Text("USER_DN_SEARCH_FILTER"),
-            GroupBases = Bases("GROUP_SEARCH_BASE_DN"), GroupFilter = Text("GROUP_SEARCH_FILTER"),
+            UserBases = Bases("USER_DN_SEARCH_BASE_DN"),
+            UserFilter = Text("USER_DN_SEARCH_FILTER"),
+            GroupBases = Bases("GROUP_SEARCH_BASE_DN"),
+            GroupFilter = Text("GROUP_SEARCH_FILTER"),
         };
         if (variables.Find(Prefix + "SRV_RECORD_NAME") is { } srv)
             throw srv.Wrong($"SRV records are not supported; unset it, and name a server in {Prefix}SERVER_ADDR");

@@ -75,9 +75,15 @@ public sealed record LdapConfiguration
 
     internal static LdapConfiguration Of(IdentityRow row) => new()
     {
-        Url = row.Url, Tls = row.Ldap.Tls, Ca = row.Ca.IsEmpty ? null : row.Ca.ToStringUtf8(), BindDn = row.Ldap.BindDn,
-        UserBases = row.Ldap.UserBases, UserFilter = row.Ldap.UserFilter,
-        GroupBases = row.Ldap.GroupBases, GroupFilter = row.Ldap.GroupFilter, SyncSeconds = row.Ldap.SyncSeconds,
+        Url = row.Url,
+        Tls = row.Ldap.Tls,
+        Ca = row.Ca.IsEmpty ? null : row.Ca.ToStringUtf8(),
+        BindDn = row.Ldap.BindDn,
+        UserBases = row.Ldap.UserBases,
+        UserFilter = row.Ldap.UserFilter,
+        GroupBases = row.Ldap.GroupBases,
+        GroupFilter = row.Ldap.GroupFilter,
+        SyncSeconds = row.Ldap.SyncSeconds,
     };
 
     internal IdentityRow ToRow(string account)
@@ -85,13 +91,21 @@ public sealed record LdapConfiguration
         var url = new Uri(Url);
         return new IdentityRow
         {
-            Kind = IdentityType.IdentityProvider, Id = LdapProvider.Id, Name = LdapProvider.Id,
+            Kind = IdentityType.IdentityProvider,
+            Id = LdapProvider.Id,
+            Name = LdapProvider.Id,
             Url = $"{url.Scheme}://{url.Host}:{(url.Port < 0 ? LdapsPort : url.Port)}",
             Ca = Ca is null ? ByteString.Empty : ProviderActions.CertificatesOf(Ca),
             Ldap = new LdapSettings
             {
-                Account = account, Tls = Tls, BindDn = BindDn, UserBases = { UserBases }, UserFilter = UserFilter,
-                GroupBases = { GroupBases }, GroupFilter = GroupFilter, SyncSeconds = (uint)SyncSeconds,
+                Account = account,
+                Tls = Tls,
+                BindDn = BindDn,
+                UserBases = { UserBases },
+                UserFilter = UserFilter,
+                GroupBases = { GroupBases },
+                GroupFilter = GroupFilter,
+                SyncSeconds = (uint)SyncSeconds,
             },
         };
     }

@@ -20,7 +20,9 @@ public sealed class LdapSyncJob(Gate gate)
     /// <summary>The job. It fails while some users cannot be compared.</summary>
     public Job Job => new("LDAP sync", JobEffects.None, TimeSpan.FromSeconds(PollSeconds), RoundAsync)
     {
-        Place = JobPlace.Leader, FirstPause = TimeSpan.FromSeconds(1), Tolerates = error => error is StoreException,
+        Place = JobPlace.Leader,
+        FirstPause = TimeSpan.FromSeconds(1),
+        Tolerates = error => error is StoreException,
     };
 
     private async Task RoundAsync(JobRound round)

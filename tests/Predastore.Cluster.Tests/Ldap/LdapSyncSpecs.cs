@@ -49,6 +49,8 @@ public sealed class LdapSyncSpecs : SlapdSpecs
         AWSCredentials key = await Store.AddKeyAsync("ldap:alice"), other = await Store.AddKeyAsync("ldap:bob");
         AWSCredentials session = (await Store.SignInAsync("alice")).Session;
 
+        // The first write compiles its code, which can outlast the directory's timeout on a busy machine.
+        Assert.True(await Store.CanWriteAsync(key) && await Store.CanWriteAsync(session));
         Signals.Send(Ldap.ProcessId, Signals.Stop);
         Task<string> test = AdminAsync("ldap test", Refused);
         Task<SignIn[]> signIns = Task.WhenAll(Enumerable.Range(0, 50).Select(_ => Store.SignInAsync("alice")));

@@ -69,10 +69,14 @@ internal static class LdapCommands
             {
                 Configuration = new LdapConfiguration
                 {
-                    Url = flags.GetRequiredValue(url), Tls = flags.GetValue(tls) ?? "verify",
-                    Ca = flags.GetValue(ca) is { } pem ? ReadFile(pem) : null, BindDn = flags.GetValue(bindDn) ?? "",
-                    UserBases = flags.GetRequiredValue(userBases), UserFilter = flags.GetRequiredValue(userFilter),
-                    GroupBases = flags.GetValue(groupBases) ?? [], GroupFilter = flags.GetValue(groupFilter) ?? "",
+                    Url = flags.GetRequiredValue(url),
+                    Tls = flags.GetValue(tls) ?? "verify",
+                    Ca = flags.GetValue(ca) is { } pem ? ReadFile(pem) : null,
+                    BindDn = flags.GetValue(bindDn) ?? "",
+                    UserBases = flags.GetRequiredValue(userBases),
+                    UserFilter = flags.GetRequiredValue(userFilter),
+                    GroupBases = flags.GetValue(groupBases) ?? [],
+                    GroupFilter = flags.GetValue(groupFilter) ?? "",
                     SyncSeconds = (long?)flags.GetValue(interval)?.TotalSeconds ?? LdapConfiguration.SyncSecondsDefault,
                 },
                 BindPassword = flags.GetValue(password) is { } file ? ReadFile(file).TrimEnd('\r', '\n') : "",
