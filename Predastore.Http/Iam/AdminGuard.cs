@@ -86,6 +86,11 @@ internal sealed class AdminGuard(IamCall call)
         if (await _stored.AdministersAsync(row))
             return "it would have admin permissions";
 
+        // MinIO lets no directory user create a key of the root, so an imported policy must not either.
+        if (old is null && row is { Kind: IdentityType.IdentityKey } && row.Owner == call.Account
+            && call.Caller.Signer?.Directory is not null)
+            return "it would be a key of the account's root";
+
         // A group of the LDAP directory has members before it has a row.
         old ??= row is { Directory: not null } ? row : null;
         bool isProvider = (old ?? row)?.Kind == IdentityType.IdentityProvider;

@@ -15,7 +15,7 @@ internal sealed class MinioPolicy(string? bucket = null)
     /// <summary>A policy that takes everything away.</summary>
     public const string Nothing = """{"Version":"2012-10-17","Statement":[{"Sid":"NothingIsAllowed","Effect":"Deny","Action":"*","Resource":"*"}]}""";
 
-    private const string TypeKey = "aws:PrincipalType", UserId = "aws:userid", UserName = "aws:username", UserDn = "ldap:user";
+    private const string TypeKey = "aws:PrincipalType";
 
     // What is left of a policy that allowed nothing in MinIO. It can replace a wider text, and other policies still count.
     private const string Idle = """
@@ -40,7 +40,7 @@ internal sealed class MinioPolicy(string? bucket = null)
     /// <summary>See <see cref="MinioRights.OnlyNarrows"/>.</summary>
     public bool OnlyNarrows { get; init; }
 
-    /// <summary>True if directory users may get the policy. In MinIO their <c>aws:userid</c> is their DN.</summary>
+    /// <summary>True if directory users may get the policy. See <see cref="MinioUserKeys"/>.</summary>
     public bool HasDirectory { get; init; }
 
     /// <summary>True if the translation allows an admin action.</summary>
@@ -137,24 +137,24 @@ internal sealed class MinioPolicy(string? bucket = null)
         }
     }
 
-    // No key has both the name of a local user and the DN of a directory user, so each kind gets its own statements.
     private JsonObject[] Convert(JsonObject from)
     {
-        if (!HasDirectory || !from.ToJsonString().Contains(UserId, StringComparison.OrdinalIgnoreCase))
-            return Convert(from, UserName);
-        return [.. Convert(from, UserName).Select(one => Limit(one, isLocal: true)),
-            .. Convert(from, UserDn).Select(one => Limit(one, isLocal: false))];
+        var local = new MinioUserKeys(IsOfDirectory: false, Allows: TextOf(from["Effect"]) == "Allow");
+        if (!HasDirectory || !MinioUserKeys.NeedsBoth(from.ToJsonString(), local.Allows))
+            return Convert(from, local);
+        return [.. Convert(from, local).Select(one => Limit(one, isLocal: true)),
+            .. Convert(from, local with { IsOfDirectory = true }).Select(one => Limit(one, isLocal: false))];
 
         static JsonObject Limit(JsonObject statement, bool isLocal)
         {
             JsonNode absent = (statement["Condition"] ??= new JsonObject())["Null"] ??= new JsonObject();
-            return absent.AsObject().TryAdd(UserDn, isLocal ? "true" : "false")
+            return absent.AsObject().TryAdd(MinioUserKeys.Dn, isLocal ? "true" : "false")
                 ? statement
-                : throw new FormatException($"It has two conditions on {UserDn}");
+                : throw new FormatException($"It has two conditions on {MinioUserKeys.Dn}");
         }
     }
 
-    private JsonObject[] Convert(JsonObject from, string userId)
+    private JsonObject[] Convert(JsonObject from, MinioUserKeys user)
     {
         bool allows = TextOf(from["Effect"]) is "Allow" or "Deny" ? TextOf(from["Effect"]) == "Allow" : throw new FormatException("Its effect is neither Allow nor Deny");
         if (bucket is not null && !IsForEverybody(from["Principal"]))
@@ -174,7 +174,7 @@ internal sealed class MinioPolicy(string? bucket = null)
         if (idle.Length > 0)
             _losses.Add($"No effect in Predastore: {string.Join(", ", idle)}");
 
-        if (named.Actions.Count == 0 || ConditionOf(from["Condition"], allows, userId) is not { } condition
+        if (named.Actions.Count == 0 || ConditionOf(from["Condition"], allows, user) is not { } condition
             || (bucket is not null && !LimitToAnonymous(named, condition)))
             return [];
         MinioRights[] parts = TranslatesAdmin ? PartsWithAdmin(named) : PartsOf(named.WithObjectPatterns());
@@ -182,7 +182,7 @@ internal sealed class MinioPolicy(string? bucket = null)
         {
             ["Effect"] = allows ? "Allow" : "Deny",
             [part.HasNotActions ? "NotAction" : "Action"] = ListOf(part.Actions),
-            [part.HasNotResources ? "NotResource" : "Resource"] = ListOf(part.Resources.Select(one => WithUser(one, userId))),
+            [part.HasNotResources ? "NotResource" : "Resource"] = ListOf(part.Resources.Select(user.OfText)),
         })];
         if (statements.Length == 0)
         {
@@ -291,26 +291,19 @@ internal sealed class MinioPolicy(string? bucket = null)
     }
 
     // Null if an Allow would be wider without one of its keys.
-    private JsonObject? ConditionOf(JsonNode? condition, bool allows, string userId)
+    private JsonObject? ConditionOf(JsonNode? condition, bool allows, MinioUserKeys user)
     {
         const string Malformed = "Its condition is malformed";
         var converted = new JsonObject();
         foreach ((string name, JsonNode? keys) in condition is null ? [] : condition as JsonObject ?? throw new FormatException(Malformed))
         {
-            var kept = new JsonObject();
             foreach ((string key, JsonNode? values) in keys as JsonObject ?? throw new FormatException(Malformed))
             {
-                string here = key.ToLowerInvariant() switch
-                {
-                    UserId => userId,
-
-                    // MinIO gives this key a value for local users too.
-                    "ldap:username" when !allows && TranslatesAdmin => UserName,
-                    _ => key,
-                };
+                (string test, string here) = OnlyNarrows ? (name, key) : user.OfCondition(name, key);
                 if (IsKnown(here) && !(TranslatesAdmin && HasValueOnlyInMinio(here)))
                 {
-                    if (!kept.TryAdd(here, ListOf(ValuesOf(values).Select(value => WithUser(value, userId)))))
+                    JsonObject kept = (converted[test] ??= new JsonObject()).AsObject();
+                    if (!kept.TryAdd(here, ListOf(ValuesOf(values).Select(value => user.OfValue(key, value)))))
                         throw new FormatException($"It has two conditions on {here}");
                     continue;
                 }
@@ -320,9 +313,6 @@ internal sealed class MinioPolicy(string? bucket = null)
                 if (allows)
                     return null;
             }
-
-            if (kept.Count > 0)
-                converted[name] = kept;
         }
 
         return converted;
@@ -336,9 +326,6 @@ internal sealed class MinioPolicy(string? bucket = null)
     private bool HasValueOnlyInMinio(string key) => key == "svc:DurationSeconds" || (HasDirectory && key == "jwt:groups");
 
     private static bool IsForEverybody(JsonNode? principal) => TextOf(principal) == "*" || (principal is JsonObject named && TextsOf(named["AWS"]).Contains("*"));
-
-    private static string WithUser(string text, string userId)
-        => text.Replace("${aws:userid}", $"${{{userId}}}", StringComparison.OrdinalIgnoreCase);
 
     private static string? TextOf(JsonNode? node) => node is JsonValue value && value.TryGetValue(out string? text) ? text : null;
 

@@ -27,7 +27,7 @@ internal sealed class IdentityImport(IamApi api, IamCaller caller, bool dryRun, 
         try
         {
             await api.RunAsync(caller, "ImportIdentities", NoParameters, Attempt, cancel);
-            return await ConfirmAsync(results, ldap, cancel);
+            return await ConfirmAsync(items, results, ldap, cancel);
         }
         catch (TooLargeException) when (items.Count == 1)
         {
@@ -50,7 +50,7 @@ internal sealed class IdentityImport(IamApi api, IamCaller caller, bool dryRun, 
 
     // Without this, the keys of directory users would not work until the next sync.
     private async Task<IReadOnlyList<ImportResult>> ConfirmAsync(
-        IReadOnlyList<ImportResult> results, IdentityRow? ldap, CancellationToken cancel)
+        IReadOnlyList<ImportedItem> items, IReadOnlyList<ImportResult> results, IdentityRow? ldap, CancellationToken cancel)
     {
         string[] names = [.. results.Where(IsDirectoryUser).Select(result => result.Name)];
         if (names.Length == 0 || dryRun)
@@ -60,11 +60,19 @@ internal sealed class IdentityImport(IamApi api, IamCaller caller, bool dryRun, 
             ? LdapProvider.NotConfigured
             : (await new LdapSync(api.Gate) { Only = await reader.PeekAsync(IdentityType.IdentityUser, names) }
                 .RunAsync(ldap, cancel)).Error;
-        Dictionary<string, string> revoked = (await reader.PeekAsync(IdentityType.IdentityUser, names))
-            .ToDictionary(user => user.Folded, user => user.Directory.Revoked);
-        return [.. results.Select(one => IsDirectoryUser(one) && revoked.GetValueOrDefault(Arns.Fold(one.Name)) is [_, ..] why
-            ? one with { Note = $"The user has no access: {why}. {error}".TrimEnd() }
-            : one)];
+        Dictionary<string, DirectoryEntry> entries = (await reader.PeekAsync(IdentityType.IdentityUser, names))
+            .ToDictionary(user => user.Folded, user => user.Directory);
+        return [.. results.Zip(
+            items, (one, item) => IsDirectoryUser(one) ? one with { Note = NoteOf((ImportedUser)item) } : one)];
+
+        string? NoteOf(ImportedUser user) => entries.GetValueOrDefault(Arns.Fold(user.Name)) switch
+        {
+            { Revoked: [_, ..] why } => $"The user has no access: {why}. {error}".TrimEnd(),
+            { Login: var login } when login != (user.Login ?? login)
+                => $"Policies saw the login name {user.Login} in MinIO, and now see {login}, as the directory spells it. "
+                    + "Check prefixes and conditions with that name.",
+            _ => null,
+        };
 
         static bool IsDirectoryUser(ImportResult result) => result.Kind == "user" && DirectoryNames.IsName(result.Name);
     }

@@ -101,7 +101,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
             row.Policies.Clear();
             row.Policies.AddRange(PolicyIds(policies));
         }
-        catch (IamError error) when (old is null)
+        catch (IamError error) when (old is not { Policies.Count: > 0 })
         {
             // Without a row, the person could still sign in through a group, and a Deny of this mapping would be missing.
             row.Inactive = true;
@@ -110,6 +110,9 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
                 + $"'mc admin {Arns.NameOf(kind)} enable'.");
         }
 
+        // A sign-in creates a row without policies, which must not keep a Deny of the source out.
+        if (old is { Policies.Count: 0 } && row.Policies.Count > 0)
+            old = null;
         string? difference = old is null || old.Policies.ToHashSet().SetEquals(row.Policies)
             ? null
             : await TellAsync(IdentityType.IdentityPolicy, "policies", old.Policies, policies);

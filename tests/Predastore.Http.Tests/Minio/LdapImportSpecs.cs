@@ -23,7 +23,8 @@ public sealed class LdapImportSpecs : IAsyncLifetime, IDisposable
     {
         string dn = Slapd.DnOf("alice");
         Set("stsuser_mappings", dn, "{'policy':'readwrite'}");
-        Set("svcaccts", Alice.Id, $"{{'parent':'{dn}','secretKey':'{Alice.Secret}','claims':{{'ldapUser':'{dn}'}}}}");
+        Set("svcaccts", Alice.Id,
+            $"{{'parent':'{dn}','secretKey':'{Alice.Secret}','claims':{{'ldapUser':'{dn}','ldapUsername':'ALICE'}}}}");
         return _iam.InitializeAsync();
     }
 
@@ -133,6 +134,38 @@ public sealed class LdapImportSpecs : IAsyncLifetime, IDisposable
         await _iam.Door.McAsync("POST idp/ldap/policy/detach", change);
 
         Assert.Equal(403, (await _iam.Door.Mc("GET groups", "", Alice).SendAsync()).Status);
+    }
+
+    [Theory]
+    [InlineData("'ldap:username':'alice'")]
+    [InlineData("'aws:username':'ALICE'")]
+    [InlineData("'aws:principaltype':'AssumedRole'")]
+    public async Task Deny_should_reach_a_known_directory_user_whose_name_a_local_user_has(string condition)
+    {
+        await _iam.UserAsync("alice");
+        await ConfigureAsync();
+        await _iam.Door.McAsync("PUT idp/ldap/add-service-account", "{'targetUser':'alice'}");
+        Set("policies", "readwrite", "{'Statement':[{'Effect':'Allow','Action':'s3:*','Resource':'*'},"
+            + "{'Effect':'Deny','Action':'s3:CreateBucket','Resource':'*','Condition':{'StringEquals':{" + condition + "}}}]}");
+
+        Assert.Matches("login name ALICE in MinIO, and now see alice", await ImportAsync());
+
+        Assert.Equal("200", await _iam.S3Async(Alice, "GET", "/"));
+        Assert.Equal("403 AccessDenied", await _iam.S3Async(Alice, "PUT", "/bucket"));
+    }
+
+    [Fact]
+    public async Task Directory_user_who_manages_keys_should_not_create_one_of_the_root()
+    {
+        await ConfigureAsync();
+        Set("policies", "readwrite", "{'Statement':[{'Effect':'Allow','Action':'admin:CreateServiceAccount'}]}");
+        await ImportAsync();
+        await _iam.AdminAsync("EnableAdminPolicy", ("PolicyName", "readwrite"));
+
+        Assert.Equal((200, 403), (await AddAsync("bob"), await AddAsync(WireDoor.Main.Id)));
+
+        async Task<int> AddAsync(string user)
+            => (await _iam.Door.Mc("PUT add-service-account", $"{{'targetUser':'{user}'}}", Alice).SendAsync()).Status;
     }
 
     // The texts that release 0.4.0 stored from an archive and from a volume.
