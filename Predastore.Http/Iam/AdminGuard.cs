@@ -13,7 +13,7 @@ namespace Predastore.Http.Iam;
 internal sealed class AdminGuard(IamCall call)
 {
     private readonly AdminIdentities _stored = new(call);
-    private List<IdentityRow>? _administrators;
+    private List<IdentityRow>? _holders, _administrators;
 
     /// <summary>Why the admin actions in a policy that the call writes or attaches have no effect; null if they have.</summary>
     public static async Task<string?> FindBarAsync(IamCall call, IdentityRow policy)
@@ -59,6 +59,8 @@ internal sealed class AdminGuard(IamCall call)
 
     private static bool Reactivates(IdentityRow? old, IdentityRow? row) => (old?.Inactive, row?.Inactive) is (true, false);
 
+    private static bool IsDirectoryGroup(IdentityRow row) => row is { Kind: IdentityType.IdentityGroup, Directory: not null };
+
     private static bool TrustsProvider(IdentityRow role) => role.Kind == IdentityType.IdentityRole
         && PolicyTexts.Read(role.Document.Span, PolicyKind.Trust).Statements
             .Any(statement => statement.Principals!.Items.Any(item => item.Name.Kind == PrincipalNameKind.Federated));
@@ -79,6 +81,11 @@ internal sealed class AdminGuard(IamCall call)
             key.Delegated = !(isTrusted && isNew) || call.Caller.CopiesPolicies;
     }
 
+    private async Task<bool> DeniesAdminActionAsync(IdentityRow group)
+        => (await _stored.FindAsync(IdentityType.IdentityPolicy, group.Policies)).Select(one => PolicyTexts.Default(one).Text)
+            .Concat(group.Inline.Select(inline => inline.Text))
+            .SelectMany(text => PolicyTexts.Read(text.Span, PolicyKind.Identity).Statements).Any(ScopedActions.CanDenyAdmin);
+
     private async Task<string?> FindProtectionAsync(IdentityRow? old, IdentityRow? row)
     {
         if (await _stored.AdministersAsync(old))
@@ -98,11 +105,20 @@ internal sealed class AdminGuard(IamCall call)
             return null;
 
         // An ordinary policy can restrict an administrator, with a Deny or as a boundary.
-        _administrators ??= await _stored.AmongAsync(await PolicyActions.UsersAsync(call, ""));
+        _holders ??= await PolicyActions.UsersAsync(call, "");
+        _administrators ??= await _stored.AmongAsync(_holders);
         if (isProvider)
             return _administrators.Exists(TrustsProvider) ? "administrators sign in through the account's providers" : null;
         List<IdentityRow> groups =
             await _stored.FindAsync(IdentityType.IdentityGroup, _administrators.SelectMany(user => user.Groups));
+
+        // The store does not know the groups of a directory user who has not signed in yet.
+        if (_administrators.Exists(IsDirectoryGroup))
+        {
+            foreach (IdentityRow group in _holders.Where(IsDirectoryGroup))
+                groups.AddRange(await DeniesAdminActionAsync(group) ? [group] : []);
+        }
+
         return _administrators.Concat(groups)
             .Any(holder => holder.Id == old!.Id || holder.Boundary == old.Id || holder.Policies.Contains(old.Id)
                 || holder.Groups.Contains(old.Id))

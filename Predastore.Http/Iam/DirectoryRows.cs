@@ -16,6 +16,9 @@ internal static class DirectoryRows
 {
     public const string Replaced = "replaced by another entry with the same DN";
 
+    public const string AfterReplacement = "An administrator must run 's3d admin user remove' if it is a new person, "
+        + "or 's3d admin ldap sync --accept-new-ids' if it is the same one.";
+
     /// <summary>The store itself, as it records what the directory says.</summary>
     public static IamCaller Writer(string account, string name)
         => new(PolicyPrincipal.Root(account), account, name, "", "", new RequestKeys()) { ManagesAdministrators = true };
@@ -54,7 +57,9 @@ internal static class DirectoryRows
             LdapEntry entry = await LdapWorkers.Administration.RunAsync(provider, call.Gate.Masters, Find, call.Cancel)
                 ?? throw new IamError("NoSuchEntity", 404,
                     $"The LDAP directory has no {Arns.NameOf(kind)} {dnOrLogin} in the configured search. Check its full DN.");
-            return await FindOrAddAsync(call, kind, entry);
+            return await FindOrAddAsync(call, kind, entry) is { Directory.Revoked: not Replaced } row
+                ? row
+                : throw IamError.Invalid($"The user {entry.Dn} was {Replaced}. {AfterReplacement}");
         }
         catch (LdapStepException error)
         {
@@ -78,12 +83,19 @@ internal static class DirectoryRows
     {
         string dn = Normalized(entry.Dn);
         IdentityRow? row = await FindAsync(call, kind, dn);
+
+        // A person who was moved or renamed keeps their row, because a new one would lack their status and their Denies.
+        if (row is null && IsKnown(entry.Id))
+        {
+            row = await DirectoryNames.UsersAsync(call.Gate.Store, call.Account, call.Cancel)
+                .FirstOrDefaultAsync(user => user.Directory.EntryId == entry.Id, call.Cancel);
+        }
+
+        // Only an administrator can tell a new person from a rebuilt directory.
         if (row is not null && IsAnotherPerson(row, entry))
         {
             await UpdateAsync(call, row, new LdapEntry(dn) { Revoked = Replaced });
-            row.Name = DirectoryNames.Former(row);
-            call.Put(row);
-            row = null;
+            return row;
         }
 
         if (row is null)

@@ -62,7 +62,9 @@ internal sealed class LdapSignIn(Gate gate)
         call.RequireNothing(Arns.Of(user));
         List<IdentityRow> groups = await call.FindAsync(IdentityType.IdentityGroup, user.Groups);
         IamError? refusal = null;
-        if (new PrincipalBuilder(groups).IsDisabled(user))
+        if (user.Directory.Revoked == DirectoryRows.Replaced)
+            refusal = Refused($"The user {entry.Dn} was {DirectoryRows.Replaced}. {DirectoryRows.AfterReplacement}");
+        else if (new PrincipalBuilder(groups).IsDisabled(user))
             refusal = Refused($"The user {entry.Dn} is {(entry.Revoked.Length > 0 ? entry.Revoked : "disabled")}.");
         else if (!groups.Append(user).Any(DirectoryRows.HasPolicy))
             refusal = Refused($"No policy is attached to {entry.Dn} or to one of its groups. Ask an administrator for access.");

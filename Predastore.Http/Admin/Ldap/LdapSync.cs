@@ -59,9 +59,10 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
         return new LdapSyncResult(_checked, _changed, _error);
     }
 
-    private static bool CheckSearches(LdapDirectory directory)
+    private bool CheckSearches(LdapDirectory directory)
     {
-        directory.CheckSearches();
+        directory.CheckSearches(needsGroups: false);
+        _error ??= directory.GroupFault;
         return true;
     }
 
@@ -78,13 +79,13 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
     {
         // A fault that hits everybody ends the sync, instead of costing a timeout for each user.
         if (_error is not null)
-            directory.CheckSearches();
+            CheckSearches(directory);
         List<(IdentityRow, LdapEntry)> found = [];
         while (waiting.TryDequeue(out IdentityRow? user))
         {
             try
             {
-                found.Add((user, directory.ReadUser(user.Directory.Dn, gate.Time.GetUtcNow(), user.Directory.Login)));
+                found.Add((user, directory.ReadUser(user.Directory.Dn, gate.Time.GetUtcNow(), user.Directory)));
             }
             catch (LdapStepException error)
             {
@@ -93,6 +94,7 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
             }
         }
 
+        _error ??= directory.GroupFault;
         return found;
     }
 

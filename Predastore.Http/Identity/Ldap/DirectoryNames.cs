@@ -24,9 +24,6 @@ internal static class DirectoryNames
 
     public static string Of(string dn) => Prefix + DistinguishedName.ForArn(dn);
 
-    /// <summary>The name of a user whose DN now belongs to another person.</summary>
-    public static string Former(IdentityRow user) => $"former-{user.Id}-{Of(user.Directory.Dn)}";
-
     public static bool IsGroupId(string id) => id.StartsWith(GroupIdPrefix, StringComparison.Ordinal);
 
     public static string GroupId(string account, string dn) => GroupIdPrefix
@@ -57,7 +54,7 @@ internal static class DirectoryNames
     /// <exception cref="IamError">UnmodifiableEntity.</exception>
     public static void RequireUnedited(IdentityRow row)
     {
-        if (row.Directory is { } entry && (row.Path != Path || (row.Name != Of(entry.Dn) && row.Name != Former(row))))
+        if (row.Directory is { } entry && (row.Path != Path || row.Name != Of(entry.Dn)))
             throw Unmodifiable("A user or group of the LDAP directory cannot be renamed.");
         if (!row.Groups.Where(IsGroupId).ToHashSet()
             .SetEquals(row.Directory?.Groups.Select(dn => GroupId(row.Account, dn)) ?? []))

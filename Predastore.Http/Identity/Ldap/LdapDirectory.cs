@@ -22,12 +22,23 @@ internal sealed class LdapDirectory(LdapSession session, LdapSettings settings)
         .. LdapFilter.LoginAttributes(settings.UserFilter).Select(attribute => attribute.Name).Distinct(),
     ];
 
+    /// <summary>The first group search of a sync that has failed on a working connection.</summary>
+    public string? GroupFault { get; private set; }
+
     /// <summary>Runs both searches once, which checks their base DNs and the syntax of their filters.</summary>
-    public void CheckSearches()
+    /// <param name="needsGroups">False for a sync, which can revoke users without the group search.</param>
+    public void CheckSearches(bool needsGroups = true)
     {
         const string Nobody = "predastore-test";
         FindDns(Nobody);
-        GroupsOf(Nobody, $"cn={Nobody}");
+        try
+        {
+            GroupsOf(Nobody, $"cn={Nobody}");
+        }
+        catch (LdapStepException error) when (!needsGroups && !session.HasTimedOut)
+        {
+            GroupFault ??= error.Message;
+        }
     }
 
     /// <inheritdoc cref="LdapSession.HasPassword"/>
@@ -44,8 +55,8 @@ internal sealed class LdapDirectory(LdapSession session, LdapSettings settings)
     /// <summary>The state of a user. The entry has no id if the DN is not that of a user.</summary>
     /// <param name="dn">The user.</param>
     /// <param name="now">For accounts that expire.</param>
-    /// <param name="knownLogin">A login name that the user keeps even if another entry has taken it too.</param>
-    public LdapEntry ReadUser(string dn, DateTimeOffset now, string knownLogin = "")
+    /// <param name="known">For a sync: the stored state. The user keeps that login name even if another entry has it too.</param>
+    public LdapEntry ReadUser(string dn, DateTimeOffset now, Actors.Metadata.DirectoryEntry? known = null)
     {
         if (!settings.UserBases.Any(top => DistinguishedName.IsWithin(dn, top))
             || session.Read(UserSearch, dn, _attributes) is not { } user)
@@ -60,11 +71,24 @@ internal sealed class LdapDirectory(LdapSession session, LdapSettings settings)
             return new LdapEntry(dn) { Revoked = "not matched by the user filter under a readable, unique login name" };
         byte[]? id = Values(user, "objectGUID").Concat(Values(user, "entryUUID")).FirstOrDefault();
         var entry = new LdapEntry(DnOf(user)) { Login = login, Id = id is null ? UnknownId : Convert.ToBase64String(id) };
-        return IsDisabled(user, now)
-            ? entry with { Revoked = "disabled or expired in the directory" }
-            : entry with { Groups = GroupsOf(login, user.DistinguishedName) };
+        if (IsDisabled(user, now))
+            return entry with { Revoked = "disabled or expired in the directory" };
+        try
+        {
+            return entry with { Groups = GroupsOf(login, user.DistinguishedName) };
+        }
+        catch (LdapStepException error) when (known is { Revoked: "" } && !session.HasTimedOut)
+        {
+            // A size limit or a missing base DN must not keep a user in a group that they have left.
+            GroupFault ??= $"{error.Message} (for {entry.Dn})";
+            string filter = LdapFilter.Fill(settings.GroupFilter, login, user.DistinguishedName);
+            return entry with
+            {
+                Groups = [.. known.Groups.Where(group => !session.Mismatches(GroupSearch, group, filter, NoAttributes))],
+            };
+        }
 
-        bool IsOwn(string name) => FindDns(name) is var found && (found.Count == 1 || name == knownLogin)
+        bool IsOwn(string name) => FindDns(name) is var found && (found.Count == 1 || name == known?.Login)
             && found.Select(DistinguishedName.Fold).Contains(DistinguishedName.Fold(user.DistinguishedName));
     }
 

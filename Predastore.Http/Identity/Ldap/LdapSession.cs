@@ -27,6 +27,9 @@ internal sealed class LdapSession(IdentityRow provider, string lookupPassword, A
     private readonly CancellationTokenSource _deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
     private LdapConnection? _connection;
 
+    /// <summary>True once a timeout has closed the connection.</summary>
+    public bool HasTimedOut => _deadline.IsCancellationRequested;
+
     public void Open()
     {
         Step("load library", LdapLibrary.Load);
@@ -61,6 +64,10 @@ internal sealed class LdapSession(IdentityRow provider, string lookupPassword, A
     /// <summary>The entry of a DN; null if there is none.</summary>
     public SearchResultEntry? Read(string step, string dn, params string[] attributes)
         => Send(step, new SearchRequest(dn, "(objectClass=*)", SearchScope.Base, attributes))?.FirstOrDefault();
+
+    /// <summary>True if an entry exists, and does not match a filter.</summary>
+    public bool Mismatches(string step, string dn, string filter, params string[] attributes)
+        => Send(step, new SearchRequest(dn, filter, SearchScope.Base, attributes)) is [];
 
     /// <summary>All entries below some base DNs that match a filter.</summary>
     public List<SearchResultEntry> Search(string step, IEnumerable<string> bases, string filter, params string[] attributes) =>
@@ -131,7 +138,7 @@ internal sealed class LdapSession(IdentityRow provider, string lookupPassword, A
             or OutboundRefusedException or AsnContentException or OperationCanceledException)
         {
             cancel.ThrowIfCancellationRequested();
-            throw new LdapStepException(step, _deadline.IsCancellationRequested
+            throw new LdapStepException(step, HasTimedOut
                 ? $"no response within {StepTimeout.TotalSeconds} s"
                 : SafeText.Line(error.GetBaseException().Message).TrimEnd('.'));
         }

@@ -1,5 +1,6 @@
 using System.Net;
 using Amazon.Runtime;
+using Predastore.Cluster.Tests.Administrators;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
@@ -84,6 +85,37 @@ public sealed class LdapSyncSpecs : SlapdSpecs
         }
     }
 
+    [Fact]
+    public async Task Restrictions_should_survive_a_rename_a_user_manager_and_a_failing_group_search()
+    {
+        AWSCredentials alice = await Store.AddKeyAsync("ldap:alice"), bob = await Store.AddKeyAsync("ldap:bob");
+        using HttpClient node = OneServer.Http();
+        node.BaseAddress = new Uri(Store.Url);
+        var root = new Person(OneServer.User, OneServer.Password);
+        await root.RunAsync(node, "SetPolicy", "PolicyName=no", "PolicyDocument=" + AdminMatrix.Allow("*").Replace("Allow", "Deny"));
+
+        // Carol is in both groups, and has no row yet.
+        string limited = $"cn=limited,{Slapd.Groups}";
+        Ldap.Modify($"dn: {limited}\nobjectClass: groupOfNames\nmember: {Slapd.DnOf("carol")}");
+        await AdminAsync($"policy grant --group ldap:cn=admins,{Slapd.Groups} --policy ClusterAdministrator");
+        await AdminAsync($"policy grant --group ldap:{limited} --policy no");
+        Person manager = await root.RunAsync(node, "AddUser", "UserName=manager", "Policies.member.1=IAMFullAccess");
+        Assert.Contains("applies to an administrator", await manager.FormAsync(node, "iam",
+            $"Action=DetachGroupPolicy&GroupName=ldap:{Uri.EscapeDataString(limited)}&PolicyArn=arn:aws:iam::123456789012:policy/no"));
+
+        await AdminAsync("policy grant --user ldap:dave --policy no");
+        Ldap.Modify($"dn: {Slapd.DnOf("dave")}\nchangetype: modrdn\nnewrdn: cn=dave\ndeleteoldrdn: 0");
+        Ldap.Change(Slapd.Developers, "add", "member", $"cn=dave,{Slapd.People}");
+        Assert.False(await Store.CanWriteAsync((await Store.SignInAsync("dave")).Session));
+
+        await SetAsync($"{Plain} {Searches.Replace("ou=groups", "ou=none")} --skip-test");
+        Assert.True(await Store.CanWriteAsync(alice) && await Store.CanWriteAsync(bob));
+        Ldap.Change(Slapd.Developers, "delete", "member", Alice);
+        Ldap.Remove(Bob);
+        Assert.Contains("does not exist", await AdminAsync("ldap sync", Refused));
+        Assert.False(await Store.CanWriteAsync(alice) || await Store.CanWriteAsync(bob));
+    }
+
     private async Task ReplaceAliceAsync(AWSCredentials key)
     {
         await SetAsync($"{Plain} {Searches}");
@@ -99,6 +131,9 @@ public sealed class LdapSyncSpecs : SlapdSpecs
 
         Ldap.Remove(Alice);
         Ldap.AddUser(Alice, "alice", "newcomer");
+        Assert.Equal(HttpStatusCode.BadRequest, (await Store.SignInAsync("alice", "newcomer")).Status);
+        Assert.False(await Store.CanWriteAsync(key));
+        await AdminAsync("user remove --name ldap:alice");
         Assert.True(await Store.CanWriteAsync((await Store.SignInAsync("alice", "newcomer")).Session));
         Assert.False(await Store.CanWriteAsync(key));
     }
