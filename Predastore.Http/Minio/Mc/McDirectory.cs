@@ -9,12 +9,9 @@ namespace Predastore.Http.Minio.Mc;
 /// <summary>mc names a directory user by DN or login name, and a directory group by DN.</summary>
 internal static class McDirectory
 {
-    public static string NameOf(IdentityRow row) => IsCurrent(row) ? row.Directory.Dn : row.Name;
+    public static string NameOf(IdentityRow row) => row.Directory?.Dn ?? row.Name;
 
-    /// <summary>False for a local row, and for a user whose DN now belongs to another person.</summary>
-    public static bool IsCurrent(IdentityRow row) => row.Directory is not null && DirectoryNames.IsName(row.Name);
-
-    public static bool HasName(IdentityRow row, string name) => row.Name == name || (IsCurrent(row)
+    public static bool HasName(IdentityRow row, string name) => row.Name == name || (row.Directory is not null
         && (DistinguishedName.Normalize(name) is { } dn
             ? DistinguishedName.Fold(dn) == DistinguishedName.Fold(row.Directory.Dn)
             : row.Directory.Login.Equals(name, StringComparison.OrdinalIgnoreCase)));

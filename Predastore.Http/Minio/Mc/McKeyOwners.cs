@@ -38,7 +38,7 @@ internal static class McKeyOwners
         if (asked.IsSelfService || !AdminRights.Allows(call.Caller.Key, "admin:ListUsers", call.Caller.Keys))
             throw IamError.Denied(Denied);
         List<IdentityRow> users = await call.ReferringAsync(IdentityType.IdentityUser, "");
-        return asked.IsOfLdap ? users.FindAll(McDirectory.IsCurrent) : [.. users, Root(call)];
+        return asked.IsOfLdap ? users.FindAll(user => user.Directory is not null) : [.. users, Root(call)];
     }
 
     /// <summary>The owner of a key; null if the caller must not see the key.</summary>

@@ -50,7 +50,7 @@ internal static class McPolicyEntities
         };
 
         async Task<List<IdentityRow>> HoldersAsync(IdentityType kind)
-            => (await call.ReferringAsync(kind, "")).FindAll(row => McDirectory.IsCurrent(row) == asked.IsOfLdap);
+            => (await call.ReferringAsync(kind, "")).FindAll(row => (row.Directory is not null) == asked.IsOfLdap);
 
         JsonObject OfUser(IdentityRow user) => new()
         {

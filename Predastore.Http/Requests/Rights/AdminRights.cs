@@ -23,9 +23,15 @@ internal static class AdminRights
     /// <summary>True for a caller with at least one admin action.</summary>
     public static bool AllowsAny(AccessKey? key, IRequestKeys facts) => AdminRoutes.Actions.Any(one => Allows(key, one, facts));
 
-    /// <summary>True if a policy of the caller grants <c>rewind:Restore</c> on some bucket.</summary>
-    public static bool MayRestoreSome(AccessKey? key) => key is not null
-        && key.Principal.Policies.Any(policy => policy.Scope >= ActionScope.Restores && policy.Names(RewindAction.Restore));
+    /// <summary>True if the policies of the caller, and all that limit them, name <c>rewind:Restore</c>.</summary>
+    public static bool MayRestoreSome(AccessKey? key)
+    {
+        return key?.Principal is { } caller && Grant(caller.Policies) && (caller.Boundary is null || Grant([caller.Boundary]))
+            && (caller.SessionPolicies is null || caller.InheritedBounds.Append(caller.SessionPolicies).All(Grant));
+
+        static bool Grant(IReadOnlyList<Policy> policies)
+            => policies.Any(policy => policy.Scope >= ActionScope.Restores && policy.Names(RewindAction.Restore));
+    }
 
     public static Decision Decide(PolicyPrincipal caller, string action, IRequestKeys facts, out AccessRequest request)
     {
