@@ -69,7 +69,11 @@ internal static class AdministratorActions
         var stored = new AdminIdentities(call);
         List<XElement[]> found = [];
         foreach (IdentityRow row in (await stored.AmongAsync(holders)).OrderBy(Arns.Of, StringComparer.Ordinal))
-            found.Add([new("Arn", Arns.Of(row)), new("Policies", string.Join(' ', (await stored.PoliciesAsync(row)).Distinct()))]);
+        {
+            string policies = string.Join(' ', (await stored.PoliciesAsync(row)).Distinct());
+            found.Add([new("Arn", Arns.Of(row)), new("Policies", policies)]);
+        }
+
         return [IamXml.List("Administrators", found, one => one)];
     }
 }

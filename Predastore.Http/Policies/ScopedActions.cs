@@ -44,8 +44,9 @@ internal static class ScopedActions
     }
 
     /// <summary>True for a Deny that applies to some admin action if its conditions hold.</summary>
-    public static bool CanDenyAdmin(PolicyStatement statement) => statement.Effect == PolicyEffect.Deny && CoversCluster(statement)
-        && AdminRoutes.Actions.Any(action => statement.Actions.Matches(action.ToLowerInvariant(), null!));
+    public static bool CanDenyAdmin(PolicyStatement statement)
+        => statement.Effect == PolicyEffect.Deny && CoversCluster(statement)
+            && AdminRoutes.Actions.Any(action => statement.Actions.Matches(action.ToLowerInvariant(), null!));
 
     /// <summary>Why a pattern of an admin action has no effect; null if it has one.</summary>
     public static string? FindIdle(PolicyStatement statement, PatternAt item) => item switch

@@ -2,7 +2,7 @@ using Predastore.Http.Policies;
 
 namespace Predastore.Cluster.Tests.Administrators;
 
-/// <summary>Callers of every kind, each with the routes that must be open to them. The lists do not come from the product.</summary>
+/// <summary>Callers of every kind, each with the routes that must be open to them.</summary>
 internal sealed class AdminMatrix(Person root)
 {
     public static readonly string[] Everything = [.. AdminRoutes.All.Select(route => route.Key)];
@@ -46,7 +46,8 @@ internal sealed class AdminMatrix(Person root)
         Set("limited root key", await root.RunAsync(node, "AddKey", "MayRead.member.1=data"));
         Set("root session", await root.SessionAsync(node, "&Policy=" + Uri.EscapeDataString(Allow("* admin:*"))));
         await AddUserAsync(node, "star", "AdministratorAccess");
-        await root.RunAsync(node, "SetPolicy", "PolicyName=not", "PolicyDocument=" + Allow("s3:*").Replace("Action", "NotAction"));
+        await root.RunAsync(
+            node, "SetPolicy", "PolicyName=not", "PolicyDocument=" + Allow("s3:*").Replace("Action", "NotAction"));
         await AddUserAsync(node, "not-action", "not");
     }
 

@@ -29,7 +29,7 @@ internal sealed record Person(string? Id = null, string Secret = "", string? Tok
     /// <summary>Calls an identity action with parameters like <c>UserName=ann</c>.</summary>
     public Task<(int Status, string Body)> TryAsync(HttpClient node, string action, params string[] pairs) => SendAsync(
         node, "POST", "/_/admin/identity/change", JsonSerializer.Serialize(
-            new { action, parameters = pairs.Select(pair => pair.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]) }));
+            new { action, parameters = pairs.Select(one => one.Split('=', 2)).ToDictionary(one => one[0], one => one[1]) }));
 
     /// <summary>The same for an action that must succeed. Returns the key that it has created, if any.</summary>
     public async Task<Person> RunAsync(HttpClient node, string action, params string[] pairs)

@@ -92,7 +92,8 @@ public sealed class LdapSyncSpecs : SlapdSpecs
         using HttpClient node = OneServer.Http();
         node.BaseAddress = new Uri(Store.Url);
         var root = new Person(OneServer.User, OneServer.Password);
-        await root.RunAsync(node, "SetPolicy", "PolicyName=no", "PolicyDocument=" + AdminMatrix.Allow("*").Replace("Allow", "Deny"));
+        await root.RunAsync(
+            node, "SetPolicy", "PolicyName=no", "PolicyDocument=" + AdminMatrix.Allow("*").Replace("Allow", "Deny"));
 
         // Carol is in both groups, and has no row yet.
         string limited = $"cn=limited,{Slapd.Groups}";
@@ -101,7 +102,8 @@ public sealed class LdapSyncSpecs : SlapdSpecs
         await AdminAsync($"policy grant --group ldap:{limited} --policy no");
         Person manager = await root.RunAsync(node, "AddUser", "UserName=manager", "Policies.member.1=IAMFullAccess");
         Assert.Contains("applies to an administrator", await manager.FormAsync(node, "iam",
-            $"Action=DetachGroupPolicy&GroupName=ldap:{Uri.EscapeDataString(limited)}&PolicyArn=arn:aws:iam::123456789012:policy/no"));
+            $"Action=DetachGroupPolicy&GroupName=ldap:{Uri.EscapeDataString(limited)}"
+            + "&PolicyArn=arn:aws:iam::123456789012:policy/no"));
 
         await AdminAsync("policy grant --user ldap:dave --policy no");
         Ldap.Modify($"dn: {Slapd.DnOf("dave")}\nchangetype: modrdn\nnewrdn: cn=dave\ndeleteoldrdn: 0");

@@ -108,7 +108,8 @@ internal sealed class AdminReference
         |---|---|---|
 
         """ + string.Concat(AdminRoutes.Actions.Select(action => Row(
-            $"`{action}`", $"Cluster{Enum.GetValues<AdminRoutes.Tier>().First(tier => AdminRoutes.ActionsOf(tier).Contains(action))}",
+            $"`{action}`",
+            $"Cluster{Enum.GetValues<AdminRoutes.Tier>().First(tier => AdminRoutes.ActionsOf(tier).Contains(action))}",
             string.Join(", ", AdminRoutes.All.Where(route => route.Contains(action))
                 .Select(route => $"`{route.Key.Replace(AdminRoutes.OfIdentity(""), "")}`")))));
 

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
@@ -61,7 +62,8 @@ public sealed class AdminGuardSpecs(IamDoor door) : IClassFixture<IamDoor>
         (string me, AccessKey manager) = await door.UserWithAsync(Manage);
         string document = $"PolicyDocument={PolicyOf(Admin)}", arn = $"PolicyArn=arn:aws:iam::{MainAccount}:policy/{me}";
         Assert.Equal("ok", await door.TryAsync(manager, "PutUserPolicy", $"UserName={me}", "PolicyName=bucket-rights", document));
-        Assert.Equal("ok", await door.TryAsync(manager, "CreatePolicy", $"PolicyName={me}", $"PolicyDocument={PolicyOf(Manage)}"));
+        Assert.Equal(
+            "ok", await door.TryAsync(manager, "CreatePolicy", $"PolicyName={me}", $"PolicyDocument={PolicyOf(Manage)}"));
         Assert.Equal("ok", await door.TryAsync(manager, "AttachUserPolicy", $"UserName={me}", arn));
 
         await door.AdminInAsync(MainAccount, "GrantRights", $"UserName={me}", "MayRead.member.1=photos");
@@ -82,7 +84,8 @@ public sealed class AdminGuardSpecs(IamDoor door) : IClassFixture<IamDoor>
     public async Task Key_from_a_manager_should_not_follow_its_user_into_administration()
     {
         (string ann, AccessKey own) = await door.UserWithAsync(Manage);
-        AccessKey planted = await NewKeyAsync((await door.UserWithAsync(Manage)).Key, ann), copy = await NewKeyAsync(planted, ann);
+        AccessKey planted = await NewKeyAsync((await door.UserWithAsync(Manage)).Key, ann);
+        AccessKey copy = await NewKeyAsync(planted, ann);
 
         await door.DoneAsync("AttachUserPolicy", ("UserName", ann), ("PolicyArn", Monitoring));
 
@@ -123,9 +126,10 @@ public sealed class AdminGuardSpecs(IamDoor door) : IClassFixture<IamDoor>
 
         Assert.True(await AdministersAsync(door.Session(reply)));
         AccessKey? key = await door.Door.Gate.Identities.FindCallerAsync(reply["AccessKeyId"], reply["SessionToken"], default);
-        Assert.EndsWith($"/somebody-else ({reply["SubjectFromWebIdentityToken"]})", new AdminCaller("", "", "") { Key = key }.Name);
-        Assert.Equal("AccessDenied", await door.TryAsync(
-            await door.KeyAsync(), "AddClientIDToOpenIDConnectProvider", $"OpenIDConnectProviderArn={made.Provider}", "ClientID=x"));
+        Assert.EndsWith(
+            $"/somebody-else ({reply["SubjectFromWebIdentityToken"]})", new AdminCaller("", "", "") { Key = key }.Name);
+        Assert.Equal("AccessDenied", await door.TryAsync(await door.KeyAsync(),
+            "AddClientIDToOpenIDConnectProvider", $"OpenIDConnectProviderArn={made.Provider}", "ClientID=x"));
     }
 
     [Theory]
@@ -208,14 +212,14 @@ public sealed class AdminGuardSpecs(IamDoor door) : IClassFixture<IamDoor>
         await EnableAsync(await EnableAsync("DryRun=true"));
         Assert.True(await AdministersAsync(manager));
 
-        async Task<string> EnableAsync(string option)
-            => $"IfRevision={(await door.AdminInAsync(MainAccount, "EnableAdminPolicy", $"PolicyName={me}", option))["Revision"]}";
+        async Task<string> EnableAsync(string option) => "IfRevision="
+            + (await door.AdminInAsync(MainAccount, "EnableAdminPolicy", $"PolicyName={me}", option))["Revision"];
     }
 
     private async Task ChangeAsync(AccessKey key, string action, params string[] pairs)
     {
         var caller = new AdminCaller("", "", "") { Key = await door.Door.Gate.Identities.ReadAsync(key.Id, default) };
-        byte[] body = System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(new { action, parameters = Form(pairs).ToDictionary() });
+        byte[] body = JsonSerializer.SerializeToUtf8Bytes(new { action, parameters = Form(pairs).ToDictionary() });
         await new AdminActions(new IdentityAdmin(door.Door.Gate, MainAccount).Actions()).Find(IdentityActions.Change.Name)!
             .RunAsync(body, caller, () => Stream.Null, default);
     }
