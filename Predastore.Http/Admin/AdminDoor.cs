@@ -13,7 +13,7 @@ namespace Predastore.Http.Admin;
 /// The HTTP door to cluster management: <c>POST /_/admin/AREA/VERB</c>, or GET for an action that changes nothing and takes nothing. Both
 /// are signed in the Authorization header, the body included. <see cref="AdminRoutes"/> has their permissions.
 /// </summary>
-internal sealed class AdminDoor(AdminActions actions, Gate gate, Func<CancellationToken, Task> ready)
+internal sealed class AdminDoor(AdminActions actions, Gate gate, Func<CancellationToken, Task> started)
 {
     /// <summary>Everything below it is this door's.</summary>
     public const string Prefix = "/_/admin/";
@@ -74,7 +74,7 @@ internal sealed class AdminDoor(AdminActions actions, Gate gate, Func<Cancellati
         AccessKey? stored = null;
         if (Authenticator.KeyNamed(target, http.Request.Headers) is { } id && gate.Identities.File.FindKey(id) is null)
         {
-            await ready(http.RequestAborted);
+            await started(http.RequestAborted);
             stored = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, http.RequestAborted);
         }
 

@@ -166,7 +166,7 @@ internal sealed class MinioIdentities
 
     private string? TextOf(string kind, string name, JsonElement policy, out string? original, bool isOfRoot = false)
     {
-        var conversion = new MinioPolicy { HasDirectory = _hasDirectory };
+        var conversion = new MinioPolicy { HasDirectory = _hasDirectory, IsImport = true };
         string? text = conversion.Convert(policy);
 
         // The original of a policy that has lost a statement would hide that loss from whoever reads it.

@@ -43,6 +43,9 @@ internal sealed class MinioPolicy(string? bucket = null)
     /// <summary>True if directory users may get the policy. See <see cref="MinioUserKeys"/>.</summary>
     public bool HasDirectory { get; init; }
 
+    /// <summary>True if a MinIO has enforced the policy, so that its users must gain nothing.</summary>
+    public bool IsImport { get; init; }
+
     /// <summary>True if the translation allows an admin action.</summary>
     public bool AllowsAdmin { get; private set; }
 
@@ -211,6 +214,14 @@ internal sealed class MinioPolicy(string? bucket = null)
 
     private MinioRights[] PartsWithAdmin(MinioRights named)
     {
+        if (IsImport && named is { Allows: false, HasNotActions: false } && named.Actions.Contains("*")
+            && (named.HasNotResources || !named.Resources.Intersect(["*", S3Arn.Everything]).Any()))
+        {
+            _losses.Add("MinIO 2025-01-20 ignores the Resource of a Deny of \"*\", so it denies all requests in Predastore too. "
+                + "To deny only those resources, write s3:*");
+            return [named with { Actions = ["*"], HasNotResources = false, Resources = ["*"] }];
+        }
+
         MinioRights others = named.HasNotActions
             ? named
             : named with { Actions = [.. named.Actions.Where(action => !MinioAdminRights.IsAdmin(action))] };
@@ -223,12 +234,6 @@ internal sealed class MinioPolicy(string? bucket = null)
             return parts;
         if (admin.Actions.Except(named.Actions).Contains(AdminRoutes.ManageAdministrators))
             AdminRemarks.Add("Stricter in Predastore: it also denies the admin actions that MinIO does not have");
-        if (named is { Allows: false, HasNotActions: false } && named.Actions.Contains("*"))
-        {
-            AdminRemarks.Add("MinIO 2025-01-20 ignores the Resource of a Deny of \"*\", and denies everything. "
-                + "Predastore denies admin actions and the named resources");
-        }
-
         return [.. parts, admin];
     }
 

@@ -62,7 +62,10 @@ internal sealed class RequestPipeline
         // Admission comes before authorization, so anonymous callers must not hold what the others need.
         (_signed, _unsigned) = (new(options.Limits.Machine, divisor: 1), new(options.Limits.Machine, divisor: 2));
         AdminActions actions = options.Admin(gate);
-        _admin = new AdminDoor(actions, gate, RequireReadyAsync);
+
+        // A starting node does not know yet that there are stored keys. Later, administrators must also reach an unready node.
+        _admin = new AdminDoor(
+            actions, gate, cancel => options.Health.IsStarting ? RequireReadyAsync(cancel) : Task.CompletedTask);
         _minio = new MinioPaths(gate, () => options.Health.IsReady);
         _mc = new McDoor(gate, actions, options.Health.StatusAsync);
         _stopCheck = new StopCheck(options.Health, gate.Time);

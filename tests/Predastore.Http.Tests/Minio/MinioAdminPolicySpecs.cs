@@ -64,6 +64,17 @@ public sealed class MinioAdminPolicySpecs
         Assert.Contains(loss, Assert.Single(conversion.Losses), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Imported_Deny_of_every_action_should_cover_all_buckets()
+    {
+        var conversion = new MinioPolicy { IsImport = true };
+
+        string text = conversion.Convert(Document("'Effect':'Deny','Action':'*','Resource':'@b/*'"))!;
+
+        Assert.Contains("\"Resource\":[\"*\"]", text, StringComparison.Ordinal);
+        Assert.Contains("write s3:*", Assert.Single(conversion.Losses), StringComparison.Ordinal);
+    }
+
     private static JsonElement Document(string statement) => JsonElement.Parse(
         $"{{'Statement':[{{{statement}}}]}}".Replace('\'', '"').Replace("@", S3Arn.Prefix, StringComparison.Ordinal));
 
