@@ -39,6 +39,8 @@ public sealed class RewindLockSpecs(ITestOutputHelper output)
         public-access/repair {"apply": true}
         identity/change {"action": "DeleteAccount", "parameters": {"AccountId": "123456789012"}}
         identity/import {"items": []}
+        ldap/set {"configuration": {"url": "ldap://127.0.0.1:1", "userBases": ["dc=a"], "userFilter": "(uid=%s)"}}
+        ldap/sync ldap/remove {}
         events/set {"target": {"name": "hook", "kind": "webhook", "address": "SELF"}, "skipTest": true}
         events/test events/resend events/resume events/skip events/remove {"name": "hook"}
         remote/accept {"name": "other", "buckets": ["*"], "deletes": true}

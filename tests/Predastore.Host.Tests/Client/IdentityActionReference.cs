@@ -19,7 +19,7 @@ internal static class IdentityActionReference
         ```
 
         All parameters and result values are strings. As in the IAM API, a list parameter is written as `NAME.member.1`,
-        `NAME.member.2` and so on. In the tables, parameters in brackets are optional, and *permissions* stands for three
+        `NAME.member.2` and so on. In the tables, parameters in brackets are optional, and *permissions* stands for four
         optional lists:
 
         - `Policies`: the names or ARNs of managed policies to attach.
