@@ -45,6 +45,9 @@ public sealed class ActiveDirectorySpecs : IDisposable
         await SambaAsync("user delete ann");
         Assert.False(await _server.CanWriteAsync(key));
         await SambaAsync(AddAnn, "group addmembers Team ann");
+        Assert.Equal(HttpStatusCode.BadRequest, (await _server.SignInAsync("ann", Password)).Status);
+        Assert.False(await _server.CanWriteAsync(key));
+        await _server.TypeAsync("admin user remove --name ldap:ann");
         AWSCredentials newcomer = (await _server.SignInAsync("ann", Password)).Session;
         Assert.False(await _server.CanWriteAsync(key));
 
