@@ -94,8 +94,7 @@ internal sealed class AdminGuard(IamCall call)
             return "it would have admin permissions";
 
         // MinIO lets no directory user create a key of the root, so an imported policy must not either.
-        if (old is null && row is { Kind: IdentityType.IdentityKey } && row.Owner == call.Account
-            && call.Caller.Signer?.Directory is not null)
+        if (old is null && row is { Kind: IdentityType.IdentityKey } && row.Owner == call.Account && call.Caller.IsDirectoryUser)
             return "it would be a key of the account's root";
 
         // A group of the LDAP directory has members before it has a row.

@@ -31,6 +31,9 @@ internal sealed record IamCaller(
     /// <summary>True if <see cref="AdminGuard"/> lets the caller change identities that have admin permissions.</summary>
     public bool ManagesAdministrators { get; init; }
 
+    /// <summary>True if an administrator from the LDAP directory acts as the root, with any key or session.</summary>
+    public bool IsDirectoryUser { get; init; }
+
     /// <summary>True for an import or a repair. The caller has not written the policies, so they grant no admin action.</summary>
     public bool CopiesPolicies { get; init; }
 }

@@ -117,6 +117,7 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
         {
             // These actions pass no expiry on, so temporary credentials do not count as the owner of a key.
             Signer = admin.Key is { ExpiresMs: 0 } key ? key.Principal : null,
+            IsDirectoryUser = admin.Key?.Principal.Directory is not null,
             ManagesAdministrators = admin.Allows(AdminRoutes.ManageAdministrators),
         };
 

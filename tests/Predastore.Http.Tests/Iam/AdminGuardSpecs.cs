@@ -216,9 +216,24 @@ public sealed class AdminGuardSpecs(IamDoor door) : IClassFixture<IamDoor>
             + (await door.AdminInAsync(MainAccount, "EnableAdminPolicy", $"PolicyName={me}", option))["Revision"];
     }
 
-    private async Task ChangeAsync(AccessKey key, string action, params string[] pairs)
+    [Theory]
+    [InlineData(0)]
+    [InlineData(long.MaxValue)]
+    public async Task Directory_user_should_create_no_key_of_the_root(long expiresMs)
     {
-        var caller = new AdminCaller("", "", "") { Key = await door.Door.Gate.Identities.ReadAsync(key.Id, default) };
+        (string name, AccessKey key) = await door.UserWithAsync(Statement("Allow", "admin:CreateServiceAccount"));
+        key = (await door.Door.Gate.Identities.ReadAsync(key.Id, default))!;
+        key = key with { ExpiresMs = expiresMs, Principal = key.Principal with { Directory = new("uid=a", name, [], false) } };
+
+        Assert.Contains("account's root", (await Assert.ThrowsAsync<AdminException>(() => RunAsAsync(key, "AddKey"))).Message);
+    }
+
+    private async Task ChangeAsync(AccessKey key, string action, params string[] pairs)
+        => await RunAsAsync((await door.Door.Gate.Identities.ReadAsync(key.Id, default))!, action, pairs);
+
+    private async Task RunAsAsync(AccessKey key, string action, params string[] pairs)
+    {
+        var caller = new AdminCaller("", "", "") { Key = key };
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(new { action, parameters = Form(pairs).ToDictionary() });
         await new AdminActions(new IdentityAdmin(door.Door.Gate, MainAccount).Actions()).Find(IdentityActions.Change.Name)!
             .RunAsync(body, caller, () => Stream.Null, default);
