@@ -45,4 +45,13 @@ public abstract class ForwardStream : Stream
 
     /// <inheritdoc/>
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    /// <summary>Moves as many of the remaining bytes as fit into a buffer, and returns their number.</summary>
+    protected static int Take(ref ReadOnlyMemory<byte> remaining, Memory<byte> buffer)
+    {
+        int count = Math.Min(buffer.Length, remaining.Length);
+        remaining[..count].CopyTo(buffer);
+        remaining = remaining[count..];
+        return count;
+    }
 }

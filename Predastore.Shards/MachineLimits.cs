@@ -56,6 +56,9 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
     /// <summary>The responses that may buffer 256 KiB for their clients. A stalled client keeps its buffer.</summary>
     public int DownloadSlices => Math.Max(Scaled(32), DownloadPieces / 16);
 
+    /// <summary>The decompressed blocks of 256 KiB that are kept for downloads with small pieces.</summary>
+    public int DownloadBlocks => 4 * DownloadPieces;
+
     /// <summary>The shards that downloads stream from all peers together. Over TLS, each takes a socket.</summary>
     public int DownloadStreams
         => (int)Math.Clamp(Math.Min(SpareBytes / 16 / RemoteShardBytes, (OpenFiles ?? FilesUnknown) / 16), 8, 8192);

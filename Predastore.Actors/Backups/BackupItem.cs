@@ -26,7 +26,7 @@ public sealed record BackupItem(DataRow Row, BucketRow Bucket)
     /// <summary>The number of its pieces.</summary>
     public int Pieces => (int)((FragmentLayout.FragmentCount(Layout.ShardBytes) + PieceFragments - 1) / PieceFragments);
 
-    internal StripeLayout Layout { get; } = new((long)Row.Size, new Geometry((int)Row.DataShards, (int)Row.ParityShards));
+    internal StripeLayout Layout { get; } = Row.Layout;
 
     internal ObjectHash Hash { get; } = new(Row.ObjectHash.Span);
 

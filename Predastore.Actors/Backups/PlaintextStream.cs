@@ -1,4 +1,5 @@
 using Predastore.Shards;
+using Predastore.Shards.Compression;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Striping;
 
@@ -16,16 +17,18 @@ internal sealed class PlaintextStream(BackupItem item, DataKey key, Stream piece
     private ReadOnlyMemory<byte> _left;
     private int _piece;
 
+    /// <summary>The same, decompressed if it is compressed.</summary>
+    public static Stream OfLogicalBytes(BackupItem item, DataKey key, Stream pieces)
+    {
+        var stored = new PlaintextStream(item, key, pieces);
+        return item.Row.IsCompressed ? new DecompressingStream(stored, item.Row.Blocks) : stored;
+    }
+
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (_left.IsEmpty && _slices.Count == 0 && _piece < item.Pieces)
             await ReadPieceAsync(_piece++, cancellationToken).ConfigureAwait(false);
-        if (_left.IsEmpty && !_slices.TryDequeue(out _left))
-            return 0;
-        int count = Math.Min(buffer.Length, _left.Length);
-        _left[..count].CopyTo(buffer);
-        _left = _left[count..];
-        return count;
+        return _left.IsEmpty && !_slices.TryDequeue(out _left) ? 0 : Take(ref _left, buffer);
     }
 
     protected override void Dispose(bool disposing)

@@ -45,7 +45,7 @@ internal sealed class VersionRepair(
     private async Task ReplaceAsync(VersionRow version, DataRow damaged, DataRow saved)
     {
         using DataKey key = keys.Unwrap(head.Bucket, saved.Keys);
-        using var bytes = new PlaintextStream(new BackupItem(saved, head.Bucket), key, stream);
+        using Stream bytes = PlaintextStream.OfLogicalBytes(new BackupItem(saved, head.Bucket), key, stream);
         CommandResult result = await store.ReplaceDataAsync(bucket, damaged, bytes, Cancel).ConfigureAwait(false);
         await store.Audit.NoteAsync(null, VersionAction.VersionRepaired, bucket, version, result).ConfigureAwait(false);
 

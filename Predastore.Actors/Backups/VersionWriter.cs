@@ -108,7 +108,7 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
         }
 
         using DataKey key = keys.Unwrap(head.Bucket, data.Keys);
-        using var bytes = new PlaintextStream(new BackupItem(data, head.Bucket), key, stream);
+        using Stream bytes = PlaintextStream.OfLogicalBytes(new BackupItem(data, head.Bucket), key, stream);
         return await store.StageAsync(bucket, bytes, (long)data.Size, Cancel).ConfigureAwait(false);
     }
 

@@ -67,6 +67,9 @@ public sealed record ClusterView(
     /// <summary>Number of data rows that name a storage id, by storage id.</summary>
     public IReadOnlyDictionary<uint, ulong> Use { get; init; } = new Dictionary<uint, ulong>();
 
+    /// <summary>True if new data of a bucket is compressed.</summary>
+    public bool Compresses(BucketRow bucket) => false;
+
     /// <summary>
     /// Node of every storage id that may hold shards: those of the ring, and those registered that were not removed, for a draining id
     /// is read until it is empty.
@@ -123,7 +126,7 @@ public sealed record ClusterView(
     };
 }
 
-/// <summary>How many data rows have a shape, and their plain bytes.</summary>
+/// <summary>How many data rows have a shape, and their stored bytes.</summary>
 public sealed record ShapeCount(DataShape Shape, long Rows, long Bytes);
 
 /// <summary>Where the newest <see cref="ClusterView"/> of this process stands. Thread-safe.</summary>

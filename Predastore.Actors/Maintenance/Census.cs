@@ -120,7 +120,7 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
             return;
         }
 
-        var layout = new StripeLayout((long)row.Size, new Geometry((int)row.DataShards, (int)row.ParityShards));
+        StripeLayout layout = row.Layout;
         bool right = there.K == row.DataShards && there.M == row.ParityShards
             && there.Length == FragmentLayout.SealedBytes(layout.ShardBytes)
             && there.Digest == Digests.ToNumber(row.Digests[shard].Span);

@@ -9,7 +9,7 @@ namespace Predastore.Actors.Maintenance;
 
 /// <summary>
 /// Rewrites objects that have another code than the ring, or whose shards contradict each other. The new data has the same
-/// bytes, another write id and key, and all its shards. The row changes by compare-and-set, and the old shards become garbage.
+/// stored bytes, another write id and key, and all its shards. The row changes by compare-and-set, and the old shards become garbage.
 /// </summary>
 internal sealed class RewriteWork(
     MaintenanceParts parts, ObjectUploader uploader, ReadContext reads, ILogger log)
@@ -44,23 +44,28 @@ internal sealed class RewriteWork(
         DataRow row, BucketRow bucket, bool contradicts, CancellationToken cancel)
     {
         // Use only the data shards. If parity does not match them, computed bytes would be wrong and would be sealed as if they were the object.
-        DataRow source = row.Clone();
+        DataRow source = row.AsStored();
         if (contradicts)
             source.Missing.AddRange(Enumerable.Range((int)row.DataShards, (int)row.ParityShards).Select(shard => (uint)shard).Except(row.Missing));
         WriteSession session = parts.Proposer.Sessions.Require();
         var version = new QueryResult
         {
             Bucket = bucket,
-            Version = new VersionRow { Size = row.Size, DataId = row.DataId },
+            Version = new VersionRow { Size = source.Size, DataId = row.DataId },
             Data = source,
         };
         await using var reader = new ObjectReader(
             reads with { Follows = !contradicts, PrefersNear = false }, version, session, session.BeginRead());
-        await reader.StartAsync(0, (long)row.Size, cancel).ConfigureAwait(false);
+        await reader.StartAsync(0, (long)source.Size, cancel).ConfigureAwait(false);
         await using var copy = new CopyStream(reader, cancel);
         Geometry geometry = parts.Cluster.Require().Geometry;
         await using var body = new PacedStream(copy, read => parts.Pace.TakeAsync(read + (read * geometry.Total / geometry.K), cancel));
-        await using StagedShards staged = await uploader.UploadAsync(bucket, body, (long)row.Size, cancel).ConfigureAwait(false);
+
+        // The size decides whether the object is stored as copies. A large one must not be, however well it was compressed.
+        long sizeHint = (long)Math.Max(source.Size, Math.Min(row.Size, 2 << 20));
+        await using StagedShards staged = await uploader.UploadAsync(bucket, body, sizeHint, compress: false, cancel)
+            .ConfigureAwait(false);
+        staged.Row.SetCodec(row.Codec, row.Size);
 
         // Do not commit it, because that would remove the mark that asks for a rewrite.
         if (staged.Narrow)

@@ -19,8 +19,7 @@ internal sealed class ShardVerifier(DataRow row, uint shard, DataKey key) : IDis
 
     private const int FragmentsPerStep = 64;
 
-    private readonly long _shardBytes = new StripeLayout(
-        (long)row.Size, new Geometry((int)row.DataShards, (int)row.ParityShards)).ShardBytes;
+    private readonly long _shardBytes = row.Layout.ShardBytes;
 
     private readonly FragmentOpener _opener = new(key, new ObjectHash(row.ObjectHash.Span), row.WriteId);
     private readonly ShardDigest _digest = new();

@@ -140,7 +140,8 @@ public static class CommandLevel
 
     private static uint Of(DataRow? data) => Highest(
         From(Feature.Copies, data is { Copies: true }), From(Feature.Shapes, data is { Shape.IsEmpty: false }),
-        From(Feature.Pins, data?.Written > 0));
+        From(Feature.Pins, data?.Written > 0),
+        From(Feature.Compression, data is { Codec: not DataCodec.CodecUntried } or { StoredSize: > 0 }));
 
     private static uint Of(DeleteVersions delete)
         => Highest(From(Feature.Events, delete.Origin is not null), From(Feature.QuickWrites, delete.DecidedOn is not null));

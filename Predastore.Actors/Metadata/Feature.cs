@@ -286,4 +286,7 @@ public static class Feature
 
     /// <summary>Nodes pass a new master key to each other.</summary>
     public const uint KeyDistribution = 5;
+
+    /// <summary>Objects and parts may be compressed.</summary>
+    public const uint Compression = 5;
 }

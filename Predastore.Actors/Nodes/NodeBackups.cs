@@ -74,6 +74,7 @@ public sealed class NodeBackups
         DataKey key = keys.Unwrap(item.Bucket, item.Row.Keys);
         using var reader = new DataReader(_objects.Reads.Shards, item.Row, key, _objects.Reads.Hedge, _objects.Reads.OnFault, async token
             => (await _objects.Maintenance.QueryAsync(new Query { GetData = new GetData { DataId = item.Row.DataId } }, token).ConfigureAwait(false)).Data);
+        reader.DistrustsRow = true;
         using var sealer = new FragmentSealer(key, item.Hash, item.Row.WriteId);
         IndexRange fragments = item.FragmentsOf(piece);
         Dictionary<int, ShardRun> runs = await reader.ReadShardsAsync(

@@ -1,6 +1,7 @@
 using Predastore.Shards;
 using Predastore.Shards.Codec;
 using Predastore.Shards.Crypto;
+using Predastore.Shards.Protocol;
 using Predastore.Shards.Striping;
 
 namespace Predastore.Actors.Objects;
@@ -24,10 +25,13 @@ internal sealed class BatchEncoder(Stream body, BatchScope scope, FragmentSealer
     private int _filled;
     private bool _ended;
     private bool _isFast;
-    private long _lastBatchAt;
+    private long? _lastBatchAt;
 
     /// <summary>Plain bytes in all batches so far.</summary>
     public long PlainBytes { get; private set; }
+
+    /// <summary>True if the open shards have waited so long for a batch that their nodes may soon give them up.</summary>
+    public bool IsOverdue => _lastBatchAt is { } at && time.GetElapsedTime(at) > ProtocolLimits.UploadSilenceMax / 4;
 
     /// <summary>The digests of all batches so far.</summary>
     public Digests Digests { get; } = new(scope.Shape.Geometry.Total);
@@ -36,7 +40,7 @@ internal sealed class BatchEncoder(Stream body, BatchScope scope, FragmentSealer
     /// <exception cref="ArgumentException">The body is empty.</exception>
     public async Task<ShardBatch> NextAsync(CancellationToken cancel)
     {
-        bool preferLarge = _isFast && time.GetElapsedTime(_lastBatchAt) <= FastBatchMax;
+        bool preferLarge = _isFast && time.GetElapsedTime(_lastBatchAt!.Value) <= FastBatchMax;
         ShardBatch batch = await scope.RentAsync(preferLarge, cancel).ConfigureAwait(false);
         long started = time.GetTimestamp();
 
@@ -64,7 +68,7 @@ internal sealed class BatchEncoder(Stream body, BatchScope scope, FragmentSealer
         }
 
         _lastBatchAt = time.GetTimestamp();
-        _isFast = time.GetElapsedTime(started, _lastBatchAt) <= FastBatchMax;
+        _isFast = time.GetElapsedTime(started, _lastBatchAt.Value) <= FastBatchMax;
         Digests.Append(batch);
         return batch;
     }

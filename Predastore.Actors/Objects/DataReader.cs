@@ -9,9 +9,9 @@ namespace Predastore.Actors.Objects;
 
 /// <summary>
 /// Reads ranges of one write from its shards: the K nearest, and others for those that are missing, damaged or late. Every byte
-/// it returns was authenticated. Thread-safe unless it streams; owns the data key.
+/// it returns was authenticated, and none is decompressed. Thread-safe unless it streams; owns the data key.
 /// </summary>
-internal sealed class DataReader : IDisposable
+internal sealed class DataReader : IPieceReader
 {
     /// <summary>
     /// How long a read waits for disks that do not answer. It waits because a node may be reachable again after a pause, and a response that has
@@ -46,7 +46,7 @@ internal sealed class DataReader : IDisposable
     {
         (_shards, _row, _key, _hedge, _onFault, _reread) = (shards, row, key, hedge, onFault, reread);
         _objectHash = new ObjectHash(row.ObjectHash.Span);
-        _layout = new StripeLayout((long)row.Size, new Geometry((int)row.DataShards, (int)row.ParityShards));
+        _layout = row.Layout;
         Choice = new ShardChoice(shards, _layout.Geometry.Total);
     }
 
@@ -64,6 +64,9 @@ internal sealed class DataReader : IDisposable
 
     /// <summary>If true, the chosen shards stay encrypted until the bytes of their piece are asked for.</summary>
     public bool DefersDecryption { get; set; }
+
+    /// <summary>True if a client has supplied the row. A disk must then confirm its geometry before shards are computed.</summary>
+    public bool DistrustsRow { get; set; }
 
     /// <summary>If set, it times the reads, and a missing shard is computed from the fastest disks.</summary>
     public DiskSpeeds? Speeds { get; init; }
@@ -119,6 +122,13 @@ internal sealed class DataReader : IDisposable
         }
     }
 
+    /// <inheritdoc/>
+    public async Task<IPiece> ReadPieceAsync(long offset, int length, bool mayDefer, CancellationToken cancel)
+    {
+        DefersDecryption = mayDefer;
+        return await ReadAsync(offset, length, cancel).ConfigureAwait(false);
+    }
+
     /// <summary>
     /// Returns plain runs of shards for the given fragments, read or computed. Healing writes them again.
     /// </summary>
@@ -129,8 +139,27 @@ internal sealed class DataReader : IDisposable
         foreach ((int shard, IndexRange fragments) in wanted)
             ranges[shard] = fragments;
         using ShardRuns runs = await ReadShardsAsync(ranges, nearest: false, again: false, cancel).ConfigureAwait(false);
+        if (DistrustsRow && !runs.HasAllWanted)
+            await VerifyGeometryAsync(Enumerable.Range(0, ranges.Length).First(runs.IsSource), cancel).ConfigureAwait(false);
         runs.Decode();
         return wanted.Keys.ToDictionary(shard => shard, runs.Take);
+    }
+
+    // A false K would compute other bytes than the shard has. Encrypted under its nonce, they would reveal the plaintext.
+    private async Task VerifyGeometryAsync(int shard, CancellationToken cancel)
+    {
+        var request = new StatShardsRequest(StorageOf(shard), [new ShardKey(_objectHash, (uint)shard)]);
+        try
+        {
+            if (await _shards.StatAsync(request, cancel).ConfigureAwait(false) is [{ } stored] && stored.K == _layout.Geometry.K)
+                return;
+        }
+        catch (Exception error) when (error is ShardException or IOException)
+        {
+            throw new StoreException(StoreFailure.Unavailable, $"Disk {request.StorageId} failed: {error.Message}", error);
+        }
+
+        throw new StoreException(StoreFailure.Unavailable, $"Shard {shard} does not match the metadata record of the request.");
     }
 
     // Re-read the row only after the first timeout; otherwise every reader of a dead node would query the metadata group ten times a second.

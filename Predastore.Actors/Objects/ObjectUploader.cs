@@ -5,6 +5,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Stores;
 using Predastore.Actors.Tracing;
 using Predastore.Shards;
+using Predastore.Shards.Compression;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Placement;
 using Predastore.Shards.Protocol;
@@ -23,17 +24,48 @@ internal sealed class ObjectUploader(
     private readonly UploadAdmission _admission = new(shards, limits);
 
     /// <summary>Uploads a body of more than inline size; see <see cref="IObjectStore.StageAsync"/>.</summary>
-    public async Task<StagedShards> UploadAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
+    public Task<StagedShards> UploadAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
+        => UploadAsync(bucket, body, sizeHint, cluster.Current?.Compresses(bucket) == true, cancel);
+
+    /// <summary>
+    /// The only place that stores the output of the compressor, which may differ between runs. Every attempt has a new key, so no
+    /// nonce encrypts two outputs. SSE-C and SSE-KMS data is already encrypted here, and never shrinks.
+    /// </summary>
+    public async Task<StagedShards> UploadAsync(
+        BucketRow bucket, Stream body, long sizeHint, bool compress, CancellationToken cancel)
     {
         using Permits.Lease slot = await _admission.TakeSlotAsync(cancel).ConfigureAwait(false);
         using Permits.Lease memory = await _admission.TakeMemoryAsync(sizeHint, cancel).ConfigureAwait(false);
         var tries = new UploadTries(limits) { MayReadBack = true };
+        if (!compress || sizeHint > CompressingStream.BodyBytesMax)
+            return await StoreAsync(bucket, body, sizeHint, memory, tries, cancel).ConfigureAwait(false);
+
+        // This is outside the attempts, because they repeat bytes that are already compressed.
+        using CompressingStream blocks = await CompressingStream.OpenAsync(body, Compress, cancel).ConfigureAwait(false);
+        using var block = new Permits.Lease(_admission.Memory, 0);
+        if (blocks is { IsCompressed: true, HasBodyEnded: false })
+            block.Resize(BlockLayout.BlockBytes);
+        StagedShards staged = await StoreAsync(bucket, blocks, sizeHint, memory, tries, cancel).ConfigureAwait(false);
+        staged.Row.SetCodec(blocks.IsCompressed ? DataCodec.CodecZstd : DataCodec.CodecIncompressible, (ulong)blocks.Size);
+        return staged;
+
+        // Gigabytes of zeros fill no batch, so a few blocks stay uncompressed to keep the shards open.
+        int Compress(ReadOnlySpan<byte> logical, Span<byte> frame)
+            => tries.Encoder is { IsOverdue: true } ? 0 : limits.Compressor(logical, frame);
+    }
+
+    private async Task<StagedShards> StoreAsync(
+        BucketRow bucket, Stream body, long sizeHint, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
+    {
         StagedShards staged = await TryUntilStagedAsync(bucket, body, sizeHint, memory, tries, cancel).ConfigureAwait(false);
         if (staged.HasQuorum)
             return staged;
 
-        var reader = new DataReader(shards, staged.Row, keys.Unwrap(bucket, staged.Row.Keys), new(limits.Time), static _ => { });
-        await using var stored = new StagedBody(staged, reader);
+        // A disk has failed, and K shards are left: too few to acknowledge, but enough to write them again without the client.
+        await using StagedShards incomplete = staged;
+        DataKey key = keys.Unwrap(bucket, staged.Row.Keys);
+        using var reader = new DataReader(shards, staged.Row, key, new(limits.Time), static _ => { });
+        using var stored = new StoredRange(reader, 0, staged.Size);
         var again = new UploadTries(limits);
         again.Avoid(tries.Avoided);
         return await TryUntilStagedAsync(bucket, stored, staged.Size, memory, again, cancel).ConfigureAwait(false);
@@ -92,6 +124,7 @@ internal sealed class ObjectUploader(
         using var scope = new BatchScope(_admission.Memory, shape);
         using var sealer = new FragmentSealer(write.Key, write.ObjectHash, write.WriteId);
         using var encoder = new BatchEncoder(body, scope, sealer, limits.Time);
+        tries.Encoder = encoder;
 
         // Read the first batch before opening any shard, so that a slow client holds nothing on other nodes.
         ShardBatch first = await encoder.NextAsync(cancel).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Tracing;
+using Predastore.Shards.Compression;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Objects;
@@ -29,7 +30,7 @@ internal sealed class PieceList : IDisposable
     private readonly QueryResult _version;
 
     // Counts the users of each reader: pieces not yet read, and the list itself while it is at that write.
-    private readonly Dictionary<DataReader, int> _users = [];
+    private readonly Dictionary<IPieceReader, int> _users = [];
     private readonly Queue<Part> _parts = new();
     private readonly long _end;
     private readonly int _pieceBytesMax;
@@ -37,7 +38,7 @@ internal sealed class PieceList : IDisposable
     private readonly RequestTrace? _trace = RequestTrace.Current;
     private long _next;
     private Part? _part;
-    private DataReader? _reader;
+    private IPieceReader? _reader;
     private EarlyPart? _early;
 
     /// <param name="context">What reading needs.</param>
@@ -110,10 +111,10 @@ internal sealed class PieceList : IDisposable
             {
                 (PartRow row, int count) = (_part.Row, (int)left);
                 return _ => InnerPiece.ReadAsync(key, row.InnerSalt.Memory, (long)row.Size, inPart, count, (from, stored) =>
-                    Task.FromResult<IPiece>(new InlinePiece(body.AsMemory((int)from, stored))));
+                    Task.FromResult<IPiece>(new MemoryPiece(body.AsMemory((int)from, stored))));
             }
 
-            return _ => Task.FromResult<IPiece>(new InlinePiece(body.AsMemory((int)inPart, (int)left)));
+            return _ => Task.FromResult<IPiece>(new MemoryPiece(body.AsMemory((int)inPart, (int)left)));
         }
 
         EarlyPart? early = null;
@@ -124,8 +125,7 @@ internal sealed class PieceList : IDisposable
             Hold(_reader = early?.Reader ?? Open(_part.Data, inPart, left));
         }
 
-        DataReader reader = _reader;
-        reader.DefersDecryption = DefersDecryption;
+        IPieceReader reader = _reader;
         int length = (int)Math.Min(left, _innerKey is not null
             ? InnerPiece.RoomAt(inPart, Math.Min(reader.PieceBytes, _pieceBytesMax))
             : Math.Min(reader.PieceBytes - (inPart % reader.PieceBytes), _pieceBytesMax - (inPart % _pieceBytesMax)));
@@ -137,9 +137,9 @@ internal sealed class PieceList : IDisposable
             try
             {
                 return _innerKey is { } key
-                    ? await InnerPiece.ReadAsync(key, part.InnerSalt.Memory, (long)part.Size, inPart, length, async (from, stored) =>
-                        await reader.ReadAsync(from, stored, token).ConfigureAwait(false)).ConfigureAwait(false)
-                    : await (early?.Piece ?? reader.ReadAsync(inPart, length, token)).ConfigureAwait(false);
+                    ? await InnerPiece.ReadAsync(key, part.InnerSalt.Memory, (long)part.Size, inPart, length, (from, stored) =>
+                        reader.ReadPieceAsync(from, stored, DefersDecryption, token)).ConfigureAwait(false)
+                    : await (early?.Piece ?? reader.ReadPieceAsync(inPart, length, DefersDecryption, token)).ConfigureAwait(false);
             }
             finally
             {
@@ -162,9 +162,9 @@ internal sealed class PieceList : IDisposable
             return;
         try
         {
-            DataReader reader = Open(next.Data, 0, length);
-            reader.DefersDecryption = DefersDecryption;
-            _early = new(reader, reader.ReadAsync(0, (int)Math.Min(length, reader.PieceBytes), cancel), permit);
+            IPieceReader reader = Open(next.Data, 0, length);
+            int first = (int)Math.Min(length, reader.PieceBytes);
+            _early = new(reader, reader.ReadPieceAsync(0, first, DefersDecryption, cancel), permit);
         }
         catch (Exception)
         {
@@ -179,19 +179,19 @@ internal sealed class PieceList : IDisposable
         _ = Interlocked.Exchange(ref _early, null)?.DropAsync();
         lock (_users)
         {
-            foreach (DataReader reader in _users.Keys)
+            foreach (IPieceReader reader in _users.Keys)
                 reader.Dispose();
             _users.Clear();
         }
     }
 
-    private void Hold(DataReader reader)
+    private void Hold(IPieceReader reader)
     {
         lock (_users)
             _users[reader] = _users.GetValueOrDefault(reader) + 1;
     }
 
-    private void LetGo(DataReader reader)
+    private void LetGo(IPieceReader reader)
     {
         lock (_users)
         {
@@ -234,14 +234,18 @@ internal sealed class PieceList : IDisposable
         _part = _parts.Dequeue();
     }
 
-    private DataReader Open(DataRow? row, long offset, long length)
+    private IPieceReader Open(DataRow? row, long offset, long length)
     {
         if (row is null)
             throw new StoreException(StoreFailure.Damaged, "The metadata of the object's data is missing.");
+        if (row.IsCompressed && _innerKey is not null)
+            throw new StoreException(StoreFailure.Damaged, "The object's data is not encrypted with its SSE key.");
         var reader = new DataReader(
             _context.Shards, row, _context.Keys.Unwrap(_version.Bucket, row.Keys), _context.Hedge, _context.OnFault,
             _context.Follows ? cancel => RereadAsync(row.DataId, cancel) : null);
         (reader.Trace, reader.PrefersNear) = (_trace, _context.PrefersNear);
+        if (row.IsCompressed)
+            return new CompressedReader(_context, reader, row.Blocks, offset + length, _pieceBytesMax < BlockLayout.BlockBytes);
         if (_innerKey is null && length > reader.PieceBytes && _pieceBytesMax >= reader.PieceBytes)
             reader.StreamUntil(offset + length, _context.TryStream);
         return reader;
@@ -264,7 +268,7 @@ internal sealed class PieceList : IDisposable
             : throw new StoreException(StoreFailure.Damaged, $"The object, which is stored in the metadata, is damaged ({fault}).");
     }
 
-    private sealed record EarlyPart(DataReader Reader, Task<PlainPiece> Piece, IDisposable Permit)
+    private sealed record EarlyPart(IPieceReader Reader, Task<IPiece> Piece, IDisposable Permit)
     {
         public async Task DropAsync()
         {

@@ -45,8 +45,8 @@ internal sealed class PlainPiece(List<CellSlice> slices, int length, ShardRuns r
     public void Dispose() => runs.Dispose();
 }
 
-/// <summary>Plain bytes of inline data.</summary>
-internal sealed class InlinePiece(ReadOnlyMemory<byte> bytes) : IPiece
+/// <summary>Plain bytes of inline data, or of a decompressed block. It disposes their owner.</summary>
+internal sealed class MemoryPiece(ReadOnlyMemory<byte> bytes, IDisposable? owner = null) : IPiece
 {
     /// <inheritdoc/>
     public int Length => bytes.Length;
@@ -60,7 +60,5 @@ internal sealed class InlinePiece(ReadOnlyMemory<byte> bytes) : IPiece
     }
 
     /// <inheritdoc/>
-    public void Dispose()
-    {
-    }
+    public void Dispose() => owner?.Dispose();
 }

@@ -8,7 +8,7 @@ namespace Predastore.Actors.Objects;
 
 /// <summary>
 /// What reading pieces of objects needs, and the bounds that the downloads of a gateway share. A download that gets no permit
-/// continues more slowly, and never waits for one. The bounds follow <c>Machine</c>, which is this process by default.
+/// continues more slowly. The bounds follow <c>Machine</c>, which is this process by default.
 /// </summary>
 internal sealed record ReadContext(
     IShardAccess Shards, IMetadata Metadata, KeyCache Keys, HedgeDelay Hedge, ClusterId Cluster, Action<ShardFault> OnFault,
@@ -39,6 +39,12 @@ internal sealed record ReadContext(
 
     /// <summary>The responses that hold a large slice, which their clients have not taken yet.</summary>
     public Permits LargeSlices { get; init; } = new(Of(Machine).DownloadSlices);
+
+    /// <summary>The decompressed blocks that downloads keep between their small pieces.</summary>
+    public Permits KeptBlocks { get; init; } = new(Of(Machine).DownloadBlocks);
+
+    /// <summary>The blocks that are being read for small pieces. Only this permit is waited for.</summary>
+    public Permits BlockReads { get; init; } = new(Of(Machine).DownloadPieces);
 
     /// <summary>The streams from all peers together.</summary>
     public Permits Streams { get; init; } = new(Of(Machine).DownloadStreams);

@@ -1,5 +1,6 @@
 using Predastore.Actors.Client;
 using Predastore.Shards;
+using Predastore.Shards.Compression;
 
 namespace Predastore.Actors.Objects;
 
@@ -14,6 +15,9 @@ public sealed record UploadLimits
 
     /// <summary>True for a disk that an upload waits for only if redundancy requires it.</summary>
     public Func<uint, bool> IsSlow { get; init; } = static _ => false;
+
+    /// <summary>Compresses one block.</summary>
+    public FrameCompressor Compressor { get; init; } = Zstd.Compress;
 
     /// <summary>Null if an upload does not wait for room on full disks.</summary>
     public RoomWait? Room { get; init; }

@@ -15,7 +15,10 @@ internal sealed class UploadTries(UploadLimits limits)
     /// <summary>True if no attempt follows this one.</summary>
     public bool IsLast { get; private set; }
 
-    /// <summary>True if a streamed body may end with only K shards, to be written again as a <see cref="StagedBody"/>.</summary>
+    /// <summary>That of the current attempt.</summary>
+    public BatchEncoder? Encoder { get; set; }
+
+    /// <summary>True if a streamed body may end with only K shards, to be read back and written again.</summary>
     public bool MayReadBack { get; init; }
 
     /// <summary>Storage ids that failed an earlier attempt.</summary>

@@ -71,7 +71,7 @@ internal sealed class BackupWriter(StatusTarget target, IRepositoryFiles place, 
     {
         var volumes = new VolumeWriter(place, BackupNote.DataName);
         var progress = new Progress(context.Out, context.Time);
-        long total = rows.Items().Sum(item => (long)item.Row.Size);
+        long total = rows.Items().Sum(item => (long)item.Row.StoredBytes);
         var coming = new Queue<Piece>();
         foreach (BackupItem item in rows.Items())
         {

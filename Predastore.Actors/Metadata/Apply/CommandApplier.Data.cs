@@ -20,6 +20,8 @@ internal sealed partial class CommandApplier
         if (data.Placement.Count != shards || data.Digests.Count != shards)
             return Refuse(ResultCode.ResultInvalidArgument, "placement and digests need one entry for each shard");
         if (!data.Shape.IsEmpty) return Refuse(ResultCode.ResultInvalidArgument, "a new write has no shape");
+        if (data.IsCompressed != (data.StoredSize > 0))
+            return Refuse(ResultCode.ResultInvalidArgument, "only compressed data has a stored size");
         if (data.Placement.Distinct().Count() != shards)
             return Refuse(ResultCode.ResultInvalidArgument, "two shards on one storage id");
 

@@ -44,7 +44,7 @@ internal static class GarbageSample
 
     private static void AddShards(GarbageSize size, DataRow data, bool isDownloaded, bool isInBackup)
     {
-        double bytes = (double)data.Size / data.DataShards;
+        double bytes = (double)data.StoredBytes / data.DataShards;
         foreach (uint id in data.Placement)
         {
             if (!size.Disks.TryGetValue(id, out DiskGarbage? disk))

@@ -179,7 +179,8 @@ internal sealed partial class MetadataWriter : MetadataReader
             if (of.IsEmpty) return;
             byte[] key = KeySchema.Shape(of.Span);
             ShapeRow row = View.Get(key) is { } value ? ShapeRow.Parser.ParseFrom(value) : new ShapeRow { Shape = of };
-            (row.Rows, row.Bytes) = add ? (row.Rows + 1, row.Bytes + data.Size) : (row.Rows - 1, row.Bytes - data.Size);
+            ulong bytes = data.StoredBytes;
+            (row.Rows, row.Bytes) = add ? (row.Rows + 1, row.Bytes + bytes) : (row.Rows - 1, row.Bytes - bytes);
             if (row.Rows == 0) Delete(key);
             else Put(key, row);
         }
