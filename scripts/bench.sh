@@ -7,6 +7,7 @@
 #   scripts/bench.sh server                    one server with 12 disks and 64 clients beside MinIO, and listings
 #   scripts/bench.sh reads                     GETs of 8 MiB beside MinIO: healthy, with plain reads, and with a node dead
 #   scripts/bench.sh copies                    objects of 64 KiB and 1 MiB as shards and as copies
+#   scripts/bench.sh compression [CLUSTER]     CPU time with and without compression, of a cluster (default 3node) or of "server"
 #   scripts/bench.sh links                     QUIC beside TLS on BENCH_LINKS="0/0 10/0 0/1" (round trip ms/loss %); needs root
 #   scripts/bench.sh ceph [--quick]            three nodes beside the Ceph gateway that runs at CEPH_URL; docs/internals/testing.md says what it needs
 #   scripts/bench.sh other URL PID,PID...      another store on this machine beside the bare server; set its key and region in AWS_*
@@ -171,7 +172,7 @@ if [[ $# -gt 1 && ${!#} == --quick ]]; then
   set -- "${@:1:$#-1}"
 fi
 case ${1:-}/$# in
-  goals/2 | lag/2 | against/2 | minio/2 | loads/2 | other/3 | scale/* | real/2 | real/3) ;;
+  compression/2 | goals/2 | lag/2 | against/2 | minio/2 | loads/2 | other/3 | scale/* | real/2 | real/3) ;;
   against/* | other/* | real/* | -*) usage ;;
   */1) ;;
   *) usage ;;
@@ -243,6 +244,12 @@ case $1 in
     # shellcheck source=scripts/links.sh
     source "$ROOT/scripts/links.sh"
     compare_links
+    exit
+    ;;
+  compression)
+    # shellcheck source=scripts/compression.sh
+    source "$ROOT/scripts/compression.sh"
+    compare_cpu "${2:-3node}"
     exit
     ;;
   policies)

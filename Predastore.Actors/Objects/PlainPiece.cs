@@ -23,10 +23,6 @@ internal sealed class PlainPiece(List<CellSlice> slices, int length, ShardRuns r
     /// <inheritdoc/>
     public int Length => length;
 
-    /// <summary>The bytes in object order, until the piece is disposed.</summary>
-    public IEnumerable<ReadOnlyMemory<byte>> Runs
-        => slices.Select(slice => runs.Slice(slice.Cell, slice.ShardOffset, slice.Length));
-
     /// <inheritdoc/>
     public int CopyTo(int position, Memory<byte> destination)
     {

@@ -10,6 +10,7 @@ using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Topology;
+using Predastore.Shards.Compression;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 using RingMember = Predastore.Actors.Metadata.RingMember;
@@ -96,6 +97,8 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
 
     /// <summary>The log index that the metadata copies have, as the sessions report it.</summary>
     public ulong? Copied { get; set; }
+
+    public FrameCompressor Compressor { get; set; } = Zstd.Compress;
 
     public List<ShardFault> Faults { get; } = [];
 
@@ -337,7 +340,8 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
         Parts, new RewriteWork(Parts, Uploader(_worker), Reads(), NullLogger.Instance), NullLogger.Instance);
 
     private ObjectUploader Uploader(SessionHolder sessions)
-        => new(Stores, sessions, _view, Keys, IsUsable, Materializer, new UploadLimits());
+        => new(Stores, sessions, _view, Keys, IsUsable, Materializer,
+            new UploadLimits { Compressor = (logical, frame) => Compressor(logical, frame) });
 
     private ReadContext Reads() => new(Stores, Metadata, Keys, new HedgeDelay(), () => ClusterId, fault =>
     {

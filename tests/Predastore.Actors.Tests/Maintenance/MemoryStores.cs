@@ -40,6 +40,9 @@ internal sealed class MemoryStores(string? folder = null) : IShardAccess, IDispo
     /// <summary>Called when a shard was made durable.</summary>
     public Action<PutShardRequest>? Committed { get; set; }
 
+    /// <summary>Hears of all encrypted bytes and their offset, also of those that are never committed.</summary>
+    public Action<PutShardRequest, long, ReadOnlyMemory<byte>>? Written { get; set; }
+
     /// <summary>Sealed bytes read and written.</summary>
     public long Traffic;
 
@@ -206,10 +209,13 @@ internal sealed class MemoryStores(string? folder = null) : IShardAccess, IDispo
     private sealed class Sink(MemoryStores owner, SegmentStore store, PutShardRequest put) : IShardSink
     {
         private readonly ExtentWriter _writer = store.Reserve(ExtentRequest.From(put));
+        private long _offset;
 
         public async ValueTask WriteAsync(ReadOnlyMemory<byte> sealedBytes, CancellationToken cancel)
         {
             owner.Find(put.StorageId);
+            owner.Written?.Invoke(put, _offset, sealedBytes);
+            _offset += sealedBytes.Length;
             await _writer.WriteAsync(sealedBytes, cancel);
             Interlocked.Add(ref owner.Traffic, sealedBytes.Length);
         }

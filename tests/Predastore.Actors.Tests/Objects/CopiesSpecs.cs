@@ -38,7 +38,7 @@ public sealed class CopiesSpecs
                 fixture.Shards, staged.Row, fixture.Keys.Unwrap(fixture.Bucket, staged.Row.Keys),
                 new HedgeDelay(new Microsoft.Extensions.Time.Testing.FakeTimeProvider()), static _ => { });
             using PlainPiece piece = await reader.ReadAsync(100, 20_000, default);
-            Assert.Equal(body[100..20_100], Assert.Single(piece.Runs).ToArray());
+            Assert.Equal(body[100..20_100], StreamFixture.BytesOf(piece));
         }
 
         Assert.Equal([KeyValuePair.Create(1u, 10)], fixture.Shards.Reads);

@@ -10,6 +10,7 @@ internal sealed class MemoryShards : IShardAccess
     private readonly ConcurrentDictionary<(uint Storage, ShardKey Shard), byte[]> _shards = [];
     private int _openSinks;
     private int _openReads;
+    private long _readBytes;
 
     /// <summary>Storage ids that answer nothing.</summary>
     public ConcurrentDictionary<uint, bool> Down { get; } = [];
@@ -40,6 +41,8 @@ internal sealed class MemoryShards : IShardAccess
 
     /// <summary>Opens ranges on a plain connection; null if there is none.</summary>
     public Func<GetShardRequest, IPlainRange>? Plain { get; set; }
+
+    public long ReadBytes => Volatile.Read(ref _readBytes);
 
     /// <summary>Reads under way.</summary>
     public int OpenReads => Volatile.Read(ref _openReads);
@@ -111,6 +114,7 @@ internal sealed class MemoryShards : IShardAccess
         if (!_shards.TryGetValue((storageId, shard), out byte[]? bytes))
             throw new ShardException(ShardError.NotFound, "missing");
         bytes.AsMemory((int)offset, destination.Length).CopyTo(destination);
+        Interlocked.Add(ref _readBytes, destination.Length);
     }
 
     public ValueTask<IShardRange> OpenAsync(uint storageId, ShardKey shard, long offset, long length, CancellationToken cancel)

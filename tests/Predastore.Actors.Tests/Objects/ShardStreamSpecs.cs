@@ -90,8 +90,7 @@ public sealed class ShardStreamSpecs
             if (piece == 2 || (piece == 3 && lateForPieces > 1))
                 await HedgeAsync(fixture, reading);
             using PlainPiece read = await reading.WaitAsync(TimeSpan.FromSeconds(20));
-            foreach (ReadOnlyMemory<byte> run in read.Runs)
-                got.Write(run.Span);
+            got.Write(StreamFixture.BytesOf(read));
         }
 
         Assert.Equal(Body, got.ToArray());

@@ -74,6 +74,14 @@ internal sealed class StreamFixture : IAsyncDisposable
         return bytes;
     }
 
+    public static byte[] BytesOf(IPiece piece)
+    {
+        byte[] bytes = new byte[piece.Length];
+        for (int at = 0; at < bytes.Length;)
+            at += piece.CopyTo(at, bytes.AsMemory(at));
+        return bytes;
+    }
+
     public Task<StagedShards> UploadAsync(byte[] body)
         => Uploader.UploadAsync(Bucket, new MemoryStream(body), -1, CancellationToken.None);
 

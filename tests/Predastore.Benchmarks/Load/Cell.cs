@@ -25,6 +25,9 @@ internal sealed record Cell(string Operation, int Bytes, int Clients, int Keys =
         Warp, Block,
     ];
 
+    /// <summary>Objects consist of the start of these bytes. They are random if it is null.</summary>
+    public byte[]? Content { get; init; }
+
     /// <summary>Such as <c>put-4k-16</c>.</summary>
     public string Name => $"{Operation.ToLowerInvariant()}-{(Bytes < 1 << 20 ? $"{Bytes >> 10}k" : $"{Bytes >> 20}m")}-{Clients}";
 
@@ -103,7 +106,10 @@ internal sealed record Cell(string Operation, int Bytes, int Clients, int Keys =
     private byte[] Body()
     {
         byte[] body = new byte[Bytes];
-        Random.Shared.NextBytes(body);
+        if (Content is null)
+            Random.Shared.NextBytes(body);
+        else
+            Content.AsSpan(0, Bytes).CopyTo(body);
         return body;
     }
 }

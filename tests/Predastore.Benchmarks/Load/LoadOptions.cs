@@ -39,6 +39,7 @@ internal sealed record LoadOptions
     {
         ["--server", string value] => options with { Servers = [.. options.Servers, Server.Parse(value)] },
         ["--cells", string value] => options with { Cells = CellsLike(value) },
+        ["--content", string value] => options.WithContent(File.ReadAllBytes(value)),
         ["--ca", string value] => options with { CaFile = value },
         ["--folder", string value] => options with { Folder = value },
         ["--json", string value] => options with { JsonFile = value },
@@ -50,6 +51,11 @@ internal sealed record LoadOptions
         ["--idle", string value] => options with { Idle = Seconds(value) },
         _ => throw new ArgumentException($"{flag[0]} is not known, or has no value"),
     });
+
+    // The cells must be chosen before.
+    private LoadOptions WithContent(byte[] content) => Cells.All(cell => cell.Bytes <= content.Length)
+        ? this with { Cells = [.. Cells.Select(cell => cell with { Content = content })] }
+        : throw new ArgumentException($"the content has only {content.Length} bytes; choose cells with smaller objects");
 
     private static TimeSpan Seconds(string text) => TimeSpan.FromSeconds(double.Parse(text, CultureInfo.InvariantCulture));
 
