@@ -14,6 +14,9 @@ public sealed partial class Counters
     /// <summary>True if the shape rows hold every data row.</summary>
     public bool HasAllShapes => ShapesCounted == AllCounted;
 
+    /// <summary><see cref="Bytes"/> after compression, and before erasure coding.</summary>
+    public ulong StoredBytes => (ulong)Math.Max(0, (long)Bytes - SavedBytes);
+
     /// <summary>The versions that the metadata holds, including those of the rewind history.</summary>
     internal ulong StoredVersions => Versions + (ulong)(Rewind?.Rows ?? 0);
 

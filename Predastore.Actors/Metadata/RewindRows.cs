@@ -30,7 +30,7 @@ public sealed partial class RewindRow
 {
     private const long MetadataBytesPerRow = 600;
 
-    /// <summary>An estimate of the space that the history takes, before erasure coding.</summary>
+    /// <summary>An estimate of the space that the history takes, before compression and erasure coding.</summary>
     public long Weight => WeightOf(Bytes, Rows);
 
     /// <summary>True while a migration keeps the history from being recorded.</summary>
@@ -49,7 +49,12 @@ public sealed partial class RewindRow
     internal RewindRow WithoutProtected(RewindCounters counters, long nowMs)
         => Displaced is null || counters.HasExpired(Displaced, PastRow.RestoreProtectionSeconds, nowMs)
             ? this
-            : new(this) { Rows = Rows - DisplacedRows, Bytes = Bytes - DisplacedBytes };
+            : new(this)
+            {
+                Rows = Rows - DisplacedRows,
+                Bytes = Bytes - DisplacedBytes,
+                SavedBytes = SavedBytes - DisplacedSavedBytes,
+            };
 
     /// <summary>Adds a history row to the sums, or with a sign of -1 takes it away.</summary>
     internal void Count(PastRow row, int sign)
@@ -60,7 +65,15 @@ public sealed partial class RewindRow
         AddBytes(sign * row.CountedBytes, row.ByRestore);
     }
 
-    internal void AddBytes(long bytes, bool byRestore)
+    /// <summary>The same for data that only the history keeps.</summary>
+    internal void Count(HeldRow held, int sign)
+    {
+        AddBytes(sign * held.Bytes, held.ByRestore);
+        SavedBytes += sign * held.SavedBytes;
+        DisplacedSavedBytes += held.ByRestore ? sign * held.SavedBytes : 0;
+    }
+
+    private void AddBytes(long bytes, bool byRestore)
         => (Bytes, DisplacedBytes) = (Bytes + bytes, DisplacedBytes + (byRestore ? bytes : 0));
 
     internal bool IsPendingDue(RewindCounters counters, long nowMs)

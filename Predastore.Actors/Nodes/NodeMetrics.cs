@@ -127,6 +127,8 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
         Cluster("cluster.buckets", null, "Buckets.", rows => rows.Counters.Buckets);
         Cluster("cluster.versions", null, "Object versions, including delete markers.", rows => rows.Counters.Versions);
         Cluster("cluster.logical", "By", "Logical size of all objects, before erasure coding.", rows => rows.Counters.Bytes);
+        Cluster("cluster.stored", "By", "Size of all objects after compression, before erasure coding.",
+            rows => rows.Counters.StoredBytes);
         Cluster("heal.backlog.objects", null, "Objects with missing or damaged shards that "
             + "are waiting to be healed.", rows => rows.HealBacklog);
         Cluster("garbage.backlog.rows", null, "Deleted data that is waiting to "

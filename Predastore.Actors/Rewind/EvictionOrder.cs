@@ -56,7 +56,7 @@ internal sealed class EvictionOrder(ExpiryParts parts, EvictionCursors cursors, 
             }
 
             // Deleting rows shortens the window of the whole bucket, so it must be worth that.
-            bool isMostlyData = inRows * EvictionRules.MetadataExpansion < need.Volume.DataShare * left.DataBytes;
+            bool isMostlyData = inRows * EvictionRules.MetadataExpansion < need.Volume.DataShare * need.Volume.DataOf(left);
             if (inRows == 0 || isMostlyData || inRows * EvictionRules.MetadataExpansion < lacking - need.OptionalBytes)
                 continue;
             double least = CompactedShare * need.Volume.Replicas * Footprint.AllMetadataBytes(cluster);
@@ -74,19 +74,20 @@ internal sealed class EvictionOrder(ExpiryParts parts, EvictionCursors cursors, 
             double lacking = Lacking(need) / share;
             double lead = SizeOf(bucket) - (largest.TryPeek(out RewindRow? next, out _) ? SizeOf(next) : 0);
             long bytes = (long)Math.Ceiling(Math.Clamp(lead, lacking / (largest.Count + 1), lacking));
-            if (await (IsSelective ? StepAsync(bucket, pass, bytes, need.Until, cancel) : StepOldestAsync(bucket, bytes, cancel))
+            if (await (IsSelective ? StepAsync(bucket, pass, bytes, need, cancel) : StepOldestAsync(bucket, bytes, cancel))
                 .ConfigureAwait(false))
                 largest.Enqueue(bucket, -SizeOf(bucket));
         }
 
-        double SizeOf(RewindRow row) => pass.DeletesRows() ? _left[row.BucketId].MetadataBytes : _left[row.BucketId].DataBytes;
+        double SizeOf(RewindRow row)
+            => pass.DeletesRows() ? _left[row.BucketId].MetadataBytes : need.Volume.DataOf(_left[row.BucketId]);
     }
 
     // Returns false if the bucket has nothing more for this pass.
-    private async Task<bool> StepAsync(RewindRow bucket, EvictionPass pass, long bytes, ulong until, CancellationToken cancel)
+    private async Task<bool> StepAsync(RewindRow bucket, EvictionPass pass, long bytes, SpaceNeed need, CancellationToken cancel)
     {
-        var find = new FindEvictable { BucketId = bucket.BucketId, Pass = pass, Bytes = bytes };
-        (find.From, find.Until, find.NowMs) = (cursors[bucket, pass], until, parts.NowMs);
+        var find = new FindEvictable { BucketId = bucket.BucketId, Pass = pass, Bytes = bytes, IsLogical = need.Volume.IsLogical };
+        (find.From, find.Until, find.NowMs) = (cursors[bucket, pass], need.Until, parts.NowMs);
         if (parts.Rows.Ask(new Query { Rewind = new() { Evictable = find } })?.Rewind is not { Evictable: { } chosen } found)
             return false;
         if (chosen.Rows.Count > 0)
@@ -95,7 +96,7 @@ internal sealed class EvictionOrder(ExpiryParts parts, EvictionCursors cursors, 
                 .ConfigureAwait(false);
             if (result.Rewind is not { FreedRows: > 0 } page)
                 return false;
-            Count(bucket, new Footprint(page.FreedBytes, page.FreedMetadataBytes));
+            Count(bucket, new Footprint(page.FreedBytes - page.FreedSavedBytes, page.FreedMetadataBytes, page.FreedSavedBytes));
         }
 
         cursors[bucket, pass] = chosen.Next;

@@ -57,7 +57,7 @@ internal sealed class Evictor(ExpiryParts parts)
 
         (_checkedMs, _checkedChanges) = (parts.UptimeMs, parts.Changes());
         EvictionResult result = await EvictAsync(cluster, request, cancel).ConfigureAwait(false);
-        (_checkedIndex, _checkedBytes) = (cluster.ReadIndex, cluster.Counters.Bytes);
+        (_checkedIndex, _checkedBytes) = (cluster.ReadIndex, cluster.Counters.StoredBytes);
         if (result.HasMore)
             _checkedMs = -IdleCheckMs;
         if (result.IsRoomComing)
@@ -71,7 +71,7 @@ internal sealed class Evictor(ExpiryParts parts)
     private bool IsCheckDue(Counters counters)
     {
         long sinceMs = parts.UptimeMs - _checkedMs;
-        bool isShort = _slackBytes <= Math.Max(0, (double)counters.Bytes - _checkedBytes) * ExpansionMax;
+        bool isShort = _slackBytes <= Math.Max(0, (double)counters.StoredBytes - _checkedBytes) * ExpansionMax;
         return counters.Rewind is { Rows: > 0 } && (sinceMs >= (isShort ? BusyCheckMs : IdleCheckMs)
             || (parts.Changes() != _checkedChanges && (sinceMs >= BusyCheckMs || isShort)));
     }
@@ -86,7 +86,7 @@ internal sealed class Evictor(ExpiryParts parts)
         Volume[] volumes = request is not null && hasGarbage
             ? []
             : await MeasureAsync(cluster, new GarbageSize(), request, cancel).ConfigureAwait(false);
-        if (request is null && Needs(new RewindRow { Rows = total.Rows, Bytes = total.Bytes }).Length == 0)
+        if (request is null && Needs(new() { Rows = total.Rows, Bytes = total.Bytes, SavedBytes = total.SavedBytes }).Length == 0)
             return default;
         if (hasGarbage)
         {
@@ -97,7 +97,12 @@ internal sealed class Evictor(ExpiryParts parts)
 
         if (EvictableParts(total) is not { } buckets)
             return new() { IsRoomComing = request is not null && total.Rows > 0 };
-        SpaceNeed[] needs = Needs(new RewindRow { Rows = buckets.Sum(row => row.Rows), Bytes = buckets.Sum(row => row.Bytes) });
+        SpaceNeed[] needs = Needs(new RewindRow
+        {
+            Rows = buckets.Sum(row => row.Rows),
+            Bytes = buckets.Sum(row => row.Bytes),
+            SavedBytes = buckets.Sum(row => row.SavedBytes),
+        });
         _cursors.Keep(buckets);
         var order = new EvictionOrder(parts, _cursors, cluster, buckets);
         try

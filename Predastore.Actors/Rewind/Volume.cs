@@ -11,7 +11,10 @@ namespace Predastore.Actors.Rewind;
 internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedBytes)
 {
     /// <summary>Measures a history as its size limit does.</summary>
-    public static Volume OfSizeLimit { get; } = new(0, 0, 0) { DataShare = 1, Replicas = 1 };
+    public static Volume OfSizeLimit { get; } = new(0, 0, 0) { DataShare = 1, Replicas = 1, IsLogical = true };
+
+    /// <summary>True if data counts with its size before compression.</summary>
+    public bool IsLogical { get; init; }
 
     /// <summary>See <see cref="KeyOf"/>.</summary>
     public string Key { get; init; } = "";
@@ -38,7 +41,7 @@ internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedByte
     /// <summary>What garbage collection and compaction will free without any further eviction.</summary>
     public double PendingBytes { get; init; }
 
-    /// <summary>The bytes that it holds for each object byte of the cluster.</summary>
+    /// <summary>The bytes that it holds for each stored object byte of the cluster.</summary>
     public double DataShare { get; init; }
 
     public int Replicas { get; init; }
@@ -136,5 +139,7 @@ internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedByte
     }
 
     /// <summary>The part of a history that is stored on this file system.</summary>
-    public double BytesOf(Footprint history) => (DataShare * history.DataBytes) + (Replicas * history.MetadataBytes);
+    public double BytesOf(Footprint history) => (DataShare * DataOf(history)) + (Replicas * history.MetadataBytes);
+
+    public double DataOf(Footprint history) => IsLogical ? history.LogicalBytes : history.DataBytes;
 }

@@ -24,7 +24,8 @@ public sealed record SpaceUsage(IReadOnlyList<VolumeUsage> Volumes, long UsableB
         GarbageSize? garbage = surveys.Values.Select(survey => survey.Garbage).FirstOrDefault(size => size is not null);
         double stored = rows.Counters is null ? 1 : Math.Max(1, Footprint.Stored(rows).DataBytes);
         double abortedShare = Math.Min(1, (garbage?.UploadBytes ?? 0) / stored);
-        double historyShare = Math.Clamp((cluster.Counters.Rewind?.Bytes ?? 0) / stored, 0, 1 - abortedShare);
+        RewindCounters rewind = cluster.Counters.Rewind ?? new();
+        double historyShare = Math.Clamp((rewind.Bytes - rewind.SavedBytes) / stored, 0, 1 - abortedShare);
         VolumeUsage[] volumes = [.. nodes.OrderBy(node => node.Node)
             .SelectMany(node => PartsOf(node, surveys.GetValueOrDefault(node.Node) ?? new()))
             .GroupBy(part => Volume.KeyOf(part.Node, part.Use.FileSystem, part.Use.BytesTotal)).Select(Sum)];

@@ -57,6 +57,7 @@ internal sealed partial class CommandApplier
         _rows.CountUse(data.Placement, add: true);
         _rows.Counters().DataRows++;
         _rows.Counters().Bytes += data.Size;
+        _rows.Counters().SavedBytes += data.SavedBytes;
         if (data.Missing.Count == 0 && !narrow) return;
         var heal = new HealRow { DataId = data.DataId, Reason = "write", QueuedMs = TimeMs, Rewrite = narrow };
         heal.Shards.AddRange(data.Missing);
@@ -93,6 +94,7 @@ internal sealed partial class CommandApplier
         _rows.CountUse(data.Placement, add: false);
         _rows.Counters().DataRows--;
         _rows.Counters().Bytes -= data.Size;
+        _rows.Counters().SavedBytes -= data.SavedBytes;
         _rows.AddGarbage(new GarbageRow { Index = _index, Id = dataId, Data = data });
     }
 
@@ -167,6 +169,8 @@ internal sealed partial class CommandApplier
         _rows.PutData(data);
         _rows.PutRaw(KeySchema.Alias(data.ObjectHash.Span), data.DataId.ToByteArray());
         _rows.CountUse(data.Placement, add: true);
+        _rows.Counters().SavedBytes += data.SavedBytes - old.SavedBytes;
+        if (data.SavedBytes != old.SavedBytes) _context.Rewind.OnSharingChanged(data.DataId);
         HealRow? heal = null;
         if (data.Missing.Count > 0)
         {

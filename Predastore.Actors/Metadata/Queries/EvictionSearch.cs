@@ -65,7 +65,7 @@ internal sealed class EvictionSearch(MetadataReader rows, FindEvictable query)
         {
             // Nothing records who shares the data of a row from feature level 4.
             if (TakesAll || rows.ReferencesTo(id) == 1)
-                Choose(row, (long)row.Version.Size);
+                Choose(row, DataBytes(row.Version));
             return;
         }
 
@@ -79,8 +79,10 @@ internal sealed class EvictionSearch(MetadataReader rows, FindEvictable query)
             return;
         Array.ForEach(others, other => Choose(other, 0));
         if (held.Rows == others.Length + 1)
-            Choose(row, held.Bytes);
+            Choose(row, DataBytes(row.Version));
     }
+
+    private long DataBytes(VersionRow row) => (long)row.Size - (query.IsLogical ? 0 : CompressionSaving.Of(rows, row));
 
     private void Choose(PastRow row, long bytes)
     {

@@ -8,6 +8,9 @@ internal static class GarbageSample
 {
     private const int PartitionRowsMax = 256;
 
+    // After so many parts of an upload, only one in so many is looked up to see how well they are compressed.
+    private const int PartsPerLookup = 16;
+
     public static GarbageSize Measure(IKvView view, ulong garbageRows)
     {
         var size = new GarbageSize();
@@ -61,10 +64,18 @@ internal static class GarbageSample
     private static int AddParts(GarbageSize size, IKvView view, byte[] prefix, bool isDownloaded)
     {
         double before = size.UploadBytes;
+        var rows = new MetadataReader(view);
+        double storedShare = 1;
         int parts = 0;
         using IKvCursor cursor = view.CursorBefore(KeySchema.After(prefix));
         for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next(), parts++)
-            size.UploadBytes += PartRow.Parser.ParseFrom(cursor.Value).Size;
+        {
+            PartRow part = PartRow.Parser.ParseFrom(cursor.Value);
+            if (parts < PartsPerLookup || parts % PartsPerLookup == 0)
+                storedShare = 1 - (CompressionSaving.OfData(rows, part.DataId) / Math.Max(1.0, part.Size));
+            size.UploadBytes += storedShare * part.Size;
+        }
+
         if (isDownloaded)
             size.PinnedUploadBytes += size.UploadBytes - before;
         return parts;

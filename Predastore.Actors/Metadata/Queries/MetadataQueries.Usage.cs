@@ -19,7 +19,8 @@ public sealed partial class MetadataQueries
             : Answer(new ListBuckets { Owner = query.Account, After = query.After, Limit = RowsMax });
         if (found.Code != ResultCode.ResultOk) return found;
         if (found.Bucket is not null) found.Buckets.Add(found.Bucket);
-        var page = new UsagePage { Counting = !_rows.Counters().IsAllCounted };
+        Counters total = _rows.Counters();
+        var page = new UsagePage { Counting = !total.IsAllCounted, LogicalBytes = total.Bytes, StoredBytes = total.StoredBytes };
         page.Buckets.AddRange(found.Buckets.Select(
             bucket => new UsageRow { Bucket = bucket.Name, Account = bucket.Owner, Quota = bucket.Quota, Used = _rows.BucketUsage(bucket.Id).Used }));
         string only = found.Bucket?.Owner ?? query.Account;

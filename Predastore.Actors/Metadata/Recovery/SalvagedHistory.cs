@@ -43,7 +43,7 @@ internal sealed class SalvagedHistory(IOrderedKv database)
             _losses.Insert(0, "The default rewind window is lost. Set it again with 's3d admin rewind set --default'.");
 
         states.ForEach(state => Put(KeySchema.Rewind(state.BucketId), state.ToByteArray()));
-        (total.Rows, total.Bytes) = (states.Sum(state => state.Rows), states.Sum(state => state.Bytes));
+        (total.Rows, total.Bytes, total.SavedBytes) = (states.Sum(state => state.Rows), states.Sum(state => state.Bytes), 0);
         total.RunningRestores = (uint)rows.Restores().Count(restore => restore.State == RestoreState.Running);
         Put(KeySchema.Counters, new Counters(counters) { Rewind = total }.ToByteArray());
         return _losses.Count <= NamedMax ? _losses : [.. _losses.Take(NamedMax), "The rewind state of more buckets is lost."];
@@ -54,7 +54,7 @@ internal sealed class SalvagedHistory(IOrderedKv database)
 
     private void ReconcileRows(Func<MetadataReader, VersionRow, bool> isWhole)
     {
-        // Until they expire, the rows count their data without regard to sharing, as those of feature level 4 do.
+        // Until they expire, the rows count their data without regard to sharing or compression, as those of level 4 do.
         LostRows.Filter(database, KeySchema.HeldTable, (_, _, _) => false);
         long lost = 0;
         LostRows.Filter(database, KeySchema.PastTable, (rows, key, value) =>
@@ -146,6 +146,7 @@ internal sealed class SalvagedHistory(IOrderedKv database)
 
         (state.Name, state.Rows, state.Bytes, state.EvictedRows) = (name, found.Rows, found.Bytes, found.EvictedRows);
         (state.DisplacedRows, state.DisplacedBytes) = (found.DisplacedRows, found.DisplacedBytes);
+        (state.SavedBytes, state.DisplacedSavedBytes) = (0, 0);
         state.Freed = Math.Min(state.Freed, found.Horizon + 1);
         if (!bucket.Dropped && state.Deleted is not null)
             (state.Deleted, state.DeletedIndex, state.UndeletedIndex) = (null, 0, state.DeletedIndex);

@@ -65,6 +65,14 @@ internal static class QuotaCommands
         foreach (AccountUsage account in usage.Accounts)
             Tables.Row(table, ["(all buckets)", account.Id, .. Cells(account.Used, account.Quota, account.RewindBytes)]);
         console.Write(table);
+        if (usage.Store is { } store)
+        {
+            long saved = Math.Max(0, store.SavedBytes);
+            console.WriteLine($"All data: {StatusTable.Bytes(store.LogicalBytes)} logical, {StatusTable.Bytes(store.StoredBytes)}"
+                + $" stored. Compression saves {StatusTable.Bytes(saved)} ({Math.Floor(100.0 * saved / store.LogicalBytes)} %).");
+            console.WriteLine("These totals include the rewind history, count copies once, and exclude parity.");
+        }
+
         if (usage.Buckets.Any(bucket => bucket.Used.Objects > 0))
             console.WriteLine("Objects and sizes include noncurrent versions. 's3d bucket usage NAME' shows them separately.");
         if (usage.Buckets.Any(bucket => bucket.Counting))

@@ -28,7 +28,15 @@ public sealed record QuotaChange(string? Bucket = null, string? Account = null, 
 /// <summary>A page of buckets, sorted by name.</summary>
 /// <param name="Accounts">On the first page only.</param>
 /// <param name="Next">Null on the last page.</param>
-public sealed record UsageList(IReadOnlyList<BucketUsage> Buckets, IReadOnlyList<AccountUsage> Accounts, string? Next);
+/// <param name="Store">Only on the first page of all buckets, and only if the store has data.</param>
+public sealed record UsageList(
+    IReadOnlyList<BucketUsage> Buckets, IReadOnlyList<AccountUsage> Accounts, string? Next, StoreUsage? Store = null);
+
+/// <summary>All versions, uploads and rewind history, without parity. Data that copies share counts once.</summary>
+/// <param name="LogicalBytes">Before compression.</param>
+/// <param name="StoredBytes">After compression.</param>
+/// <param name="SavedBytes">The difference.</param>
+public sealed record StoreUsage(long LogicalBytes, long StoredBytes, long SavedBytes);
 
 /// <summary>One bucket.</summary>
 /// <param name="Counting">True while data of an older version is being counted. The figures are too low until then.</param>

@@ -56,12 +56,14 @@ public sealed class QuotaAdmin(Gate gate)
         IEnumerable<UsageRow> accounts = page.Accounts.UnionBy(
             byAccount.Where(bytes => listsAll && bytes.Sum() > 0).Select(one => new UsageRow { Account = one.Key, Used = new() }),
             row => row.Account);
+        (long logical, long stored) = ((long)page.LogicalBytes, (long)page.StoredBytes);
         return new UsageList(
             [.. page.Buckets.Select(row => new BucketUsage(
                 row.Bucket, row.Account, Show(row.Used), Show(row.Quota), page.Counting, byBucket[row.Bucket].Sum()))],
             [.. accounts.Select(row => new AccountUsage(
                 row.Account, Show(row.Used), Show(row.Quota), byAccount[row.Account].Sum()))],
-            found.Truncated ? found.NextAfter : null);
+            found.Truncated ? found.NextAfter : null,
+            listsAll && logical > 0 ? new StoreUsage(logical, stored, logical - stored) : null);
     }
 
     private static UsedAmount Show(Usage used) => new(used.Bytes, used.Objects, used.DeleteMarkers, used.Uploads, used.UploadBytes);

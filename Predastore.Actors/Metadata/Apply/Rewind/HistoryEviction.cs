@@ -55,7 +55,9 @@ internal sealed class HistoryEviction(ApplyContext context)
         RewindRow state = _history.StateOf(row.Version.BucketId)!;
         (state.EvictedMs, state.EvictedChangeMs) = (context.TimeMs, Math.Max(state.EvictedChangeMs, row.Time.WallMs));
         _page.FreedRows++;
-        _page.FreedBytes += Math.Max(_rows.UnsharedBytes(row.Version), row.Version.Inline is null ? row.CountedBytes : 0);
+        long bytes = Math.Max(_rows.UnsharedBytes(row.Version), row.Version.Inline is null ? row.CountedBytes : 0);
+        _page.FreedBytes += bytes;
+        _page.FreedSavedBytes += bytes > 0 ? CompressionSaving.Of(_rows, row.Version) : 0;
         if (!deletesRow)
         {
             _history.FreeData(state, row);

@@ -56,15 +56,16 @@ internal sealed class HistoryRecorder(ApplyContext context)
         _references?.Settle((held, sign) =>
         {
             _rows.Counters().Rewind.Bytes += sign * held.Bytes;
+            _rows.Counters().Rewind.SavedBytes += sign * held.SavedBytes;
             if (StateOf(held.BucketId) is not { } state)
                 return;
-            state.AddBytes(sign * held.Bytes, held.ByRestore);
+            state.Count(held, sign);
             Store(state);
         });
         Flush();
     }
 
-    /// <summary>Call it when a data row or an upload gains a reference, or loses one of several.</summary>
+    /// <summary>Call it when a data row or an upload gains a reference, loses one of several, or is converted.</summary>
     public void OnSharingChanged(ByteString contentId)
     {
         if (_rows.Counters().Rewind is { Rows: > 0 })

@@ -51,6 +51,7 @@ internal sealed class HistoryReferences(MetadataWriter rows)
             bool isOnlyHistory = held.Rows > 0 && rows.ReferencesTo(id) <= held.Rows;
             PastRow? newest = isOnlyHistory ? rows.Past(rows.Holders(id, held, 1)[0]) : null;
             (held.BucketId, held.ByRestore) = (newest?.Version.BucketId ?? 0, newest?.ByRestore ?? false);
+            held.SavedBytes = newest is null ? 0 : CompressionSaving.Of(rows, newest.Version);
             if (newest is not null)
                 count(held, 1);
             if (held.Rows == 0)

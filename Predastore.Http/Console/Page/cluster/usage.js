@@ -9,13 +9,14 @@ import { number, size, sum } from '../ui/format.js';
 import { card, empty, filteredTable, heading, named, table } from '../ui/layout.js';
 import { notice } from '../ui/messages.js';
 import { quotaDialog, quotaOf, readUsage, usedBytes } from './quotas.js';
+import { savingTiles } from './saving.js';
 import { usageSplit } from './split.js';
 
 const COLOURS = ['series0', 'series1', 'series2', 'series3', 'series4'];
 
 export async function usageView(page) {
   // A cluster has no rewind until its upgrade is finished.
-  const [{ buckets, accounts }, rewind] = await Promise.all([
+  const [{ buckets, accounts, store }, rewind] = await Promise.all([
     readUsage({}), may('rewind/status') ? readRewind({}, page.signal).catch(() => null) : null,
   ]);
   const split = usageSplit(buckets, sum(rewind?.buckets.filter(row => row.deleted) ?? [], row => row.bytes), page.signal);
@@ -31,6 +32,7 @@ export async function usageView(page) {
     heading('Usage', { about: 'What the buckets of all accounts hold, including noncurrent versions and incomplete uploads, excluding parity.' }),
     buckets.some(row => row.counting) && notice('warn', 'bad', 'The cluster is still counting older data, so some figures are too low.'),
     split.element,
+    store && savingTiles(store),
     el('div.halves', {}, shares('Size by bucket', buckets, usedBytes, size), shares('Objects by bucket', buckets, row => row.used.objects, number)),
     filteredTable('Buckets', [['Bucket', row => bucketLink(row.name)],
       ...figures(row => ({ bucket: row.name }), split.columns)],
