@@ -14,6 +14,9 @@ public sealed partial class DataRow
     /// <summary>Where those bytes lie.</summary>
     public StripeLayout Layout => new((long)StoredBytes, new Geometry((int)DataShards, (int)ParityShards));
 
+    /// <summary>By compression. It can be slightly negative if only the first of many blocks has shrunk.</summary>
+    public long SavedBytes => (long)Size - (long)StoredBytes;
+
     /// <summary>Only for a compressed row.</summary>
     internal BlockLayout Blocks => new((long)Size, (long)StoredSize);
 

@@ -5,6 +5,7 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Config;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests;
@@ -78,7 +79,7 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
         await S3Cluster.WaitUntilAsync(
             async () => await Cluster.TryStatusAsync() is { Nodes: [_, _, { State: not "up" }] }, Limit, "node 3 is away");
         await Cluster.Client().PutObjectAsync(
-            new PutObjectRequest { BucketName = "metrics", Key = "b", InputStream = new MemoryStream(new byte[1 << 20]) });
+            new PutObjectRequest { BucketName = "metrics", Key = "b", InputStream = new MemoryStream(Noise.Bytes(1 << 20)) });
         await ShowsAsync(pages[..2], (Left, "rewriting", "1"), (Remaining, "rewriting", ""));
 
         // A metric without a value must be missing.
@@ -93,7 +94,7 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
     {
         AmazonS3Client s3 = Cluster.Client();
         await s3.PutBucketAsync("metrics");
-        await s3.PutObjectAsync(new PutObjectRequest { BucketName = "metrics", Key = "a", InputStream = new MemoryStream(new byte[1 << 20]) });
+        await s3.PutObjectAsync(new PutObjectRequest { BucketName = "metrics", Key = "a", InputStream = new MemoryStream(Noise.Bytes(1 << 20)) });
         using GetObjectResponse answer = await s3.GetObjectAsync("metrics", "a");
         await answer.ResponseStream.CopyToAsync(Stream.Null);
         AmazonS3Client stranger = Cluster.Client(credentials: new BasicAWSCredentials("AKIANOBODY", "some other secret"));

@@ -7,6 +7,7 @@ using System.Text.RegularExpressions;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests;
@@ -60,11 +61,19 @@ public sealed partial class SecretSpecs(ITestOutputHelper output)
         AmazonS3Client s3 = cluster.Client(1, config => config.HttpClientFactory = new TrustedHttp(cluster.Files.CaFile, sent.Add));
         foreach (int count in new[] { 1, 100, 20_000, 300_000 })
             await PutAsync(s3, $"of-{count}", string.Concat(Enumerable.Repeat(Canary, count)));
+
+        // Compression alone could hide the canary, so these are stored as they are.
+        foreach (int count in new[] { 20_000, 300_000 })
+        {
+            byte[] noisy = [.. Noise.Bytes(count), .. Encoding.UTF8.GetBytes(Canary + Canary)];
+            await s3.PutObjectAsync(new() { BucketName = Bucket, Key = $"noisy-{count}", InputStream = new MemoryStream(noisy) });
+        }
+
         InitiateMultipartUploadResponse upload = await s3.InitiateMultipartUploadAsync(Bucket, "parts");
         UploadPartResponse part = await s3.UploadPartAsync(new UploadPartRequest
         {
             BucketName = Bucket, Key = "parts", UploadId = upload.UploadId, PartNumber = 1,
-            InputStream = new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat(Canary, 1000)))),
+            InputStream = new MemoryStream([.. Noise.Bytes(27_000), .. Encoding.UTF8.GetBytes(Canary + Canary)]),
         });
         await s3.CompleteMultipartUploadAsync(new CompleteMultipartUploadRequest
         {

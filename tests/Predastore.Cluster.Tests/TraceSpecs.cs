@@ -4,6 +4,7 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Actors.Tracing;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Cluster.Tests;
@@ -29,7 +30,7 @@ public sealed class TraceSpecs(SharedCluster shared)
             Task<string> tracing = admin.AdminAsync("trace", "--json", "--for", $"{seconds}s");
             while (!tracing.IsCompleted)
             {
-                await s3.PutObjectAsync(new PutObjectRequest { BucketName = "traced", Key = "a", InputStream = new MemoryStream(new byte[2 << 20]) });
+                await s3.PutObjectAsync(new PutObjectRequest { BucketName = "traced", Key = "a", InputStream = new MemoryStream(Noise.Bytes(2 << 20)) });
                 using GetObjectResponse got = await s3.GetObjectAsync("traced", "a");
                 await got.ResponseStream.CopyToAsync(Stream.Null);
             }

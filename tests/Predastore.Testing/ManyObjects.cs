@@ -17,7 +17,7 @@ public static class ManyObjects
     /// <summary>The bytes of an object. They begin with its number.</summary>
     public static byte[] BodyOf(int number)
     {
-        byte[] body = new byte[number % 10 == 0 ? 5000 : 100];
+        byte[] body = number % 10 == 0 ? Noise.Bytes(5000) : new byte[100];
         BitConverter.GetBytes(number).CopyTo(body, 0);
         return body;
     }

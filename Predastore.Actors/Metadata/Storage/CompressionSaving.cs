@@ -27,21 +27,24 @@ internal static class CompressionSaving
         byte[] prefix = KeySchema.PartOffsets(version.UploadId.Span);
         using IKvCursor cursor = rows.View.CursorBefore(KeySchema.After(prefix));
         long saved = 0;
-        for (ulong offset = 0; offset < version.Size && PartAt(offset) is { } part && offset < part.Offset + part.Size;)
+        for (PartRow? part = PartFrom(0), next; part is not null; part = next)
         {
-            ulong end = Math.Min(version.Size, Math.Max(offset + step, part.Offset + part.Size));
-            saved += (long)((Int128)OfData(rows, part.DataId) * (end - offset) / Math.Max(1, part.Size));
-            offset = end;
+            next = PartFrom(part.Offset + step);
+            ulong bytes = (next?.Offset ?? version.Size) - part.Offset;
+            saved += (long)((Int128)OfData(rows, part.DataId) * bytes / Math.Max(1, part.Size));
         }
 
         return saved;
 
-        PartRow? PartAt(ulong offset)
+        PartRow? PartFrom(ulong offset)
         {
-            cursor.SeekForPrev(KeySchema.PartAt(version.UploadId.Span, offset, uint.MaxValue));
-            return cursor.Valid && cursor.Key.StartsWith(prefix)
-                ? rows.Part(version.UploadId, BinaryPrimitives.ReadUInt32BigEndian(cursor.Key[^sizeof(uint)..]))
-                : null;
+            cursor.Seek(KeySchema.PartAt(version.UploadId.Span, offset, 0));
+            if (!cursor.Valid || !cursor.Key.StartsWith(prefix))
+                return null;
+
+            // Salvaged metadata may have an outdated part row, which must not lead back to an earlier offset.
+            PartRow? part = rows.Part(version.UploadId, BinaryPrimitives.ReadUInt32BigEndian(cursor.Key[^sizeof(uint)..]));
+            return part?.Offset >= offset ? part : null;
         }
     }
 }

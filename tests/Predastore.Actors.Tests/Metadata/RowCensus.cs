@@ -91,6 +91,7 @@ public static class RowCensus
         Assert.Equal(history.Count, counters.Rewind?.Rows ?? 0);
         Assert.True((versions, garbage, heals, open) == (counters.Versions, counters.GarbageRows, counters.HealRows, counters.OpenUploads), told);
         Assert.True(((ulong)data.Count, (ulong)data.Sum(d => (long)d.Size)) == (counters.DataRows, counters.Bytes), told);
+        Assert.True(data.Sum(d => d.SavedBytes) == counters.SavedBytes, told);
     }
 
     private static void Count(Dictionary<ByteString, uint> counts, ByteString id) => counts[id] = counts.GetValueOrDefault(id) + 1;

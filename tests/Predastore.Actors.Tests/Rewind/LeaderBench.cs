@@ -44,6 +44,9 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
 
     public long RefusedBytes { get; set; }
 
+    /// <summary>The garbage row of an upload has no shard, but it takes time to tell.</summary>
+    public bool HasUploads { get; set; }
+
     public long OtherFilesBytes { get; set; }
 
     public ReplicaReport Replica { get; } = new() { BytesTotal = DiskBytes, BytesFree = DiskBytes, FileSystem = "ssd" };
@@ -67,7 +70,8 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
 
     public override long TimestampFrequency => 1;
 
-    private long Shards => (long)(Counters.DataRows + Counters.GarbageRows);
+    private long Shards => (long)(Counters.DataRows + Counters.GarbageRows)
+        - (HasUploads ? Bench.Garbage().Count(row => row.Data is null) : 0);
 
     public override long GetTimestamp() => _second;
 
@@ -191,8 +195,10 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
             index = _uncollected.Dequeue().Index;
         if (index == 0 || Counters.GarbageRows == 0)
             return;
-        IEnumerable<GarbageKey> rows = Bench.Garbage().Where(row => row.Index <= index)
-            .Select(row => new GarbageKey { Index = row.Index, Id = row.Id });
+        List<GarbageRow> due = Bench.Garbage().FindAll(row => row.Index <= index);
+        IEnumerable<GarbageKey> rows = due.Select(row => new GarbageKey { Index = row.Index, Id = row.Id });
+        foreach (GarbageRow upload in due.Where(row => row.Data is null))
+            Run(new() { ExpandGarbage = new() { Row = new() { Index = upload.Index, Id = upload.Id } } });
         Run(new() { CollectGarbage = new() { Rows = { rows } } });
     }
 

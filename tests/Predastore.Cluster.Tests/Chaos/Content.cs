@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Chaos;
 
@@ -19,6 +20,12 @@ public static class Content
         Seeded.From(seed, operation).NextBytes(bytes);
         return bytes;
     }
+
+    /// <summary>Like <see cref="Of"/>, but every third body compresses. Not for tests that depend on the stored size.</summary>
+    public static byte[] Mixed(int seed, long operation, int size)
+        => operation % 3 == 1 && size > 4096
+            ? Compressible.Mixed(size, Seeded.From(seed, operation).Next())
+            : Of(seed, operation, size);
 
     /// <summary>A size drawn so that small objects are most.</summary>
     public static int Size(Random random)

@@ -39,7 +39,7 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
         await cluster.RunAsync(async () =>
         {
             (int victim, int[] others, AmazonS3Client[] gates) = await ChooseAsync();
-            var objects = new ObjectSet(Objects, MeanBytes);
+            var objects = new ObjectSet(Objects, MeanBytes, isMixed: true);
             await gates[0].PutBucketAsync(ObjectSet.Bucket);
             await objects.PutAllAsync(gates);
             using var stop = new CancellationTokenSource();

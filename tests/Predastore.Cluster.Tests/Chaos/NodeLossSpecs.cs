@@ -45,7 +45,7 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
         var random = new Random(_options.Seed);
         int[] sizes = [.. Enumerable.Range(0, _options.Objects).Select(i => i % 10 == 0 ? random.Next(8192) : mean / 2 + random.Next(mean + (mean / 5)))];
         await Parallel.ForEachAsync(Enumerable.Range(0, sizes.Length), new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (i, _) =>
-            await PutAsync(Client(cluster, (i % 3) + 1), $"old/{i}", Content.Of(_options.Seed, i, sizes[i])));
+            await PutAsync(Client(cluster, (i % 3) + 1), $"old/{i}", Content.Mixed(_options.Seed, i, sizes[i])));
     }
 
     private async Task LoseAsync(ChaosCluster chaos, int victim, int second)
@@ -82,7 +82,7 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
         TimeSpan first = TimeSpan.Zero, longest = TimeSpan.Zero;
         for (int i = 0; i < 5 || Stopwatch.GetElapsedTime(started) < PutLimit + PutLimit; i++)
         {
-            await PutAsync(Client(cluster, gates[i % gates.Length]), $"{prefix}/{i}", Content.Of(_options.Seed, 1000 + i, 20_000 + i));
+            await PutAsync(Client(cluster, gates[i % gates.Length]), $"{prefix}/{i}", Content.Mixed(_options.Seed, 1000 + i, 20_000 + i));
             long now = Stopwatch.GetTimestamp();
             TimeSpan gap = Stopwatch.GetElapsedTime(last, now);
             first = i == 0 ? gap : first;

@@ -65,7 +65,7 @@ public sealed class RestartSpecs(ITestOutputHelper output)
         await cluster.RunAsync(async () =>
         {
             AmazonS3Client[] gates = [.. cluster.Nodes.Select(node => cluster.Client(node))];
-            var objects = new ObjectSet(RollingObjects, MeanBytes);
+            var objects = new ObjectSet(RollingObjects, MeanBytes, isMixed: true);
             await gates[0].PutBucketAsync(ObjectSet.Bucket);
             await objects.PutAllAsync(gates);
             int requests = 0;

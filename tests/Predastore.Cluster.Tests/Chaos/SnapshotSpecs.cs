@@ -47,7 +47,7 @@ public sealed class SnapshotSpecs(ITestOutputHelper output)
         {
             int count = (int)(_options.Bytes / CharsEach);
             AmazonS3Client[] gates = [cluster.Client(1), cluster.Client(2)];
-            var objects = new ObjectSet(40, 64 << 10);
+            var objects = new ObjectSet(40, 64 << 10, isMixed: true);
             await gates[0].PutBucketAsync(Bucket);
             await gates[0].PutBucketAsync(ObjectSet.Bucket);
             await objects.PutAllAsync(gates);

@@ -43,8 +43,7 @@ internal sealed class SteadyLoad : IAsyncDisposable
         var random = new Random(number);
         for (int turn = 0; !_stopping.IsCancellationRequested; turn++)
         {
-            byte[] bytes = new byte[Sizes[(turn + number) % Sizes.Length]];
-            random.NextBytes(bytes);
+            byte[] bytes = Content.Mixed(number, random.Next(), Sizes[(turn + number) % Sizes.Length]);
             string key = $"client-{number}/{turn % 40}";
             if (await TryAsync(() => client.PutAsync(Bucket, key, bytes)))
                 await TryAsync(async () =>

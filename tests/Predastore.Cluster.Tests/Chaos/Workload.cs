@@ -84,7 +84,7 @@ public sealed class Workload(Ledger ledger, IReadOnlyList<AmazonS3Client> client
         bool delete = pick < options.DeletePercent;
         bool multipart = !delete && pick >= 100 - options.MultipartPercent;
         int size = multipart ? Content.PartBytes + random.Next(100_000) : Content.Size(random);
-        byte[] body = delete ? [] : Content.Of(options.Seed, operation, size);
+        byte[] body = delete ? [] : Content.Mixed(options.Seed, operation, size);
         string content = delete ? LedgerRecord.Absent : Content.Name(body);
         ledger.Add(new LedgerRecord(LedgerMark.Begun, operation, key, content));
         LedgerMark end;

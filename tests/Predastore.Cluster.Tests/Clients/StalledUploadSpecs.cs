@@ -6,6 +6,7 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Clients;
 
@@ -63,7 +64,7 @@ public sealed partial class StalledUploadSpecs(SharedCluster shared)
     private static async Task<Stream> BeginAsync(TlsWire wire, Uri target)
     {
         SslStream tls = await wire.BeginPutAsync(target, DeclaredBytes);
-        await tls.WriteAsync(new byte[SentBytes]);
+        await tls.WriteAsync(Noise.Bytes(SentBytes));
         return tls;
     }
 

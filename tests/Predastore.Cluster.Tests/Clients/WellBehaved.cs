@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Clients;
 
@@ -17,7 +18,7 @@ internal static class WellBehaved
     public static async Task PrepareAsync(AmazonS3Client s3, string bucket)
     {
         await s3.PutBucketAsync(bucket);
-        await s3.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = Key, InputStream = new MemoryStream(new byte[ObjectBytes]) });
+        await s3.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = Key, InputStream = new MemoryStream(Noise.Bytes(ObjectBytes)) });
     }
 
     /// <summary>p99 of so many reads, one after the other.</summary>

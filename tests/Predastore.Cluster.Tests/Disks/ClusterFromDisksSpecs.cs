@@ -21,7 +21,7 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
 
     private static readonly TimeSpan Promised = TimeSpan.FromSeconds(10), Limit = TimeSpan.FromMinutes(3);
 
-    private readonly ObjectSet _objects = new(10, 100_000);
+    private readonly ObjectSet _objects = new(10, 100_000, isMixed: true);
 
     [SkippableFact]
     public Task Loaded_cluster_should_come_back_from_its_disks()

@@ -5,6 +5,7 @@ using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
 using Predastore.Shards.Segments;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Disks;
@@ -47,5 +48,5 @@ public sealed class FailedSyncSpecs(ITestOutputHelper output)
     }
 
     private static Task<PutObjectResponse> PutAsync(AmazonS3Client s3, string key) => s3.PutObjectAsync(
-        new PutObjectRequest { BucketName = ObjectSet.Bucket, Key = key, InputStream = new MemoryStream(new byte[100_000]) });
+        new PutObjectRequest { BucketName = ObjectSet.Bucket, Key = key, InputStream = new MemoryStream(Noise.Bytes(100_000)) });
 }

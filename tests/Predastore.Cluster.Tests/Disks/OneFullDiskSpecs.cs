@@ -3,6 +3,7 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
 using Predastore.Http.Admin;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Disks;
@@ -35,7 +36,7 @@ public sealed class OneFullDiskSpecs(ITestOutputHelper output)
             {
                 await s3.PutObjectAsync(new PutObjectRequest
                 {
-                    BucketName = ObjectSet.Bucket, Key = $"more-{i}", InputStream = new MemoryStream(new byte[5000]),
+                    BucketName = ObjectSet.Bucket, Key = $"more-{i}", InputStream = new MemoryStream(Noise.Bytes(5000)),
                 });
             }
 

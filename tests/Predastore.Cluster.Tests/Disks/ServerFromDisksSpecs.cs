@@ -12,7 +12,7 @@ namespace Predastore.Cluster.Tests.Disks;
 public sealed class ServerFromDisksSpecs : IDisposable
 {
     private readonly OneServer _server = new();
-    private readonly ObjectSet _objects = new(6, 100_000);
+    private readonly ObjectSet _objects = new(6, 100_000, isMixed: true);
 
     private string Data => _server["data"];
 

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Predastore.Cluster.Tests.Harness;
 
-/// <summary>Bytes that differ everywhere and need no memory: every 8 of them are their own position, mixed.</summary>
+/// <summary>Bytes that do not compress and need no memory: every 8 of them are their own position, mixed.</summary>
 public sealed class PatternStream(long length) : Stream
 {
     private const ulong Mixer = 0x9E37_79B9_7F4A_7C15;
@@ -23,7 +23,8 @@ public sealed class PatternStream(long length) : Stream
         Span<byte> word = stackalloc byte[8];
         for (int filled = 0; filled < count;)
         {
-            BinaryPrimitives.WriteUInt64LittleEndian(word, (ulong)(Position >> 3) * Mixer);
+            ulong mixed = (ulong)(Position >> 3) * Mixer;
+            BinaryPrimitives.WriteUInt64LittleEndian(word, (mixed ^ (mixed >> 32)) * Mixer);
             int skip = (int)(Position & 7);
             int part = Math.Min(8 - skip, count - filled);
             word.Slice(skip, part).CopyTo(buffer[filled..]);

@@ -8,6 +8,7 @@ using Predastore.Host.Client;
 using Predastore.Host.Commands;
 using Predastore.Host.Nodes;
 using Predastore.Host.Terminal;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Cluster.Tests.Holds;
@@ -176,7 +177,7 @@ internal sealed class StoreUnderTest : TimeProvider, IAsyncDisposable
         _server.Dispose();
     }
 
-    public static string BodyOf(string key) => string.Concat(Enumerable.Repeat(key, 70_000));
+    public static string BodyOf(string key) => key + Noise.Text(key.Length * 70_000);
 
     private static string Require(CommandResult result)
     {

@@ -140,7 +140,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
 
     private static async Task<ObjectSet> FillAsync(S3Cluster cluster, int count)
     {
-        var objects = new ObjectSet(count, 700_000);
+        var objects = new ObjectSet(count, 700_000, isMixed: true);
         await cluster.Client().PutBucketAsync(ObjectSet.Bucket);
         await objects.PutAllAsync([cluster.Client()]);
         return objects;

@@ -20,7 +20,7 @@ public sealed class RecoverySpecs(ITestOutputHelper output)
         var admin = new Administrator(cluster);
         await cluster.RunAsync(async () =>
         {
-            var objects = new ObjectSet(40, 100_000);
+            var objects = new ObjectSet(40, 100_000, isMixed: true);
             AmazonS3Client s3 = cluster.Client();
             await s3.PutBucketAsync(ObjectSet.Bucket);
             await Task.WhenAll(Enumerable.Range(0, 20).Select(number => objects.PutAsync(s3, number)));
@@ -49,7 +49,7 @@ public sealed class RecoverySpecs(ITestOutputHelper output)
         var admin = new Administrator(cluster);
         await cluster.RunAsync(async () =>
         {
-            var objects = new ObjectSet(6, 100_000);
+            var objects = new ObjectSet(6, 100_000, isMixed: true);
             await cluster.Client(3).PutBucketAsync(ObjectSet.Bucket);
             await objects.PutAllAsync([cluster.Client(3)]);
             await cluster.KillAsync(3);

@@ -4,14 +4,16 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Maintenance;
 
 /// <summary>
 /// Objects of mixed size whose bytes follow from their number, so that every byte read can be checked and nothing is kept in memory:
 /// of ten objects five have 5-64 KiB, four 64 KiB-1 MiB, and one the rest of what ten are to have.
+/// With <c>isMixed</c>, two of the smaller ones compress.
 /// </summary>
-internal sealed class ObjectSet(int count, long meanBytes)
+internal sealed class ObjectSet(int count, long meanBytes, bool isMixed = false)
 {
     public const string Bucket = "maintenance";
 
@@ -32,8 +34,9 @@ internal sealed class ObjectSet(int count, long meanBytes)
 
     public byte[] BytesOf(int number)
     {
-        byte[] bytes = new byte[SizeOf(number)];
-        new Random(number).NextBytes(bytes);
+        byte[] bytes = isMixed && number % 5 == 2
+            ? Compressible.Mixed((int)SizeOf(number), number)
+            : Noise.Bytes((int)SizeOf(number), number);
         BinaryPrimitives.WriteInt32LittleEndian(bytes, number);
         return bytes;
     }
@@ -110,7 +113,7 @@ internal sealed class Foreground : IAsyncDisposable
                 if (turn % 5 == 4)
                     await s3.PutObjectAsync(new PutObjectRequest
                     {
-                        BucketName = ObjectSet.Bucket, Key = $"load-{worker}-{turn % 50}", InputStream = new MemoryStream(new byte[20_000]),
+                        BucketName = ObjectSet.Bucket, Key = $"load-{worker}-{turn % 50}", InputStream = new MemoryStream(Noise.Bytes(20_000)),
                     });
                 else
                     await objects.ReadAsync(s3, number);

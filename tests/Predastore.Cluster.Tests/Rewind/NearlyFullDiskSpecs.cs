@@ -5,6 +5,7 @@ using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Disks;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Rewind;
@@ -77,6 +78,27 @@ public sealed class NearlyFullDiskSpecs(ITestOutputHelper output)
             Assert.InRange(await ReadAllAsync(s3), 1, objects - 1);
         },
         directories: 4);
+
+    [SkippableFact]
+    public Task Upload_should_get_the_room_of_a_compressed_history_and_no_more() => WithFilledAsync(0, async (server, s3, _) =>
+    {
+        // Each is stored in half a MiB.
+        byte[] body = new byte[ObjectBytes];
+        Noise.Bytes(ObjectBytes / 4).CopyTo(body, Mebibyte);
+        for (int key = 0; key < 60; key++)
+            await s3.PutObjectAsync(new() { BucketName = Wiped, Key = $"{key}", InputStream = new MemoryStream(body) });
+        await PutAsync(s3, Kept, 0, 40 * Mebibyte);
+        long ballastBytes = new DriveInfo(server["d"]).AvailableFreeSpace - (DiskBytes / 20);
+        File.OpenHandle(server["d/ballast"], FileMode.CreateNew, FileAccess.Write, preallocationSize: ballastBytes).Dispose();
+        await WipeAsync(s3, 60);
+
+        await PutAsync(s3, Kept, 1, 10 * Mebibyte);
+
+        await server.TypeAsync(Undelete, exit: 6);
+        int restored = (await s3.ListObjectsV2Async(new() { BucketName = Wiped })).KeyCount ?? 0;
+        output.WriteLine($"{restored} of 60 objects came back");
+        Assert.InRange(restored, 10, 50);
+    });
 
     private static Task<PutObjectResponse> PutAsync(AmazonS3Client s3, string bucket, int key, int bytes) => s3.PutObjectAsync(
         new() { BucketName = bucket, Key = $"{key}", InputStream = new MemoryStream(Content.Of(1, key, bytes)) });

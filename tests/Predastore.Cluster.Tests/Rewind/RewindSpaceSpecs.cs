@@ -5,6 +5,7 @@ using Predastore.Cluster.Tests.Disks;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Rewind;
@@ -60,7 +61,7 @@ public sealed class RewindSpaceSpecs(ITestOutputHelper output)
 
         // The eviction of this bucket shows that the job has seen the full disk.
         await s3.PutBucketAsync("unlocked");
-        await s3.PutObjectAsync(new() { BucketName = "unlocked", Key = "k", ContentBody = new string('x', ShardBytes) });
+        await s3.PutObjectAsync(new() { BucketName = "unlocked", Key = "k", ContentBody = Noise.Text(ShardBytes) });
         disk.FillUp(leftBytes: ShardBytes);
         await s3.DeleteObjectAsync("unlocked", "k");
         await server.WaitForAsync("status --json", "\"evictedBuckets\": 1");

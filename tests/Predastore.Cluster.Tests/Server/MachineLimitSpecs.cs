@@ -3,9 +3,11 @@ using System.Net.Sockets;
 using System.Text;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Server;
@@ -29,7 +31,7 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
     {
         const int Count = 500, Size = Mib + 4096, First = 520 << 10;
         using AmazonS3Client s3 = await StartAsync(4096L * Mib);
-        byte[] body = new byte[Size];
+        byte[] body = Noise.Bytes(Size);
         long before = WrittenBytes();
         await BeginUploadsAsync(s3, Count, Size);
         await SendAsync(body.AsMemory(0, First));
@@ -45,11 +47,12 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
                 return WrittenBytes() - before >= ((Count * 11L) - Buffered) * (64 << 10);
             },
             OneServer.Limit, "all uploads write");
-        await s3.WriteAsync("files", "other", new string('x', Mib));
+        await s3.WriteAsync("files", "other", Noise.Text(Mib));
         await SendAsync(body.AsMemory(sent));
 
         Assert.All(await Task.WhenAll(_uploads.Select(StatusAsync)), status => Assert.Equal("200", status));
-        Assert.Equal(new string('\0', Size), await s3.TextAsync("files", "499"));
+        using GetObjectResponse last = await s3.GetObjectAsync("files", "499");
+        Assert.Equal(Content.Name(body), await Content.NameAsync(last.ResponseStream));
     }
 
     [Fact]
@@ -64,7 +67,7 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
         Assert.Equal("text", await s3.TextAsync("files", "other"));
 
         // The server may close the connection of a refused upload.
-        await SendAsync(new byte[Mib]).ConfigureAwait(
+        await SendAsync(Noise.Bytes(Mib)).ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         Assert.Equal(["200", "503"], (await Task.WhenAll(statuses)).Distinct().Order());
         Assert.DoesNotContain("OutOfMemory", await File.ReadAllTextAsync(_server["log"]));
@@ -94,10 +97,16 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
         int[] sizes = [.. Enumerable.Repeat(32 << 10, 2048), .. Enumerable.Repeat(Mib, 448), .. Enumerable.Repeat(2 * Mib, 256),
             .. Enumerable.Repeat(256 * Mib, 4)];
         Directory.CreateDirectory(_server["in"]);
+        byte[] noise = Noise.Bytes(Mib);
         foreach ((int index, int size) in sizes.Index())
         {
             using FileStream file = File.Create(_server[$"in/{index}"]);
             file.Write(BitConverter.GetBytes(index));
+
+            // The first block decides: with a gap in it, every third file is compressed.
+            int gap = index % 3 == 0 ? Math.Min(size / 4, 64 << 10) : 0;
+            file.Position += gap;
+            file.Write(noise, 0, Math.Min(size, gap > 0 ? Mib : 256 << 10));
             file.SetLength(size);
         }
 

@@ -2,6 +2,7 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Server;
@@ -11,7 +12,7 @@ public sealed class MetadataDamageSpecs(ITestOutputHelper output)
 {
     private const string Bucket = "kept", Recover = "'s3d recover ";
 
-    private static readonly string Body = new('x', 50_000);
+    private static readonly string Body = Noise.Text(50_000);
 
     [Fact]
     public async Task Sole_voter_should_exit_and_name_a_restore_that_works()

@@ -9,7 +9,7 @@ public sealed class RestoreSpecs : IDisposable
     private const string Replace = "--replace-metadata";
 
     private readonly OneServer _server = new() { Variables = { ["S3D_BUCKETS"] = ObjectSet.Bucket } };
-    private readonly ObjectSet _objects = new(10, 300_000);
+    private readonly ObjectSet _objects = new(10, 300_000, isMixed: true);
 
     private string[] Words => [_server["d{1...3}"]];
 

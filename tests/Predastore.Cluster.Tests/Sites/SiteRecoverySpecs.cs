@@ -3,6 +3,7 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit.Abstractions;
 
@@ -119,7 +120,7 @@ public sealed class SiteRecoverySpecs(ITestOutputHelper output)
 
     private static async Task DamageAndResendAsync(Site source, Site target)
     {
-        await source.S3.WriteAsync(Bucket, "whole", new string('x', 300_000));
+        await source.S3.WriteAsync(Bucket, "whole", Noise.Text(300_000));
         await source.S3.InPartsAsync(Bucket, "parts", [1, 2]);
         await source.DrainAsync();
         foreach (LiveExtent extent in target.Cluster.Nodes.Select(target.Cluster.Files.StorageFolder).SelectMany(LiveExtents.Of))

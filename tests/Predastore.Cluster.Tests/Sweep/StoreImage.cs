@@ -94,7 +94,7 @@ internal sealed class StoreImage(StoreLayout store)
         },
         StoreLayout.Limit, "the store takes a write");
 
-    private static byte[] BytesOf(int number) => Content.Of(1, number, Sizes[number % BatchObjects]);
+    private static byte[] BytesOf(int number) => Content.Mixed(1, number, Sizes[number % BatchObjects]);
 
     private static async Task CopyAsync(IEnumerable<string> directories, string target)
     {

@@ -155,7 +155,7 @@ internal sealed class OrdinaryClients : IAsyncDisposable
     private async Task WriteAsync(string key, Random random)
     {
         int number = int.Parse(key, System.Globalization.CultureInfo.InvariantCulture);
-        byte[] body = Content.Of(_seed, number, number % _largeEvery == 0 ? LargeBytes : Content.Size(random));
+        byte[] body = Content.Mixed(_seed, number, number % _largeEvery == 0 ? LargeBytes : Content.Size(random));
         await _s3.PutObjectAsync(new PutObjectRequest { BucketName = Bucket, Key = key, InputStream = new MemoryStream(body) }, CancellationToken.None);
         _written[key] = Content.Name(body);
     }

@@ -218,6 +218,7 @@ await run({
     await s3('PUT', '/docs/a', { body: 'xxx' });
     await visit('usage');
     await page.getByRole('row', { name: 'docs 2 53 B 3 B 50 B 700 B' }).waitFor();
+    await see(/\d+% of the logical size/, role('group', 'Compression'));
     await look('usage-split');
   },
 

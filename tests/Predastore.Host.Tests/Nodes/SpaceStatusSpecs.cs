@@ -58,6 +58,8 @@ public sealed class SpaceStatusSpecs : ThreeNodeStatus
         Warns("objects take 600 B and uncollected garbage takes 300 B of");
         Rows!.Counters = new() { Bytes = 1200, Rewind = new() { Bytes = 900 } };
         Warns("rewind history takes 450 B and uncollected");
+        Rows.Counters = new() { Bytes = 9000, SavedBytes = 7800, Rewind = new() { Bytes = 8600, SavedBytes = 7800 } };
+        Warns("rewind history takes 400 B and uncollected");
         Disk(1).LacksInodes = true;
         Warns("its file system has run out of inodes.");
 

@@ -1,6 +1,8 @@
+using System.Security.Cryptography;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
+using Predastore.Simulation.Tests.Raft;
 
 namespace Predastore.Simulation.Tests.Rewind;
 
@@ -76,6 +78,19 @@ internal sealed class LeaderJobs(RewindWorld world)
         }
 
         world.Apply(new Command { CollectGarbage = collect });
+    }
+
+    /// <summary>Writes some data again. The world chooses its codec.</summary>
+    public void Convert()
+    {
+        if (new ReferenceChecker(world.Rows).All(KeySchema.DataTable, DataRow.Parser) is not { Count: > 0 } all)
+            return;
+        DataRow old = all[world.Random.Next(all.Count)];
+        var data = new DataRow(old) { Codec = DataCodec.CodecUntried, StoredSize = 0 };
+        data.ObjectHash = ByteString.CopyFrom(SHA256.HashData(old.ObjectHash.Span));
+        var replace = new ReplaceData { DataId = old.DataId, Generation = old.Generation, Data = data };
+        CommandResult result = world.Apply(new Command { ReplaceData = replace });
+        InvariantException.Check(result.Code == ResultCode.ResultOk, $"A conversion was refused: {result}");
     }
 
     public void RepeatOldCommand()

@@ -27,6 +27,7 @@ internal sealed class ReferenceChecker(MetadataReader rows)
             (total.Rows, total.Bytes, (int)total.RunningRestores)
                 == (history.Count, history.Sum(BytesOf), running),
             $"There are {history.Count} history rows and {running} restores, but the counters are {total}");
+        Check(total.SavedBytes == history.Sum(SavedOf), $"The history saves {history.Sum(SavedOf)} bytes, not those of {total}");
         List<(byte[] Key, byte[] Value)> log = rows.Page([KeySchema.PastLogTable], [], int.MaxValue);
         Check(
             log.Count == history.Count && log.TrueForAll(entry => rows.View.Get(entry.Value) is not null),
@@ -42,6 +43,9 @@ internal sealed class ReferenceChecker(MetadataReader rows)
             Check(
                 (state.DisplacedRows, state.DisplacedBytes) == (displaced.Count, displaced.Sum(BytesOf)),
                 $"Restores have displaced {displaced.Count} rows of {state}");
+            Check(
+                (state.SavedBytes, state.DisplacedSavedBytes) == (own.Sum(SavedOf), displaced.Sum(SavedOf)),
+                $"Compression saves {own.Sum(SavedOf)} bytes of {state}");
             Check(bucket.Dropped == state.Deleted is not null, $"{bucket.Name} has the state {state}");
             List<VersionRow> objects = live.FindAll(row => row.BucketId == bucket.Id && !row.DeleteMarker);
             Usage used = rows.BucketUsage(bucket.Id).Used;
@@ -50,6 +54,20 @@ internal sealed class ReferenceChecker(MetadataReader rows)
         }
 
         long BytesOf(PastRow row) => row.CountedBytes + (carriers.Contains(row) ? (long)row.Version.Size : 0);
+
+        long SavedOf(PastRow row) => carriers.Contains(row) ? SavedBytes(row.Version) : 0;
+    }
+
+    // The history does not notice the conversion of a part.
+    private long SavedBytes(VersionRow version)
+    {
+        if (version.UploadId.IsEmpty)
+            return rows.Data(version.DataId)!.SavedBytes;
+        DataRow[] parts = [.. rows.Page(KeySchema.Parts(version.UploadId.Span), [], int.MaxValue)
+            .Select(part => PartRow.Parser.ParseFrom(part.Value).DataId).Where(id => !id.IsEmpty).Select(id => rows.Data(id)!)];
+        return parts.Any(part => part.Generation > 1)
+            ? rows.Held(version.UploadId)!.SavedBytes
+            : parts.Sum(part => part.SavedBytes);
     }
 
     // The newest history row of each data row or upload that nothing else refers to.
@@ -90,6 +108,8 @@ internal sealed class ReferenceChecker(MetadataReader rows)
             + versions.Select(row => row.Inline).Concat(parts.Select(part => part.Inline))
                 .Sum(inline => (long)(inline?.Size ?? 0));
         Check(bytes == (long)rows.Counters().Bytes, $"The rows have {bytes} bytes, and the counter {rows.Counters().Bytes}");
+        long saved = data.Values.Sum(row => row.SavedBytes);
+        Check(saved == rows.Counters().SavedBytes, $"The rows save {saved} bytes, and the counter {rows.Counters().SavedBytes}");
         ILookup<ByteString, ByteString> dataOfUploads = parts.ToLookup(part => part.UploadId, part => part.DataId);
         HashSet<ulong> buckets = [.. rows.StoredBuckets().Where(bucket => bucket.Keys.Count > 0).Select(bucket => bucket.Id)];
         foreach (VersionRow row in versions)

@@ -71,7 +71,7 @@ internal sealed class RewindSimulation
             (16, () => _restores.Restore(AnyBucket)), (10, _leader.AdvanceRestores), (1, _restores.Continue),
             (4, () => ChangeBucket(LiveBucket)), (3, () => DeleteBucket(LiveBucket)), (4, ChangeSetting), (2, Purge),
             (14, _leader.Expire), (5, () => _leader.Evict(AnyBucket)), (1, _leader.CollectGarbage), (2, _leader.RepeatOldCommand),
-            (2, Kill), (_world.HasClockJumps ? 4 : 0, ChangeClocks),
+            (2, Kill), (_world.HasClockJumps ? 4 : 0, ChangeClocks), (4, _leader.Convert),
             (4, () => new IncidentClient(_world, _client, _restores).Run(LiveBucket)),
         ];
         Action[] choices = [.. actions.SelectMany(action => Enumerable.Repeat(action.Run, action.Weight))];

@@ -85,6 +85,9 @@ internal sealed class RewindWorld : IDisposable
     public CommandResult Apply(Command command)
     {
         NowMs++;
+        if (Index % 3 > 0 && (command.PutVersion?.Data ?? command.PutPart?.Data ?? command.ReplaceData?.Data) is { } data
+            && Rows.Cluster()!.FeatureLevel >= Feature.Compression)
+            (data.Codec, data.StoredSize) = (DataCodec.CodecZstd, 1 + (Index % data.Size));
         if (Principal is not null)
         {
             var origin = new EventOrigin { Principal = Principal };

@@ -47,6 +47,8 @@ internal sealed partial class ClusterSimulation
         if (!cluster.Counters.HasAllShapes)
             return;
         DataRow[] rows = [.. DataRows(replica)];
+        long saved = rows.Sum(row => row.SavedBytes);
+        InvariantException.Check(saved == cluster.Counters.SavedBytes, $"compression saves {saved} bytes of {cluster.Counters}");
         var ringCode = new Geometry((int)cluster.Rings[0].DataShards, (int)cluster.Rings[0].ParityShards);
         foreach (DataRow row in rows)
         {

@@ -10,6 +10,7 @@ using Predastore.Actors.Objects;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Benchmarks.Scale.Disks;
 
@@ -79,7 +80,7 @@ internal sealed class LoneNode(ClusterNode node) : IAsyncDisposable
     {
         _bucket ??= (await RunAsync(new Command { CreateBucket = new CreateBucket { Name = BucketName, Owner = "1" } })).Bucket;
         await using IStagedObject staged = await node.Store.StageAsync(
-            _bucket, new MemoryStream(new byte[bytes]), bytes, default);
+            _bucket, new MemoryStream(Noise.Bytes(bytes)), bytes, default);
         var put = new PutVersion { Bucket = BucketName, BucketId = _bucket.Id, Version = new VersionRow { Key = key } };
         Require(await node.Store.PutAsync(staged, put, default));
     }
