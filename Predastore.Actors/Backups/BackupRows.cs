@@ -12,7 +12,8 @@ public sealed class BackupRows(SnapshotFile snapshot)
     internal ClusterRow Cluster() => snapshot.Values(KeySchema.Cluster, ClusterRow.Parser).FirstOrDefault()
         ?? throw new InvalidDataException("the snapshot has no cluster: it was taken before there was one");
 
-    internal long StoredBytes() => (long)(snapshot.Values(KeySchema.Counters, Counters.Parser).FirstOrDefault()?.Bytes ?? 0);
+    internal long StoredBytes()
+        => (long)(snapshot.Values(KeySchema.Counters, Counters.Parser).FirstOrDefault()?.StoredBytes ?? 0);
 
     internal IEnumerable<T> Table<T>(byte table, MessageParser<T> parser)
         where T : IMessage<T> => snapshot.Values([table], parser);

@@ -77,7 +77,7 @@ public sealed class DiskRestore(IDisk disk, IOrderedKvFactory databases, MasterK
         {
             cancel.ThrowIfCancellationRequested();
             await RestoreAsync(item, data, cancel).ConfigureAwait(false);
-            Reached?.Invoke(done += (long)item.Row.Size, total);
+            Reached?.Invoke(done += (long)item.Row.StoredBytes, total);
         }
 
         foreach (RestoredDisk restored in _disks.Values)

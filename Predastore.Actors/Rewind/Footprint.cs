@@ -18,7 +18,9 @@ internal readonly record struct Footprint(double DataBytes, double MetadataBytes
     /// <param name="stored">The result of <see cref="Stored"/>.</param>
     public static Footprint Of(RewindRow history, Footprint stored)
     {
-        double bytes = history.Bytes - history.SavedBytes, data = Math.Min(bytes, stored.DataBytes);
+        // The history still counts the saving of parts that were decompressed since.
+        double bytes = history.Bytes - Math.Min(history.SavedBytes, stored.SavedBytes);
+        double data = Math.Min(bytes, stored.DataBytes);
         double inline = Math.Min(Math.Min(bytes, history.Rows * InlineBytesMax), stored.MetadataBytes);
         return new(data, history.Weight - history.Bytes + inline, Math.Min(history.Bytes, stored.LogicalBytes) - data);
     }

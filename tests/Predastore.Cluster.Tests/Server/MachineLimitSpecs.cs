@@ -97,16 +97,17 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
         int[] sizes = [.. Enumerable.Repeat(32 << 10, 2048), .. Enumerable.Repeat(Mib, 448), .. Enumerable.Repeat(2 * Mib, 256),
             .. Enumerable.Repeat(256 * Mib, 4)];
         Directory.CreateDirectory(_server["in"]);
-        byte[] noise = Noise.Bytes(Mib);
+        byte[] noise = Noise.Bytes(256 << 10), text = Compressible.Text(Mib, 1);
         foreach ((int index, int size) in sizes.Index())
         {
             using FileStream file = File.Create(_server[$"in/{index}"]);
             file.Write(BitConverter.GetBytes(index));
 
-            // The first block decides: with a gap in it, every third file is compressed.
-            int gap = index % 3 == 0 ? Math.Min(size / 4, 64 << 10) : 0;
-            file.Position += gap;
-            file.Write(noise, 0, Math.Min(size, gap > 0 ? Mib : 256 << 10));
+            // Half of the files compress. The others may be sparse, because the first block decides.
+            if (index % 4 < 2)
+                file.Write(noise, 0, Math.Min(size, noise.Length));
+            while (index % 4 >= 2 && file.Position < size)
+                file.Write(text, 0, (int)Math.Min(size - file.Position, text.Length));
             file.SetLength(size);
         }
 
