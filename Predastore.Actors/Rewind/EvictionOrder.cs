@@ -86,7 +86,8 @@ internal sealed class EvictionOrder(ExpiryParts parts, EvictionCursors cursors, 
     // Returns false if the bucket has nothing more for this pass.
     private async Task<bool> StepAsync(RewindRow bucket, EvictionPass pass, long bytes, SpaceNeed need, CancellationToken cancel)
     {
-        var find = new FindEvictable { BucketId = bucket.BucketId, Pass = pass, Bytes = bytes, IsLogical = need.Volume.IsLogical };
+        var find = new FindEvictable { BucketId = bucket.BucketId, Pass = pass, Bytes = bytes };
+        find.IsLogical = need.Volume.IsLogical;
         (find.From, find.Until, find.NowMs) = (cursors[bucket, pass], need.Until, parts.NowMs);
         if (parts.Rows.Ask(new Query { Rewind = new() { Evictable = find } })?.Rewind is not { Evictable: { } chosen } found)
             return false;

@@ -19,7 +19,8 @@ public sealed class CensusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         await Cluster.SetRewindAsync(keepSeconds: 0);
         await s3.PutBucketAsync("census");
         foreach (int i in Enumerable.Range(0, Objects))
-            await s3.PutObjectAsync(new PutObjectRequest { BucketName = "census", Key = $"{i}", InputStream = new MemoryStream(Noise.Bytes(150_000 + i)) });
+            await s3.PutObjectAsync(
+                new() { BucketName = "census", Key = $"{i}", InputStream = new MemoryStream(Noise.Bytes(150_000 + i)) });
 
         using (HttpResponseMessage anonymous = await Cluster.Http().GetAsync("/_/admin/census"))
             Assert.Equal(System.Net.HttpStatusCode.Forbidden, anonymous.StatusCode);

@@ -94,7 +94,8 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
     {
         AmazonS3Client s3 = Cluster.Client();
         await s3.PutBucketAsync("metrics");
-        await s3.PutObjectAsync(new PutObjectRequest { BucketName = "metrics", Key = "a", InputStream = new MemoryStream(Noise.Bytes(1 << 20)) });
+        await s3.PutObjectAsync(
+            new() { BucketName = "metrics", Key = "a", InputStream = new MemoryStream(Noise.Bytes(1 << 20)) });
         using GetObjectResponse answer = await s3.GetObjectAsync("metrics", "a");
         await answer.ResponseStream.CopyToAsync(Stream.Null);
         AmazonS3Client stranger = Cluster.Client(credentials: new BasicAWSCredentials("AKIANOBODY", "some other secret"));

@@ -30,7 +30,8 @@ public sealed class TraceSpecs(SharedCluster shared)
             Task<string> tracing = admin.AdminAsync("trace", "--json", "--for", $"{seconds}s");
             while (!tracing.IsCompleted)
             {
-                await s3.PutObjectAsync(new PutObjectRequest { BucketName = "traced", Key = "a", InputStream = new MemoryStream(Noise.Bytes(2 << 20)) });
+                await s3.PutObjectAsync(
+                    new() { BucketName = "traced", Key = "a", InputStream = new MemoryStream(Noise.Bytes(2 << 20)) });
                 using GetObjectResponse got = await s3.GetObjectAsync("traced", "a");
                 await got.ResponseStream.CopyToAsync(Stream.Null);
             }

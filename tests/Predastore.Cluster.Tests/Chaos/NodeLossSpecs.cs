@@ -82,7 +82,8 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
         TimeSpan first = TimeSpan.Zero, longest = TimeSpan.Zero;
         for (int i = 0; i < 5 || Stopwatch.GetElapsedTime(started) < PutLimit + PutLimit; i++)
         {
-            await PutAsync(Client(cluster, gates[i % gates.Length]), $"{prefix}/{i}", Content.Mixed(_options.Seed, 1000 + i, 20_000 + i));
+            await PutAsync(
+                Client(cluster, gates[i % gates.Length]), $"{prefix}/{i}", Content.Mixed(_options.Seed, 1000 + i, 20_000 + i));
             long now = Stopwatch.GetTimestamp();
             TimeSpan gap = Stopwatch.GetElapsedTime(last, now);
             first = i == 0 ? gap : first;

@@ -18,7 +18,8 @@ internal static class WellBehaved
     public static async Task PrepareAsync(AmazonS3Client s3, string bucket)
     {
         await s3.PutBucketAsync(bucket);
-        await s3.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = Key, InputStream = new MemoryStream(Noise.Bytes(ObjectBytes)) });
+        await s3.PutObjectAsync(
+            new() { BucketName = bucket, Key = Key, InputStream = new MemoryStream(Noise.Bytes(ObjectBytes)) });
     }
 
     /// <summary>p99 of so many reads, one after the other.</summary>

@@ -4,7 +4,6 @@ using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin;
-using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Disks;
@@ -47,7 +46,7 @@ public sealed class UsableSpaceSpecs(ITestOutputHelper output)
     {
         try
         {
-            await s3.PutObjectAsync(new() { BucketName = Bucket, Key = key, InputStream = new MemoryStream(Noise.Bytes(MiB)) });
+            await s3.PutObjectAsync(new() { BucketName = Bucket, Key = key, InputStream = new PatternStream(MiB) });
             return true;
         }
         catch (AmazonS3Exception refused) when (refused.StatusCode == HttpStatusCode.InsufficientStorage)

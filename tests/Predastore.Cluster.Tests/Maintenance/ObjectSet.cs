@@ -113,7 +113,9 @@ internal sealed class Foreground : IAsyncDisposable
                 if (turn % 5 == 4)
                     await s3.PutObjectAsync(new PutObjectRequest
                     {
-                        BucketName = ObjectSet.Bucket, Key = $"load-{worker}-{turn % 50}", InputStream = new MemoryStream(Noise.Bytes(20_000)),
+                        BucketName = ObjectSet.Bucket,
+                        Key = $"load-{worker}-{turn % 50}",
+                        InputStream = new MemoryStream(Noise.Bytes(20_000)),
                     });
                 else
                     await objects.ReadAsync(s3, number);
