@@ -7,6 +7,7 @@
 #   scripts/chaos.sh rolling [ROUNDS]        stop and start one node after the other under load (default 10 times all nodes); no request may fail
 #   scripts/chaos.sh revoke [ROUNDS]         take the rights of an access key that 16 clients use (default 100 times); none may get through afterwards
 #   scripts/chaos.sh events [ROUNDS]         kill nodes (default 100 times) while 16 clients write against a quota and targets of events fail; needs nats-server
+#   scripts/chaos.sh conversion              read random ranges while objects are compressed and nodes are killed
 #   scripts/chaos.sh targets                 let each kind of target fail once; needs nats-server and rabbitmq-server
 #   scripts/chaos.sh snapshot [MIB]          let a replica miss MIB of metadata (default 2048) and catch up while the others serve requests
 #   scripts/chaos.sh histories [N]           run N races (default 100) under kills, freezes and partitions, and check each for linearizability
@@ -73,6 +74,7 @@ case $what in
     filter=EventChaosSpecs
     export CHAOS_ROUNDS=${2:-100}
     ;;
+  conversion) filter=ClusterConversionSpecs ;;
   targets) filter='EventTargetSpecs|FullyQualifiedName~BrokerTroubleSpecs' ;;
   snapshot)
     filter=SnapshotSpecs

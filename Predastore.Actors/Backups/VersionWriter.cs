@@ -109,7 +109,7 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
 
         using DataKey key = keys.Unwrap(head.Bucket, data.Keys);
         using Stream bytes = PlaintextStream.OfLogicalBytes(new BackupItem(data, head.Bucket), key, stream);
-        return await store.StageAsync(bucket, bytes, (long)data.Size, Cancel).ConfigureAwait(false);
+        return await store.StageAsync(bucket, head.Version, bytes, (long)data.Size, Cancel).ConfigureAwait(false);
     }
 
     private byte[] Decrypt(InlineData inline)

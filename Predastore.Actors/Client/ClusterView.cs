@@ -68,7 +68,7 @@ public sealed record ClusterView(
     public IReadOnlyDictionary<uint, ulong> Use { get; init; } = new Dictionary<uint, ulong>();
 
     /// <summary>True if new data of a bucket is compressed.</summary>
-    public bool Compresses(BucketRow bucket) => false;
+    public bool Compresses(BucketRow bucket) => FeatureLevel >= Feature.Compression && bucket.Compresses(Counters);
 
     /// <summary>
     /// Node of every storage id that may hold shards: those of the ring, and those registered that were not removed, for a draining id
@@ -149,12 +149,13 @@ public sealed class ClusterViewHolder
     }
 
     /// <summary>
-    /// Reads the view again if its ring is older than an epoch. Otherwise, uploads would get the former erasure coding for some
-    /// seconds after the status has shown the new one. If the metadata does not respond, the view stays.
+    /// Reads the view again if the local replica has a newer ring or compression default. Otherwise, uploads would get the former
+    /// one for some seconds after the status has shown the new one. If the metadata does not respond, the view stays.
     /// </summary>
-    public async ValueTask CatchUpAsync(ulong epoch, CancellationToken cancel)
+    public async ValueTask CatchUpAsync(MetadataNews? news, CancellationToken cancel)
     {
-        if (_current is not { } view || view.Epoch >= epoch)
+        if (_current is not { } view || news is null
+            || (view.Epoch >= news.RingEpoch && view.Counters.Compresses == news.Compresses))
             return;
         Task refreshed;
         lock (_lock)

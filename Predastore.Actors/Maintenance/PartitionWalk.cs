@@ -57,6 +57,12 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
         ? (long)Math.Ceiling(_lap.Tasks * (1 - Share) / done) + _failed.Count
         : _failed.Count;
 
+    /// <summary>How much of the lap is done; 100 only if <see cref="IsWhole"/>.</summary>
+    public uint Percent => IsWhole ? 100 : (uint)Math.Clamp(HasEnded ? 99 : 100 * Share, 0, 99);
+
+    /// <summary>The rows that wait for another attempt, as far as they are remembered.</summary>
+    public uint Failed => (uint)_failed.Count;
+
     // How much of the lap is done. Data ids are hashes, so they lie evenly.
     private double Share => (_state!.Wrapped ? 1 : 0) + PlaceOf(_state.After) - PlaceOf(_state.Start);
 

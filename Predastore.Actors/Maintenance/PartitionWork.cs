@@ -7,8 +7,8 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Maintenance;
 
 /// <summary>
-/// One round over one of the 64 partitions: heal queue, new disks, moves and garbage. A round that runs on two nodes at once does no
-/// harm: everything it changes is decided by compare-and-set on generations or is a delete of what nobody names.
+/// One round over one of the 64 partitions: heal queue, new disks, moves, conversion and garbage. A round that runs on two nodes
+/// at once does no harm: everything it changes is decided by compare-and-set on generations or is a delete of what nobody names.
 /// </summary>
 internal sealed class PartitionWork : IPartitionWork
 {
@@ -16,6 +16,7 @@ internal sealed class PartitionWork : IPartitionWork
     private readonly HealWork _heal;
     private readonly DiskHealWork _disks;
     private readonly RebalanceWork _rebalance;
+    private readonly ConversionWork _conversion;
     private readonly GarbageWork _garbage;
     private readonly HealNews _news;
     private readonly ILogger _log;
@@ -31,6 +32,7 @@ internal sealed class PartitionWork : IPartitionWork
         _heal = new HealWork(parts, keeper, rewrite);
         _disks = new DiskHealWork(parts, keeper, log);
         _rebalance = new RebalanceWork(parts, keeper, rewrite);
+        _conversion = new ConversionWork(parts, rewrite);
         _garbage = new GarbageWork(parts, log);
         _news = new HealNews(parts.Progress, parts.Pace, log, parts.Time);
     }
@@ -60,6 +62,7 @@ internal sealed class PartitionWork : IPartitionWork
             more |= await _disks.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             _news.Look();
             more |= await _rebalance.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
+            more = more || await _conversion.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             // Newer metadata may still name what this one has deleted or rewritten.
             more |= !_parts.Cluster.Require().Holds.PausesDeletions && _parts.Metadata.News is not { HasGarbage: false }
                 && await _garbage.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
@@ -94,9 +97,11 @@ internal sealed class PartitionWork : IPartitionWork
         _heal.Forget((uint)partition);
         _disks.Forget((uint)partition);
         _rebalance.Forget((uint)partition);
+        _conversion.Forget((uint)partition);
     }
 
     private bool IsHealthy(ClusterView cluster) => _parts.Metadata.News is { HasHeals: false, HasGarbage: false }
+        && cluster.Counters.Conversion is not { IsRunning: true }
         && cluster.Storages.Values.All(disk => disk.State == StorageState.StorageRemoved
             || (disk.State == StorageState.StorageNormal && _parts.Away.Look(disk.Id) == TimeSpan.Zero));
 }

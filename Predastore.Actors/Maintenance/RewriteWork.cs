@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Shards.Compression;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Striping;
 
@@ -10,6 +11,7 @@ namespace Predastore.Actors.Maintenance;
 /// <summary>
 /// Rewrites objects that have another code than the ring, or whose shards contradict each other. The new data has the same
 /// stored bytes, another write id and key, and all its shards. The row changes by compare-and-set, and the old shards become garbage.
+/// Only a conversion changes the stored bytes: it reads the logical ones, and uploads them like a client.
 /// </summary>
 internal sealed class RewriteWork(
     MaintenanceParts parts, ObjectUploader uploader, ReadContext reads, ILogger log)
@@ -27,7 +29,7 @@ internal sealed class RewriteWork(
         string name = Convert.ToHexStringLower(row.ObjectHash.Span);
         try
         {
-            CommandResult result = await RewriteAsync(row, bucket, contradicts, cancel).ConfigureAwait(false);
+            CommandResult result = await RewriteAsync(row, bucket, contradicts, null, cancel).ConfigureAwait(false);
             if (result.Code == ResultCode.ResultOk)
                 parts.Progress.Rewrote();
             Log.Rewritten(log, name, cluster.Geometry.ToString(), result.Code.ToString());
@@ -40,22 +42,54 @@ internal sealed class RewriteWork(
         }
     }
 
+    /// <summary>Compresses or decompresses one row. True if it did, or if the row would not shrink.</summary>
+    public async Task<bool> ConvertAsync(DataRow row, BucketRow bucket, Conversion conversion, CancellationToken cancel)
+    {
+        try
+        {
+            return (!conversion.Decompresses && await ProbeAsync(row, bucket, cancel).ConfigureAwait(false) >= 1)
+                || await RewriteAsync(row, bucket, contradicts: false, conversion, cancel).ConfigureAwait(false)
+                    is { Code: ResultCode.ResultOk or ResultCode.ResultNotFound };
+        }
+        catch (Exception error) when (error is StoreException or ShardException or IOException)
+        {
+            Log.NotRewritten(log, Convert.ToHexStringLower(row.ObjectHash.Span), error.Message);
+            return false;
+        }
+    }
+
+    /// <summary>The ratio of stored to logical bytes that the first block would get; 1 if the row stays uncompressed.</summary>
+    public async Task<double> ProbeAsync(DataRow row, BucketRow bucket, CancellationToken cancel)
+    {
+        if (row.Size is 0 or > CompressingStream.BodyBytesMax)
+            return 1;
+        long length = Math.Min((long)row.Size, BlockLayout.BlockBytes);
+        await parts.Pace.TakeAsync(length, cancel).ConfigureAwait(false);
+        await using ObjectReader reader = Open(row, bucket, follows: true);
+        await reader.StartAsync(0, length, cancel).ConfigureAwait(false);
+        await using var block = new CopyStream(reader, cancel);
+        using CompressingStream stored = await CompressingStream.OpenAsync(block, Zstd.Compress, cancel).ConfigureAwait(false);
+        (byte[] discarded, double storedBytes) = (new byte[4096], 0);
+        while (await stored.ReadAsync(discarded, cancel).ConfigureAwait(false) is > 0 and int read)
+            storedBytes += read;
+        return storedBytes / length;
+    }
+
+    private ObjectReader Open(DataRow row, BucketRow bucket, bool follows)
+    {
+        WriteSession session = parts.Proposer.Sessions.Require();
+        var version = new QueryResult { Bucket = bucket, Version = new() { Size = row.Size, DataId = row.DataId }, Data = row };
+        return new ObjectReader(reads with { Follows = follows, PrefersNear = false }, version, session, session.BeginRead());
+    }
+
     private async Task<CommandResult> RewriteAsync(
-        DataRow row, BucketRow bucket, bool contradicts, CancellationToken cancel)
+        DataRow row, BucketRow bucket, bool contradicts, Conversion? conversion, CancellationToken cancel)
     {
         // Use only the data shards. If parity does not match them, computed bytes would be wrong and would be sealed as if they were the object.
-        DataRow source = row.AsStored();
+        DataRow source = conversion is null ? row.AsStored() : row;
         if (contradicts)
             source.Missing.AddRange(Enumerable.Range((int)row.DataShards, (int)row.ParityShards).Select(shard => (uint)shard).Except(row.Missing));
-        WriteSession session = parts.Proposer.Sessions.Require();
-        var version = new QueryResult
-        {
-            Bucket = bucket,
-            Version = new VersionRow { Size = source.Size, DataId = row.DataId },
-            Data = source,
-        };
-        await using var reader = new ObjectReader(
-            reads with { Follows = !contradicts, PrefersNear = false }, version, session, session.BeginRead());
+        await using ObjectReader reader = Open(source, bucket, follows: !contradicts);
         await reader.StartAsync(0, (long)source.Size, cancel).ConfigureAwait(false);
         await using var copy = new CopyStream(reader, cancel);
         Geometry geometry = parts.Cluster.Require().Geometry;
@@ -63,15 +97,17 @@ internal sealed class RewriteWork(
 
         // The size decides whether the object is stored as copies. A large one must not be, however well it was compressed.
         long sizeHint = (long)Math.Max(source.Size, Math.Min(row.Size, 2 << 20));
-        await using StagedShards staged = await uploader.UploadAsync(bucket, body, sizeHint, compress: false, cancel)
+        bool compress = conversion is { Decompresses: false };
+        await using StagedShards staged = await uploader.UploadAsync(bucket, body, sizeHint, compress, cancel)
             .ConfigureAwait(false);
-        staged.Row.SetCodec(row.Codec, row.Size);
+        if (conversion is null)
+            staged.Row.SetCodec(row.Codec, row.Size);
 
         // Do not commit it, because that would remove the mark that asks for a rewrite.
         if (staged.Narrow)
             throw new StoreException(StoreFailure.Unavailable,
                 "disks failed during re-encoding, so the object would lack shards again");
-        return await new DataReplacement(parts.Proposer, parts.Keys, parts.QueryAsync)
+        return await new DataReplacement(parts.Proposer, parts.Keys, parts.QueryAsync) { Conversion = conversion?.Id ?? 0 }
             .CommitAsync(row, staged, bucket, cancel).ConfigureAwait(false);
     }
 }

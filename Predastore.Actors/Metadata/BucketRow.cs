@@ -12,6 +12,10 @@ public sealed partial class BucketRow
     /// <summary>True if requests for the key "/a" mean the key "a", as in MinIO.</summary>
     public bool DropsLeadingSlashes => Documents.ContainsKey(SlashesDocument);
 
+    /// <summary>Its own compression setting, or else the default of the store.</summary>
+    public bool Compresses(Counters store)
+        => Compression == BucketCompression.CompressionDefault ? store.Compresses : Compression == BucketCompression.CompressionOn;
+
     /// <summary>The key that a request means. A key of only slashes stays, because an empty key would name the bucket.</summary>
     public string KeyOf(string requested)
         => DropsLeadingSlashes && requested.TrimStart('/') is { Length: > 0 } rest ? rest : requested;

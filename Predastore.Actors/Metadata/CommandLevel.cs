@@ -66,8 +66,11 @@ public static class CommandLevel
         Op.PlaceMany => Feature.RowBatches,
         Op.CountShapes => Feature.Shapes,
         Op.SetMaintenance => Feature.Maintenance,
-        Op.ReplaceData => Of(command.ReplaceData.Data),
-        Op.RaiseLevel => Highest(command.RaiseLevel.Level, From(Feature.Rewind, command.RaiseLevel.RewindSeconds > 0)),
+        Op.ChangeCompression => Feature.Compression,
+        Op.ReplaceData => Highest(Of(command.ReplaceData.Data), From(Feature.Compression, command.ReplaceData.Conversion != 0)),
+        Op.RaiseLevel => Highest(
+            command.RaiseLevel.Level, From(Feature.Rewind, command.RaiseLevel.RewindSeconds > 0),
+            From(Feature.Compression, command.RaiseLevel.Compresses)),
         Op.CreateBucket => Of(command.CreateBucket, settings),
         Op.UpdateBucket => Of(command.UpdateBucket, settings),
         Op.PutVersion => Of(command.PutVersion),
@@ -98,6 +101,7 @@ public static class CommandLevel
         From(Feature.Events, update is not { Notifications: null, TestOrigin: null }),
         From(Feature.BucketGeneration, update.HasIfGeneration),
         From(Feature.Links, update.Links is not null),
+        From(Feature.Compression, update.HasCompression),
         From(Feature.MinioEvents, update.Notifications?.Rules.Any(rule => rule.MinioForm) == true),
         OfDocuments(update.PutDocuments.Keys, settings),
     ]);

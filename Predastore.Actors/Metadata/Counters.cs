@@ -17,6 +17,9 @@ public sealed partial class Counters
     /// <summary><see cref="Bytes"/> after compression, and before erasure coding.</summary>
     public ulong StoredBytes => (ulong)Math.Max(0, (long)Bytes - SavedBytes);
 
+    /// <summary>True if all data that clients see as SSE-KMS is safe from a conversion.</summary>
+    internal bool HasAllKmsMarks => KmsMarked == AllCounted;
+
     /// <summary>The versions that the metadata holds, including those of the rewind history.</summary>
     internal ulong StoredVersions => Versions + (ulong)(Rewind?.Rows ?? 0);
 

@@ -16,11 +16,15 @@ public sealed record MetadataNews(ulong Changes, ulong Bookkeeping, bool HasHeal
     /// <summary>The epoch of the newest ring.</summary>
     public ulong RingEpoch { get; private init; }
 
+    /// <summary>The compression default of the store.</summary>
+    public bool Compresses { get; private init; }
+
     /// <summary>The news after some commands. The epoch is null if they have not written the row of the cluster.</summary>
     internal MetadataNews After(ulong changes, ulong bookkeeping, Counters counters, ulong? ringEpoch)
         => new(Changes + changes, Bookkeeping + bookkeeping, counters.HealRows > 0, counters.GarbageRows > 0)
         {
             RewindChanges = Changes + changes + (ulong)(counters.Rewind?.Clock?.AgeMs ?? 0),
             RingEpoch = ringEpoch ?? RingEpoch,
+            Compresses = counters.Compresses,
         };
 }

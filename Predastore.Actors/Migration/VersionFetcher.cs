@@ -127,7 +127,8 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
         await using ChunkedBody? chunks = key is null ? null : new ChunkedBody(body, key.Inner, key.Seal.Salt.Span);
         long size = key is null ? (long)attempt.Listed.Size : ChunkLayout.SealedLength((long)attempt.Listed.Size);
         await using IStagedObject staged = await metadata.Store
-            .StageAsync(attempt.Source.Bucket, chunks ?? (Stream)body, size, attempt.Cancel).ConfigureAwait(false);
+            .StageAsync(attempt.Source.Bucket, remote.Headers, chunks ?? (Stream)body, size, attempt.Cancel)
+            .ConfigureAwait(false);
         IntegrityCheck check = IntegrityCheck.Of(attempt.Listed, remote, [body.Finish()], inParts: false);
         if (FinalPutOf(attempt, remote, check) is not { } put)
             return check;
@@ -182,8 +183,8 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
             : await attempt.Source.Client.ReadAsync(attempt.Source.VersionOf(attempt.Listed), offset, size, attempt.Cancel)
                 .ConfigureAwait(false);
         using var body = new CheckedBody(bytes, size, remote.Headers.Checksum?.Algorithm ?? default);
-        await using IStagedObject staged = await metadata.Store.StageAsync(attempt.Source.Bucket, body, size, attempt.Cancel)
-            .ConfigureAwait(false);
+        await using IStagedObject staged = await metadata.Store
+            .StageAsync(attempt.Source.Bucket, remote.Headers, body, size, attempt.Cancel).ConfigureAwait(false);
         var put = new PutPart
         {
             Bucket = attempt.Source.Bucket.Name,

@@ -42,7 +42,9 @@ public sealed class NodeLevels
     public async Task RaiseLevelAsync(UpgradeCheck check, CancellationToken cancel)
     {
         // Only a new cluster gets a rewind window: the users of an upgraded one rely on deletions being final.
-        uint rewindSeconds = _isRaising ? RewindSetting.DefaultSeconds : 0;
+        // The same holds for compression, because stored sizes reveal something about the content.
+        bool isNew = _isRaising;
+        uint rewindSeconds = isNew ? RewindSetting.DefaultSeconds : 0;
         for (uint level = check.Level + 1; level <= check.Goal; level++)
         {
             var command = new Command
@@ -51,6 +53,7 @@ public sealed class NodeLevels
                 {
                     Level = level, Version = FeatureLevels.Version, Origin = level == Feature.Stamps ? StampClock.NewOrigin() : 0,
                     RewindSeconds = level == Feature.Rewind ? rewindSeconds : 0,
+                    Compresses = isNew && level == Feature.Compression,
                 },
                 TimeMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(),
             };

@@ -61,6 +61,13 @@ public sealed class NodeMaintenance
         }
     }
 
+    /// <summary>Estimates the conversion of a bucket, or with null of all buckets that have compression on.</summary>
+    public Task<ConversionEstimate> EstimateConversionAsync(BucketRow? bucket, CancellationToken cancel)
+        => new ConversionEstimator(Parts, _objects.MakeRewrite(_log)).RunAsync(bucket, cancel);
+
+    /// <summary>True for a disk that is online and not full.</summary>
+    public bool TakesWrites(uint storageId) => Parts.TakesWrites(storageId);
+
     /// <summary>Adds the actors of a storage node to an actor system that is being built.</summary>
     internal void Compose(AkkaConfigurationBuilder builder, BackgroundJobs jobs, TimeSpan lifecycleDay)
     {

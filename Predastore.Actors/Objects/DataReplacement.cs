@@ -9,11 +9,15 @@ namespace Predastore.Actors.Objects;
 /// </summary>
 internal sealed class DataReplacement(Proposer proposer, KeyCache keys, Func<Query, CancellationToken, Task<QueryResult>> query)
 {
+    /// <summary>The conversion that the replacement belongs to; 0 for none.</summary>
+    public ulong Conversion { get; init; }
+
     /// <summary>Commits by compare-and-set. The old shards become garbage; a refusal aborts the new ones.</summary>
     public async Task<CommandResult> CommitAsync(DataRow old, StagedShards staged, BucketRow bucket, CancellationToken cancel)
     {
         await WrapForOthersAsync(old, staged.Row, bucket, cancel).ConfigureAwait(false);
         var replace = new ReplaceData { DataId = old.DataId, Generation = old.Generation, Data = staged.Row };
+        replace.Conversion = Conversion;
         staged.HandOver();
         CommandResult result = await proposer.RunAsync(
             new Command { ReplaceData = replace }, staged.Session, staged.Row.WriteId, cancel).ConfigureAwait(false);

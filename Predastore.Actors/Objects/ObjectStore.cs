@@ -59,7 +59,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         int read = await body.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancel).ConfigureAwait(false);
         if (read <= StagedInline.BodyBytesMax)
             return new StagedInline(bucket, start[..read]);
-        await parts.Cluster.CatchUpAsync(parts.Metadata.News?.RingEpoch ?? 0, cancel).ConfigureAwait(false);
+        await parts.Cluster.CatchUpAsync(parts.Metadata.News, cancel).ConfigureAwait(false);
         return await parts.Uploader.UploadAsync(bucket, new PrefixedStream(start, body), sizeHint, cancel).ConfigureAwait(false);
     }
 
@@ -134,7 +134,8 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         long size = (long)source.Version.Version.Size;
         await source.StartAsync(0, size, cancel).ConfigureAwait(false);
         await using var body = new CopyStream(source, cancel);
-        await using IStagedObject staged = await StageAsync(target, body, size, cancel).ConfigureAwait(false);
+        await using IStagedObject staged = await this.StageAsync(target, put.Version, body, size, cancel)
+            .ConfigureAwait(false);
         put.Source = null;
         put.Version.Parts = 0;
 
@@ -172,8 +173,10 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
     public async Task<CommandResult> ReplaceDataAsync(
         BucketRow bucket, DataRow damaged, Stream storedBytes, CancellationToken cancel)
     {
-        await using StagedShards staged = await parts.Uploader.UploadAsync(bucket, storedBytes, (long)damaged.Size, cancel)
-            .ConfigureAwait(false);
+        // Uncompressed data stays so, because it may be SSE-KMS or shared with a bucket that has compression off.
+        bool compress = damaged.IsCompressed && parts.Cluster.Require().Compresses(bucket);
+        await using StagedShards staged = await parts.Uploader
+            .UploadAsync(bucket, storedBytes, (long)damaged.Size, compress, cancel).ConfigureAwait(false);
         return await new DataReplacement(parts.Proposer, parts.Keys, QueryAsync)
             .CommitAsync(damaged, staged, bucket, cancel).ConfigureAwait(false);
     }

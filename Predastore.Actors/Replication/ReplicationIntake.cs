@@ -134,7 +134,7 @@ internal sealed class ReplicationIntake(
 
     private async Task<MergeOutcome> PutAsync(VersionRow row, Stream body)
     {
-        IStagedObject staged = await store.StageAsync(bucket, body, StoredBytes.CountOf(row), cancel).ConfigureAwait(false);
+        IStagedObject staged = await store.StageAsync(bucket, row, body, StoredBytes.CountOf(row), cancel).ConfigureAwait(false);
         await using (staged.ConfigureAwait(false))
         {
             var put = new PutVersion { Bucket = bucket.Name, BucketId = bucket.Id, Version = row, Merge = true, Link = head };
@@ -145,7 +145,7 @@ internal sealed class ReplicationIntake(
     private async Task<MergeOutcome> PutPartAsync(ReplicationBytes bytes, Stream body, long size)
     {
         bytes.Part.ClearData();
-        IStagedObject staged = await store.StageAsync(bucket, body, size, cancel).ConfigureAwait(false);
+        IStagedObject staged = await store.StageAsync(bucket, bytes.Item.Version, body, size, cancel).ConfigureAwait(false);
         await using (staged.ConfigureAwait(false))
         {
             var put = new PutPart { Bucket = bucket.Name, BucketId = bucket.Id, Key = bytes.Item.Key, Link = head };

@@ -90,6 +90,8 @@ internal static class StatusSummary
     {
         foreach (string line in RedundancyLines.Progress(status.Maintenance))
             yield return line;
+        if (status.Conversion is { State: ConversionStatus.Running } conversion)
+            yield return $"conversion {CompressionLines.Of(conversion)}";
         if (status.Storages.Select(disk => disk.Scrub?.Percent).OfType<int>().ToArray() is [_, ..] running)
             yield return $"scrub: running on {Plural.Count(running.Length, "disk")}, {running.Sum() / running.Length} % done";
         if (status.Storages.Sum(disk => disk.Scrub?.Faults ?? 0) is > 0 and long faults)

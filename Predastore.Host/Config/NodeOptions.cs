@@ -153,6 +153,13 @@ public sealed record NodeOptions
     /// <summary>Null leaves the stored LDAP configuration as it is.</summary>
     public LdapEnvironment? Ldap { get; init; }
 
+    /// <summary>The variables for <see cref="Compression"/>. The first that is set wins.</summary>
+    public static string[] CompressionVariables
+        => ["S3D_COMPRESSION", "MINIO_COMPRESSION_ENABLE", "MINIO_COMPRESS_ENABLE", "MINIO_COMPRESS"];
+
+    /// <summary>Null leaves the stored compression default as it is.</summary>
+    internal Given? Compression { get; init; }
+
     /// <summary>Makes the job that looks after the files of <c>s3d server</c>; null for a node of a cluster.</summary>
     public Func<ClusterNode, Job>? StoreJob { get; init; }
 

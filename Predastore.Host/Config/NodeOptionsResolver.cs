@@ -40,6 +40,7 @@ public static class NodeOptionsResolver
         NodeOptions[] resolved = [.. nodes.Select(node => ResolveNode(file, flags, node, keys, allInProcess) with
         {
             HoconFile = hocon,
+            Compression = Given.Find(environment, NodeOptions.CompressionVariables),
             DirectWrites = DirectWritesSetting.Parse(environment(DirectWritesSetting.Variable)),
             TlsEngine = TlsEngines.Parse(environment(TlsEngines.Variable)) ?? throw new StartupException(
                 $"{TlsEngines.Variable} is '{environment(TlsEngines.Variable)}'; set it to 'auto' or 'dotnet'"),

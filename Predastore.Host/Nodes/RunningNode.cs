@@ -45,6 +45,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private readonly ClusterTrust? _trust;
     private readonly PublicCertificate? _certificate;
     private readonly FileBuckets _buckets;
+    private readonly CompressionVariableJob _compression;
     private readonly MigrationService _mover;
     private readonly IReadOnlyList<Job> _memberJobs;
     private readonly VolumeImport _import;
@@ -79,6 +80,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         node.Reports.AddWarnings(() => _import.Warnings);
         node.Reports.AddWarnings(() => [.. RootAccounts.WarningsOf(options.Cluster)]);
         _buckets = new FileBuckets(options, node.Store, () => HasJoined && _import.IsPrepared, _log);
+        _compression = new CompressionVariableJob(options.Compression, node.Store, () => HasJoined);
+        node.Reports.AddWarnings(() => _compression.Warnings);
         _mover = new MigrationService(
             node.Store,
             row => _import.SourceOf(row, TimeProvider.System)
@@ -93,7 +96,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         get
         {
             // A job that has waited for the health check writes to these buckets at once.
-            bool ready = HasJoined && !LacksRewind && _import.IsPrepared && HasTriedLdap
+            bool ready = HasJoined && HasDefaults && _import.IsPrepared && HasTriedLdap
                 && (_buckets.IsDone || Options.Cluster.IsFromFile);
             if (ready)
                 _hasBeenReady = true;
@@ -107,8 +110,12 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     public string WaitsFor => _node.IsReady && !HasJoined ? "a new cluster waits until all its hosts have started" : _node.WaitsFor();
 
-    // The very first deletion on a new server must be kept too.
-    private bool LacksRewind => Options.Cluster.IsAlone && _node.Levels.IsRaising;
+    // Rewind and the compression default must apply to the very first requests too.
+    private bool HasDefaults => _hasBeenReady || !(AwaitsLevel || _compression.IsPending);
+
+    // The level of a new cluster rises only once all its nodes run, and until then it serves without.
+    private bool AwaitsLevel
+        => _node.Levels.IsRaising && (Options.Cluster.IsAlone || (IsStarting && ServingNodes == Options.Cluster.Nodes.Count));
 
     private bool HasJoined => _node.IsReady && _file.Membership.IsFormed;
 
@@ -211,7 +218,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         if (_node.Replica is not null)
             yield return reconciler.Job;
         AuthEntry root = Options.Cluster.Auths[0];
-        foreach (Job job in _import.Jobs(door.Gate, root.AccountId, root.AccessKeyId, () => _node.IsReady && HasTriedLdap))
+        foreach (Job job in _compression.Jobs.Concat(
+            _import.Jobs(door.Gate, root.AccountId, root.AccessKeyId, () => _node.IsReady && HasTriedLdap && HasDefaults)))
             yield return job;
         if (_node.LeaderRows is not null)
             yield return new LdapSyncJob(door.Gate).Job;

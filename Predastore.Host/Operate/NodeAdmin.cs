@@ -2,6 +2,7 @@ using Predastore.Actors.Nodes;
 using Predastore.Host.Events;
 using Predastore.Host.Files;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Compression;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Admin.Ldap;
@@ -34,6 +35,7 @@ internal static class NodeAdmin
         .. new IdentityAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new LdapAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new PublicAccessAdmin(gate, new MinioOrigins(gate)).Actions(),
+        .. new CompressionAdmin(gate, node.Maintenance).Actions(),
         .. new QuotaAdmin(gate).Actions(),
         .. Events(gate, node).Actions(),
         .. new RemoteAdmin(gate, new ReplicationPeers(gate.Masters, gate.Time).TestKeyAsync).Actions(),

@@ -15,6 +15,8 @@ internal sealed class UpgradeAdmin(ClusterNode node)
     private const string RewindAdvice = " Rewind is off, so deletions are still final. "
         + $"To keep deleted and overwritten objects for a day, run '{RewindSummaryText.TurnOn}'.";
 
+    private const string CompressionAdvice = " To compress new objects, run 's3d admin compression set --mode on'.";
+
     public IEnumerable<AdminAction> Actions() =>
     [
         UpgradeActions.Status.By(StatusAsync),
@@ -31,6 +33,7 @@ internal sealed class UpgradeAdmin(ClusterNode node)
         if (!before.IsReady)
             throw new AdminException(AdminFault.Refused, $"The upgrade cannot be finished yet: {Hindrances(before)}.");
         bool lacksRewind = before.Level < Feature.Rewind && !node.Levels.IsRaising;
+        bool lacksCompression = before.Level < Feature.Compression && !node.Levels.IsRaising;
         await node.Levels.RaiseLevelAsync(before, cancel);
         UpgradeCheck after = await node.Levels.CheckUpgradeAsync(cancel);
         return Show(after) with
@@ -38,6 +41,7 @@ internal sealed class UpgradeAdmin(ClusterNode node)
             Message = $"The upgrade is finished: the cluster is now at feature level {after.Level}. "
                 + "No node can be downgraded to a version that does not support this level."
                 + (before.Level < Feature.StoreAcls ? RepairAdvice : "")
+                + (lacksCompression && after.Level >= Feature.Compression ? CompressionAdvice : "")
                 + (lacksRewind && after.Level >= Feature.Rewind ? RewindAdvice : ""),
         };
     }

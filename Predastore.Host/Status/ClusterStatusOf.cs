@@ -45,6 +45,8 @@ internal static class ClusterStatusOf
         Redundancy = RedundancyStatusOf.Make(file, inputs),
         Replication = inputs.Replication,
         Rewind = RewindStatusOf.Make(inputs.Rewind, inputs.Space?.UsableBytes),
+        Conversion = ConversionStatus.Of(inputs.View, id => Storage(file, id, inputs).State
+            is not (DiskStates.Unreachable or DiskStates.Fenced or DiskStates.Full)),
         Space = SpaceStatusOf.Make(inputs.Space),
         Sessions = [.. (inputs.Rows?.Sessions ?? []).Where(session => !session.Closed)
             .Select(session => new SessionStatus(session.Id, session.Node, session.Low, session.Epoch))],

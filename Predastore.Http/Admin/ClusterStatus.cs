@@ -62,6 +62,9 @@ public sealed record ClusterStatus
     /// <summary>The rewind window and history; null if unknown, and below feature level 4.</summary>
     public RewindSummary? Rewind { get; init; }
 
+    /// <summary>The running or the last conversion to the compression setting; null if there was none.</summary>
+    public ConversionStatus? Conversion { get; init; }
+
     /// <summary>The use of disk space; null if unknown.</summary>
     public SpaceStatus? Space { get; init; }
 

@@ -17,7 +17,7 @@ public static class AdminRoutes
     [
         new("ServerInfo", Tier.Monitoring, Mc: "GET info", Api: """
             status, backup/snapshots, backup/status, code/show, events/list, master-key/list, move/status, recovery/status,
-            replica/list, replication/status, rewind/status, upgrade/status
+            replica/list, replication/status, rewind/status, upgrade/status, compression/status
             """),
         new("StorageInfo", Tier.Monitoring, Api: "storage/list"),
         new("DataUsageInfo", Tier.Monitoring, Api: "usage/list, usage/noncurrent", Mc: "GET datausageinfo"),
@@ -42,6 +42,7 @@ public static class AdminRoutes
             events/remove, events/resend, events/resume, events/set, events/skip, events/test, events/waiting, settings/set,
             settings/show
             """),
+        new("ManageCompression", Api: "compression/cancel, compression/convert, compression/estimate, compression/set"),
         new("ManageMasterKeys", Api: "master-key/confirm-saved, master-key/distribute, master-key/use"),
         new("KMSCreateKey", Identity: "CreateEncryptionKey", Mc: "POST kms/key/create"),
         new("KMSKeyStatus", Mc: "GET kms/key/status"),

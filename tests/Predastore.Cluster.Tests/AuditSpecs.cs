@@ -31,6 +31,9 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // RewindRestoreSpecs and RewindAdminSpecs look for their rows.
         "rewind/set", "rewind/limit", "rewind/restore", "rewind/cancel", "rewind/purge",
 
+        // ServerConversionSpecs looks for their rows.
+        "compression/convert", "compression/cancel",
+
         // They need a directory. LdapSignInSpecs looks for their rows.
         "ldap/set", "ldap/remove", "ldap/sync",
 
@@ -75,6 +78,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
             var admin = new Administrator(cluster);
             await cluster.Client().PutBucketAsync(Bucket);
             await new ClusterAdmin(cluster).UsageAsync();
+            Assert.True((await new ClusterAdmin(cluster).CompressionAsync()).OnByDefault);
             (string Action, string Row, Func<Task> Run)[] steps = [.. Settings(cluster, admin), .. Members(cluster, admin)];
             Assert.Empty((await ChangingActionsAsync(cluster)).Except(steps.Select(step => step.Action)).Except(Elsewhere));
 
@@ -125,6 +129,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         yield return ("public-access/repair", $"IgnorePublicAcls bucket {Bucket}",
             Type(admin, $"public-access repair --apply --bucket {Bucket}"));
         yield return ("move/slashes", "DropLeadingSlashes", Type(admin, $"move slashes --bucket {Bucket} --leading drop"));
+        yield return ("compression/set", "SetCompression store: off", Type(admin, "compression set --mode off"));
         yield return ("quota/set", "SetQuota", Type(admin, $"quota set --bucket {Bucket} --objects 9"));
         yield return ("events/set", "SetEventTarget", () => events.SetAsync(target));
         yield return ("events/resend", "ResendEvents", Type(admin, "events resend --name hook"));

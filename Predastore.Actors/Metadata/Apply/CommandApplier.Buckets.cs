@@ -80,6 +80,7 @@ internal sealed partial class CommandApplier
         if (update.Quota is not null) row.Quota = Quotas.OrNone(update.Quota);
         if (update.Notifications is not null) SetNotifications(row, update);
         if (update.Links is not null) _replication.SetRules(row, update.Links);
+        if (update.HasCompression) CompressionCommands.SetMode(_rows.Counters(), row, update.Compression);
         row.Generation++;
         _rows.PutBucket(row);
         return new CommandResult { Bucket = row };

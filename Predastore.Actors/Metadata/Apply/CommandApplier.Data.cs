@@ -155,6 +155,10 @@ internal sealed partial class CommandApplier
         // A copy into another bucket since the rewrite began would be left without a key. A bucket that is gone needs none.
         if (old.Keys.Any(key => data.Keys.All(k => k.BucketId != key.BucketId) && _rows.Bucket(key.BucketId) is not null))
             return Refuse(ResultCode.ResultConflict, "a bucket refers to the data whose key does not wrap the new data key");
+        if (replace.Conversion != 0 && CompressionCommands.Admit(_rows, replace, old) is { } refusal) return refusal;
+
+        // The mark also protects SSE-KMS data from conversions, and may be newer than the row that the writer has read.
+        if (old.Codec == DataCodec.CodecIncompressible && !data.IsCompressed) data.Codec = old.Codec;
 
         if (old.ObjectHash != old.DataId) _rows.Delete(KeySchema.Alias(old.ObjectHash.Span));
         _rows.SetShape(old, ByteString.Empty);

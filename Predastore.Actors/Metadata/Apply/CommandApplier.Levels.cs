@@ -21,6 +21,7 @@ internal sealed partial class CommandApplier
         _rows.PutSchemaVersion(raise.Level);
         if (raise is { Level: Feature.Rewind, RewindSeconds: > 0 })
             new RewindSettings(_context).SetDefault(new RewindSetting { KeepSeconds = raise.RewindSeconds }, overridesLock: false);
+        if (raise is { Level: Feature.Compression, Compresses: true }) _rows.Counters().Compresses = true;
         return Raised(cluster, raise);
     }
 

@@ -155,6 +155,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.SettleEvents => Settle(_command.SettleEvents),
             Command.OpOneofCase.MoveOutbox => Move(_command.MoveOutbox),
             Command.OpOneofCase.SetJobCursor => JobCursorCommands.Set(_rows, _command.SetJobCursor),
+            Command.OpOneofCase.ChangeCompression => CompressionCommands.Apply(_context, _command.ChangeCompression),
             Command.OpOneofCase.SetDefinition => DefinitionCommands.Set(_rows, _command.SetDefinition),
             Command.OpOneofCase.PutRemote => RemoteCommands.Put(_context, _replication.Streams, _command.PutRemote),
             Command.OpOneofCase.RemoveRemote => RemoteCommands.Remove(_rows, _command.RemoveRemote),

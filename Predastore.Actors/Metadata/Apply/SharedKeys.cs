@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata.Apply;
@@ -9,11 +8,7 @@ internal static class SharedKeys
     public static void Add(MetadataWriter rows, VersionRow row, BucketRow target)
     {
         row.Inline?.Key?.BucketId = target.Id;
-        IEnumerable<ByteString> dataIds = row.UploadId.IsEmpty
-            ? [row.DataId]
-            : rows.Page(KeySchema.Parts(row.UploadId.Span), [], int.MaxValue)
-                .Select(part => PartRow.Parser.ParseFrom(part.Value).DataId);
-        foreach (DataRow data in dataIds.Where(id => !id.IsEmpty).Select(rows.Data).OfType<DataRow>())
+        foreach (DataRow data in rows.DataOf(row))
         {
             if (data.Keys.Any(key => key.BucketId == target.Id))
                 continue;

@@ -44,5 +44,5 @@ internal static class BulkCommands
     private static bool IsBulk(Command command) => command
         is { ChangeRewind: { HasAdvance: true } or { Restore: not null } or { Purge: not null } or { Expire: not null } }
         or { ChangeLink: { ScanLimit: > 0 } or { Sweep: > 0 } } or { ChangeMove.Sweep: > 0 } or { ChangeSite.HasSweep: true }
-        or { CountUsage: not null } or { CountShapes: not null };
+        or { CountUsage: not null } or { CountShapes: not null } or { ChangeCompression.HasMarkKms: true };
 }

@@ -104,6 +104,7 @@ internal sealed partial class MetadataWriter : MetadataReader
     public void PutVersion(VersionRow row)
     {
         Put(KeySchema.VersionAt(row.BucketId, row.Key, row.Position), row);
+        KmsDataMarks.Mark(this, row);
         if (!row.IsNull && row.ForeignId.Length == 0) return;
         byte[] pointer = new byte[KeySchema.PositionBytes];
         KeySchema.WritePosition(pointer, row.Position);
@@ -121,6 +122,16 @@ internal sealed partial class MetadataWriter : MetadataReader
     public void PutPart(PartRow row) => Put(KeySchema.PartOf(row.UploadId.Span, row.Number), row);
 
     public void PutData(DataRow row) => Put(KeySchema.Data(row.DataId.Span), row);
+
+    /// <summary>The data row of a version, or those of its parts.</summary>
+    public IEnumerable<DataRow> DataOf(VersionRow row)
+    {
+        IEnumerable<ByteString> dataIds = row.UploadId.IsEmpty
+            ? [row.DataId]
+            : Page(KeySchema.Parts(row.UploadId.Span), [], int.MaxValue)
+                .Select(part => PartRow.Parser.ParseFrom(part.Value).DataId);
+        return dataIds.Where(id => !id.IsEmpty).Select(Data).OfType<DataRow>();
+    }
 
     public void PutSession(SessionRow row) => Put(KeySchema.Session(row.Id), row);
 

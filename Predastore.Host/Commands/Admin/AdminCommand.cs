@@ -20,6 +20,7 @@ internal static class AdminCommand
             ReplicaCommands.Create(context),
             StorageCommands.Create(context).WithAlias("storage"),
             CodeCommands.Create(context).WithAlias("code"),
+            CompressionCommands.Create(context),
             CensusCommand.Create(context).WithAlias("census"),
             TraceCommand.Create(context),
             SettingsCommands.Create(context),

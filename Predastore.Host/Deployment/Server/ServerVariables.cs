@@ -17,6 +17,8 @@ internal sealed class ServerVariables(Func<string, string?> environment, IEnumer
         ("MINIO_IDENTITY_OPENID_", "add the provider with 's3d admin provider add --console'"),
         (LdapVariables.Prefix, "'s3d admin ldap show' shows the LDAP configuration in force"),
         ("MINIO_KMS_", "objects are always encrypted, and 's3d admin encryption-key add' adds keys for SSE-KMS"),
+        ("MINIO_COMPRESS", "compression applies to all content that shrinks, including SSE-S3 but never SSE-C or SSE-KMS, "
+            + "and 's3d admin compression set' turns it off for a bucket"),
         ("MINIO_PROMETHEUS_", "--metrics opens a port for Prometheus"),
         ("MINIO_STORAGE_CLASS_", "the number of directories determines the parity"),
     ];
@@ -24,7 +26,7 @@ internal sealed class ServerVariables(Func<string, string?> environment, IEnumer
     // The store never looks for updates. Kubernetes sets the others for a service that is called minio.
     private static readonly string[] Harmless = ["MINIO_UPDATE", "MINIO_SERVICE_", "MINIO_PORT"];
 
-    private readonly HashSet<string> _asked = [.. RootKey.Names, EnvironmentFile.Variable];
+    private readonly HashSet<string> _asked = [.. RootKey.Names, .. NodeOptions.CompressionVariables, EnvironmentFile.Variable];
 
     /// <summary>Adds the variables of the <see cref="EnvironmentFile"/> to a context, and prints its warnings.</summary>
     public static CommandContext WithFile(CommandContext context)

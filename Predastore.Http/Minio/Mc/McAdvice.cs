@@ -15,6 +15,7 @@ internal static class McAdvice
         (["idp", "openid"], "OpenID Connect users get roles, and no claim names their policies. Use 's3d admin provider'."),
         (["notify_"], "Events go to notify_webhook, notify_nats, notify_kafka and notify_amqp."),
         (["audit_", "logger_"], "Logs go to files or to standard output. See docs/reference/metrics.md."),
+        (["compression"], "Use 's3d admin compression set --mode on', or off. Content decides what is compressed, not its type."),
         (["storage_class"], "Use 's3d admin erasure'."),
         (["kms/key/delete"], "Deleting a key would make its objects unreadable. Use 's3d admin encryption-key disable'."),
         (["-job"], "There are no batch jobs. Use lifecycle rules, replication or 's3d admin migrate'."),

@@ -12,7 +12,7 @@ internal sealed class AdminMatrix(Person root)
         "status", "backup/snapshots", "backup/status", "code/show", "events/list", "master-key/list", "move/status",
         "recovery/status", "remote/list", "replica/list", "replication/status", "rewind/status", "site/status", "storage/list",
         "trace/watch", "traffic", "upgrade/status", "usage/list", "usage/noncurrent", "mc GET datausageinfo",
-        "mc GET get-bucket-quota", "mc GET info", "mc GET list-remote-targets", "mc GET trace",
+        "mc GET get-bucket-quota", "mc GET info", "mc GET list-remote-targets", "mc GET trace", "compression/status",
     ];
 
     private static readonly string[] Operating =

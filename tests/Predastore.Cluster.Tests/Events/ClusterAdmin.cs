@@ -1,9 +1,11 @@
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Actors.Maintenance;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Compression;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Admin.Quotas;
 
@@ -26,6 +28,12 @@ internal sealed class ClusterAdmin(S3Cluster cluster)
     public Task FinishUpgradeAsync() => S3Cluster.WaitUntilAsync(async () => (await TryAsync(["upgrade", "finish"])).ExitCode == 0, Limit, "the end of the upgrade");
 
     public Task SetAsync(TargetChange change) => RunAsync(EventActions.Set, change);
+
+    public Task<CompressionStatus> CompressionAsync() => RunAsync(CompressionActions.Status, new NoArguments());
+
+    public Task SetAsync(CompressionChange change) => RunAsync(CompressionActions.Set, change);
+
+    public Task<ConversionEstimate> EstimateAsync(string bucket) => RunAsync(CompressionActions.Estimate, new(bucket));
 
     public Task SetAsync(QuotaChange change) => RunAsync(QuotaActions.Set, change);
 

@@ -34,6 +34,9 @@ public sealed class RewindLockSpecs(ITestOutputHelper output)
         rewind/cancel {"id": 1}
         backup/accept backup/resume backup/restore recovery/accept-clock recovery/resume upgrade/finish {}
         bucket/policy {"bucket": "photos"}
+        compression/set {"bucket": "photos", "mode": "off"}
+        compression/convert {"bucket": "photos"}
+        compression/cancel {}
         quota/set {"bucket": "photos", "bytes": 1}
         public-access/set {"acls": "ignore"}
         public-access/repair {"apply": true}

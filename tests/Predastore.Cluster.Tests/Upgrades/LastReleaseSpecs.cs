@@ -2,6 +2,8 @@ using System.Diagnostics;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Http.Admin.Compression;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Upgrades;
@@ -33,8 +35,25 @@ public sealed class LastReleaseSpecs(ITestOutputHelper output)
             await S3Cluster.WaitUntilAsync(
                 async () => (await cluster.StatusAsync()).Rewind is { DefaultKeepSeconds: 24 * 3600 },
                 TimeSpan.FromMinutes(1), "the rewind window from before the upgrade");
+            await CheckCompressionAsync(cluster);
             await Holds.DivergedReplicaSpecs.RequireAgreementAsync(cluster);
             chaos.Say($"upgrade: {chaos.Workload.Acked} acknowledged, {chaos.Workload.Unknown} unknown, 0 lost, 0 wrong");
         });
+    }
+
+    private static async Task CheckCompressionAsync(S3Cluster cluster)
+    {
+        var admin = new ClusterAdmin(cluster);
+        await cluster.Client().PutBucketAsync("texts");
+        await PutAsync(50_000);
+        await admin.SetAsync(new CompressionChange("on", "texts"));
+        await PutAsync(90_000);
+
+        // Only the first object is left to convert.
+        Assert.InRange((await admin.EstimateAsync("texts")).BytesBefore, 25_000, 75_000);
+        Assert.False((await admin.CompressionAsync()).OnByDefault);
+
+        Task PutAsync(int size) => cluster.Client().PutObjectAsync(
+            new() { BucketName = "texts", Key = $"{size}", InputStream = new MemoryStream(Compressible.Text(size, 1)) });
     }
 }

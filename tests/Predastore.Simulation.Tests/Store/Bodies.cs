@@ -14,6 +14,9 @@ internal sealed class Bodies
     /// <summary>What no disk may show.</summary>
     public static ReadOnlySpan<byte> Canary => "plaintext-canary"u8;
 
+    /// <summary>True if a third of the bodies is half random, and a third does not compress at all.</summary>
+    public bool HasNoise { get; init; }
+
     public byte[] Of(string etag) => _bodies[etag];
 
     /// <summary>Sizes of its parts; one if it was written whole.</summary>
@@ -35,6 +38,8 @@ internal sealed class Bodies
         body = new byte[size];
         for (int at = 0; at < size; at += block.Length)
             block.AsSpan(0, Math.Min(block.Length, size - at)).CopyTo(body.AsSpan(at));
+        if (HasNoise && size > block.Length)
+            new Random(_count).NextBytes(body.AsSpan(block.Length, (size - block.Length) / 2 * (_count % 3)));
         string etag = Hash(body);
         _bodies[etag] = body;
         return etag;

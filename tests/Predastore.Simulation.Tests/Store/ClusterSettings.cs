@@ -91,6 +91,9 @@ internal sealed partial record ClusterSettings
     /// <summary>Rewind is turned on as soon as the feature level allows it.</summary>
     public bool HasRewind { get; init; }
 
+    /// <summary>True if compression is switched on and off, and data is converted.</summary>
+    public bool Compresses => RaisePerMille is not null && Bug.Length == 0 && Seed % 3 == 0;
+
     /// <summary>The lasting fault of one drive; null for none.</summary>
     public DrivePlan? Drive { get; init; }
 

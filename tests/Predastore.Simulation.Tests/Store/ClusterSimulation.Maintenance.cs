@@ -47,6 +47,8 @@ internal sealed partial class ClusterSimulation
                 await keeper.Disks.RunAsync((uint)partition, CancellationToken.None);
             foreach (int partition in Moving())
                 await keeper.Rebalance.RunAsync((uint)partition, CancellationToken.None);
+            await Task.WhenAll(Enumerable.Range(0, Settings.Compresses ? Partitions : 0)
+                .Select(partition => keeper.Conversion.RunAsync((uint)partition, CancellationToken.None)));
             foreach (int partition in Queued(heals: false))
                 await keeper.Garbage.RunAsync((uint)partition, CancellationToken.None);
             foreach (int partition in orphans ? Unnamed() : [])
@@ -194,7 +196,7 @@ internal sealed partial class ClusterSimulation
         using ShardReader? reader = store.Store.TryOpenRead(new ShardKey(hash, (uint)shard));
         if (reader is null)
             return ShardState.Missing;
-        var layout = new StripeLayout((long)row.Size, new Geometry((int)row.DataShards, (int)row.ParityShards));
+        StripeLayout layout = row.Layout;
         byte[] bytes = new byte[FragmentLayout.SealedBytes(layout.ShardBytes)];
         if (reader.Length != bytes.Length)
             return ShardState.Damaged;

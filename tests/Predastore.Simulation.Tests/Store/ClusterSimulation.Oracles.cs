@@ -66,6 +66,7 @@ internal sealed partial class ClusterSimulation
         if (command.WriteId != 0 && !_done.Add(command.WriteId))
             return;
         CheckSessionOpen(command, answer);
+        Compression.Observe(command, answer);
         if (Settings.HasRewind)
             Rewind.Observe(command, answer);
         if (command.OpCase == Command.OpOneofCase.HealedPartition)

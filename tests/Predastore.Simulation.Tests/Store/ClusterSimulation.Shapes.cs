@@ -64,7 +64,7 @@ internal sealed partial class ClusterSimulation
         {
             Shape = shape,
             Rows = (ulong)same.Count(),
-            Bytes = (ulong)same.Sum(row => (long)row.Size),
+            Bytes = (ulong)same.Sum(row => (long)row.StoredBytes),
         });
         InvariantException.Check(expected.ToHashSet().SetEquals(cluster.Shapes), $"the counts of shapes are {cluster.Shapes}");
     }

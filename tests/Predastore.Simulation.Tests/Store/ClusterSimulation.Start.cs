@@ -119,9 +119,10 @@ internal sealed partial class ClusterSimulation
         }
     }
 
-    private static async Task<CommandResult> RaiseAsync(SimProcess process, uint level)
+    private async Task<CommandResult> RaiseAsync(SimProcess process, uint level)
     {
         var command = new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level, Origin = StampClock.NewOrigin() } };
+        command.RaiseLevel.Compresses = Settings.Compresses && level == Feature.Compression;
         try
         {
             return await process.Metadata.ProposeAsync(command, TimeSpan.FromSeconds(5), CancellationToken.None);

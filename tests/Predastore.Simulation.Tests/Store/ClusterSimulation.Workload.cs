@@ -15,7 +15,7 @@ internal sealed partial class ClusterSimulation
     /// <summary>How long a client waits: longer than a gate does for a definite answer.</summary>
     private const int ClientMsMax = 35_000;
 
-    private readonly Bodies _bodies = new();
+    private readonly Bodies _bodies = new() { HasNoise = settings.Compresses };
     private bool _ready;
     private bool _working;
 
@@ -24,6 +24,8 @@ internal sealed partial class ClusterSimulation
 
     /// <summary>Operations that got a definite answer, and all of them.</summary>
     public (int Definite, int All) Done { get; private set; }
+
+    public CompressionClients Compression => field ??= new(this, Buckets);
 
     private RewindClients Rewind => field ??= new RewindClients(
         this, Buckets, (reader, etag) => CheckRangeAsync(reader, etag, 0, _bodies.Of(etag).Length));
@@ -43,6 +45,8 @@ internal sealed partial class ClusterSimulation
         _ = CounterAsync();
         if (Settings.Seed % 8 == 5)
             _ = WalkerAsync();
+        if (Settings.Compresses)
+            _ = Compression.RunAsync(() => _working, GuardAsync);
         if (Settings.HasRewind)
             _ = Rewind.RunAsync(() => _working);
     }
@@ -174,7 +178,7 @@ internal sealed partial class ClusterSimulation
     {
         long start = Clock.Now;
         uint session = gate.Sessions.Current?.Id ?? 0;
-        await using IObjectReader reader = await gate.Store.OpenAsync(new GetVersion { Bucket = bucket, Key = key }, CancellationToken.None);
+        await using IObjectReader reader = await gate.Store.OpenAsync(new() { Bucket = bucket, Key = key }, CancellationToken.None);
         string? etag = reader.Version.Code == ResultCode.ResultOk ? reader.Version.Version.Etag : null;
         InvariantException.Check(reader.Version.Code is ResultCode.ResultOk or ResultCode.ResultNoSuchKey, $"a read answered {reader.Version.Code}");
         if (Answered(gate))
@@ -194,7 +198,7 @@ internal sealed partial class ClusterSimulation
         int offset = parts[0];
         foreach (int length in parts.Skip(1))
         {
-            await using IObjectReader next = await gate.Store.OpenAsync(new GetVersion { Bucket = bucket, Key = key, Offset = (ulong)offset }, CancellationToken.None);
+            await using IObjectReader next = await gate.Store.OpenAsync(new() { Bucket = bucket, Key = key, Offset = (ulong)offset }, CancellationToken.None);
             if (next.Version.Code != ResultCode.ResultOk || next.Version.Version.Etag != etag)
                 return;
             await CheckRangeAsync(next, etag, offset, length);
@@ -241,7 +245,7 @@ internal sealed partial class ClusterSimulation
     {
         long start = Clock.Now;
         BucketRow target = await BucketAsync(gate, toBucket);
-        await using IObjectReader source = await gate.Store.OpenAsync(new GetVersion { Bucket = fromBucket, Key = from }, CancellationToken.None);
+        await using IObjectReader source = await gate.Store.OpenAsync(new() { Bucket = fromBucket, Key = from }, CancellationToken.None);
         if (source.Version.Code != ResultCode.ResultOk)
             return;
         // Small parts move as bytes to another bucket, in a stream, and nothing streams here.

@@ -50,6 +50,7 @@ internal sealed partial class ClusterSimulation(ClusterSettings settings) : SimW
         Heal();
         RunUntil(Clock.Now + ConvergeMs);
         CheckConverged();
+        Compression.CheckEnded();
         Drive?.CheckReturned();
     }
 

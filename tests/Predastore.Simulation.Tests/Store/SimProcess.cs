@@ -73,6 +73,7 @@ internal sealed class SimProcess
         Heal = new HealWork(Maintenance, keeper, rewrite);
         Disks = new DiskHealWork(Maintenance, keeper, NullLogger.Instance);
         Rebalance = new RebalanceWork(Maintenance, keeper, rewrite);
+        Conversion = new ConversionWork(Maintenance, rewrite);
         Garbage = new GarbageWork(Maintenance, NullLogger.Instance);
         Orphans = new OrphanWork(Maintenance, NullLogger.Instance);
         if (Replica is not null)
@@ -151,6 +152,8 @@ internal sealed class SimProcess
     public DiskHealWork Disks { get; }
 
     public RebalanceWork Rebalance { get; }
+
+    public ConversionWork Conversion { get; }
 
     public GarbageWork Garbage { get; }
 

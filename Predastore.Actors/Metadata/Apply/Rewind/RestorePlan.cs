@@ -47,7 +47,7 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
             }
 
             undeletes &= existing is null;
-            target = existing ?? NewTarget(bucket, name, request, undeletes);
+            target = existing ?? NewTarget(rows, bucket, name, request, undeletes);
         }
 
         if ((request.KeepSettings && !undeletes) || (request.Incident is not null && target.Id != bucket.Id))
@@ -132,7 +132,7 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
             && failed.BucketId == source.Bucket.Id && failed.Index == source.Index;
 
     // A clone gets the encryption key of its source, so the wrapped data keys fit both, and no secret is needed to share data.
-    private static BucketRow NewTarget(BucketRow source, string name, StartRestore request, bool undeletes)
+    private static BucketRow NewTarget(MetadataReader rows, BucketRow source, string name, StartRestore request, bool undeletes)
     {
         BucketRow target = undeletes ? source.Clone() : new BucketRow
         {
@@ -140,6 +140,7 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
             Region = source.Region,
             Keys = { source.Keys },
             Tags = { source.Tags },
+            Compression = rows.Cluster()?.FeatureLevel >= Feature.Compression ? source.Compression : default,
             Versioning = source.Versioning == Versioning.Enabled ? Versioning.Enabled : Versioning.Off,
         };
         (target.Name, target.Dropped) = (name, false);

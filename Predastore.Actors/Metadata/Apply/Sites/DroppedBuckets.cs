@@ -38,6 +38,7 @@ internal sealed class DroppedBuckets(ApplyContext context, ReplicationApplier re
             Versioning = bucket.Versioning,
             ObjectLock = bucket.ObjectLock,
             HasAliases = bucket.HasAliases,
+            Compression = context.HasFeature(Feature.Compression) ? bucket.Compression : default,
             Keys = { bucket.Keys },
             Generation = bucket.Generation + 1,
             Dropped = true,

@@ -73,6 +73,7 @@ internal sealed class RejoinedWrites(
             Id = Stamp.TicksOf(context.NextStamp()!),
             CreatedMs = source.CreatedMs,
             Region = source.Region,
+            Compression = context.HasFeature(Feature.Compression) ? source.Compression : default,
             Keys = { source.Keys.Clone() },
         };
         bucket.Versioning = target.Versioning == Versioning.Off ? bucket.Versioning : target.Versioning;

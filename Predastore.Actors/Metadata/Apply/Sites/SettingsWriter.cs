@@ -75,6 +75,8 @@ internal sealed class SettingsWriter(ApplyContext context, DroppedBuckets droppe
             _rows.Counters().Buckets++;
         else
             Assign(row.Keys, old.Keys);
+        if (old is not null)
+            CompressionCommands.SetMode(_rows.Counters(), old, row.Compression);
         suspendedRules.Set(row.Id, row.Links);
         row.Links.Clear();
         _rows.PutBucket(row);
