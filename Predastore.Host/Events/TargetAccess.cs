@@ -4,7 +4,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Outbound;
 using Predastore.Shards.Crypto;
-using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Events;
 
@@ -44,7 +43,5 @@ internal sealed class TargetAccess
     };
 
     /// <summary>Trusts only the target's own authorities, if it has any; null if only those of the system count.</summary>
-    public X509ChainPolicy? Trust()
-        => Row.Ca.Length == 0 ? DefaultTrust.Policy()
-            : HttpHandlers.TrustOnly(PemText.Certificates(Row.Ca, "the CA"), downloadsIssuers: false);
+    public X509ChainPolicy? Trust() => HttpHandlers.TrustOf(Row.Ca);
 }

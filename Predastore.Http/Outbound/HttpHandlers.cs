@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Predastore.Shards.Transport;
 
 namespace Predastore.Http.Outbound;
 
@@ -42,6 +43,10 @@ public static class HttpHandlers
                 ? "its certificate does not match its host name. Use a host name that is in the certificate"
                 : $"its certificate is not trusted ({chain?.ChainStatus.FirstOrDefault().StatusInformation?.Trim()}). "
                     + $"Specify its CA with {flag}");
+
+    /// <summary>Trusts only the CAs of a PEM text, or the default ones if it is empty. Null means those of the system.</summary>
+    public static X509ChainPolicy? TrustOf(string pem)
+        => pem.Length == 0 ? DefaultTrust.Policy() : TrustOnly(PemText.Certificates(pem, "the CA"), downloadsIssuers: false);
 
     /// <summary>Trusts the given CAs instead of those of the operating system.</summary>
     /// <param name="authorities">The root certificates.</param>

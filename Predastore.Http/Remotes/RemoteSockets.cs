@@ -1,11 +1,9 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Outbound;
-using Predastore.Shards.Transport;
 
 namespace Predastore.Http.Remotes;
 
@@ -20,7 +18,7 @@ internal static class RemoteSockets
         SocketsHttpHandler handler = HttpHandlers.Create(new OutboundOptions
         {
             Proxy = ProxyUse.None,
-            Trust = TrustOf(row.Ca),
+            Trust = HttpHandlers.TrustOf(row.Ca),
             ValidateCertificate = HttpHandlers.RequireValid("--ca"),
             IsAddressRefused = isRefused,
             UsesCookies = false,
@@ -39,7 +37,7 @@ internal static class RemoteSockets
     /// <param name="flag">The flag that sets it, for the error.</param>
     public static SslClientAuthenticationOptions TlsOf(string ca, string flag) => new()
     {
-        CertificateChainPolicy = TrustOf(ca),
+        CertificateChainPolicy = HttpHandlers.TrustOf(ca),
         RemoteCertificateValidationCallback = HttpHandlers.RequireValid(flag),
     };
 
@@ -55,8 +53,4 @@ internal static class RemoteSockets
             => $"TLS fails: {cause.Message.TrimEnd('.')}. Check that this port speaks HTTPS",
         var cause => $"{cause.Message.TrimEnd('.')}. Check the store and the network",
     };
-
-    private static X509ChainPolicy? TrustOf(string ca)
-        => ca.Length == 0 ? DefaultTrust.Policy()
-            : HttpHandlers.TrustOnly(PemText.Certificates(ca, "the CA"), downloadsIssuers: false);
 }

@@ -4,7 +4,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Outbound;
-using Predastore.Shards.Transport;
 
 namespace Predastore.Http.Identity.Ldap;
 
@@ -37,9 +36,7 @@ internal sealed class LdapTunnel(IdentityRow provider) : IDisposable
         {
             TargetHost = _url.IdnHost,
             AllowTlsResume = false,
-            CertificateChainPolicy = provider.Ca.IsEmpty
-                ? DefaultTrust.Policy()
-                : HttpHandlers.TrustOnly(PemText.Certificates(provider.Ca.ToStringUtf8(), "the CA"), downloadsIssuers: false),
+            CertificateChainPolicy = HttpHandlers.TrustOf(provider.Ca.ToStringUtf8()),
             RemoteCertificateValidationCallback = (sender, leaf, chain, errors)
                 => provider.Ldap.Tls == LdapProvider.TlsUnverified || verify(sender, leaf, chain, errors),
         };
