@@ -148,6 +148,7 @@ internal static class DirectoryRows
         Login = entry.Login.Length > 0 ? entry.Login : stored.Login,
         EntryId = IsKnown(entry.Id) || stored.EntryId.Length == 0 ? entry.Id : stored.EntryId,
         Revoked = entry.Revoked,
+        HadPolicies = stored.HadPolicies,
 
         // A revoked user keeps the groups, so that a suspended administrator is still protected as one.
         Groups =

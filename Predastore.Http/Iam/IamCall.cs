@@ -298,6 +298,7 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     public void Put(IdentityRow row)
     {
         row.Folded = row.Kind == IdentityType.IdentityKey ? $"{row.Owner}/{row.Id}" : Arns.Fold(row.Name);
+        row.Directory?.HadPolicies |= row.Policies.Count > 0;
         if (!_change.Puts.Any(known => ReferenceEquals(known, row)))
             _change.Puts.Add(row);
     }

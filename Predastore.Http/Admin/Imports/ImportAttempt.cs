@@ -96,12 +96,15 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
         IdentityRow row = old?.Clone() ?? await DirectoryRows.FindOrAddAsync(call.In(call.Account), kind, entry);
         if (Arns.Fold(row.Name) != Arns.Fold(item.Name))
             throw IamError.Invalid($"Write its name in normalized form: {row.Name}");
+
+        // A sign-in creates a row without policies, which must not keep a Deny of the source out.
+        bool isUnmapped = old is null or { Policies.Count: 0, Directory.HadPolicies: false };
         try
         {
             row.Policies.Clear();
             row.Policies.AddRange(PolicyIds(policies));
         }
-        catch (IamError error) when (old is not { Policies.Count: > 0 })
+        catch (IamError error) when (isUnmapped)
         {
             // Without a row, the person could still sign in through a group, and a Deny of this mapping would be missing.
             row.Inactive = true;
@@ -110,8 +113,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
                 + $"'mc admin {Arns.NameOf(kind)} enable'.");
         }
 
-        // A sign-in creates a row without policies, which must not keep a Deny of the source out.
-        if (old is { Policies.Count: 0 } && row.Policies.Count > 0)
+        if (isUnmapped && row.Policies.Count > 0)
             old = null;
         string? difference = old is null || old.Policies.ToHashSet().SetEquals(row.Policies)
             ? null

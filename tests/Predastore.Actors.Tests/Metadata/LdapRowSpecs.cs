@@ -11,7 +11,10 @@ public sealed class LdapRowSpecs
         {
             Kind = IdentityType.IdentityUser, Id = "user", Folded = "ldap:uid=a",
             Directory = new()
-                { Dn = "uid=a", Login = "a", Groups = { "cn=g" }, EntryId = "1", Revoked = "gone", LoginTaken = true },
+            {
+                Dn = "uid=a", Login = "a", Groups = { "cn=g" }, EntryId = "1", Revoked = "gone", LoginTaken = true,
+                HadPolicies = true,
+            },
         },
         new()
         {
@@ -41,6 +44,6 @@ public sealed class LdapRowSpecs
         var find = new FindIdentities { Names = { Rows.Select(row => new IdentityName { Kind = row.Kind, Id = row.Id }) } };
         Assert.Equal(Rows, bench.Ask(new Query { FindIdentities = find }).Identities.Select(row => Setting.Of(row).Identity));
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "ldap.log.gz"));
+            new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "ldap-detached.log.gz"));
     }
 }

@@ -136,6 +136,19 @@ public sealed class LdapImportSpecs : IAsyncLifetime, IDisposable
         Assert.Equal(403, (await _iam.Door.Mc("GET groups", "", Alice).SendAsync()).Status);
     }
 
+    [Fact]
+    public async Task Repeated_import_should_restore_a_detached_last_policy_only_with_replace()
+    {
+        await ImportAsync();
+        await ConfigureAsync();
+        await _iam.Door.McAsync("POST idp/ldap/policy/detach", $"{{'user':'{Slapd.DnOf("alice")}','policies':['readwrite']}}");
+
+        Assert.Matches("Differs Its policies are none in this store", await ImportAsync());
+        Assert.Equal("403 AccessDenied", await _iam.S3Async(Alice, "PUT", "/bucket"));
+        await ImportAsync(replace: true);
+        Assert.Equal("200", await _iam.S3Async(Alice, "GET", "/"));
+    }
+
     [Theory]
     [InlineData("'ldap:username':'alice'")]
     [InlineData("'aws:username':'ALICE'")]
@@ -203,13 +216,14 @@ public sealed class LdapImportSpecs : IAsyncLifetime, IDisposable
         await admin.Actions().AskAsync(LdapActions.Sync, new LdapSyncRequest());
     }
 
-    private async Task<string> ImportAsync()
+    private async Task<string> ImportAsync(bool replace = false)
     {
         MinioImport import = MinioImport.Read(_export.WriteIam(), null, null, DateTimeOffset.UnixEpoch);
-        return string.Join('\n', (await SendAsync(import.Items)).Results.Concat(import.Losses)
+        return string.Join('\n', (await SendAsync(import.Items, replace)).Results.Concat(import.Losses)
             .Select(one => $"{one.Kind} {one.Name} {one.Outcome} {one.Reason} {one.Note}"));
     }
 
-    private Task<ImportAnswer> SendAsync(IReadOnlyList<ImportedItem> items) => new IdentityAdmin(_iam.Door.Gate, Alice.Account.Id)
-        .Actions().AskAsync(IdentityActions.Import, new ImportRequest { Items = items });
+    private Task<ImportAnswer> SendAsync(IReadOnlyList<ImportedItem> items, bool replace = false)
+        => new IdentityAdmin(_iam.Door.Gate, Alice.Account.Id)
+            .Actions().AskAsync(IdentityActions.Import, new ImportRequest { Items = items, Replace = replace });
 }
