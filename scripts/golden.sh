@@ -4,6 +4,7 @@
 # Makes tests/Predastore.Cluster.Tests/golden/COMMIT.tar.br, the folders of a small cluster that the program of COMMIT filled, and
 # tests/Predastore.Actors.Tests/golden/COMMIT/*.log.gz, committed metadata commands with the hash of the rows that this program made of them.
 # From 0.4.0 on, it also makes golden/formed/COMMIT.tar.br, a cluster without a cluster file, and its formed.log.gz.
+# If COMMIT is checked out, S3D_PROGRAM may name its executable, which saves the build of a second checkout.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -15,7 +16,13 @@ if [[ $# -ne 1 || $1 == -* ]]; then
   exit 2
 fi
 require_dotnet
-use_old_state "$1"
+if [[ -n ${S3D_PROGRAM:-} ]]; then
+  git -C "$ROOT" diff --quiet "$1" -- Predastore.Actors ':!*.md' \
+    || die "Predastore.Actors differs from that of $1, so its logs would too; check that commit out, or unset S3D_PROGRAM"
+  OLD_SOURCE=$ROOT OLD_PROGRAM=$S3D_PROGRAM
+else
+  use_old_state "$1"
+fi
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/logs"
@@ -44,5 +51,9 @@ fi
 )
 rm -rf "${ROOT:?}/$actors/golden/$1"
 mkdir -p "$ROOT/$actors/golden"
+# A log that has not changed since an earlier release is kept only once.
+for earlier in "$ROOT/$actors"/golden/*/*.log.gz; do
+  if cmp -s "$earlier" "$work/logs/${earlier##*/}"; then rm "$work/logs/${earlier##*/}"; fi
+done
 cp -R "$work/logs" "$ROOT/$actors/golden/$1"
 ls -l "$folders" "$ROOT/$actors/golden/$1"

@@ -1,3 +1,6 @@
+using System.Collections;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Tests.Metadata;
 using Predastore.Testing.Disk;
@@ -61,17 +64,54 @@ public sealed class GoldenLogSpecs
         Assert.Empty(Enum.GetValues<Op>().Except(applied));
     }
 
-    private static HashSet<Op> Applied(string release, string pattern)
+    /// <summary>Levels 1 to 4 were released with a log for each command, but not for each field.</summary>
+    [Fact]
+    public void Logs_should_have_every_field_value_and_document_from_level_5_on()
     {
-        HashSet<Op> applied = [];
+        (string, string)[] missing = [.. CommandLevelListSpecs.Listed.Where(one => one.Value >= 5).Select(one => one.Key)
+            .Except(Accepted("", "*.log.gz").SelectMany(NamesIn))];
+
+        Assert.True(missing.Length == 0, $"No accepted command of a golden log has: {string.Join(' ', missing)}");
+    }
+
+    // The names are those of command-levels.txt.
+    private static IEnumerable<(string Owner, string Name)> NamesIn(IMessage message)
+    {
+        IMessage empty = message.Descriptor.Parser.ParseFrom([]);
+        return message.Descriptor.Fields.InDeclarationOrder().SelectMany(field =>
+        {
+            object? value = field.Accessor.GetValue(message);
+            bool isSet = field.HasPresence ? field.Accessor.HasValue(message) : !Equals(value, field.Accessor.GetValue(empty));
+            if (isSet)
+                return NamesIn(field, value).Append((message.Descriptor.Name, field.Name));
+
+            // The first value of an enum is never written.
+            return field.HasPresence ? [] : NamesIn(field, value);
+        });
+    }
+
+    private static IEnumerable<(string, string)> NamesIn(FieldDescriptor field, object? value) => value switch
+    {
+        IMessage message => NamesIn(message),
+        IDictionary map => map.Keys.OfType<string>().Select(name => field.ContainingType == IdentityRow.Descriptor
+            ? (CommandLevelListSpecs.IdentityDocument, name)
+            : (CommandLevelListSpecs.BucketDocument, name)),
+        IList items => items.Cast<object>().SelectMany(item => NamesIn(field, item)),
+        Enum => [(field.EnumType.Name, field.EnumType.FindValueByNumber((int)value)?.Name ?? "")],
+        _ => [],
+    };
+
+    private static HashSet<Op> Applied(string release, string pattern)
+        => [.. Accepted(release, pattern).Select(command => command.OpCase)];
+
+    private static IEnumerable<Command> Accepted(string release, string pattern)
+    {
         foreach (string file in Directory.EnumerateFiles(Path.Combine(Folder, release), pattern, SearchOption.AllDirectories))
         {
             using MetadataStore store = Bench.Open(new MemoryKvFactory(), "/state");
             foreach (MetadataEntry entry in GoldenLog.Read(file).Entries)
                 if (store.Apply([entry])[0].Code == ResultCode.ResultOk && !entry.Data.IsEmpty)
-                    applied.Add(Command.Parser.ParseFrom(entry.Data.Span).OpCase);
+                    yield return Command.Parser.ParseFrom(entry.Data.Span);
         }
-
-        return applied;
     }
 }

@@ -12,9 +12,9 @@ namespace Predastore.Actors.Tests.Metadata;
 /// </summary>
 public sealed class CommandLevelListSpecs
 {
-    private const string BucketDocument = "bucket-document", IdentityDocument = "identity-document";
+    internal const string BucketDocument = "bucket-document", IdentityDocument = "identity-document";
 
-    private static readonly Dictionary<(string Owner, string Name), uint> Listed = File
+    internal static readonly Dictionary<(string Owner, string Name), uint> Listed = File
         .ReadLines(Path.Combine(AppContext.BaseDirectory, "Metadata", "command-levels.txt"))
         .Where(line => line.Length > 0 && line[0] != '#').Select(line => line.Split(' '))
         .SelectMany(words => words[2..].Select(name => ((words[0], name), uint.Parse(words[1], CultureInfo.InvariantCulture))))

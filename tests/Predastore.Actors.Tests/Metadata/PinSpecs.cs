@@ -48,6 +48,20 @@ public sealed class PinSpecs : IDisposable
         DataRow Data() => Bench.Data(_bench.NextWriteId(), bucket.Id);
     }
 
+    /// <summary>With <c>GOLDEN_LOGS</c> it writes a golden log.</summary>
+    [Fact]
+    public void Data_should_get_the_index_of_its_commit_whatever_the_command_says()
+    {
+        for (uint level = 2; level <= Feature.Pins; level++)
+            Run(new() { RaiseLevel = new() { Level = level, Origin = 7 } });
+        Command put = _bench.PutCommand(_bench.Bucket(), "k");
+        put.PutVersion.Data.Written = 1000;
+
+        Assert.Equal(Run(put).Index, _bench.Get("b", "k", data: true).Data.Written);
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "written-index.log.gz"));
+    }
+
     [Fact]
     public void Reads_that_are_new_or_beyond_the_limit_should_hold_back_everything()
     {

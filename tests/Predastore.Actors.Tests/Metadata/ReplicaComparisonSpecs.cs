@@ -77,6 +77,20 @@ public sealed class ReplicaComparisonSpecs : IDisposable
             new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "replica-hashes.log.gz"));
     }
 
+    /// <summary>With GOLDEN_LOGS=FOLDER it writes a golden log.</summary>
+    [Fact]
+    public void Report_of_an_earlier_replica_of_the_node_should_be_refused()
+    {
+        var replica = new ReplicaHash { Node = 1, Incarnation = 2 };
+        ulong index = Run(new() { CompareReplicas = new() { Begin = { replica, new ReplicaHash { Node = 2 } } } }).Index;
+
+        Assert.Equal(ResultCode.ResultConflict, Report(index, 1, 'x'));
+        replica.Hash = Bench.Bytes("hash");
+        Assert.Equal(ResultCode.ResultOk, Run(new() { CompareReplicas = new() { Index = index, Report = replica } }).Code);
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "replaced-replica.log.gz"));
+    }
+
     [Theory]
     [InlineData(1, 1)]
     [InlineData(1000, 300)]

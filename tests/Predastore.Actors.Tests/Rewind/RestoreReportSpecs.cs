@@ -309,6 +309,83 @@ public sealed class RestoreReportSpecs : HistoryBench
     }
 
     [Fact]
+    public void Limited_restore_with_every_permission_should_bring_back_tags_acls_and_locks()
+    {
+        BucketRow bucket = Bench.Bucket(objectLock: true);
+        Run(new() { UpdateBucket = new() { Name = "b", Quota = new() { Objects = 9 } } });
+        Command foreign = Bench.PutCommand(bucket, "foreign", "1");
+        foreign.PutVersion.Version.Owner = "other";
+        Run(foreign);
+        Put(bucket, "k=1");
+        Tag("k", "secret");
+        SetAcl("k", "public-read");
+        var retention = new Retention { Mode = LockMode.LockGovernance, UntilMs = Bench.NowMs + 60_000 };
+        Run(new() { UpdateVersion = new() { Bucket = "b", Key = "k", SetRetention = retention } });
+        DeleteAllVersions();
+        Put(bucket, "hidden=1");
+        Delete("hidden");
+        StartRestore request = Limited(Undelete);
+        request.Limits = new(request.Limits)
+        {
+            MaySetAcls = true,
+            MaySetTags = true,
+            MaySetLocks = true,
+            MayRemoveMarkers = true,
+            MayReadForeign = true,
+        };
+
+        Assert.Empty(LeftOut(Restore(request)));
+        VersionRow restored = Bench.Get("b", "k").Version;
+        Assert.Equal((1, true, retention), (restored.Tags.Count, ObjectAcl.IsPublic(restored), restored.Retention));
+        Assert.Equal(["foreign", "hidden", "k"], VersionIds().Select(one => one.Key));
+        WriteGoldenLog("rewind-permitted");
+    }
+
+    [Fact]
+    public void Incident_should_undo_only_the_changes_with_its_causes()
+    {
+        BucketRow bucket = Bench.Bucket();
+        Put(bucket, "a=1 b=1 c=1 d=1 e=1 f=1");
+        ulong first = Delete("a");
+        Overwrite(bucket, "b");
+        Rename("c", "z");
+        SetAcl("d", "public-read");
+        Bench.Versions("b", Versioning.Enabled);
+        Overwrite(bucket, "e");
+        StartRestore undo = Incident(bucket, first, Delete("f"));
+
+        Assert.Equal("b=script d=1 e=script z=1", Undo(PastCause.Expired));
+        Assert.Equal("a=1 b=script d=1 e=script f=1 z=1", Undo(PastCause.Deleted, PastCause.DeleteMarker));
+        Assert.Equal("a=1 b=1 d=1 e=1 f=1 z=1", Undo(PastCause.Overwritten, PastCause.NewVersion));
+        Assert.True(ObjectAcl.IsPublic(Bench.Get("b", "d").Version));
+        Assert.Equal("a=1 b=1 c=1 d=1 e=1 f=1", Undo(PastCause.Renamed, PastCause.Updated));
+        Assert.False(ObjectAcl.IsPublic(Bench.Get("b", "d").Version));
+        WriteGoldenLog("rewind-causes");
+
+        string Undo(params PastCause[] causes)
+        {
+            Restore(new(undo) { Incident = new(undo.Incident) { Causes = { causes } } });
+            return Objects();
+        }
+    }
+
+    [Fact]
+    public void Undelete_should_find_the_last_version_after_the_first_eviction_pass_but_not_after_the_last()
+    {
+        BucketRow bucket = Bench.Bucket();
+        Put(bucket, "lost=1");
+        Delete("lost");
+        EvictAll(bucket, EvictionPass.AllRows);
+        Put(bucket, "kept=1 kept=2");
+        Delete("kept");
+        EvictAll(bucket, EvictionPass.SupersededData);
+
+        Restore(Undelete);
+        Assert.Equal("kept=2", Objects());
+        WriteGoldenLog("rewind-eviction-passes");
+    }
+
+    [Fact]
     public void Limited_restore_should_refuse_a_bucket_that_has_changed_since_the_permissions_were_checked()
     {
         BucketRow bucket = Bench.Bucket();

@@ -76,6 +76,7 @@ public sealed class CarriedTokenSpecs : IDisposable
         Assert.True(await CarryAsync(East, tokens[2]));
         Assert.True(await CarryAsync(East, tokens[0]));
         Assert.False(await CarryAsync(clone, Extend(clone)));
+        West.WriteGoldenLog("overtaken-offer");
     }
 
     [Fact]

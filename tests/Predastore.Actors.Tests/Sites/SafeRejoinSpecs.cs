@@ -104,6 +104,8 @@ public sealed class SafeRejoinSpecs : IDisposable
         await _pair.RunAsync();
         Assert.Equal(["west's"], InnerKeys());
         _pair.AssertEqual();
+        if (isShared && bucket == "new")
+            East.WriteGoldenLog("rejoined-kms");
 
         string[] InnerKeys() => [.. East.Buckets
             .Select(name => East.Bench.Get(name, "kms").Version?.InnerSeal.Key.ToStringUtf8()).OfType<string>()];
