@@ -21,7 +21,7 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
     public async Task Cluster_of_a_released_program_should_open_and_read_the_same(string release)
     {
         // These states are no releases, and the folders of 8fa66ff and ccff4c1 have the same feature levels.
-        if (release is "626bc06.tar.br" or "f182e8f.tar.br")
+        if (release is "626bc06.tar.br" or "f182e8f.tar.br" or "413ec85.tar.br")
             ChaosOptions.RequireTime();
 
         // The open upload in these folders gets older every day.

@@ -17,16 +17,22 @@ public sealed class GoldenFormedClusterSpecs : IDisposable
 
     private static string Archives => Path.Combine(AppContext.BaseDirectory, "golden", "formed");
 
-    [Theory]
+    [SkippableTheory]
     [MemberData(nameof(Releases))]
     public async Task Formed_cluster_should_keep_its_objects_and_their_history(string release)
     {
+        // These states are no releases, and ccff4c1 has the same feature level.
+        if (release is "413ec85.tar.br" or "f182e8f.tar.br")
+            ChaosOptions.RequireTime();
         IReadOnlyList<string> expected = GoldenArchive.Unpack(Path.Combine(Archives, release), _hosts.PathOf(""));
         await StartAsync();
         foreach (int host in Members)
             Assert.Equal(expected, await PictureAsync(host));
         using var level = new GoldenLevelFour(_hosts);
         await level.CheckAsync();
+        using var five = new GoldenLevelFive(_hosts);
+        if (Directory.Exists(five.Repository))
+            await five.CheckAsync();
     }
 
     [SkippableFact]
@@ -35,12 +41,17 @@ public sealed class GoldenFormedClusterSpecs : IDisposable
         string? path = Environment.GetEnvironmentVariable("GOLDEN_CLUSTER");
         Skip.If(string.IsNullOrEmpty(path), "scripts/golden.sh runs it for a release");
         await StartAsync();
+        uint? levelMax = (await _hosts.StatusAsync(1, status => status.FeatureLevel == status.Nodes[0].LevelMax)).FeatureLevel;
         await RollBackAsync();
+        using var five = new GoldenLevelFive(_hosts);
+        if (levelMax >= 5)
+            await five.FillAsync();
         using var level = new GoldenLevelFour(_hosts);
         await level.FillAsync();
         IReadOnlyList<string> picture = await PictureAsync(1);
         await StopAsync();
-        GoldenArchive.Pack(path, _hosts.PathOf(""), Members.Select(_hosts.Data).SelectMany(GoldenArchive.FilesOf), picture);
+        IEnumerable<string> directories = Members.Select(_hosts.Data).Append(five.Repository).Where(Directory.Exists);
+        GoldenArchive.Pack(path, _hosts.PathOf(""), directories.SelectMany(GoldenArchive.FilesOf), picture);
         if (Environment.GetEnvironmentVariable("GOLDEN_REPLICA") is { Length: > 0 } replica)
             TemporaryFolder.Copy(MetadataOf(1), replica);
     }
