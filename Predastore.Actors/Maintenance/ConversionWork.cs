@@ -46,8 +46,8 @@ internal sealed class ConversionWork(MaintenanceParts parts, RewriteWork rewrite
             List<RowTask> tasks = [];
             foreach (DataRow row in rows)
             {
-                if (await scope.SelectAsync(row, cancel).ConfigureAwait(false) is { } bucket)
-                    tasks.Add(new(row.DataId, Priority, turn => ConvertAsync(conversion, bucket, turn.Row!, turn.Cancel)));
+                if (await scope.SelectAsync(row, cancel).ConfigureAwait(false) is not null)
+                    tasks.Add(new(row.DataId, Priority, turn => ConvertAsync(conversion, turn.Row!, turn.Cancel)));
             }
 
             return tasks;
@@ -61,8 +61,9 @@ internal sealed class ConversionWork(MaintenanceParts parts, RewriteWork rewrite
         => parts.Cluster.Require() is { Counters.Conversion: { IsRunning: true } current } cluster && current.Id == conversion.Id
             && ConversionPause.ReasonOf(cluster, conversion, parts.TakesWrites) is null;
 
-    private async Task<bool> ConvertAsync(Conversion conversion, BucketRow bucket, DataRow row, CancellationToken cancel)
-        => !conversion.Covers(row)
+    // A task may be hours old, and its bucket deleted or its master key retired since.
+    private async Task<bool> ConvertAsync(Conversion conversion, DataRow row, CancellationToken cancel)
+        => !conversion.Covers(row) || await parts.BucketAsync(row, cancel).ConfigureAwait(false) is not { } bucket
             || (MayRun(conversion) && await rewrite.ConvertAsync(row, bucket, conversion, cancel).ConfigureAwait(false));
 
     // True if another step is needed.

@@ -13,8 +13,9 @@ public sealed partial class BucketRow
     public bool DropsLeadingSlashes => Documents.ContainsKey(SlashesDocument);
 
     /// <summary>Its own compression setting, or else the default of the store.</summary>
-    public bool Compresses(Counters store)
-        => Compression == BucketCompression.CompressionDefault ? store.Compresses : Compression == BucketCompression.CompressionOn;
+    public bool Compresses(Counters store) => Compression == BucketCompression.CompressionDefault
+        ? store.Compresses
+        : Compression == BucketCompression.CompressionOn;
 
     /// <summary>The key that a request means. A key of only slashes stays, because an empty key would name the bucket.</summary>
     public string KeyOf(string requested)

@@ -27,7 +27,8 @@ public sealed class CompressionAdmin(Gate gate, Actors.Nodes.NodeMaintenance mai
             .PagesAsync(next => _rows.QueryAsync(next, cancel)).SelectMany(page => page.Buckets)
             .ToLookupAsync(bucket => bucket.Compression, bucket => bucket.Name, cancellationToken: cancel);
         return new CompressionStatus(
-            rows.Counters.Compresses, [.. buckets[BucketCompression.CompressionOn]], [.. buckets[BucketCompression.CompressionOff]],
+            rows.Counters.Compresses,
+            [.. buckets[BucketCompression.CompressionOn]], [.. buckets[BucketCompression.CompressionOff]],
             ConversionStatus.Of(_lastView = ClusterView.From(rows, _lastView), maintenance.TakesWrites));
     }
 

@@ -49,7 +49,7 @@ public sealed class ServerConversionSpecs : IDisposable
         await _objects.CheckAsync(after, Ranges);
         await TypeAsync("set --mode on");
         await TypeAsync("convert --yes --no-wait");
-        Assert.Matches(@"paused,\s+because\s+a\s+recovery\s+hold", await _server.TypeAsync("status", exit: null));
+        await _server.WaitForAsync("status", "paused, because a recovery hold");
         await TypeAsync("cancel");
         ConversionStatus first = (await ConversionAsync())!;
         await _server.TypeAsync("admin recovery resume");

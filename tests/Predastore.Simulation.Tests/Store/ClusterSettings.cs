@@ -92,7 +92,7 @@ internal sealed partial record ClusterSettings
     public bool HasRewind { get; init; }
 
     /// <summary>True if compression is switched on and off, and data is converted.</summary>
-    public bool Compresses => RaisePerMille is not null && Bug.Length == 0 && Seed % 3 == 0;
+    public bool Compresses => RaisePerMille is not null && Bug.Length == 0 && Seed % 3 != 1;
 
     /// <summary>The lasting fault of one drive; null for none.</summary>
     public DrivePlan? Drive { get; init; }

@@ -122,7 +122,7 @@ internal sealed partial class ClusterSimulation
     private async Task<CommandResult> RaiseAsync(SimProcess process, uint level)
     {
         var command = new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level, Origin = StampClock.NewOrigin() } };
-        command.RaiseLevel.Compresses = Settings.Compresses && level == Feature.Compression;
+        command.RaiseLevel.Compresses = Settings.Compresses && level == Feature.Compression && Settings.Keys % 2 == 0;
         try
         {
             return await process.Metadata.ProposeAsync(command, TimeSpan.FromSeconds(5), CancellationToken.None);

@@ -178,7 +178,7 @@ internal sealed partial class ClusterSimulation
     {
         long start = Clock.Now;
         uint session = gate.Sessions.Current?.Id ?? 0;
-        await using IObjectReader reader = await gate.Store.OpenAsync(new() { Bucket = bucket, Key = key }, CancellationToken.None);
+        await using IObjectReader reader = await gate.Store.OpenAsync(new GetVersion { Bucket = bucket, Key = key }, CancellationToken.None);
         string? etag = reader.Version.Code == ResultCode.ResultOk ? reader.Version.Version.Etag : null;
         InvariantException.Check(reader.Version.Code is ResultCode.ResultOk or ResultCode.ResultNoSuchKey, $"a read answered {reader.Version.Code}");
         if (Answered(gate))
@@ -198,7 +198,7 @@ internal sealed partial class ClusterSimulation
         int offset = parts[0];
         foreach (int length in parts.Skip(1))
         {
-            await using IObjectReader next = await gate.Store.OpenAsync(new() { Bucket = bucket, Key = key, Offset = (ulong)offset }, CancellationToken.None);
+            await using IObjectReader next = await gate.Store.OpenAsync(new GetVersion { Bucket = bucket, Key = key, Offset = (ulong)offset }, CancellationToken.None);
             if (next.Version.Code != ResultCode.ResultOk || next.Version.Version.Etag != etag)
                 return;
             await CheckRangeAsync(next, etag, offset, length);
@@ -245,7 +245,7 @@ internal sealed partial class ClusterSimulation
     {
         long start = Clock.Now;
         BucketRow target = await BucketAsync(gate, toBucket);
-        await using IObjectReader source = await gate.Store.OpenAsync(new() { Bucket = fromBucket, Key = from }, CancellationToken.None);
+        await using IObjectReader source = await gate.Store.OpenAsync(new GetVersion { Bucket = fromBucket, Key = from }, CancellationToken.None);
         if (source.Version.Code != ResultCode.ResultOk)
             return;
         // Small parts move as bytes to another bucket, in a stream, and nothing streams here.

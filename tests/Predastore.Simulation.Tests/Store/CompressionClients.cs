@@ -17,7 +17,7 @@ internal sealed class CompressionClients(SimWorld world, string[] buckets)
 
     public async Task RunAsync(Func<bool> isWorking, Func<Task, Task> guard)
     {
-        for (; isWorking(); await world.Clock.DelayAsync(1 + _random.Next(world.Settings.TroubledMs / 10)))
+        for (; isWorking(); await world.Clock.DelayAsync(1 + _random.Next(world.Settings.TroubledMs / 15)))
         {
             if (world.Hosts[_random.Next(world.Hosts.Count)].Process is { Store.FeatureLevel: >= Feature.Compression } gate)
                 _ = guard(gate.Store.ExecuteAsync(Draw(_random.Pick(buckets)), CancellationToken.None));
