@@ -67,6 +67,8 @@ internal sealed partial class ClusterSimulation
             return;
         CheckSessionOpen(command, answer);
         Compression.Observe(command, answer);
+        if (command.UpdateBucket is { HasCompression: true } update && update.Name == Buckets[0])
+            _bucketGeneration++;
         if (Settings.HasRewind)
             Rewind.Observe(command, answer);
         if (command.OpCase == Command.OpOneofCase.HealedPartition)
