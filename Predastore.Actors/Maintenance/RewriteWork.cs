@@ -10,8 +10,8 @@ namespace Predastore.Actors.Maintenance;
 
 /// <summary>
 /// Rewrites objects that have another code than the ring, or whose shards contradict each other. The new data has the same
-/// stored bytes, another write id and key, and all its shards. The row changes by compare-and-set, and the old shards become garbage.
-/// Only a conversion changes the stored bytes: it reads the logical ones, and uploads them like a client.
+/// stored bytes, another write id and key, and all its shards. The row changes by compare-and-set, and the old shards become
+/// garbage. Only a conversion changes the stored bytes: it reads the logical ones, and uploads them like a client.
 /// </summary>
 internal sealed class RewriteWork(
     MaintenanceParts parts, ObjectUploader uploader, ReadContext reads, ILogger log)

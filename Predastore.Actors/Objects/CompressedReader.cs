@@ -85,7 +85,8 @@ internal sealed class CompressedReader(ReadContext context, DataReader stored, B
             using var index = new StoredRange(stored, offset, offset + entries.Length);
             await index.ReadExactlyAsync(entries, cancel).ConfigureAwait(false);
         }).ConfigureAwait(false);
-        if (!isSmall && to - from > stored.PieceBytes && (after - first) * BlockLayout.BlockBytes / (to - from) < StreamedRatioMax)
+        long ratio = (after - first) * BlockLayout.BlockBytes / (to - from);
+        if (!isSmall && to - from > stored.PieceBytes && ratio < StreamedRatioMax)
             stored.StreamUntil(to, context.TryStream);
         return new StoredRange(stored, from, to);
     }

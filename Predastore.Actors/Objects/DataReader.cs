@@ -65,7 +65,7 @@ internal sealed class DataReader : IPieceReader
     /// <summary>If true, the chosen shards stay encrypted until the bytes of their piece are asked for.</summary>
     public bool DefersDecryption { get; set; }
 
-    /// <summary>True if a client has supplied the row. A disk must then confirm its geometry before shards are computed.</summary>
+    /// <summary>True if a client has supplied the row. A disk then confirms its geometry before shards are computed.</summary>
     public bool DistrustsRow { get; set; }
 
     /// <summary>If set, it times the reads, and a missing shard is computed from the fastest disks.</summary>

@@ -42,6 +42,7 @@ internal sealed class ObjectUploader(
 
         // This is outside the attempts, because they repeat bytes that are already compressed.
         using CompressingStream blocks = await CompressingStream.OpenAsync(body, Compress, cancel).ConfigureAwait(false);
+        tries.StoredSizeOf = blocks.Estimate;
         using var block = new Permits.Lease(_admission.Memory, 0);
         if (blocks is { IsCompressed: true, HasBodyEnded: false })
             block.Resize(BlockLayout.BlockBytes);
@@ -130,8 +131,8 @@ internal sealed class ObjectUploader(
         ShardBatch first = await encoder.NextAsync(cancel).ConfigureAwait(false);
         using IDisposable? permits = await _admission.TakeShardsAsync(write.Cluster, write.Plan, cancel).ConfigureAwait(false);
         var timeouts = new ShardTimeouts(write.Plan, write.Cluster, usable, limits, cancel);
-        List<ShardTarget> targets =
-            await OpenAsync(write, timeouts, first.IsLast ? first.PlainBytes : sizeHint, cancel).ConfigureAwait(false);
+        long storedHint = first.IsLast ? first.PlainBytes : tries.StoredSizeOf(sizeHint);
+        List<ShardTarget> targets = await OpenAsync(write, timeouts, storedHint, cancel).ConfigureAwait(false);
         try
         {
             if (targets.Count < write.Plan.Quorum)

@@ -126,9 +126,9 @@ internal sealed class PieceList : IDisposable
         }
 
         IPieceReader reader = _reader;
-        int length = (int)Math.Min(left, _innerKey is not null
-            ? InnerPiece.RoomAt(inPart, Math.Min(reader.PieceBytes, _pieceBytesMax))
-            : Math.Min(reader.PieceBytes - (inPart % reader.PieceBytes), _pieceBytesMax - (inPart % _pieceBytesMax)));
+        int pieceBytes = Math.Min(reader.PieceBytes, _pieceBytesMax);
+        int length = (int)Math.Min(
+            left, _innerKey is not null ? InnerPiece.RoomAt(inPart, pieceBytes) : pieceBytes - (inPart % pieceBytes));
         _next += length;
         Hold(reader);
         PartRow part = _part.Row;
@@ -139,7 +139,8 @@ internal sealed class PieceList : IDisposable
                 return _innerKey is { } key
                     ? await InnerPiece.ReadAsync(key, part.InnerSalt.Memory, (long)part.Size, inPart, length, (from, stored) =>
                         reader.ReadPieceAsync(from, stored, DefersDecryption, token)).ConfigureAwait(false)
-                    : await (early?.Piece ?? reader.ReadPieceAsync(inPart, length, DefersDecryption, token)).ConfigureAwait(false);
+                    : await (early?.Piece ?? reader.ReadPieceAsync(inPart, length, DefersDecryption, token))
+                        .ConfigureAwait(false);
             }
             finally
             {

@@ -2,7 +2,7 @@ using Predastore.Shards;
 
 namespace Predastore.Actors.Objects;
 
-/// <summary>A range of the bytes in the shards of one write, decrypted. It holds one piece, and does not own the reader.</summary>
+/// <summary>A range of the stored bytes of one write, decrypted. It holds one piece, and does not own the reader.</summary>
 internal sealed class StoredRange(DataReader reader, long start, long end) : ForwardStream
 {
     private PlainPiece? _piece;

@@ -23,8 +23,15 @@ internal sealed class RejoinPass(SiteContext context, CancellationToken cancel)
     private RejoinScope _scope;
 
     /// <summary>What the other site needs to know about a bucket to merge into it.</summary>
-    public static BucketRow SummaryOf(BucketRow row)
-        => new() { Name = row.Name, Uid = row.Uid, Owner = row.Owner, Versioning = row.Versioning, ObjectLock = row.ObjectLock };
+    public static BucketRow SummaryOf(BucketRow row) => new()
+    {
+        Name = row.Name,
+        Uid = row.Uid,
+        Owner = row.Owner,
+        Versioning = row.Versioning,
+        ObjectLock = row.ObjectLock,
+        Compression = row.Compression,
+    };
 
     /// <returns>Why a version cannot be transferred; empty if nothing failed.</returns>
     /// <exception cref="ReplicationException">The primary does not respond.</exception>

@@ -69,10 +69,13 @@ public sealed partial class SiteReceiver
             .ConfigureAwait(false);
         if (created.Code is not (ResultCode.ResultOk or ResultCode.ResultBucketOwnedByYou))
             throw new SiteException($"The primary cannot create the bucket {name}: {created.Code} {created.Message}");
-        if (created.Bucket.Versioning != Versioning.Off || formerBucket.Versioning == Versioning.Off)
+        var update = new UpdateBucket { Name = name };
+        if (created.Bucket.Versioning == Versioning.Off && formerBucket.Versioning != Versioning.Off)
+            update.Versioning = Versioning.Enabled;
+        if (created.Bucket.Compression != formerBucket.Compression && context.Store.FeatureLevel >= Feature.Compression)
+            update.Compression = formerBucket.Compression;
+        if (update is { HasVersioning: false, HasCompression: false })
             return created.Bucket;
-
-        var update = new UpdateBucket { Name = name, Versioning = Versioning.Enabled };
         return (await context.RunAsync(new Command { UpdateBucket = update }, cancel).ConfigureAwait(false)).Bucket;
     }
 }

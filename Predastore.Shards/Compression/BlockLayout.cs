@@ -29,7 +29,7 @@ public readonly record struct BlockLayout(long Size, long StoredSize)
     /// <summary>The logical bytes of a block.</summary>
     public int SizeOf(long block) => (int)Math.Min(BlockBytes, Size - (block * BlockBytes));
 
-    /// <summary>Finds the stored bytes of consecutive blocks. It reads no index entry for the start or the end of the data.</summary>
+    /// <summary>Finds the stored bytes of consecutive blocks. The start and the end of the data need no index entry.</summary>
     /// <param name="first">The first block.</param>
     /// <param name="end">The block after the last one.</param>
     /// <param name="read">Fills a buffer with the stored bytes at an offset.</param>

@@ -4,13 +4,13 @@ using Predastore.Shards.Codec;
 namespace Predastore.Shards.Compression;
 
 /// <summary>
-/// A body in the format of <see cref="BlockLayout"/>, or unchanged if its first block does not shrink by an eighth. Every frame is
-/// decompressed and compared before it is passed on, and a block whose frame differs is stored uncompressed. Between reads it
+/// A body in the format of <see cref="BlockLayout"/>, or unchanged if its first block does not shrink by an eighth. Every frame
+/// is decompressed and compared before it is passed on, and a block whose frame differs is stored uncompressed. Between reads it
 /// holds at most one block. It does not own the body.
 /// </summary>
 public sealed class CompressingStream : ForwardStream
 {
-    /// <summary>The largest body to compress, because the index stays in memory until the end: 1 MiB of it at this size.</summary>
+    /// <summary>The largest body to compress, because the index stays in memory until the end: 1 MiB at this size.</summary>
     public const long BodyBytesMax = 64L << 30;
 
     private readonly Stream _body;
@@ -49,6 +49,10 @@ public sealed class CompressingStream : ForwardStream
             throw;
         }
     }
+
+    /// <summary>The stored size to expect of a whole body: a quarter more than the blocks so far suggest. -1 stays -1.</summary>
+    public long Estimate(long size)
+        => IsCompressed && size > 0 ? Math.Min(size, (long)(1.25 * size * _lengths.Sum(length => (double)length) / Size)) : size;
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -99,7 +103,8 @@ public sealed class CompressingStream : ForwardStream
         var frame = new SharedBuffer(logical.Length);
         int length = _compress(logical, frame.GetSpan());
         int saved = logical.Length - BlockLayout.HeaderBytes - length;
-        bool shrinks = length > 0 && saved >= (IsCompressed ? 0 : logical.Length / 8) && Restores(frame.GetSpan()[..length], logical);
+        bool shrinks = length > 0 && saved >= (IsCompressed ? 0 : logical.Length / 8)
+            && Restores(frame.GetSpan()[..length], logical);
         IsCompressed |= shrinks;
         if (IsCompressed)
         {

@@ -63,10 +63,25 @@ public sealed class ConversionSpecs : IAsyncLifetime
         await Fixture.RoundAsync();
         BucketRow secret = await CopyToSecretBucketAsync("shared");
         Change(new() { Convert = secret.Name });
+        Fixture.Parts.IsLowOnSpace = () => true;
+        await Fixture.RoundAsync();
+        Assert.True(Fixture.Row("shared").IsCompressed);
+        Fixture.Parts.IsLowOnSpace = () => false;
         await Fixture.RoundAsync();
 
         Assert.Equal((true, false), (Fixture.Row("text").IsCompressed, Fixture.Row("shared").IsCompressed));
         Assert.Equal(Text, await Fixture.ReadAsync("shared", secret));
+    }
+
+    [Fact]
+    public async Task Upload_should_ask_the_disks_for_about_its_stored_size()
+    {
+        long asked = 0;
+        Fixture.Stores.Begun = put => asked = put.SizeHint;
+        var bucket = new BucketRow(Fixture.Bucket) { Compression = BucketCompression.CompressionOn };
+        using var body = new MemoryStream(Compressible.Text(5_000_000, 1));
+        await using var staged = (StagedShards)await Fixture.Store.StageAsync(bucket, body, body.Length, default);
+        Assert.InRange((double)asked / staged.Row.Layout.ShardBytes, 1.1, 1.5);
     }
 
     [Fact]

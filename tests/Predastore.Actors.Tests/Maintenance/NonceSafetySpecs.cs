@@ -73,7 +73,8 @@ public sealed class NonceSafetySpecs
 
         async Task<Dictionary<int, ShardRun>> ReadAsync(DataRow given)
         {
-            using var reader = new DataReader(fixture.Stores, given, fixture.Keys.Unwrap(fixture.Bucket, row.Keys), new(), _ => { });
+            DataKey key = fixture.Keys.Unwrap(fixture.Bucket, row.Keys);
+            using var reader = new DataReader(fixture.Stores, given, key, new(), _ => { });
             reader.DistrustsRow = true;
             return await reader.ReadShardsAsync(new Dictionary<int, IndexRange> { [0] = new(0, 1) }, default);
         }

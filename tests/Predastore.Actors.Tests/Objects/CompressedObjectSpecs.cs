@@ -3,6 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Tests.Client;
+using Predastore.Shards;
 using Predastore.Shards.Compression;
 using Predastore.Shards.Protocol;
 using Predastore.Testing;
@@ -32,6 +33,20 @@ public sealed class CompressedObjectSpecs
         {
             (int offset, int length) = range.GetOffsetAndLength(Body.Length);
             Assert.Equal(Body[range], await fixture.ReadAsync(row, offset, length));
+        }
+    }
+
+    [Fact]
+    [Trait("Tier", "CI")]
+    public async Task Ranges_should_cross_two_and_four_gibibytes()
+    {
+        await using var fixture = new StreamFixture(2, 1, 3);
+        using var body = new NumberedBlocks((4L << 30) + Block);
+        await using StagedShards staged = await fixture.Uploader.UploadAsync(fixture.Bucket, body, -1, true, default);
+        foreach (long at in (long[])[2L << 30, 4L << 30])
+        {
+            byte[] expected = [.. new byte[100], .. BitConverter.GetBytes(at)];
+            Assert.Equal(expected, await fixture.ReadAsync(staged.Row, at - 100, expected.Length));
         }
     }
 
@@ -139,6 +154,19 @@ public sealed class CompressedObjectSpecs
             await fixture.Uploader.UploadAsync(fixture.Bucket, new MemoryStream(body), body.Length, compress: true, default);
         staged.HandOver();
         return staged.Row;
+    }
+
+    // Each block has its offset, and then zeros.
+    private sealed class NumberedBlocks(long size) : ForwardStream
+    {
+        private long _offset;
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            buffer.Span.Clear();
+            BitConverter.TryWriteBytes(buffer.Span, _offset);
+            return new((_offset += buffer.Length) <= size ? buffer.Length : 0);
+        }
     }
 
     private sealed class SlowBodyClock : TimeProvider

@@ -151,6 +151,22 @@ public sealed class SafeRejoinSpecs : IDisposable
         East.WriteGoldenLog("step-down");
     }
 
+    [Fact]
+    public async Task Lost_and_found_should_keep_compression_off()
+    {
+        await JoinAsync(New, New);
+        East.Make("secret");
+        East.Must(new Command { UpdateBucket = new() { Name = "secret", Compression = BucketCompression.CompressionOff } });
+        East.Put("secret", "k", "text");
+        _pair.Answers = _ => false;
+        await West.Control.PromoteAsync(default);
+        _pair.Answers = _ => true;
+        await _pair.RejoinAsync();
+
+        string name = Assert.Single(West.Buckets, name => name.StartsWith("lost-found-secret", StringComparison.Ordinal));
+        Assert.Equal(BucketCompression.CompressionOff, West.Bucket(name)!.Compression);
+    }
+
     private static IEnumerable<string> LostAndFoundOf(TestSite site) => site.Buckets
         .Where(name => name.StartsWith("lost-found-", StringComparison.Ordinal))
         .Select(name => site.Text(name, "k")).OfType<string>().Order(StringComparer.Ordinal);

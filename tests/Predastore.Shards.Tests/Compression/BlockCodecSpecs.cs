@@ -68,7 +68,7 @@ public sealed class BlockCodecSpecs
         (long, long) found = await layout.LocateAsync(first, end, (offset, entries) =>
         {
             for (int at = 0; at < entries.Length; at += 8, read++)
-                BinaryPrimitives.WriteInt64LittleEndian(entries.Span[at..], 1000 * (((offset + at - layout.IndexOffset) / 8) + 1));
+                BinaryPrimitives.WriteInt64LittleEndian(entries.Span[at..], 1000 * (offset + at + 8 - layout.IndexOffset) / 8);
             return Task.CompletedTask;
         });
         Assert.Equal((1000 * first, 1000 * end), found);
