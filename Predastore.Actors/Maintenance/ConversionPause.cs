@@ -8,8 +8,12 @@ namespace Predastore.Actors.Maintenance;
 /// <summary>When a conversion must wait. Its old shards are freed only later, so at first it takes space. Pure.</summary>
 public static class ConversionPause
 {
-    // Compression frees space in the end, so it may go closer to the reserve: to this part of a disk above it.
-    private const int MarginDivisor = 50;
+    private const int Percent = 100;
+
+    /// <summary>The bytes that a conversion may take on a disk. A decompression must not evict rewind history.</summary>
+    internal static long RoomOf(Conversion conversion, long totalBytes, long freeBytes)
+        => new SpaceBudget(new(totalBytes, freeBytes)).Room(conversion.Decompresses ? SpaceUse.Rewind : SpaceUse.Shards)
+            - (totalBytes / Percent);
 
     /// <summary>A clause that says why, and what to do; null if the conversion can run.</summary>
     public static string? ReasonOf(ClusterView cluster, Conversion conversion, Func<uint, bool> takesWrites)
@@ -21,7 +25,6 @@ public static class ConversionPause
         return UploadPlan.IsFullWidth(cluster, takesWrites) ? null : "too many disks are offline or full; see 's3d status'";
 
         bool IsNearlyFull(StorageRow disk) => disk.Space is { BytesTotal: > 0 } space && cluster.Ring.Nodes.ContainsKey(disk.Id)
-            && !new SpaceBudget(new((long)space.BytesTotal, (long)space.BytesFree))
-                .Allows(conversion.Decompresses ? SpaceUse.Garbage : SpaceUse.Shards, (long)space.BytesTotal / MarginDivisor);
+            && RoomOf(conversion, (long)space.BytesTotal, (long)space.BytesFree) < (long)space.BytesTotal / Percent;
     }
 }

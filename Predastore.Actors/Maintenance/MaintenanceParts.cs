@@ -49,6 +49,9 @@ internal sealed record MaintenanceParts(
     /// <summary>Counts a corrupted shard of a row against the health of its disk.</summary>
     public Func<DataRow, int, CancellationToken, Task>? Corrupted { get; set; }
 
+    /// <summary>Asks all nodes for their reports, with a timeout.</summary>
+    public Func<Task<IReadOnlyDictionary<uint, NodeReport>>>? NodeReports { get; set; }
+
     /// <summary>True for storage ids that are worth a new shard now.</summary>
     public bool TakesWrites(uint storageId) => Usable(storageId) && !IsFull(storageId);
 

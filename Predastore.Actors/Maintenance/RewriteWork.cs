@@ -16,6 +16,8 @@ namespace Predastore.Actors.Maintenance;
 internal sealed class RewriteWork(
     MaintenanceParts parts, ObjectUploader uploader, ReadContext reads, ILogger log)
 {
+    private readonly ConversionRoom _room = new(parts);
+
     /// <summary>Rewrites the data of one row, if enough storage ids are usable for full width now. True if it did.</summary>
     /// <param name="row">The row as just read.</param>
     /// <param name="bucket">A bucket that refers to it.</param>
@@ -47,15 +49,19 @@ internal sealed class RewriteWork(
     {
         try
         {
-            return (!conversion.Decompresses && await ProbeAsync(row, bucket, cancel).ConfigureAwait(false) >= 1)
-                || await RewriteAsync(row, bucket, contradicts: false, conversion, cancel).ConfigureAwait(false)
-                    is { Code: ResultCode.ResultOk or ResultCode.ResultNotFound };
+            double ratio = conversion.Decompresses ? 1 : await ProbeAsync(row, bucket, cancel).ConfigureAwait(false);
+            long shardBytes = (long)(ratio * row.Size / row.DataShards);
+            return (!conversion.Decompresses && ratio >= 1)
+                || await _room.TryWriteAsync(conversion, shardBytes, WriteAsync, cancel).ConfigureAwait(false);
         }
         catch (Exception error) when (error is StoreException or ShardException or IOException)
         {
             Log.NotRewritten(log, Convert.ToHexStringLower(row.ObjectHash.Span), error.Message);
             return false;
         }
+
+        async Task<bool> WriteAsync() => await RewriteAsync(row, bucket, contradicts: false, conversion, cancel)
+            .ConfigureAwait(false) is { Code: ResultCode.ResultOk or ResultCode.ResultNotFound };
     }
 
     /// <summary>The ratio of stored to logical bytes that the first block would get; 1 if the row stays uncompressed.</summary>

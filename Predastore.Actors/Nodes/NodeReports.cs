@@ -19,6 +19,7 @@ public sealed class NodeReports
 
     internal NodeReports(NodePeers peers, ObjectLayer objects, NodeAddresses addresses, Func<NodeReport> own)
     {
+        objects.Maintenance.NodeReports = () => Task.Run(() => AllAsync(CancellationToken.None));
         (_peers, _objects, _addresses, _own) = (peers, objects, addresses, own);
         peers.Serve(QuestionKinds.Report, () => Own().ToByteArray());
         peers.Serve(QuestionKinds.File, () => new FileReport { Keys = { new Dictionary<string, string>(addresses.File.Keys) } }.ToByteArray());

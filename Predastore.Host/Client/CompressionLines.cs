@@ -31,7 +31,7 @@ internal static class CompressionLines
         return $"of {(conversion.Bucket is { } bucket ? $"bucket {bucket}" : "all buckets with compression on")}: {state}, "
             + $"{Plural.Count(conversion.Objects, "object")} {(conversion.Decompresses ? "decompressed" : "compressed")} "
             + $"from {StatusTable.Bytes(conversion.BytesBefore)} to {StatusTable.Bytes(conversion.BytesAfter)}"
-            + (conversion.FailedObjects > 0 ? $"; {conversion.FailedObjects} failed and will be retried (see the node logs)" : "")
+            + (conversion.FailedObjects > 0 ? $"; {conversion.FailedObjects} lack disk space or failed, and are retried" : "")
             + (conversion.PausedBecause is { } reason ? $"; paused, because {reason}" : "");
     }
 

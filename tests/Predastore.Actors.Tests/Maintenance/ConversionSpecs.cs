@@ -1,3 +1,4 @@
+using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
@@ -96,6 +97,27 @@ public sealed class ConversionSpecs : IAsyncLifetime
         Fixture.Restart();
         await Fixture.RoundAsync();
         Assert.Equal((false, true), (Conversion.IsRunning, Fixture.Row("text").IsCompressed));
+    }
+
+    [Fact]
+    public async Task Decompression_should_take_only_the_space_that_the_nodes_report_now()
+    {
+        await PutAsync("second");
+        Start();
+        await Fixture.RoundAsync();
+
+        // Above the floor of the rewind history and the margin, there is room for one of the two shards.
+        var disk = new StorageReport { Id = 1, BytesTotal = 100 << 20, BytesFree = (21 << 20) + 200_000 };
+        IReadOnlyDictionary<uint, NodeReport> reports = new Dictionary<uint, NodeReport> { [1] = new() { Storages = { disk } } };
+        Fixture.Parts.NodeReports = () => Task.FromResult(reports);
+        Change(new() { Default = false });
+        Change(new() { Convert = "bucket" });
+        await Fixture.RoundAsync();
+        Assert.True(Conversion is { IsRunning: true, Rows: 1 }, $"{Conversion}");
+
+        Fixture.Time.Advance(TimeSpan.FromSeconds(4));
+        await Fixture.RoundAsync();
+        Assert.True(Conversion is { IsRunning: false, Rows: 2 }, $"{Conversion}");
     }
 
     [Theory]
