@@ -59,8 +59,7 @@ internal sealed class ConversionWork(MaintenanceParts parts, RewriteWork rewrite
 
     private bool MayRun(Conversion conversion)
         => parts.Cluster.Require() is { Counters.Conversion: { IsRunning: true } current } cluster && current.Id == conversion.Id
-            && ConversionPause.ReasonOf(cluster, conversion, parts.TakesWrites) is null
-            && !(conversion.Decompresses && parts.IsLowOnSpace());
+            && ConversionPause.ReasonOf(cluster, conversion, parts.TakesWrites) is null;
 
     // A task may be hours old, and its bucket deleted or its master key retired since.
     private async Task<bool> ConvertAsync(Conversion conversion, DataRow row, CancellationToken cancel)

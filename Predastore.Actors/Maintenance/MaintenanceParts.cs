@@ -43,9 +43,6 @@ internal sealed record MaintenanceParts(
     /// <summary>True for slow disks and for the disks of slow nodes, including this node. They are usable.</summary>
     public Func<uint, bool> IsSlow { get; init; } = Shards.IsSlow;
 
-    /// <summary>True if a disk is low on space. For those of this node, it is more current than the metadata.</summary>
-    public Func<bool> IsLowOnSpace { get; set; } = static () => false;
-
     /// <summary>Counts a corrupted shard of a row against the health of its disk.</summary>
     public Func<DataRow, int, CancellationToken, Task>? Corrupted { get; set; }
 

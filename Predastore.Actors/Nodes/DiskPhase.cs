@@ -43,7 +43,6 @@ internal sealed class DiskPhase : IDisposable
 
         var health = new DiskHealthCheck(All, Scrubs, peers, layer.Maintenance, local.Monitored, local.Logger);
         layer.Maintenance.Corrupted = health.ReportAsync;
-        layer.Maintenance.IsLowOnSpace = () => LowSpace.IsInRing(local.Cluster.Require(), All.Stores());
         Reporter = new HealReporter(layer.Proposer, local.Logger, objects.Jobs) { Corrupted = health.ReportAsync };
         objects.ShardFaulted += OnFault;
         Job latency = new NodeLatency(peers, All, local.Monitored)

@@ -64,10 +64,6 @@ public sealed class ConversionSpecs : IAsyncLifetime
         await Fixture.RoundAsync();
         BucketRow secret = await CopyToSecretBucketAsync("shared");
         Change(new() { Convert = secret.Name });
-        Fixture.Parts.IsLowOnSpace = () => true;
-        await Fixture.RoundAsync();
-        Assert.True(Fixture.Row("shared").IsCompressed);
-        Fixture.Parts.IsLowOnSpace = () => false;
         await Fixture.RoundAsync();
 
         Assert.Equal((true, false), (Fixture.Row("text").IsCompressed, Fixture.Row("shared").IsCompressed));
