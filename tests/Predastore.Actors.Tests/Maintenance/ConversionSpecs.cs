@@ -136,8 +136,12 @@ public sealed class ConversionSpecs : IAsyncLifetime
         {
             RegisterStorage = new()
             {
-                Id = 1, Node = 1, DiskUuid = Fixture.Storage(1).DiskUuid, Boots = percent,
-                LevelMin = 1, LevelMax = FeatureLevels.Max,
+                Id = 1,
+                Node = 1,
+                DiskUuid = Fixture.Storage(1).DiskUuid,
+                Boots = percent,
+                LevelMin = 1,
+                LevelMax = FeatureLevels.Max,
                 Space = new() { BytesTotal = 100ul << 30, BytesFree = percent << 30 },
             },
         };
