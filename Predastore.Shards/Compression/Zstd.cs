@@ -1,65 +1,42 @@
-using System.Collections.Concurrent;
 using ZstdSharp;
 
 namespace Predastore.Shards.Compression;
 
-/// <summary>Writes a zstd frame and returns its length, or 0 if it does not fit.</summary>
+/// <summary>Writes a zstd frame and returns its length, which is not positive if the frame does not fit.</summary>
 public delegate int FrameCompressor(ReadOnlySpan<byte> logical, Span<byte> frame);
 
-/// <summary>
-/// The zstd library. A context takes up to 1 MiB outside the heap, so it is borrowed for one call, and one is kept for each core.
-/// Thread-safe.
-/// </summary>
+/// <summary>Single zstd frames, with <see cref="NativeZstd"/> where it exists, and otherwise the C# port. Thread-safe.</summary>
 public static class Zstd
 {
     // Level 3 stores about 7 % less, and takes half as much time again.
     private const int Level = 1;
 
-    private static readonly ConcurrentQueue<Compressor> Compressors = new();
-    private static readonly ConcurrentQueue<Decompressor> Decompressors = new();
+    internal static NativeZstd? Native { get; } = NativeZstd.TryLoad();
 
     /// <inheritdoc cref="FrameCompressor"/>
     public static int Compress(ReadOnlySpan<byte> logical, Span<byte> frame)
-    {
-        Compressor context = Compressors.TryDequeue(out Compressor? idle) ? idle : new Compressor(Level);
-        try
-        {
-            return context.TryWrap(logical, frame, out int length) ? length : 0;
-        }
-        catch (ZstdException)
-        {
-            return 0;
-        }
-        finally
-        {
-            Return(Compressors, context);
-        }
-    }
+        => Native?.Compress(logical, frame, Level) ?? CompressPortably(logical, frame);
 
     /// <summary>True if the frame is valid and fills the destination exactly. Sizes in the frame allocate nothing.</summary>
     public static bool TryDecompress(ReadOnlySpan<byte> frame, Span<byte> logical)
+        => (Native?.Decompress(frame, logical) ?? DecompressPortably(frame, logical)) == logical.Length;
+
+    internal static int CompressPortably(ReadOnlySpan<byte> logical, Span<byte> frame)
     {
-        Decompressor context = Decompressors.TryDequeue(out Decompressor? idle) ? idle : new Decompressor();
+        using var context = new Compressor(Level);
+        return context.TryWrap(logical, frame, out int length) ? length : -1;
+    }
+
+    internal static int DecompressPortably(ReadOnlySpan<byte> frame, Span<byte> logical)
+    {
+        using var context = new Decompressor();
         try
         {
-            return context.TryUnwrap(frame, logical, out int length) && length == logical.Length;
+            return context.TryUnwrap(frame, logical, out int length) ? length : -1;
         }
         catch (ZstdException)
         {
-            return false;
+            return -1;
         }
-        finally
-        {
-            Return(Decompressors, context);
-        }
-    }
-
-    private static void Return<T>(ConcurrentQueue<T> idle, T context)
-        where T : IDisposable
-    {
-        if (idle.Count <= Environment.ProcessorCount)
-            idle.Enqueue(context);
-        else
-            context.Dispose();
     }
 }

@@ -63,6 +63,8 @@ internal sealed class LoadProgram(LoadOptions options)
         _figures.Add(new Figure(server.Name, "ms of the first request", watch.Elapsed.TotalMilliseconds));
         if (server.Name == MinioTable.Encrypted)
             EncryptedBucket.Configure(server, options.CaFile);
+        if (server.Name == "compression")
+            return [WithCompression(server, connection, "off"), WithCompression(server, connection, "on")];
         if (server.Name != options.Team)
             return [server];
 
@@ -70,6 +72,15 @@ internal sealed class LoadProgram(LoadOptions options)
         Server root = server with { Name = server.Name + " as root", Bucket = server.Bucket + "-root" };
         connection.Send(root.Sign(0, "PUT", root.Bucket));
         return [root, Team.Make(server, options.CaFile, TeamUsers)];
+    }
+
+    private static Server WithCompression(Server server, Connection connection, string mode)
+    {
+        Server own = server with { Name = mode, Bucket = $"{server.Bucket}-{mode}" };
+        connection.Send(own.Sign(0, "PUT", own.Bucket));
+        byte[] change = JsonSerializer.SerializeToUtf8Bytes(new { mode, bucket = own.Bucket[1..] });
+        connection.Send(own.Sign(0, "POST", "/_/admin/compression/set", change));
+        return own;
     }
 
     // The runtime optimizes a method after about a thousand calls. Objects with shards run other code than small ones, those above 1 MiB other code

@@ -34,7 +34,8 @@ internal sealed record Server(string Name, IReadOnlyList<Uri> Endpoints, IReadOn
     public Request Sign(int client, string method, string target, ReadOnlyMemory<byte> body = default, string service = "s3")
     {
         string time = DateTime.UtcNow.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
-        string hash = service == "s3" ? Unsigned : Convert.ToHexStringLower(SHA256.HashData(body.Span));
+        bool isS3 = service == "s3" && !target.StartsWith("/_/", StringComparison.Ordinal);
+        string hash = isS3 ? Unsigned : Convert.ToHexStringLower(SHA256.HashData(body.Span));
         string headers = $"host:{EndpointOf(client).Authority}\nx-amz-content-sha256:{hash}\nx-amz-date:{time}\n";
         string[] parts = target.Split('?');
         string canonical = $"{method}\n{parts[0]}\n{parts.ElementAtOrDefault(1)}\n{headers}\n{SignedHeaders}\n{hash}";
