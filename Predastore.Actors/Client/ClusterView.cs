@@ -149,13 +149,13 @@ public sealed class ClusterViewHolder
     }
 
     /// <summary>
-    /// Reads the view again if the local replica has a newer ring or compression default. Otherwise, uploads would get the former
-    /// one for some seconds after the status has shown the new one. If the metadata does not respond, the view stays.
+    /// Reads the view again if the local replica has a newer ring, feature level or compression default. Otherwise, uploads
+    /// would get the former one for some seconds after the status has shown the new one. Without a response, the view stays.
     /// </summary>
-    public async ValueTask CatchUpAsync(MetadataNews? news, CancellationToken cancel)
+    public async ValueTask CatchUpAsync(MetadataNews? news, uint level, CancellationToken cancel)
     {
         if (_current is not { } view || news is null
-            || (view.Epoch >= news.RingEpoch && view.Counters.Compresses == news.Compresses))
+            || (view.Epoch >= news.RingEpoch && view.FeatureLevel >= level && view.Counters.Compresses == news.Compresses))
             return;
         Task refreshed;
         lock (_lock)

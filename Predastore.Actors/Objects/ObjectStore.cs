@@ -59,7 +59,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         int read = await body.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancel).ConfigureAwait(false);
         if (read <= StagedInline.BodyBytesMax)
             return new StagedInline(bucket, start[..read]);
-        await parts.Cluster.CatchUpAsync(parts.Metadata.News, cancel).ConfigureAwait(false);
+        await parts.Cluster.CatchUpAsync(parts.Metadata.News, FeatureLevel, cancel).ConfigureAwait(false);
         return await parts.Uploader.UploadAsync(bucket, new PrefixedStream(start, body), sizeHint, cancel).ConfigureAwait(false);
     }
 
