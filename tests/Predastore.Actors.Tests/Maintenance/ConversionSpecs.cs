@@ -70,6 +70,19 @@ public sealed class ConversionSpecs : IAsyncLifetime
         Assert.Equal(Text, await Fixture.ReadAsync("shared", secret));
     }
 
+    [Theory]
+    [InlineData(Feature.Compression - 1)]
+    [InlineData(Feature.Compression)]
+    public async Task View_should_follow_the_feature_level_of_the_replica_at_once(uint level)
+    {
+        Fixture.Metadata.HasNews = true;
+        ClusterViewHolder view = Fixture.Parts.Cluster;
+        view.Current = Fixture.Refresh() with { FeatureLevel = Feature.Compression - 1 };
+        view.Refresh = () => Task.FromResult(Fixture.Refresh());
+        await view.CatchUpAsync(Fixture.Metadata.News, level, default);
+        Assert.Equal(level, view.Require().FeatureLevel);
+    }
+
     [Fact]
     public async Task Upload_should_ask_the_disks_for_about_its_stored_size()
     {
