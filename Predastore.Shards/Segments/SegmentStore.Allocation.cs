@@ -39,11 +39,11 @@ public sealed partial class SegmentStore
     /// <summary>As <see cref="Reserve"/>, if that needs no call to the disk and cannot fail; else null.</summary>
     public ExtentWriter? TryReserveAtOnce(ExtentRequest request)
     {
-        if (request.SizeHint < 0 || !_lock.TryEnter())
+        if (WillGrow(request) || !_lock.TryEnter())
             return null;
         try
         {
-            var footprint = ExtentHeader.Footprint(Fit(_options.FirstStepBytes, request.SizeHint));
+            var footprint = ExtentHeader.Footprint(request.SizeHint);
             return _failure is null && _space == SpaceState.Normal && _checksLeft > 0 && _reservations.Count < _options.ReservationsMax
                 && _active is { Sealed: false } active && active.Tail + footprint <= Math.Min(active.AllocatedEnd, _options.SegmentBytesMax)
                 && HasRoomFor(request)

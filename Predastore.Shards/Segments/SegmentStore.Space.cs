@@ -56,12 +56,16 @@ public sealed partial class SegmentStore
     // A shard that will not fit is refused at its start, because only then can its upload wait for room.
     private void AdmitShard(in ExtentRequest request)
     {
-        if (_space != SpaceState.Normal || --_checksLeft < 0 || !HasRoomFor(request))
+        if (_space != SpaceState.Normal || --_checksLeft < 0 || WillGrow(request) || !HasRoomFor(request))
             RefreshSpace();
         if (_space == SpaceState.Full || !HasRoomFor(request))
             throw Refusal(request);
         _refused.Accept(ShardsHere(request) * request.SizeHint);
     }
+
+    // Such a shard can be refused halfway, so it needs a fresh measurement: another program may have filled the disk.
+    private bool WillGrow(in ExtentRequest request)
+        => request.SizeHint < 0 || Fit(_options.FirstStepBytes, request.SizeHint) < request.SizeHint;
 
     private void AdmitGrowth(ExtentWriter writer)
     {

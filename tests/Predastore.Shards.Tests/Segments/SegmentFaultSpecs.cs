@@ -164,6 +164,18 @@ public sealed class SegmentFaultSpecs : ModelledStore
         Assert.Equal((0, 0), Store.Stats().RefusedBytes);
     }
 
+    [Theory]
+    [InlineData(120_000)]
+    [InlineData(-1)]
+    public async Task Large_shard_should_be_refused_at_its_start_if_another_program_has_just_filled_the_disk(long sizeHint)
+    {
+        await Store.PutAsync(Key(1), Content(1, 100));
+        (Disk.CapacityBytes, Disk.ReserveBytes) = (1 << 20, 1 << 20);
+
+        Assert.Null(Store.TryReserveAtOnce(Request(Key(2), sizeHint)));
+        Assert.Throws<StoreFullException>(() => Store.Reserve(Request(Key(2), sizeHint)));
+    }
+
     [Fact]
     public async Task Space_limits_should_say_low_and_then_refuse_shards_but_not_deletes()
     {
