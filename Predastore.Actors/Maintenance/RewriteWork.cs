@@ -75,18 +75,11 @@ internal sealed class RewriteWork(
         await reader.StartAsync(0, length, cancel).ConfigureAwait(false);
         await using var block = new CopyStream(reader, cancel);
         using CompressingStream stored = await CompressingStream.OpenAsync(block, Zstd.Compress, cancel).ConfigureAwait(false);
-        (byte[] discarded, double storedBytes) = (new byte[4096], 0);
-        while (await stored.ReadAsync(discarded, cancel).ConfigureAwait(false) is > 0 and int read)
-            storedBytes += read;
-        return storedBytes / length;
+        return stored.Ratio;
     }
 
-    private ObjectReader Open(DataRow row, BucketRow bucket, bool follows)
-    {
-        WriteSession session = parts.Proposer.Sessions.Require();
-        var version = new QueryResult { Bucket = bucket, Version = new() { Size = row.Size, DataId = row.DataId }, Data = row };
-        return new ObjectReader(reads with { Follows = follows, PrefersNear = false }, version, session, session.BeginRead());
-    }
+    private ObjectReader Open(DataRow row, BucketRow bucket, bool follows) => ObjectReader.OfData(
+        reads with { Follows = follows, PrefersNear = false }, bucket, row, parts.Proposer.Sessions.Require());
 
     private async Task<CommandResult> RewriteAsync(
         DataRow row, BucketRow bucket, bool contradicts, Conversion? conversion, CancellationToken cancel)
@@ -101,10 +94,9 @@ internal sealed class RewriteWork(
         Geometry geometry = parts.Cluster.Require().Geometry;
         await using var body = new PacedStream(copy, read => parts.Pace.TakeAsync(read + (read * geometry.Total / geometry.K), cancel));
 
-        // The size decides whether the object is stored as copies. A large one must not be, however well it was compressed.
-        long sizeHint = (long)Math.Max(source.Size, Math.Min(row.Size, 2 << 20));
+        var upload = new UploadSource((long)source.Size) { LogicalSize = (long)row.Size };
         bool compress = conversion is { Decompresses: false };
-        await using StagedShards staged = await uploader.UploadAsync(bucket, body, sizeHint, compress, cancel)
+        await using StagedShards staged = await uploader.UploadAsync(bucket, body, upload, compress, cancel)
             .ConfigureAwait(false);
         if (conversion is null)
             staged.Row.SetCodec(row.Codec, row.Size);

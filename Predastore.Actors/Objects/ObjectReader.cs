@@ -39,6 +39,13 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
     /// <inheritdoc/>
     public InnerKey? Key { get; set; }
 
+    /// <summary>Opens one data row, whichever versions refer to it.</summary>
+    public static ObjectReader OfData(ReadContext context, BucketRow bucket, DataRow data, WriteSession session)
+    {
+        var rows = new QueryResult { Bucket = bucket, Version = new() { Size = data.Size, DataId = data.DataId }, Data = data };
+        return new ObjectReader(context, rows, session, session.BeginRead());
+    }
+
     /// <inheritdoc/>
     public async Task StartAsync(long offset, long length, CancellationToken cancel)
     {

@@ -153,9 +153,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
     /// <inheritdoc/>
     public async Task<bool> IsReadableAsync(BucketRow bucket, DataRow data, CancellationToken cancel)
     {
-        WriteSession session = parts.Sessions.Require();
-        var rows = new QueryResult { Bucket = bucket, Version = new() { Size = data.Size, DataId = data.DataId }, Data = data };
-        await using var reader = new ObjectReader(parts.Reads, rows, session, session.BeginRead());
+        await using var reader = ObjectReader.OfData(parts.Reads, bucket, data, parts.Sessions.Require());
         try
         {
             await reader.StartAsync(0, (long)data.Size, cancel).ConfigureAwait(false);
@@ -176,7 +174,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         // Uncompressed data stays so, because it may be SSE-KMS or shared with a bucket that has compression off.
         bool compress = damaged.IsCompressed && parts.Cluster.Require().Compresses(bucket);
         await using StagedShards staged = await parts.Uploader
-            .UploadAsync(bucket, storedBytes, (long)damaged.Size, compress, cancel).ConfigureAwait(false);
+            .UploadAsync(bucket, storedBytes, new UploadSource((long)damaged.Size), compress, cancel).ConfigureAwait(false);
         return await new DataReplacement(parts.Proposer, parts.Keys, QueryAsync)
             .CommitAsync(damaged, staged, bucket, cancel).ConfigureAwait(false);
     }

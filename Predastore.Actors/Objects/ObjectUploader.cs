@@ -25,40 +25,40 @@ internal sealed class ObjectUploader(
 
     /// <summary>Uploads a body of more than inline size; see <see cref="IObjectStore.StageAsync"/>.</summary>
     public Task<StagedShards> UploadAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
-        => UploadAsync(bucket, body, sizeHint, cluster.Current?.Compresses(bucket) == true, cancel);
+        => UploadAsync(bucket, body, new UploadSource(sizeHint), cluster.Current?.Compresses(bucket) == true, cancel);
 
     /// <summary>
     /// The only place that stores the output of the compressor, which may differ between runs. Every attempt has a new key, so no
     /// nonce encrypts two outputs. SSE-C and SSE-KMS data is already encrypted here, and never shrinks.
     /// </summary>
     public async Task<StagedShards> UploadAsync(
-        BucketRow bucket, Stream body, long sizeHint, bool compress, CancellationToken cancel)
+        BucketRow bucket, Stream body, UploadSource source, bool compress, CancellationToken cancel)
     {
         using Permits.Lease slot = await _admission.TakeSlotAsync(cancel).ConfigureAwait(false);
-        using Permits.Lease memory = await _admission.TakeMemoryAsync(sizeHint, cancel).ConfigureAwait(false);
+        using Permits.Lease memory = await _admission.TakeMemoryAsync(source.SizeHint, cancel).ConfigureAwait(false);
         var tries = new UploadTries(limits) { MayReadBack = true };
-        if (!compress || sizeHint > CompressingStream.BodyBytesMax)
-            return await StoreAsync(bucket, body, sizeHint, memory, tries, cancel).ConfigureAwait(false);
+        if (!compress || source.SizeHint > CompressingStream.BodyBytesMax)
+            return await StoreAsync(bucket, body, source, memory, tries, cancel).ConfigureAwait(false);
 
         // This is outside the attempts, because they repeat bytes that are already compressed.
         using CompressingStream blocks = await CompressingStream.OpenAsync(body, Compress, cancel).ConfigureAwait(false);
-        tries.StoredSizeOf = blocks.Estimate;
+        source.Blocks = blocks;
         using var block = new Permits.Lease(_admission.Memory, 0);
         if (blocks is { IsCompressed: true, HasBodyEnded: false })
             block.Resize(BlockLayout.BlockBytes);
-        StagedShards staged = await StoreAsync(bucket, blocks, sizeHint, memory, tries, cancel).ConfigureAwait(false);
+        StagedShards staged = await StoreAsync(bucket, blocks, source, memory, tries, cancel).ConfigureAwait(false);
         staged.Row.SetCodec(blocks.IsCompressed ? DataCodec.CodecZstd : DataCodec.CodecIncompressible, (ulong)blocks.Size);
         return staged;
 
         // Gigabytes of zeros fill no batch, so a few blocks stay uncompressed to keep the shards open.
         int Compress(ReadOnlySpan<byte> logical, Span<byte> frame)
-            => tries.Encoder is { IsOverdue: true } ? 0 : limits.Compressor(logical, frame);
+            => source.Encoder is { IsOverdue: true } ? 0 : limits.Compressor(logical, frame);
     }
 
     private async Task<StagedShards> StoreAsync(
-        BucketRow bucket, Stream body, long sizeHint, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
+        BucketRow bucket, Stream body, UploadSource source, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
     {
-        StagedShards staged = await TryUntilStagedAsync(bucket, body, sizeHint, memory, tries, cancel).ConfigureAwait(false);
+        StagedShards staged = await TryUntilStagedAsync(bucket, body, source, memory, tries, cancel).ConfigureAwait(false);
         if (staged.HasQuorum)
             return staged;
 
@@ -69,16 +69,18 @@ internal sealed class ObjectUploader(
         using var stored = new StoredRange(reader, 0, staged.Size);
         var again = new UploadTries(limits);
         again.Avoid(tries.Avoided);
-        return await TryUntilStagedAsync(bucket, stored, staged.Size, memory, again, cancel).ConfigureAwait(false);
+        var readBack = new UploadSource(staged.Size) { LogicalSize = source.LogicalSize };
+        return await TryUntilStagedAsync(bucket, stored, readBack, memory, again, cancel).ConfigureAwait(false);
     }
 
     private async Task<StagedShards> TryUntilStagedAsync(
-        BucketRow bucket, Stream body, long sizeHint, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
+        BucketRow bucket, Stream body, UploadSource source, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
     {
+        bool small = source.LogicalSize > 0 && source.LogicalSize <= limits.CopiesBytesMax;
         while (true)
         {
             tries.Begin();
-            using Write? write = Begin(bucket, tries, small: sizeHint > 0 && sizeHint <= limits.CopiesBytesMax);
+            using Write? write = Begin(bucket, tries, small);
             if (write is null)
             {
                 await tries.PauseAsync(cancel).ConfigureAwait(false);
@@ -87,7 +89,7 @@ internal sealed class ObjectUploader(
 
             try
             {
-                return await UploadAsync(write, body, sizeHint, memory, tries, cancel).ConfigureAwait(false);
+                return await UploadAsync(write, body, source, memory, tries, cancel).ConfigureAwait(false);
             }
             catch (RetryException retry)
             {
@@ -118,20 +120,20 @@ internal sealed class ObjectUploader(
     }
 
     private async Task<StagedShards> UploadAsync(
-        Write write, Stream body, long sizeHint, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
+        Write write, Stream body, UploadSource source, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
     {
-        var shape = new BatchShape(write.Plan.Geometry, sizeHint);
+        var shape = new BatchShape(write.Plan.Geometry, source.SizeHint);
         memory.Resize(_admission.BytesOf(write.Plan, shape));
         using var scope = new BatchScope(_admission.Memory, shape);
         using var sealer = new FragmentSealer(write.Key, write.ObjectHash, write.WriteId);
         using var encoder = new BatchEncoder(body, scope, sealer, limits.Time);
-        tries.Encoder = encoder;
+        source.Encoder = encoder;
 
         // Read the first batch before opening any shard, so that a slow client holds nothing on other nodes.
         ShardBatch first = await encoder.NextAsync(cancel).ConfigureAwait(false);
         using IDisposable? permits = await _admission.TakeShardsAsync(write.Cluster, write.Plan, cancel).ConfigureAwait(false);
         var timeouts = new ShardTimeouts(write.Plan, write.Cluster, usable, limits, cancel);
-        long storedHint = first.IsLast ? first.PlainBytes : tries.StoredSizeOf(sizeHint);
+        long storedHint = first.IsLast ? first.PlainBytes : source.StoredSizeHint;
         List<ShardTarget> targets = await OpenAsync(write, timeouts, storedHint, cancel).ConfigureAwait(false);
         try
         {

@@ -15,12 +15,6 @@ internal sealed class UploadTries(UploadLimits limits)
     /// <summary>True if no attempt follows this one.</summary>
     public bool IsLast { get; private set; }
 
-    /// <summary>Turns the size that the client has announced into the one that the disks need room for.</summary>
-    public Func<long, long> StoredSizeOf { get; set; } = static size => size;
-
-    /// <summary>That of the current attempt.</summary>
-    public BatchEncoder? Encoder { get; set; }
-
     /// <summary>True if a streamed body may end with only K shards, to be read back and written again.</summary>
     public bool MayReadBack { get; init; }
 

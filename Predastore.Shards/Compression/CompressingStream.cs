@@ -34,6 +34,9 @@ public sealed class CompressingStream : ForwardStream
     /// <summary>The logical bytes of the blocks so far.</summary>
     public long Size { get; private set; }
 
+    /// <summary>Stored bytes for each logical byte of the blocks so far.</summary>
+    public double Ratio => IsCompressed ? _lengths.Sum(length => (double)length) / Size : 1;
+
     /// <summary>Reads the first block, which decides whether the body is compressed.</summary>
     public static async Task<CompressingStream> OpenAsync(Stream body, FrameCompressor compress, CancellationToken cancel)
     {
@@ -51,8 +54,7 @@ public sealed class CompressingStream : ForwardStream
     }
 
     /// <summary>The stored size to expect of a whole body: a quarter more than the blocks so far suggest. -1 stays -1.</summary>
-    public long Estimate(long size)
-        => IsCompressed && size > 0 ? Math.Min(size, (long)(1.25 * size * _lengths.Sum(length => (double)length) / Size)) : size;
+    public long Estimate(long size) => size > 0 ? Math.Min(size, (long)(1.25 * size * Ratio)) : size;
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {

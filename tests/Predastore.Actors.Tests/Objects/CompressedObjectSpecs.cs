@@ -42,7 +42,7 @@ public sealed class CompressedObjectSpecs
     {
         await using var fixture = new StreamFixture(2, 1, 3);
         using var body = new NumberedBlocks((4L << 30) + Block);
-        await using StagedShards staged = await fixture.Uploader.UploadAsync(fixture.Bucket, body, -1, true, default);
+        await using StagedShards staged = await fixture.Uploader.UploadAsync(fixture.Bucket, body, new(-1), true, default);
         foreach (long at in (long[])[2L << 30, 4L << 30])
         {
             byte[] expected = [.. new byte[100], .. BitConverter.GetBytes(at)];
@@ -142,7 +142,7 @@ public sealed class CompressedObjectSpecs
         await using var fixture = new StreamFixture(2, 1, 3, new UploadLimits { Time = time });
         byte[] body = [.. Body[..3_000_000], .. new byte[60 * Block]];
         time.Body = new MemoryStream(body);
-        await using StagedShards staged = await fixture.Uploader.UploadAsync(fixture.Bucket, time.Body, -1, true, default);
+        await using StagedShards staged = await fixture.Uploader.UploadAsync(fixture.Bucket, time.Body, new(-1), true, default);
         long batches = ((long)staged.Row.StoredSize - (await StoredBlocks.OfAsync(body)).Bytes.Length) / (2 * Block);
         Assert.InRange(batches, 60 * 20 / (long)ProtocolLimits.UploadSilenceMax.TotalSeconds, 10);
         Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
@@ -151,7 +151,7 @@ public sealed class CompressedObjectSpecs
     private static async Task<DataRow> UploadAsync(StreamFixture fixture, byte[] body)
     {
         await using StagedShards staged =
-            await fixture.Uploader.UploadAsync(fixture.Bucket, new MemoryStream(body), body.Length, compress: true, default);
+            await fixture.Uploader.UploadAsync(fixture.Bucket, new MemoryStream(body), new(body.Length), compress: true, default);
         staged.HandOver();
         return staged.Row;
     }
