@@ -22,7 +22,8 @@ public sealed class GoldenFormedClusterSpecs : IDisposable
     public async Task Formed_cluster_should_keep_its_objects_and_their_history(string release)
     {
         // These states are no releases, and ccff4c1 has the same feature level.
-        if (release is "413ec85.tar.br" or "f182e8f.tar.br")
+        bool isUnreleased = release is "413ec85.tar.br" or "f182e8f.tar.br";
+        if (isUnreleased)
             ChaosOptions.RequireTime();
         IReadOnlyList<string> expected = GoldenArchive.Unpack(Path.Combine(Archives, release), _hosts.PathOf(""));
         await StartAsync();
@@ -31,7 +32,7 @@ public sealed class GoldenFormedClusterSpecs : IDisposable
         using var level = new GoldenLevelFour(_hosts);
         await level.CheckAsync();
         using var five = new GoldenLevelFive(_hosts);
-        if (Directory.Exists(five.Repository))
+        if (!isUnreleased && release != "ccff4c1.tar.br")
             await five.CheckAsync();
     }
 
