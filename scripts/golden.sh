@@ -38,7 +38,7 @@ if [[ ! -d $OLD_SOURCE/$actors/Golden ]]; then
   mkdir "$OLD_SOURCE/$actors/Golden"
   cp "$ROOT/$actors/Golden/"{EveryCommand,GoldenLog,GoldenLogWriter}.cs "$OLD_SOURCE/$actors/Golden/"
 fi
-if [[ -d $OLD_SOURCE/Predastore.Host/Formation ]]; then
+if [[ -d $OLD_SOURCE/tests/Predastore.Cluster.Tests/Formation ]]; then
   S3D_PROGRAM=$OLD_PROGRAM GOLDEN_CLUSTER=${folders%/*}/formed/$1.tar.br GOLDEN_REPLICA=$work/formed \
     run_specs Predastore.Cluster.Tests GoldenFormedClusterSpecs.Directories_of_a_release normal
   ROOT=$OLD_SOURCE GOLDEN_LOGS=$work/logs GOLDEN_REPLICA=$work/formed \
