@@ -70,28 +70,39 @@ internal sealed class ClusterSteps(CurrentFile current, ClusterNode node)
     }
 
     /// <summary>Tries a step once.</summary>
-    public async Task<ChangeResult> TakeAsync(ReconcileStep step, ClusterState state, CancellationToken cancel)
+    public Task<ChangeResult> TakeAsync(ReconcileStep step, ClusterState state, CancellationToken cancel)
     {
         if (step is ReconcileStep.ChangeGroup group)
-            return await ChangeGroupAsync(group.Change, cancel);
+            return ChangeGroupAsync(group.Change, cancel);
+        return OutcomeOfAsync(step switch
+        {
+            ReconcileStep.AssignReplica assign
+                => RecordAsync(step.Node, one => one with { HasReplica = assign.HasReplica }, cancel),
+            ReconcileStep.ChangeRing ring => node.Maintenance.Storages.SetAsync(
+                state.Observed.Ring.Epoch, ring.Members, (now, next) => SchemeOf(state.Wanted, now, next), cancel),
+            ReconcileStep.RemoveDisk remove => node.Maintenance.Storages.RemoveAsync(remove.Disk, cancel),
+            ReconcileStep.Forget => Defined?.ForgetAsync(step.Node, cancel) ?? Task.CompletedTask,
+            _ => throw new ArgumentException($"'{step.Text}' is no change.", nameof(step)),
+        });
+    }
+
+    /// <summary>A step that is too early or unconfirmed is no error: the next observation shows if it is still needed.</summary>
+    public static async Task<ChangeResult> OutcomeOfAsync(Task step)
+    {
         try
         {
-            await (step switch
-            {
-                ReconcileStep.AssignReplica assign
-                    => RecordAsync(step.Node, one => one with { HasReplica = assign.HasReplica }, cancel),
-                ReconcileStep.ChangeRing ring => node.Maintenance.Storages.SetAsync(
-                    state.Observed.Ring.Epoch, ring.Members, (now, next) => SchemeOf(state.Wanted, now, next), cancel),
-                ReconcileStep.RemoveDisk remove => node.Maintenance.Storages.RemoveAsync(remove.Disk, cancel),
-                ReconcileStep.Forget => Defined?.ForgetAsync(step.Node, cancel) ?? Task.CompletedTask,
-                _ => throw new ArgumentException($"'{step.Text}' is no change.", nameof(step)),
-            });
+            await step;
             return ChangeResult.Done;
         }
         catch (StorageChangeException early)
         {
             // Gateways need some seconds to learn a new ring, and a disk with few shards is empty sooner.
             return ChangeResult.Later(early.Message.TrimEnd('.'));
+        }
+        catch (StoreException error) when (error.Failure is StoreFailure.Unknown or StoreFailure.Unavailable)
+        {
+            // The leader takes its own steps meanwhile: it may hand over, or remove the replica that waits for this result.
+            return ChangeResult.Unknown(error.Message.TrimEnd('.'));
         }
     }
 
