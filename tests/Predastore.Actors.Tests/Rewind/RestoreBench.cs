@@ -6,7 +6,8 @@ namespace Predastore.Actors.Tests.Rewind;
 /// <summary>A history at feature level 5, with the changes of one principal to undo.</summary>
 public abstract class RestoreBench : HistoryBench
 {
-    private protected static readonly StartRestore Undelete = new() { Point = new() { Bucket = "b" }, Mode = RestoreMode.Undelete };
+    private protected static readonly StartRestore Undelete =
+        new() { Point = new() { Bucket = "b" }, Mode = RestoreMode.Undelete };
     private protected static readonly EventOrigin Script = new() { Principal = "script" };
 
     protected RestoreBench() => Run(new() { RaiseLevel = new() { Level = Feature.UndoableRestores } });
