@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Shards.Compression;
