@@ -14,7 +14,9 @@ public static class CommandLevel
     /// <param name="settings">The levels of the documents that only the gate reads, by name.</param>
     /// <exception cref="ArgumentException">The command, or a document that it stores, has no level yet.</exception>
     public static uint Of(Command command, IReadOnlyDictionary<string, uint>? settings = null)
-        => Highest(From(Feature.Audit, command.Audit is not null), OfOperation(command, settings));
+        => Highest(
+            From(Feature.Audit, command.Audit is not null), From(Feature.Fencing, command.Fence is not null),
+            OfOperation(command, settings));
 
     /// <summary>The level from which gateways enforce the status of an identity.</summary>
     internal static uint OfStatus(IdentityRow? row) => Highest(

@@ -289,4 +289,7 @@ public static class Feature
 
     /// <summary>Objects and parts may be compressed.</summary>
     public const uint Compression = 5;
+
+    /// <summary>The state machine refuses a delayed change of something that has changed since.</summary>
+    public const uint Fencing = 6;
 }
