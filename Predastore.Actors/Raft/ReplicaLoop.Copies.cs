@@ -18,6 +18,8 @@ internal sealed partial class ReplicaLoop
     {
         if (IsOfAnotherCopy(message))
             return;
+        if (_dismissed && IsFromLeader(message))
+            _dismissed = false;
 
         // A heartbeat commits only what its receiver has acknowledged. This covers the time between two boot counts.
         if (message.Type == MessageType.MessageHeartbeat && message.Commit > _node.Log.LastIndex && IsFromLeader(message))

@@ -8,6 +8,7 @@ internal sealed partial class ReplicaLoop
 {
     private int _leaderlessTicks;
     private bool _dismissed;
+    private Membership _committedMembers = Membership.Empty;
     private int _lagTicks;
     private ulong _committedBefore;
     private bool _late;
@@ -30,10 +31,12 @@ internal sealed partial class ReplicaLoop
 
     private void WatchMembership()
     {
+        NotifyRemovedMembers();
+        if (_dismissed || (IsOutside && _node.Leader == ReplicaId.None))
+            _book.FailUncommitted();
         if (_node.Leader != ReplicaId.None)
         {
             _leaderlessTicks = 0;
-            _dismissed = false;
             return;
         }
 
@@ -46,10 +49,24 @@ internal sealed partial class ReplicaLoop
                 _settings.Peers.Send(node, request);
     }
 
+    // A leader sends a replica nothing from the entry on that removes it. Its clients would wait until it misses the leader.
+    private void NotifyRemovedMembers()
+    {
+        (Membership before, _committedMembers) = (_committedMembers, _node.Log.MembershipAt(_node.Commit));
+        if (_node.Role != RaftRole.Leader || ReferenceEquals(before, _committedMembers))
+            return;
+        foreach (ReplicaId removed in before.All.Except(_committedMembers.All))
+            DescribeGroup(removed);
+    }
+
     private void OnGroupRequest(GroupRequest request)
     {
-        if (request.ClusterId != _settings.ClusterId || request.From is null)
-            return;
+        if (request.ClusterId == _settings.ClusterId && request.From is not null)
+            DescribeGroup(ReplicaId.From(request.From));
+    }
+
+    private void DescribeGroup(ReplicaId to)
+    {
         var reply = new GroupReply
         {
             From = _settings.Self.ToWire(),
@@ -58,9 +75,9 @@ internal sealed partial class ReplicaLoop
             Commit = _node.Commit,
             Configuration = _node.Log.MembershipAt(_node.Commit).ToWire(),
         };
-        if (_group.SharesDiskCondition() && _node.Log.Membership.Contains(ReplicaId.From(request.From)))
-            (reply.To, (reply.Boots, reply.Process)) = (request.From, NewestStartOf(ReplicaId.From(request.From)));
-        _settings.Peers.Send(request.From.Node, reply);
+        if (_group.SharesDiskCondition() && _node.Log.Membership.Contains(to))
+            (reply.To, (reply.Boots, reply.Process)) = (to.ToWire(), NewestStartOf(to));
+        _settings.Peers.Send(to.Node, reply);
     }
 
     // This is only advice. The replica still votes and follows if it is asked to.
@@ -68,7 +85,9 @@ internal sealed partial class ReplicaLoop
     {
         CompareOwnStart(reply);
         var members = Membership.From(reply.Configuration);
-        if (_node.Leader != ReplicaId.None || !reply.HasLeader || reply.Commit < _node.Commit || !members.Contains(ReplicaId.From(reply.From)))
+        var from = ReplicaId.From(reply.From);
+        bool followsAnother = _node.Leader != ReplicaId.None && _node.Leader != from;
+        if (followsAnother || !reply.HasLeader || reply.Commit < _node.Commit || !members.Contains(from))
             return;
         bool dismissed = !members.Contains(_settings.Self);
         if (dismissed == _dismissed)

@@ -21,6 +21,7 @@ internal sealed partial class RequestBook(
     public const string CatchingUp = "this replica is still catching up";
 
     private const int ForwardTicksMax = 50;
+    private const string Removed = "this replica is no longer a member of the metadata group";
     private const string NoRoom = "the metadata disk of the leader, or of most replicas, is full";
 
     private readonly SortedDictionary<ulong, (ulong Term, TaskCompletionSource<ProposeResult> Answer)> _proposed = [];
@@ -268,6 +269,18 @@ internal sealed partial class RequestBook(
             _proposed[index].Answer.TrySetResult(ProposeResult.Unknown("a snapshot replaced this part of the log"));
             _proposed.Remove(index);
         }
+    }
+
+    /// <summary>The group has removed this replica, so it will never see the entries that these requests wait for.</summary>
+    public void FailUncommitted()
+    {
+        foreach (ulong index in _proposed.Keys.Where(index => index > node.Commit).ToArray())
+        {
+            _proposed[index].Answer.TrySetResult(ProposeResult.Unknown(Removed));
+            _proposed.Remove(index);
+        }
+
+        RefuseWaitingReads(Removed);
     }
 
     /// <summary>The replica stops: nothing that waits has a definite answer.</summary>
