@@ -45,7 +45,7 @@ internal sealed class MetricsPage : IAsyncDisposable
             kestrel.AddServerHeader = false;
             kestrel.Limits.MaxConcurrentConnections = ConnectionsMax;
             kestrel.Limits.MaxRequestBodySize = 0;
-            kestrel.Listen(endpoint);
+            kestrel.Listen(endpoint, listen => listen.Use(ClosedConnectionReader.Before));
         });
         WebApplication app = builder.Build();
         if (token is not null)

@@ -93,6 +93,9 @@ internal sealed class RequestRecord
     /// <summary>Bytes of the request's body that were read.</summary>
     public long Received => _body?.Consumed ?? 0;
 
+    /// <summary>True if the request has a body, and a handler has begun to read it.</summary>
+    public bool WasBodyRead => _body is { WasRead: true };
+
     /// <summary>Bytes of the answer's body.</summary>
     public long Sent => _answer.Bytes;
 

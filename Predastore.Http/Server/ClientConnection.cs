@@ -51,6 +51,10 @@ internal sealed class ClientConnection : DefaultConnectionContext, IDuplexPipe, 
     public override void Abort(ConnectionAbortedException abortReason)
     {
         Close(abortReason);
+
+        // Set the token before this returns, because Kestrel may read again at once. Its callbacks run on another thread.
+        if (!_closed.IsCancellationRequested)
+            _ = _closed.CancelAsync();
         _unsent.Reader.CancelPendingRead();
     }
 

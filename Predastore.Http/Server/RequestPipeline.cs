@@ -80,10 +80,6 @@ internal sealed class RequestPipeline
         http.Response.Headers["x-amz-id-2"] = id;
         http.Response.Headers.Server = "Predastore";
         Http10Reader.RemoveAddedLength(http);
-
-        // Kestrel sends no 100 Continue for an empty body. botocore then misreads the next response on the connection, and hangs.
-        if (http.Request is { Headers.Expect.Count: > 0, ContentLength: 0 } && HttpProtocol.IsHttp11(http.Request.Protocol))
-            http.Response.Headers.Connection = "close";
         string raw = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         using TimedBody? body = TimedBody.Attach(http, _options.Limits.BodyIdle);
         RequestRecord record = _watch.Begin(http, body);
@@ -323,10 +319,8 @@ internal sealed class RequestPipeline
                 http.Response.Headers.Remove(name);
         }
 
-        // After a refusal a client that waits for 100-continue may or may not send the body. After contradicting lengths or a broken body, nobody
-        // knows where this request ends. So close the connection, or bytes of this request could be taken for the next one.
-        if ((HttpProtocol.IsHttp11(http.Request.Protocol) && http.Request.Headers.Expect.Count > 0)
-            || HeaderSection.IsAmbiguous(http.Request) || answer.Error.Code is "RequestTimeout" or "IncompleteBody")
+        // Nobody knows where a broken body ends, or one without a length. Its bytes could be taken for the next request.
+        if (answer.Error.Code is "RequestTimeout" or "IncompleteBody" or "MissingContentLength")
             http.Response.Headers.Connection = "close";
         if (answer.Error.Status is StatusCodes.Status500InternalServerError or StatusCodes.Status503ServiceUnavailable)
             WriteRetryAfter(http.Response.Headers);

@@ -115,10 +115,10 @@ public sealed class S3Endpoint : IAsyncDisposable
             gate, options, new RequestWatch(metrics, options, new ServerLogs(logs, gate.Identities)), keys, linkDoor, site);
         var links = new ConsoleLinks(options.IsConsolePlain, options.PublicUrl, () => PortOf(s3), () => PortOf(consolePort));
         var console = new ConsoleDoor(pipeline.HandleAsync, gate, links, options.Authority, options.Loggers.CreateLogger<ConsoleDoor>());
-        RequestDelegate serve = new TrustedProxies(options.TrustedProxies).Before(http
+        RequestDelegate serve = new TrustedProxies(options.TrustedProxies).Before(HttpFraming.Before(http
             => ConsoleDoor.IsFor(http) ? console.HandleAsync(http)
             : options.Console is not null && IsBrowserAtRoot(http.Request, options) ? links.SendToConsole(http)
-            : pipeline.HandleAsync(http));
+            : pipeline.HandleAsync(http)));
         app.Run(http => closing.ServeAsync(http, counted => idle.ServeAsync(counted, serve)));
         await app.StartAsync(cancel);
         Task running = jobs.RunAsync(watch is null ? [keys.Job] : [keys.Job, watch.Job], app.Lifetime.ApplicationStopping);
@@ -186,7 +186,11 @@ public sealed class S3Endpoint : IAsyncDisposable
             .Use(next => connection => idle.HoldAsync(connection, next)));
         ListenOptions? https = null, console = null, plain = null;
         if (options.Endpoint is not null)
-            kestrel.Listen(options.Endpoint, listen => UseHttps(https = listen, options).Use(Http10Reader.Before));
+        {
+            kestrel.Listen(options.Endpoint, listen
+                => UseHttps(https = listen, options).Use(Http10Reader.Before).Use(ClosedConnectionReader.Before));
+        }
+
         if (options.Console is not null)
         {
             kestrel.Listen(options.Console, listen =>
@@ -198,7 +202,7 @@ public sealed class S3Endpoint : IAsyncDisposable
                     UseHttps(listen, options);
                 }
 
-                listen.Use(ConsoleDoor.Mark);
+                listen.Use(ConsoleDoor.Mark).Use(ClosedConnectionReader.Before);
             });
         }
 
@@ -207,7 +211,7 @@ public sealed class S3Endpoint : IAsyncDisposable
             kestrel.Listen(options.Plain, listen =>
             {
                 (plain = listen).Protocols = HttpProtocols.Http1;
-                listen.Use(Http10Reader.Before);
+                listen.Use(Http10Reader.Before).Use(ClosedConnectionReader.Before);
             });
         }
 

@@ -1,0 +1,46 @@
+using Microsoft.AspNetCore.Http;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Server;
+
+/// <summary>
+/// Ends an HTTP/1 connection if client and server may disagree on where a message ends, whichever handler serves the request.
+/// Otherwise bytes of one request could be taken for the next one, or a truncated response for a complete one.
+/// </summary>
+internal static class HttpFraming
+{
+    public static RequestDelegate Before(RequestDelegate serve) => http =>
+    {
+        HttpRequest request = http.Request;
+        if (HeaderSection.IsAmbiguous(request))
+            http.Response.Headers.Connection = "close";
+        else if (request.Headers.Expect.Count > 0 && !HttpProtocol.IsHttp2(request.Protocol))
+            http.Response.OnStarting(CloseUnlessContinued, http);
+        return HttpProtocol.IsHttp10(request.Protocol) ? AbortOnFailureAsync(http, serve) : serve(http);
+    };
+
+    // A client that waited for 100 Continue in vain may or may not send its body. Kestrel sends none for an empty body either;
+    // botocore then misreads the next response on the connection, and hangs.
+    private static Task CloseUnlessContinued(object state)
+    {
+        var http = (HttpContext)state;
+        if (http.Response.StatusCode >= StatusCodes.Status300MultipleChoices || RequestRecord.Of(http) is not { WasBodyRead: true })
+            http.Response.Headers.Connection = "close";
+        return Task.CompletedTask;
+    }
+
+    // In HTTP/1.0, a response without a length ends with its connection. Kestrel closes that cleanly after an exception too.
+    private static async Task AbortOnFailureAsync(HttpContext http, RequestDelegate serve)
+    {
+        try
+        {
+            await serve(http);
+        }
+        catch when (http.Response.HasStarted)
+        {
+            http.Abort();
+            throw;
+        }
+    }
+}
