@@ -26,8 +26,6 @@ internal sealed partial class OpenSslHttps(
 {
     private const int DecryptBytesMax = 128 << 10;
 
-    private static readonly SslApplicationProtocol[] Protocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
-
     // Kestrel counts only the handshakes of SslStream. With the same names and descriptions, these are the same metrics.
     private readonly UpDownCounter<long> _active = kestrel.CreateUpDownCounter<long>(
         "kestrel.active_tls_handshakes", "{handshake}", "Number of TLS handshakes that are currently in progress on the server.");
@@ -40,7 +38,7 @@ internal sealed partial class OpenSslHttps(
         IDuplexPipe raw = connection.Transport;
         var input = new PipeBuffer(raw.Input);
         var output = new SocketGatherer(connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket);
-        using var session = OpenSslSession.ForClient(Protocols, name => certificateFor(connection, name));
+        using var session = OpenSslSession.ForClient(TlsFeatures.Protocols, name => certificateFor(connection, name));
         var stream = new OpenSslStream(session, input, output);
         if (await HandshakeAsync(connection, stream, input) is not { } agreed)
             return;
@@ -59,7 +57,6 @@ internal sealed partial class OpenSslHttps(
         try
         {
             await next(connection);
-            await plain.Output.CompleteAsync();
         }
         finally
         {

@@ -70,6 +70,13 @@ internal sealed class OpenSslWriter(
             await FlushAsync();
     }
 
+    /// <summary>Sends close_notify after all that was flushed.</summary>
+    public async ValueTask ShutdownAsync()
+    {
+        session.Shutdown(output);
+        await FlushAsync();
+    }
+
     public override void Complete(Exception? exception = null)
     {
     }

@@ -218,7 +218,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         return (options.IsConsolePlain ? plain : https, console);
     }
 
-    private static ListenOptions UseHttps(ListenOptions listen, S3EndpointOptions options)
+    private static IConnectionBuilder UseHttps(ListenOptions listen, S3EndpointOptions options)
     {
         SslStreamCertificateContext? only = options.CertificateFor is null
             ? SslStreamCertificateContext.Create(options.Certificate!, additionalCertificates: null, offline: true)
@@ -246,8 +246,9 @@ public sealed class S3Endpoint : IAsyncDisposable
             OnConnection = hello => ValueTask.FromResult(new SslServerAuthenticationOptions
             {
                 ServerCertificateContext = CertificateFor(hello.Connection, hello.ClientHelloInfo.ServerName),
+                ApplicationProtocols = [.. TlsFeatures.Protocols],
             }),
-        });
+        }).Use(TlsClosing.Before);
 
         SslStreamCertificateContext CertificateFor(ConnectionContext connection, string? name)
             => only ?? options.CertificateFor!(DialledBy(connection, name));

@@ -15,6 +15,10 @@ internal sealed class TlsFeatures(TlsAgreement? agreed)
     /// <summary>For a request through a proxy, whose version and cipher say nothing of the client's.</summary>
     public static readonly TlsFeatures Unknown = new(null);
 
+    /// <summary>The ALPN names that the server accepts, in the order of its preference.</summary>
+    public static readonly IReadOnlyList<SslApplicationProtocol> Protocols =
+        [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11, new("http/1.0")];
+
     public SslProtocols Protocol => agreed?.Version ?? SslProtocols.None;
 
     public TlsCipherSuite? NegotiatedCipherSuite => agreed?.Cipher;

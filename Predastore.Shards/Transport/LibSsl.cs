@@ -162,6 +162,9 @@ internal static unsafe partial class LibSsl
     public static partial int SSL_write(nint ssl, ReadOnlySpan<byte> bytes, int length);
 
     [LibraryImport(Ssl)]
+    public static partial int SSL_shutdown(nint ssl);
+
+    [LibraryImport(Ssl)]
     public static partial int SSL_get_error(nint ssl, int result);
 
     [LibraryImport(Ssl)]

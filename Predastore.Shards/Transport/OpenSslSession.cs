@@ -162,6 +162,19 @@ public sealed unsafe class OpenSslSession : IDisposable
         }
     }
 
+    /// <summary>Appends close_notify to the output. Nothing can be encrypted afterwards.</summary>
+    public void Shutdown(SocketGatherer output)
+    {
+        lock (_lock)
+        {
+            ThrowUnlessEstablished();
+            using OpenSslCallbacks.Loan loan = _callbacks.Lend(null, 0, output);
+            if (SSL_shutdown(_ssl) < 0)
+                _failure = TakeError();
+            ThrowIfUnusable();
+        }
+    }
+
     /// <summary>Throws if the input has ended within a record. Many peers close between records without close_notify.</summary>
     internal void EndInput()
     {

@@ -73,6 +73,9 @@ public sealed class ModelStore : IObjectStore, IDisposable
     /// <summary>Runs before the first bytes of an open version are read.</summary>
     public Action BeforeRead { get; set; } = () => { };
 
+    /// <summary>Runs when a piece of a download has been sent.</summary>
+    public Action AfterSlice { get; set; } = () => { };
+
     /// <summary>Done to every answer to a query: what only a store of another size would say.</summary>
     public Action<Query, QueryResult> Bend { get; set; } = (_, _) => { };
 
@@ -271,6 +274,7 @@ public sealed class ModelStore : IObjectStore, IDisposable
                 if ((await output.FlushAsync(cancel)).IsCompleted)
                     return;
                 Interlocked.Add(ref store._answered, slice.Length);
+                store.AfterSlice();
             }
         }
 

@@ -7,6 +7,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards.Transport;
@@ -22,6 +23,7 @@ public sealed class HttpsSpecs : IAsyncLifetime
 
     private readonly string _sessionFile = Path.GetTempFileName();
     private WireDoor _door = null!;
+    private string _request = Probe;
     private int _expectedRefusals;
 
     public static TheoryData<TlsEngine> Engines => [.. new[] { TlsEngine.SslStream, TlsEngines.Parse("auto")!.Value }.Distinct()];
@@ -34,8 +36,8 @@ public sealed class HttpsSpecs : IAsyncLifetime
     {
         File.Delete(_sessionFile);
         await _door.DisposeAsync();
-        Assert.Equal(_expectedRefusals, _door.Complaints.Count());
         Assert.All(_door.Complaints, line => Assert.Contains("refused a request", line));
+        Assert.Equal(_expectedRefusals, _door.Complaints.Count());
     }
 
     [Theory]
@@ -74,8 +76,26 @@ public sealed class HttpsSpecs : IAsyncLifetime
         // The probe speaks HTTP/1.1 even after it has chosen h2.
         _expectedRefusals = 1;
         Assert.Contains("ALPN protocol: h2", await OpenSslAsync("-ign_eof -alpn http/1.1,h2"));
+        Assert.Matches("(?s)ALPN protocol: http/1.0.*200 OK", await OpenSslAsync("-ign_eof -alpn http/1.0"));
         Assert.DoesNotContain("200 OK", await OpenSslAsync("-ign_eof -alpn other"));
         Assert.DoesNotContain("200 OK", await OpenSslAsync("-ign_eof -tls1_1 -cipher ALL:@SECLEVEL=0"));
+    }
+
+    [Theory]
+    [MemberData(nameof(Engines))]
+    public async Task Close_notify_should_follow_a_complete_response_and_never_an_aborted_one(TlsEngine engine)
+    {
+        const string Alert = "<<< [^\n]*close_notify";
+        await StartAsync(engine);
+        Assert.Equal(200, (await _door.Call("PUT", "/bucket/key", new byte[1 << 20]).SendAsync()).Status);
+        _request = _door.Call("GET", "/bucket").Head.Replace("HTTP/1.1", "HTTP/1.0", StringComparison.Ordinal);
+        Assert.Matches($"(?s)</ListBucketResult>.*{Alert}", await OpenSslAsync("-ign_eof -msg -tls1_3"));
+        Assert.Matches($"(?s)</ListBucketResult>.*{Alert}", await OpenSslAsync("-ign_eof -msg -tls1_2"));
+
+        _request = _door.Call("GET", "/bucket/key").Head;
+        _door.Store.AfterSlice = () => throw new S3Exception(S3Error.SlowDown);
+        Assert.DoesNotMatch(Alert, await OpenSslAsync("-ign_eof -msg"));
+        Assert.InRange(_door.Store.Answered, 1, (1 << 20) - 1);
     }
 
     [Theory]
@@ -241,7 +261,7 @@ public sealed class HttpsSpecs : IAsyncLifetime
         }
 
         // A refused client may have exited already.
-        Assert.True(await Record.ExceptionAsync(() => client.StandardInput.WriteAsync(Probe)) is null or IOException);
+        Assert.True(await Record.ExceptionAsync(() => client.StandardInput.WriteAsync(_request)) is null or IOException);
         string printed = await output.WaitAsync(Patience);
         Assert.Contains("CONNECTED", printed);
         return printed;
