@@ -28,6 +28,7 @@ internal sealed class NodeRewind
     {
         (_objects, _peers, _garbage, _stopping) = (objects, peers, new(objects.Maintenance, log), stopping);
         objects.Room.Ask = AskLeaderAsync;
+        service.WaitForRoom = (firstRefused, cancel) => objects.Room.WaitAsync(isMetadata: false, firstRefused, cancel);
         service.Handle(QuestionKinds.Room, async (input, output, _, cancel) =>
         {
             ReadOnlyMemory<byte> body =

@@ -16,7 +16,8 @@ internal sealed class DirectorySurvey(IDisk disk)
         string mirror = MirrorSettings.CopyOn(directory);
         long segments = Used(directory, SegmentStore.SegmentsFolder), mirrorReserve = Used(mirror, SpaceReserve.FileName);
         (use.StorageId, use.BytesLive) = (storageId, stats.LiveBytes);
-        use.BytesDead = Math.Max(0, Math.Min(stats.DeadBytes, segments - stats.LiveBytes));
+        use.BytesDead = stats.KeptHoleBytes
+            + Math.Max(0, Math.Min(stats.DeadBytes - stats.KeptHoleBytes, segments - stats.LiveBytes));
         use.BytesPreallocated += mirrorReserve + Math.Max(0, segments - stats.LiveBytes - use.BytesDead);
         use.BytesRaftHistory = Used(mirror, HistorySettings.FolderName);
         use.BytesCopies = Used(directory, StoredCopy.RootName)

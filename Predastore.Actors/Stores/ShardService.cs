@@ -29,6 +29,14 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
     /// <summary>Receives the time that each shard took to become durable.</summary>
     internal Action<TimeSpan>? CommitTimed { get; set; }
 
+    /// <summary>
+    /// Lets a shard that outgrows a full disk wait, and returns true if it should ask again. It takes the timestamp of the first
+    /// refusal. Without it, no shard waits.
+    /// </summary>
+    internal Func<long, CancellationToken, Task<bool>>? WaitForRoom { get; set; }
+
+    internal TimeProvider Time => _time;
+
     /// <summary>Makes a storage id available, or replaces its actor after a restart of the actor system.</summary>
     public void Serve(StoreHandle store)
     {

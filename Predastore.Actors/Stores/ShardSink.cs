@@ -8,6 +8,7 @@ internal sealed class ShardSink(ShardService service, StoreHandle store, ExtentW
 {
     // Null for a disk in memory.
     private readonly ShardCollector? _collector = store.Threads is { } threads ? new(writer, threads, WriteBuffers.Shared) : null;
+    private long _receivedBytes;
     private bool _committed;
 
     public Memory<byte> GetBuffer() => _collector?.GetBuffer() ?? default;
@@ -16,6 +17,8 @@ internal sealed class ShardSink(ShardService service, StoreHandle store, ExtentW
     {
         try
         {
+            if (writer.NeedsAdmission(_receivedBytes += sealedBytes.Length))
+                await AdmitAsync(cancel).ConfigureAwait(false);
             if (_collector is null)
                 await writer.WriteAsync(sealedBytes, cancel).ConfigureAwait(false);
             else
@@ -55,6 +58,31 @@ internal sealed class ShardSink(ShardService service, StoreHandle store, ExtentW
         CommitOutcome.LengthMismatch => ShardError.Mismatch,
         _ => ShardError.Refused,
     };
+
+    // The size hint of a compressed upload is an estimate, and a chunked upload has none. The gateway cannot repeat what it has
+    // streamed, and the client's retry would fail at the same byte, so the shard waits for room where it is.
+    private async Task AdmitAsync(CancellationToken cancel)
+    {
+        for (long began = service.Time.GetTimestamp(); ;)
+        {
+            try
+            {
+                await store.LookUpAsync(Admit, cancel).ConfigureAwait(false);
+                return;
+            }
+            catch (ShardException refusal) when (refusal.Error == ShardError.Full && service.WaitForRoom is { } wait)
+            {
+                if (!await wait(began, cancel).ConfigureAwait(false))
+                    throw;
+            }
+        }
+
+        bool Admit()
+        {
+            store.Store.Admit(writer, _receivedBytes);
+            return true;
+        }
+    }
 
     private async ValueTask FlushAsync(CancellationToken cancel)
     {

@@ -28,7 +28,8 @@ internal static class SpaceStatusOf
             (volume.GarbageBacklog, true, "uncollected garbage takes", "Check for offline nodes, long backups and paused jobs."),
             (volume.Garbage - volume.GarbageBacklog, true, "deleted data takes", "Compaction frees deleted data."),
             (volume.Metadata, false, "metadata takes", "Delete small objects, or use a larger disk."),
-            (volume.Other, false, "other files take", "Remove files of other programs from the file system."),
+            (volume.Other, false, "other files take",
+                "Remove files of other programs or snapshots from the file system. If there are none, this is its own overhead."),
             (volume.Reserve, false, "the reserve takes", "Lower the disk reserve, or use a larger disk."),
         ];
         var named = uses.OrderByDescending(use => use.Bytes)

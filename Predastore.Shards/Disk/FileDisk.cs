@@ -96,8 +96,11 @@ public sealed class FileDisk : IDisk
         if (NativeSpace.Of(path) is { } space)
             return space;
         var drive = new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(Path.GetFullPath(path))! : path);
-        return new DiskSpace(drive.TotalSize, drive.AvailableFreeSpace);
+        return DiskSpace.Reported(1, (ulong)drive.TotalSize, (ulong)drive.TotalFreeSpace, (ulong)drive.AvailableFreeSpace);
     }
+
+    /// <inheritdoc/>
+    public void SyncFileSystem(string path) => NativeDisk.SyncFileSystem(path);
 
     /// <inheritdoc/>
     public long UsedBytes(string path) => new FileBlocks().BytesOf(path);

@@ -47,6 +47,11 @@ public interface IDisk
     /// <summary>Space of the file system below <paramref name="path"/>.</summary>
     DiskSpace Space(string path);
 
+    /// <summary>Makes <see cref="Space"/> show all earlier writes and deletions. It may take long, and never fails.</summary>
+    void SyncFileSystem(string path)
+    {
+    }
+
     /// <summary>The space that a file, or all files below a directory, take up without holes. 0 if the path is missing.</summary>
     long UsedBytes(string path);
 

@@ -106,6 +106,15 @@ internal static partial class NativeDisk
         }
     }
 
+    // An error may be that of any program's file. Each of our files learns of its own errors from its own sync.
+    public static void SyncFileSystem(string path)
+    {
+        if (!OperatingSystem.IsLinux() || Open(path, OpenReadOnly | OpenCloseOnExecLinux) is not (>= 0 and var descriptor))
+            return;
+        _ = SyncFs(descriptor);
+        _ = Close(descriptor);
+    }
+
     /// <summary>False where the platform or the file system has no such call.</summary>
     public static bool TryAllocate(SafeFileHandle handle, string path, long offset, long length) =>
         TryFallocate(handle, path, 0, offset, length);
@@ -146,6 +155,9 @@ internal static partial class NativeDisk
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int FSync(int descriptor);
+
+    [LibraryImport("libc", EntryPoint = "syncfs")]
+    private static partial int SyncFs(int descriptor);
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Open(string path, int flags);

@@ -45,6 +45,8 @@ public sealed class ReservingDisk(
 
     public DiskSpace Space(string path) => Ledger.Measure(path);
 
+    public void SyncFileSystem(string path) => inner.SyncFileSystem(path);
+
     public long UsedBytes(string path) => inner.UsedBytes(path);
 
     public long PolledBytes(string path) => inner.PolledBytes(path);

@@ -77,8 +77,9 @@ public sealed class RocksKvFactory : IOrderedKvFactory
         _disk.CreateDurableDirectory(directory);
         RocksLogCheck.RequireOwnRecords(directory);
         options = RocksClaim.Fit(options, _disk.Space(directory).TotalBytes);
-        // On a full disk, preallocation would use up what the reserve lends.
-        var preallocates = ReservesRoom && _disk.Space(directory).FreeBytes >= PreallocationFreeBytesMin;
+        // On a full disk, preallocation would use up what the reserve lends. Btrfs would keep what a file does not need.
+        var preallocates = ReservesRoom
+            && _disk.Space(directory) is { FreeBytes: >= PreallocationFreeBytesMin, FreesWholeExtents: false };
         var native = new RocksOptions(
             options, $"create_if_missing=true; max_open_files={KvSizes.OpenFilesMin}; allow_fallocate={(preallocates ? 1 : 0)}");
         RocksKvThreads.Enter();

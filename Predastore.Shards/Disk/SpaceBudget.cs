@@ -49,6 +49,9 @@ public readonly record struct SpaceBudget(DiskSpace Space)
     // A larger database is compacted piece by piece.
     private const long WorkBytesMax = 4L << 30;
 
+    // Enough for the index to record a compaction.
+    private const long LastBytesMax = 64L << 20;
+
     /// <summary>The configured reserve, or 5 % of the file system up to 10 GiB.</summary>
     public long ReserveBytes => Space.ReserveBytes ?? Math.Min(Space.TotalBytes / 20, DefaultReserveBytesMax);
 
@@ -56,6 +59,9 @@ public readonly record struct SpaceBudget(DiskSpace Space)
     /// Kept free on top of the reserve. Deleting all objects writes their rows again as history, and so does a compaction.
     /// </summary>
     public long WorkBytes => Math.Min(2 * Space.MetadataBytes, WorkBytesMax);
+
+    /// <summary>What compaction may take if deletions alone free nothing, so that it would wait at its floor for ever.</summary>
+    public long LastResortRoom => LacksInodes(8) ? 0 : Math.Max(0, Space.FreeBytes - Math.Min(ReserveBytes / 10, LastBytesMax));
 
     /// <summary>Measures the file system of a path.</summary>
     /// <exception cref="IOException">The disk fails.</exception>

@@ -25,6 +25,9 @@ public sealed class SpaceReserve(IDisk disk, string directory, Func<bool> mayGro
     private long _allocatedBytes;
     private int _loans;
 
+    // Btrfs frees only whole extents, so there the file consists of small ones.
+    private long _pieceBytes = long.MaxValue;
+
     /// <summary>The size of the reserve of a directory; 0 without one.</summary>
     public static long BytesIn(IDisk disk, string directory)
     {
@@ -60,6 +63,7 @@ public sealed class SpaceReserve(IDisk disk, string directory, Func<bool> mayGro
             {
                 long lent = Volatile.Read(ref _lentByAllBytes);
                 DiskSpace space = disk.Space(directory);
+                _pieceBytes = space.FreesWholeExtents ? SlackBytes / 2 : long.MaxValue;
                 long free = space.FreeBytes - Math.Max(lent, Volatile.Read(ref _lentByAllBytes));
                 if (free < bytes + SlackBytes)
                     return Lend(bytes);
@@ -117,8 +121,13 @@ public sealed class SpaceReserve(IDisk disk, string directory, Func<bool> mayGro
             return;
         using IDiskFile file = disk.Open(_path, disk.Exists(_path) ? DiskOpenMode.Existing : DiskOpenMode.CreateNew);
 
+        // An earlier version has made it one extent.
+        if (_allocatedBytes == 0 && _pieceBytes < file.Length && file.Length <= length)
+            file.SetLength(0);
+
         // From the start, because a copy of the directory may have made the file sparse.
-        file.Allocate(0, Math.Max(length, file.Length));
+        for (long at = 0, end = Math.Max(length, file.Length); at < end; at += Math.Min(_pieceBytes, end - at))
+            file.Allocate(at, Math.Min(_pieceBytes, end - at));
         _allocatedBytes = file.Length;
     }
 
@@ -145,9 +154,9 @@ public sealed class SpaceReserve(IDisk disk, string directory, Func<bool> mayGro
     }
 
     // Tries instead of asking for the free space, because root may use blocks that do not count as free.
-    private static void TakeBack(IDiskFile file, long length)
+    private void TakeBack(IDiskFile file, long length)
     {
-        for (long step = length - file.Length; step >= BlockBytes && file.Length < length;)
+        for (long step = Math.Min(_pieceBytes, length - file.Length); step >= BlockBytes && file.Length < length;)
         {
             try
             {

@@ -36,6 +36,9 @@ public sealed class MonitoredDisk(IDisk inner) : IDisk
 
     public DiskSpace Space(string path) => Watch(path, () => inner.Space(path));
 
+    // It also waits for the files of other programs.
+    public void SyncFileSystem(string path) => inner.SyncFileSystem(path);
+
     // A walk of many files may take long on a healthy disk.
     public long UsedBytes(string path) => inner.UsedBytes(path);
 

@@ -42,6 +42,7 @@ public sealed class ExtentWriter : IDisposable
         _store = store;
         Id = id;
         Request = request;
+        AdmittedBytes = request.SizeHint;
     }
 
     private enum State
@@ -73,6 +74,12 @@ public sealed class ExtentWriter : IDisposable
 
     /// <summary>The bytes of the shard that have their space. Guarded by the lock of the store.</summary>
     internal long AllocatedBytes { get; set; }
+
+    /// <summary>The bytes of the shard that the store has agreed to take. Guarded by the lock of the store.</summary>
+    internal long AdmittedBytes { get; set; }
+
+    /// <summary>True if the shard needs <see cref="SegmentStore.Admit"/> to reach this length. Any thread may ask.</summary>
+    public bool NeedsAdmission(long bytes) => bytes > Math.Max(AdmittedBytes, AllocatedBytes);
 
     /// <summary>Appends sealed bytes. The buffer is the caller's again when the task has ended.</summary>
     /// <exception cref="StoreFullException">The disk is full.</exception>

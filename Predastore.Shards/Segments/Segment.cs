@@ -55,7 +55,7 @@ internal sealed class Segment
     /// <summary>Footprint of committed extents. Guarded by the store's lock.</summary>
     public long LiveBytes { get; set; }
 
-    /// <summary>Dead bytes whose blocks the file system has got back. Set only while the store opens.</summary>
+    /// <summary>Dead bytes that are punched out; see <see cref="KeptHoles"/>. Set only while the store opens.</summary>
     public long FreedBytes
     {
         get => Volatile.Read(ref _freedBytes);
@@ -71,6 +71,12 @@ internal sealed class Segment
                 return _postponed.Sum(range => range.Length) + _pendingPunches.Sum(range => range.Length);
         }
     }
+
+    /// <summary>True once the file takes no new readers.</summary>
+    public bool IsRetired => Volatile.Read(ref _retired);
+
+    /// <summary>True once the last reader of a retired file has left.</summary>
+    public bool IsClosed => Volatile.Read(ref _users) < 0;
 
     /// <summary>True if the end of a read may punch a hole, or close the file.</summary>
     public bool WaitsForReaders => _retired || _pendingPunches.Count > 0;

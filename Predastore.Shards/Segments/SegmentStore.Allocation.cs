@@ -227,14 +227,14 @@ public sealed partial class SegmentStore
         var target = Math.Max(end, Math.Min(end + ahead, _options.SegmentBytesMax));
         try
         {
-            segment.File.Allocate(segment.AllocatedEnd, target - segment.AllocatedEnd);
+            _meter.Allocate(segment.File, segment.AllocatedEnd, target - segment.AllocatedEnd);
             segment.AllocatedEnd = target;
         }
         catch (DiskFullException) when (target > end)
         {
             try
             {
-                segment.File.Allocate(segment.AllocatedEnd, end - segment.AllocatedEnd);
+                _meter.Allocate(segment.File, segment.AllocatedEnd, end - segment.AllocatedEnd);
                 segment.AllocatedEnd = end;
             }
             catch (DiskFullException e)

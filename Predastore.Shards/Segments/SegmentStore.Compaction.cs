@@ -4,15 +4,6 @@ using Predastore.Shards.Protocol;
 
 namespace Predastore.Shards.Segments;
 
-/// <summary>What a <see cref="SegmentStore.CompactStep"/> did.</summary>
-/// <param name="CopiedBytes">Footprint of the extents moved.</param>
-/// <param name="More">True if another step would find work at once; not while the verifier cannot tell.</param>
-/// <param name="NoRoom">True if the disk is too full to go on: no segment's living fit on it, or it filled up in the middle.</param>
-/// <param name="Damaged">
-/// Shards that cannot be read, or of a fenced segment and not verified: they stay where they are, to be healed.
-/// </param>
-public sealed record CompactionStep(long CopiedBytes, bool More, bool NoRoom, IReadOnlyList<ShardRow> Damaged);
-
 /// <content>
 /// Compaction: copy live extents verbatim to the end of the store, sync, swap the rows that still point at the source, unlink
 /// the source, which its readers keep open. Sealed bytes are moved, never opened, except out of a fenced segment. The source gives
@@ -29,6 +20,7 @@ public sealed partial class SegmentStore
     private readonly Lock _compactLock = new();
     private Segment? _source;
     private long _sourceOffset;
+    private bool _isTrial;
 
     /// <summary>
     /// Moves about <paramref name="maxBytes"/> out of the segment that gives back the most, at least one extent. Fenced segments
@@ -46,11 +38,13 @@ public sealed partial class SegmentStore
             RecordSequence();
             foreach (var segment in _segments.Values.OrderBy(s => s.Number))
                 segment.PunchPostponed();
+            _meter.Settle(_space);
             var damaged = new List<ShardRow>();
             var noRoom = false;
             if (_source is null || (_source.Fence is not null && verifier is null) || !Fits(_source))
             {
                 _source = PickSource(verifier is not null, out noRoom);
+                _isTrial = _source is null && (_source = PickTrial()) is not null;
                 _sourceOffset = 0;
             }
             if (_source is not { } source)
@@ -86,7 +80,7 @@ public sealed partial class SegmentStore
             {
                 foreach (var move in moves)
                     EndMove(move);
-                source.Release(Segment.AllExtents);
+                _meter.Release(source, _isTrial);
             }
         }
     }
@@ -105,7 +99,7 @@ public sealed partial class SegmentStore
             var room = sources.Count == 0 ? 0 : RoomForCopies();
             var source = sources.Where(s => s.LiveBytes <= room)
                 .OrderBy(s => s.Fence is null ? 1 : 0)
-                .ThenBy(s => (double)s.LiveBytes / Math.Max(1, s.Tail - s.FreedBytes))
+                .ThenBy(s => (double)s.LiveBytes / Math.Max(1, HeldBytes(s)))
                 .ThenBy(s => s.Number)
                 .FirstOrDefault();
             noRoom = source is null && sources.Count > 0;
@@ -113,10 +107,32 @@ public sealed partial class SegmentStore
         }
     }
 
+    // The oldest segment that would be worth compacting if the file system had kept its holes. Earlier versions wrote the oldest.
+    private Segment? PickTrial()
+    {
+        lock (_lock)
+        {
+            if ((_space == SpaceState.Normal && !_meter.IsLate) || !_meter.Holes.CountIdleStep())
+                return null;
+            var room = RoomForCopies();
+            var trial = _segments.Values
+                .Where(s => s is { Sealed: true, Reservations: 0, Stuck: false, Fence: null } && s.LiveBytes <= room
+                    && s.FreedBytes >= s.Tail / 10 && s.LiveBytes * 100 < HeldBytes(s, _meter.Holes.ShareMax) * LivePercentMax())
+                .MinBy(s => s.Number);
+            if (trial is not null)
+                _meter.Holes.BeginTrial();
+            return trial;
+        }
+    }
+
+    // What the extents of a segment take on the disk, live or dead.
+    private long HeldBytes(Segment segment, double? keptShare = null)
+        => segment.Tail - SegmentHeader.Bytes - (long)(segment.FreedBytes * (1 - (keptShare ?? _meter.Holes.Share)));
+
     private long ReclaimableBytes(Segment segment)
         => segment is { Sealed: true, Reservations: 0, Stuck: false } && IsWorthIt(segment)
             && segment.LiveBytes <= LastRoomForCopies
-            ? segment.Tail - SegmentHeader.Bytes - segment.FreedBytes - segment.LiveBytes
+            ? HeldBytes(segment) - segment.LiveBytes
             : segment.UnpunchedBytes;
 
     private bool Fits(Segment source)
@@ -125,7 +141,7 @@ public sealed partial class SegmentStore
             return source.LiveBytes <= RoomForCopies();
     }
 
-    private long LastRoomForCopies => Budget.Room(SpaceUse.Maintenance);
+    private long LastRoomForCopies => _meter.Holes.Share > 0 ? Budget.LastResortRoom : Budget.Room(SpaceUse.Maintenance);
 
     /// <summary>Bytes above the floor.</summary>
     private long RoomForCopies()
@@ -137,11 +153,11 @@ public sealed partial class SegmentStore
         }
     }
 
-    // Holes take no space, so copying around them only saves a file.
+    // Copying around holes that take no space only saves a file.
     private bool IsWorthIt(Segment segment)
     {
         var bytes = segment.Tail - SegmentHeader.Bytes;
-        return segment.LiveBytes * 100 < (bytes - segment.FreedBytes) * LivePercentMax()
+        return segment.LiveBytes * 100 < HeldBytes(segment) * LivePercentMax()
             || (_segments.Count > _options.SparseSegmentsMax
                 && segment.LiveBytes * 100 < bytes * _options.CompactBelowLivePercent);
     }

@@ -223,8 +223,13 @@ public sealed partial class SegmentStore
                 + $"segment {header.Number:x8}: move it back to its own directory");
         }
         // The rest is space that was reserved ahead, and extents that nobody committed. It is never used again.
-        if (mayCut && file.Length > end)
+        if (mayCut && file.Length is var length && length > end)
+        {
             file.SetLength(end);
+
+            // Btrfs may keep what was cut off, as it keeps a hole.
+            end = _disk.Space(path).FreesWholeExtents ? length : end;
+        }
         segment.Tail = segment.AllocatedEnd = Math.Max(end, SegmentHeader.Bytes);
 
         // Holes of earlier runs must not count as dead space, or compaction would copy the segment and free nothing.

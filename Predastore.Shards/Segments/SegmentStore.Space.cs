@@ -12,6 +12,7 @@ public sealed partial class SegmentStore
     private const long PromisedBytesMax = 64 << 20;
 
     private readonly RefusedShards _refused = new();
+    private readonly SpaceMeter _meter;
     private SpaceState _space;
     private DiskSpace _lastSpace;
     private int _checksLeft;
@@ -28,14 +29,14 @@ public sealed partial class SegmentStore
 
     // What the shards that are being written have yet to allocate. Other directories on the file system have about as many.
     private long PromisedBytes => Directories * _reservations.Values.Sum(
-        writer => Math.Clamp(writer.Request.SizeHint - writer.AllocatedBytes, 0, PromisedBytesMax));
+        writer => Math.Clamp(writer.AdmittedBytes - writer.AllocatedBytes, 0, PromisedBytesMax));
 
     /// <summary>Asks the file system how full it is.</summary>
     public SpaceState RefreshSpace()
     {
         lock (_lock)
         {
-            _lastSpace = _disk.Space(_options.Directory);
+            _lastSpace = _meter.Measure();
             _checksLeft = ChecksPerRefresh;
             if (!Budget.Allows(SpaceUse.Shards))
                 return _space = SpaceState.Full;
@@ -53,7 +54,35 @@ public sealed partial class SegmentStore
             $"disk {_options.StorageId} is full: its file system is out of space or inodes, or over its quota", e);
     }
 
-    // A shard that will not fit is refused at its start, because only then can its upload wait for room.
+    /// <summary>Admits more of a shard that outgrows its size hint. After a refusal it may wait for room, and ask again.</summary>
+    /// <param name="writer">The shard.</param>
+    /// <param name="bytes">The length that it is about to reach.</param>
+    /// <exception cref="StoreFullException">The disk is full.</exception>
+    public void Admit(ExtentWriter writer, long bytes)
+    {
+        lock (_lock)
+        {
+            // Nobody knows how long the shard gets. Asking for a quarter more keeps both the waits and the evicted history small.
+            long next = Math.Max(_options.FirstStepBytes, bytes / 4);
+            if (RefreshSpace() == SpaceState.Full)
+            {
+                _refused.Refuse(ShardsHere(writer.Request) * _options.FirstStepBytes);
+                throw Refusal(writer.Request with { SizeHint = next });
+            }
+            _refused.Accept(ShardsHere(writer.Request) * next);
+            writer.AdmittedBytes = bytes + _options.FirstStepBytes;
+        }
+    }
+
+    private SegmentBytes CountBytes()
+    {
+        var all = _segments.Values;
+        long ahead = _active is { Sealed: false } active ? active.AllocatedEnd - active.Tail : 0;
+        long unwritten = _reservations.Values.Sum(writer => Math.Max(0, writer.AllocatedBytes - writer.Written));
+        return new(all.Sum(s => s.Tail - s.FreedBytes) + ahead, unwritten + ahead, all.Sum(s => s.FreedBytes));
+    }
+
+    // A shard that will not fit is refused at its start, because only then can its upload choose another disk.
     private void AdmitShard(in ExtentRequest request)
     {
         if (_space != SpaceState.Normal || --_checksLeft < 0 || WillGrow(request) || !HasRoomFor(request))
@@ -71,8 +100,8 @@ public sealed partial class SegmentStore
     {
         if (_space != SpaceState.Normal || --_checksLeft < 0)
             RefreshSpace();
-        if (!Budget.Allows(writer.Written < writer.Request.SizeHint ? SpaceUse.Metadata : SpaceUse.Shards))
-            throw Refusal(writer.Request);
+        if (!Budget.Allows(writer.Written < writer.AdmittedBytes ? SpaceUse.Metadata : SpaceUse.Shards))
+            throw Refusal(writer.Request with { SizeHint = Math.Max(writer.AdmittedBytes, writer.Written + StepOf(writer)) });
     }
 
     // How many shards of the object this file system may get.

@@ -66,6 +66,7 @@ public sealed partial class SegmentStore : IDisposable
         _options = options;
         _sequenceFile = new SequenceFile(disk, options.Directory);
         _segmentsPath = Path.Combine(options.Directory, SegmentsFolder);
+        _meter = new SpaceMeter(disk, options.Directory, _lock, CountBytes);
     }
 
     /// <summary>The health of its disk. A store that was opened without one is always sound.</summary>
@@ -115,18 +116,20 @@ public sealed partial class SegmentStore : IDisposable
                 // The folder may be gone, which LookForFiles reports.
             }
 
+            var kept = (long)(all.Sum(s => s.FreedBytes) * _meter.Holes.Share);
             return new StoreStats(
                 _space,
                 _lastSpace,
                 all.Count,
                 all.Count(s => s.Fence is not null),
                 live,
-                all.Sum(s => s.Tail - SegmentHeader.Bytes - s.FreedBytes) - live,
+                all.Sum(s => s.Tail - SegmentHeader.Bytes - s.FreedBytes) + kept - live,
                 _shards,
                 _reservations.Count,
                 _failure)
             {
-                ReclaimableBytes = all.Sum(ReclaimableBytes),
+                KeptHoleBytes = kept,
+                ReclaimableBytes = all.Sum(ReclaimableBytes) + _meter.UnseenFreedBytes,
                 RefusedBytes = _refused.Largest == 0
                     ? default
                     : (_refused.Smallest + PromisedBytes, _refused.Largest + PromisedBytes),
@@ -174,35 +177,4 @@ public sealed partial class SegmentStore : IDisposable
     }
 
     private string SegmentPath(uint number) => Path.Combine(_segmentsPath, $"{number:x8}{SegmentExtension}");
-}
-
-/// <summary>What <see cref="SegmentStore.Open"/> found.</summary>
-/// <param name="Shards">Rows of the index.</param>
-/// <param name="BrokenShards">Rows whose segment is missing or too short; they are not readable.</param>
-/// <param name="SegmentsRemoved">Files without a live extent, deleted.</param>
-/// <param name="SegmentsFenced">Files with a damaged header, to be copied out.</param>
-/// <param name="TailInDoubt">True if the disk failed during the replay, so that the newest shards may be missing.</param>
-/// <param name="RecoveredShards">Complete shards that the index lacked, and has now.</param>
-public sealed record OpenReport(
-    long Shards, long BrokenShards, int SegmentsRemoved, int SegmentsFenced, bool TailInDoubt = false, int RecoveredShards = 0);
-
-/// <summary>Numbers of a store.</summary>
-/// <param name="Space">How full the disk is.</param>
-/// <param name="Disk">The same in bytes.</param>
-/// <param name="Segments">Files.</param>
-/// <param name="FencedSegments">Files whose sync failed or whose header is damaged.</param>
-/// <param name="LiveBytes">Footprint of committed extents.</param>
-/// <param name="DeadBytes">Handed out, not live, and not given back to the file system: aborted, deleted, or being written.</param>
-/// <param name="Shards">Committed shards, every attempt.</param>
-/// <param name="Reservations">Shards being written.</param>
-/// <param name="Failure">Why the store takes no writes, or null.</param>
-public sealed record StoreStats(
-    SpaceState Space, DiskSpace Disk, int Segments, int FencedSegments, long LiveBytes, long DeadBytes, long Shards, int Reservations,
-    string? Failure)
-{
-    /// <summary>The dead bytes that hole punching and compaction will free without further deletions.</summary>
-    public long ReclaimableBytes { get; init; }
-
-    /// <summary>The room that the smallest and the largest of the lately refused shards need; zeros if none was refused.</summary>
-    public (long Smallest, long Largest) RefusedBytes { get; init; }
 }

@@ -165,6 +165,37 @@ public sealed class ShardServiceSpecs : IAsyncDisposable
         Assert.Equal(reader.Row.Shard, await verifier.Asked.Task.WaitAsync(Patience));
     }
 
+    [Theory]
+    [InlineData(-1, true)]
+    [InlineData(1000, true)]
+    [InlineData(1000, false)]
+    public async Task Shard_that_outgrows_its_hint_should_wait_for_room(long hint, bool isRoomComing)
+    {
+        const int Mib = 1 << 20, Length = 24 * Mib;
+        (_disk.CapacityBytes, _disk.ReserveBytes) = (24 * Mib, 16 * Mib);
+        List<long> lacking = [];
+        _service.Serve(new StoreHandle(Id, _store, Actor(_system)));
+        _service.WaitForRoom = (_, _) =>
+        {
+            StoreStats stats = _store.Stats();
+            lacking.Add(stats.RefusedBytes.Largest - (stats.Disk.FreeBytes - _disk.ReserveBytes.Value));
+            _disk.CapacityBytes += lacking[^1];
+            return Task.FromResult(isRoomComing);
+        };
+        await using IShardSink sink = await _service.BeginPutAsync(Put(1) with { SizeHint = hint }, Peer, CancellationToken.None);
+
+        Exception? failure = await Record.ExceptionAsync(async () =>
+        {
+            for (int written = 0; written < Length; written += Mib)
+                await sink.WriteAsync(new byte[Mib], CancellationToken.None);
+            await sink.CommitAsync(Length, 5, CancellationToken.None);
+        });
+
+        Assert.Equal(isRoomComing ? null : ShardError.Full, ((ShardException?)failure)?.Error);
+        Assert.InRange(lacking.Count, 1, isRoomComing ? 4 : 1);
+        Assert.All(lacking, bytes => Assert.InRange(bytes, Mib, Length));
+    }
+
     private async Task<byte[]> CommitAsync()
     {
         byte[] content = [.. Enumerable.Range(0, 1000).Select(i => (byte)i)];

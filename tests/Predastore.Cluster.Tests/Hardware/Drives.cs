@@ -63,6 +63,13 @@ internal sealed class Drives : IDisposable
         return $"{counts[2]}/{counts[6]}";
     }
 
+    /// <summary>The free space of a drive, with all changes so far.</summary>
+    public async Task<long> FreeBytesAsync(int drive)
+    {
+        await NetworkNamespace.RunAsync(Enter, $"sync -f {PathOf(drive)}");
+        return new DriveInfo($"/proc/{_holder.Id}/root{PathOf(drive)}").TotalFreeSpace;
+    }
+
     public Task BeginAsync(int drive, DriveFault fault) => RunAsync("begin", $"{drive}", $"{fault}");
 
     public Task EndAsync(int drive, DriveFault fault) => RunAsync("end", $"{drive}", $"{fault}");

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Makes and breaks the drives of one hardware test, inside its private mount namespace. Drive N is mounted at ROOT/dN.
-#   drives.sh ROOT ext4|xfs hold COUNT           mounts the drives, and releases them when its input ends
+#   drives.sh ROOT ext4|xfs|btrfs hold COUNT     mounts the drives, and releases them when its input ends
 #   drives.sh ROOT ext4|xfs begin|end N FAULT
 #   drives.sh ROOT ext4|xfs replace N            puts an empty drive in its place
 set -euo pipefail
@@ -11,7 +11,10 @@ drive=$root/d$number
 # The loop device detaches itself when the file system is unmounted and its last file is closed.
 attach() {
   local options=loop,errors=remount-ro,noinit_itable
-  [[ $type == ext4 ]] || options=loop,nouuid
+  case $type in
+    xfs) options=loop,nouuid ;;
+    btrfs) options=loop ;;
+  esac
   mount -t "$type" -o "$options" "$root/images/$1" "$root/d$1"
 }
 
@@ -24,6 +27,7 @@ create() {
   case $type in
     ext4) mkfs.ext4 -q -m 0 -N 2048 -E lazy_journal_init "$image" ;;
     xfs) mkfs.xfs -q -i size=2048,maxpct=1 "$image" ;;
+    btrfs) mkfs.btrfs -q "$image" > /dev/null ;;
   esac
   attach "$1"
 }

@@ -23,6 +23,9 @@ internal sealed class OneServer : IDisposable
     public Dictionary<string, string> Variables { get; } =
         new() { ["MINIO_ROOT_USER"] = User, ["MINIO_ROOT_PASSWORD"] = Password };
 
+    /// <summary>A command that runs the server, such as one that enters a mount namespace.</summary>
+    public IReadOnlyList<string>? Prefix { get; set; }
+
     /// <summary>Each start has another one.</summary>
     public string Host => _network.Host(_starts);
 
@@ -37,7 +40,8 @@ internal sealed class OneServer : IDisposable
     {
         _process?.Dispose();
         _starts = (_starts % 100) + 1;
-        _process = S3dProcess.Start(Logs, ["server", .. words, "--address", $"{Host}:9000"], this["log"], Variables);
+        _process = S3dProcess.Start(
+            Logs, ["server", .. words, "--address", $"{Host}:9000"], this["log"], Variables, prefix: Prefix);
     }
 
     public async Task StartAsync(params string[] words)

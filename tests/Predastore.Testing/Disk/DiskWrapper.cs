@@ -23,5 +23,7 @@ public abstract class DiskWrapper(IDisk inner) : IDisk
 
     public virtual DiskSpace Space(string path) => inner.Space(path);
 
+    public virtual void SyncFileSystem(string path) => inner.SyncFileSystem(path);
+
     public long UsedBytes(string path) => inner.UsedBytes(path);
 }
