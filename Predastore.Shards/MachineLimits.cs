@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Numerics;
 
 namespace Predastore.Shards;
@@ -24,7 +23,7 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
 
     /// <summary>The limits of this process. They are read at the first use, after the file limit was raised.</summary>
     public static MachineLimits Current
-        => field ??= new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, Environment.ProcessorCount, ReadOpenFiles());
+        => field ??= Of(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, Environment.ProcessorCount, ProcessLimits.Read());
 
     /// <summary>The memory beyond what an idle server needs.</summary>
     public long SpareBytes => Math.Max(SpareBytesMin, HeapBytes - ProgramBytes);
@@ -35,11 +34,14 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
     /// <summary>For the connection buffers of uploads, running or queued. Few of them are full at the same time.</summary>
     public long UploadRequestBytes => SpareBytes;
 
-    /// <summary>For each of downloads, copies with large request documents, and the remaining requests.</summary>
+    /// <summary>For each of downloads, listings, copies with large request documents, and the remaining requests.</summary>
     public long OtherRequestBytes => SpareBytes / 2;
 
     /// <summary>For the caches and in-memory tables of RocksDB, which are outside the heap.</summary>
     public long DatabaseBytes => SpareBytes / 4;
+
+    /// <summary>For each cache of parsed settings and policies.</summary>
+    public int RuleCacheBytes => (int)Math.Min(SpareBytes / 8, AmpleBytes);
 
     /// <summary>For the unused arrays of <see cref="TransferArrays"/>.</summary>
     public long PooledBytes => Math.Min(UploadBytes, Math.Max(AmpleBytes, SpareBytes / 16));
@@ -88,6 +90,11 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
     /// <summary>The shards that a node receives at once. It leaves room for healing, and for uneven load.</summary>
     public int ReceivedShards => 2 * SentShards;
 
+    /// <summary>Under a limit of virtual memory, half is left to the stacks and libraries, and a quarter to garbage.</summary>
+    public static MachineLimits Of(long heapBytes, int cores, ProcessLimits process) => new(
+        Math.Min(heapBytes, Math.Min(process.AddressSpaceBytes ?? long.MaxValue, process.DataBytes ?? long.MaxValue) / 4),
+        cores, process.OpenFiles);
+
     /// <summary>The share of <see cref="SentShards"/> for one of so many peers.</summary>
     public int ShardsPerPeer(int peers) => Math.Clamp(SentShards / Math.Max(1, peers), 16, ShardsPerPeerMax);
 
@@ -96,21 +103,4 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
 
     /// <summary>A size or count that is reached with 1 GiB of spare memory, and shrinks in proportion below that.</summary>
     public int Scaled(int full, int least = 1) => (int)Math.Max(least, full * Math.Min(SpareBytes, AmpleBytes) / AmpleBytes);
-
-    /// <summary>The present soft limit of this process; null where the system has none, or does not report it.</summary>
-    public static int? ReadOpenFiles()
-    {
-        const string Label = "Max open files";
-        try
-        {
-            string? line = File.ReadLines("/proc/self/limits")
-                .FirstOrDefault(text => text.StartsWith(Label, StringComparison.Ordinal));
-            return line?[Label.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var soft, ..]
-                && int.TryParse(soft, CultureInfo.InvariantCulture, out int files) ? files : null;
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
 }

@@ -68,8 +68,14 @@ internal sealed class DiskOpener(
         if (known is null && !tries.IsAdded)
             return null;
 
-        // Only this guess looks at the other disks, and one of them may hang.
-        return await DiskThread.Start(() => _places.WhyLikelyUnmounted(path.Id, path.Folder, others, id)).ConfigureAwait(false);
+        // Only these checks look at the other disks, and one of them may hang.
+        return await DiskThread.Start(() => WhyAlias() ?? _places.WhyLikelyUnmounted(path.Id, path.Folder, others, id))
+            .ConfigureAwait(false);
+
+        string? WhyAlias() => DirectoryIdentity.Of(path.Folder) is { } own
+            && Array.Find(others, other => DirectoryIdentity.Of(other) == own) is { } alias
+            ? DirectoryIdentity.Refusal(alias, path.Folder)
+            : null;
 
         bool HasSegments() => disk.Exists(Path.Combine(path.Folder, SegmentStore.SegmentsFolder));
     }

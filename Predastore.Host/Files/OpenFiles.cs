@@ -24,8 +24,11 @@ internal static class OpenFiles
     // Clients that are connected and idle; more come with requests.
     private const int ClientsMax = 1000, ClientsMin = 50;
 
+    // 32 TiB. A file system that is larger, or has no limit, is not filled before the next start.
+    private const int NewSegmentsMax = 8192;
+
     /// <summary>The limit of this process; null where the system has none or does not say.</summary>
-    public static int? Limit() => MachineLimits.ReadOpenFiles();
+    public static int? Limit() => ProcessLimits.Read().OpenFiles;
 
     /// <summary>What nodes need to serve everything that they should serve at once, and the least with which they run.</summary>
     public static (int Enough, int Least) Need(IReadOnlyList<NodeOptions> nodes)
@@ -60,7 +63,9 @@ internal static class OpenFiles
     private static int SegmentsMax(StorageOptions storage)
     {
         long bytes = DiskThread.AnswerOr(0, () => new FileDisk().Space(NearestFolder(storage.Folder)).TotalBytes);
-        return 1 + (int)(bytes / new SegmentStoreOptions(storage.Folder, Guid.Empty, storage.Entry.Id, Guid.Empty).SizedFor(bytes).SegmentBytesMax);
+        var options = new SegmentStoreOptions(storage.Folder, Guid.Empty, storage.Entry.Id, Guid.Empty).SizedFor(bytes);
+        int full = 1 + (int)(bytes / options.SegmentBytesMax);
+        return full <= NewSegmentsMax ? full : Math.Min(full, Segments(storage) + NewSegmentsMax);
     }
 
     private static int Segments(StorageOptions storage)

@@ -94,6 +94,7 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
 
         (Cluster, _nodeFolder) = (file, nodeFolder);
         MetadataDirectory = file.DbOf(Node) is { } own ? Path.GetFullPath(own.Path, nodeFolder) : null;
+        DirectoryAliases.Refuse(Directories);
         RequireReplaceable();
         Masters = loadKeys();
         return this;

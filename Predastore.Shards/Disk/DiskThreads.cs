@@ -13,8 +13,7 @@ public sealed class DiskThreads(uint storageId, TimeProvider time)
     // Commit, deletion, compaction, verification, inspection and report: at most one of each runs at a time.
     private const int UpkeepThreads = 6;
 
-    private static readonly int TransferThreads =
-        MachineLimits.Current.Scaled(Math.Clamp(Environment.ProcessorCount, 8, 32), 2);
+    private static readonly int TransferThreads = MachineLimits.Current.Scaled(TransferThreadsMax(Environment.ProcessorCount), 2);
 
     [ThreadStatic]
     private static byte[]? s_buffer;
@@ -24,6 +23,11 @@ public sealed class DiskThreads(uint storageId, TimeProvider time)
     public DiskQueue Writes { get; } = new($"disk {storageId} write", TransferThreads, time);
 
     public DiskQueue Upkeep { get; } = new($"disk {storageId} upkeep", UpkeepThreads, time);
+
+    /// <summary>The most threads that one disk runs.</summary>
+    public static int CountMax(int cores) => (2 * TransferThreadsMax(cores)) + UpkeepThreads;
+
+    private static int TransferThreadsMax(int cores) => Math.Clamp(cores, 8, 32);
 
     /// <summary>Reads like <see cref="IDiskFile.Read"/>.</summary>
     public async Task<int> ReadAsync(IDiskFile file, long offset, Memory<byte> destination, CancellationToken cancel)

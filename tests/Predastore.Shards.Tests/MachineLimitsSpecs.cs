@@ -16,6 +16,14 @@ public sealed class MachineLimitsSpecs
     }
 
     [Fact]
+    public void Buffers_should_fit_a_limit_of_virtual_memory()
+    {
+        Assert.Equal(64L << 30, MachineLimits.Of(64L << 30, 2, new()).HeapBytes);
+        Assert.Equal(2L << 30, MachineLimits.Of(64L << 30, 2, new(AddressSpaceBytes: 8L << 30)).HeapBytes);
+        Assert.Equal(1L << 30, MachineLimits.Of(64L << 30, 2, new(AddressSpaceBytes: 8L << 30, DataBytes: 4L << 30)).HeapBytes);
+    }
+
+    [Fact]
     public void Downloads_should_grow_with_the_memory_and_respect_the_open_files()
     {
         Assert.Equal([8, 2, 4, 2, 16], Of(Small));

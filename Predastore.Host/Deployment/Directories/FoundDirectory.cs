@@ -28,6 +28,9 @@ internal sealed record FoundDirectory(string Path)
     /// <summary>Null on systems without a mount table.</summary>
     public FolderPlace? Place { get; init; }
 
+    /// <summary>Equal for two paths to one directory; null if that is not known.</summary>
+    public DirectoryIdentity? Identity { get; init; }
+
     /// <inheritdoc cref="MountTable.MissingMountOf"/>
     public string? MissingMount { get; init; }
 
@@ -99,6 +102,7 @@ internal sealed record FoundDirectory(string Path)
                 Exists = Directory.Exists(path),
                 ParentExists = Directory.Exists(GetDirectoryName(path)),
                 Place = mounts.PlaceOf(path),
+                Identity = DirectoryIdentity.Of(path),
                 MissingMount = mounts.MissingMountOf(path),
                 AllowsUnmounted = File.Exists(Combine(path, MountRules.OverrideFile)),
             };

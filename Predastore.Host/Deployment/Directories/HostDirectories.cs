@@ -1,5 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Files;
 
 namespace Predastore.Host.Deployment.Directories;
 
@@ -34,6 +35,7 @@ internal sealed record HostDirectories(IReadOnlyList<FoundDirectory> Data, Found
     public bool LacksMetadata => Disks.Count > 0 && !All.Any(one => one.Works && (one.HasReplica || one.HasMirror));
 
     /// <summary>Reads the directories. It changes nothing.</summary>
+    /// <exception cref="StartupException">Two paths lead to one directory.</exception>
     public static HostDirectories Read(
         IReadOnlyList<string> data, string? metadata, string? importedVolume = null, bool allowsOtherFiles = false,
         bool probes = true)
@@ -41,6 +43,11 @@ internal sealed record HostDirectories(IReadOnlyList<FoundDirectory> Data, Found
         FoundDirectory[] found = FoundDirectory.ReadAll(
             [.. data.Append(metadata).OfType<string>().Distinct()], probes,
             path => StoreFolders.RequireUsable(path, allowsOtherFiles || !data.Contains(path), path == importedVolume));
+
+        // A store that already keeps its metadata under a second path of a data directory must go on starting.
+        DirectoryAliases.Refuse(found
+            .Where((one, index) => index < data.Count || one.State?.Definition.Find(one.State.Node)?.Location.Home != one.Path)
+            .Select(one => (one.Path, one.Identity)));
         return new HostDirectories(found[..data.Count], Array.Find(found, one => one.Path == metadata));
     }
 

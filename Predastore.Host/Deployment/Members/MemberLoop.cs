@@ -4,6 +4,7 @@ using Predastore.Host.Files;
 using Predastore.Host.Nodes;
 using Predastore.Host.Terminal;
 using Predastore.Http.Server;
+using Predastore.Shards;
 
 namespace Predastore.Host.Deployment.Members;
 
@@ -19,6 +20,9 @@ internal static class MemberLoop
     public static async Task<ExitCode> RunAsync(
         CommandContext context, Func<StartAttempt, Task<StartPlan>> plan, CancellationToken cancel)
     {
+        // Planning starts threads too, before the disks are known.
+        VirtualMemory.Require(ProcessLimits.Read(), disks: 0, Environment.ProcessorCount);
+
         // A terminal that is closed takes no more lines, and the stop goes on all the same.
         context = context with { Out = new LastingWriter(context.Out), Error = new LastingWriter(context.Error) };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, context.Stop);
@@ -56,6 +60,10 @@ internal static class MemberLoop
         NodeOptions[] nodes = [.. plan.Nodes.Select(node => node.Options)];
         if (OpenFiles.Check(nodes, OpenFiles.Limit()) is { } few)
             attempt.Warn([few]);
+        VirtualMemory.Require(ProcessLimits.Read(), nodes.Sum(node => node.Storages.Count), Environment.ProcessorCount);
+        DirectoryAliases.Refuse(nodes.SelectMany(
+            node => node.Storages.Where(disk => !node.FencedDisks.ContainsKey(disk.Entry.Id)).Select(disk => disk.Folder)
+                .Append(node.Db?.Folder).OfType<string>()));
         using var locks = new FolderLocks();
         foreach (NodeOptions node in nodes)
             await Preflight.CheckAsync(node, locks, attempt.Cancel);
