@@ -95,7 +95,11 @@ internal sealed class NodeReplica : IDisposable
         RaftReplicaSettings timed = settings.System.Timing != Hosting.TimingProfile.Alone ? raft : raft with
         {
             BootstrapInterval = TimeSpan.FromMilliseconds(50),
-            Shell = shell => raft.Shell(shell) with { TickInterval = TimeSpan.FromMilliseconds(400), Core = new() { ElectionTicks = 1 } },
+            Shell = shell => raft.Shell(shell) with
+            {
+                TickInterval = TimeSpan.FromMilliseconds(400),
+                Core = shell.Core with { ElectionTicks = 1 },
+            },
         };
         Raft = OpenOrNote(settings, ref fault, () => settings.RepairsReplica ? RaftReplica.Open(timed) : Open(advice, timed))
             ?? RaftReplica.Unusable(timed, fault!);

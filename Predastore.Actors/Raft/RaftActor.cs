@@ -124,6 +124,12 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
     private bool GivesUp(Exception error, bool isSoleVoter)
     {
         _failure = error is Akka.Pattern.OpenCircuitException ? _group.Status.Reason : error.GetBaseException().Message;
+        if (_settings.ReplayFailures.Note(error) is { } reason)
+        {
+            _settings.GiveUp(_failure = reason);
+            return true;
+        }
+
         if (error.GetBaseException() is not ((JournalDamagedException or StateLostException) and var damage))
             return false;
         if (isSoleVoter)
@@ -148,6 +154,7 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
         }
 
         _group.Report(null);
+        settings.ReplayFailures.NoteSuccess();
         _ticks = StartTicks(Context.System.Scheduler.Advanced);
         _turns.Serve(message => _ticks.Deliver(_loop, message));
 

@@ -30,7 +30,8 @@ public sealed record RaftShellSettings(
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Timings in ticks and bounds of the core.</summary>
-    public RaftSettings Core { get; init; } = new();
+    public RaftSettings Core { get; init; }
+        = new() { UncommittedBytesMax = MachineLimits.Current.Scaled(RaftSettings.UncommittedBytesFull, least: 2 << 20) };
 
     /// <summary>When the journal is compacted, and what is kept for followers that are a little behind.</summary>
     public Compaction Compaction { get; init; } = new(
@@ -46,8 +47,11 @@ public sealed record RaftShellSettings(
     /// <summary>What to tell the operator about damage that the replica cannot repair.</summary>
     public RecoveryAdvice Advice { get; init; } = new(Self.Node);
 
-    /// <summary>Ends the node with a message, because its replica is damaged and no other can help.</summary>
+    /// <summary>Ends the node with a message, because its replica cannot recover while the process runs.</summary>
     public Action<string> GiveUp { get; init; } = static _ => { };
+
+    /// <summary>Outlives the actors that fail to recover.</summary>
+    internal ReplayFailures ReplayFailures { get; init; } = new();
 
     /// <summary>
     /// True once the cluster has the feature level for the history and for snapshots that resume. Asked by the replica's thread.

@@ -13,7 +13,8 @@ namespace Predastore.Http.Admin;
 /// The HTTP door to cluster management: <c>POST /_/admin/AREA/VERB</c>, or GET for an action that changes nothing and takes nothing. Both
 /// are signed in the Authorization header, the body included. <see cref="AdminRoutes"/> has their permissions.
 /// </summary>
-internal sealed class AdminDoor(AdminActions actions, Gate gate, Func<CancellationToken, Task> started)
+internal sealed class AdminDoor(
+    AdminActions actions, Gate gate, RequestAdmission admission, Func<CancellationToken, Task> started)
 {
     /// <summary>Everything below it is this door's.</summary>
     public const string Prefix = "/_/admin/";
@@ -31,6 +32,8 @@ internal sealed class AdminDoor(AdminActions actions, Gate gate, Func<Cancellati
         AuthResult caller = await AuthenticateActionAsync(http, raw);
         string route = RawTarget.Parse(raw).Path[Prefix.Length..];
         AdminCaller admin = Authorize(http, caller.Key, route);
+        using RequestMemory? memory = await admission.EnterCallAsync(
+            actions.Find(route)?.Contract.Effect == AdminEffect.Reads, RequestAdmission.BodyBytesOf(http), http.RequestAborted);
         try
         {
             AdminAction action = actions.Find(route)
@@ -49,6 +52,8 @@ internal sealed class AdminDoor(AdminActions actions, Gate gate, Func<Cancellati
 
         Stream Open()
         {
+            // A stream may last for hours, and holds no page.
+            memory?.Dispose();
             http.Response.ContentType = "application/octet-stream";
             return http.Response.Body;
         }

@@ -16,7 +16,11 @@ using Predastore.Http.Requests.Rights;
 namespace Predastore.Http.Iam;
 
 /// <summary>The query APIs of IAM and STS, on the port of S3: <c>POST /</c> with a form that names an action.</summary>
-internal sealed partial class IdentityDoor(Gate gate, ILogger log)
+/// <param name="gate">The services of the node.</param>
+/// <param name="unsigned">Admits a large form, which must be read before its signature can be checked.</param>
+/// <param name="signed">Admits a listing.</param>
+/// <param name="log">Gets the failures.</param>
+internal sealed partial class IdentityDoor(Gate gate, RequestAdmission unsigned, RequestAdmission signed, ILogger log)
 {
     /// <summary>Largest form, in bytes.</summary>
     private const int BodyBytesMax = 256 << 10;
@@ -39,6 +43,8 @@ internal sealed partial class IdentityDoor(Gate gate, ILogger log)
         XNamespace ns = Iam;
         try
         {
+            using RequestMemory? document =
+                await unsigned.EnterCallAsync(lists: false, RequestAdmission.BodyBytesOf(http), http.RequestAborted);
             byte[] body = await ReadAsync(http);
             FrozenDictionary<string, string> form = Parse(target, body);
             string action = form.GetValueOrDefault("Action", "");
@@ -52,6 +58,8 @@ internal sealed partial class IdentityDoor(Gate gate, ILogger log)
                         + $"{string.Join(", ", StsActions.Names.Order())}.");
             AccessKey? key = StsActions.IsUnsigned(action) ? null : await AuthenticateAsync(http, target, body, isSts ? "sts" : "iam");
             RequestRecord.Of(http)?.Caller = key;
+            bool lists = action.StartsWith("List", StringComparison.Ordinal);
+            using RequestMemory? page = await signed.EnterCallAsync(lists, length: 0, http.RequestAborted);
             IamCaller caller = CallerOf(http, key, id);
             object?[] content = isSts
                 ? await _sts.RunAsync(_api, caller, action, form, http.RequestAborted)

@@ -25,7 +25,7 @@ internal static class Paging
             rows.AddRange(page.Identities.Where(row => HasPath(call, row)));
             query.After = page.NextAfter;
         }
-        while (page.Truncated && rows.Count < limit);
+        while (page.Truncated && rows.Count < limit && rows.Sum(RowMemory.Of) < RowMemory.PageBytesMax);
         return (rows, End(page.Truncated ? page.NextAfter : null));
     }
 

@@ -8,6 +8,7 @@ using Predastore.Http.Auth;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Settings;
+using Predastore.Shards;
 using Predastore.Shards.Caching;
 using Predastore.Shards.Crypto;
 
@@ -24,11 +25,12 @@ namespace Predastore.Http.Identity;
 /// <param name="time">For keys that expire.</param>
 public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKeys masters, TimeProvider time)
 {
-    private const int KeysMax = 50_000;
+    // What any key takes, and how much larger than its text a compiled policy is. Each key has its own compiled policies.
+    private const int KeyBytes = 2 << 10, Expansion = 6;
     private const int WaitingMax = 10_000;
     private const int AskedMax = 20;
 
-    private readonly BoundedCache<string, AccessKey> _keys = new(KeysMax);
+    private readonly BoundedCache<string, AccessKey> _keys = new(MachineLimits.Current.RuleCacheBytes);
     private readonly Lock _lock = new();
     private Dictionary<string, TaskCompletionSource<AccessKey?>> _waiting = new(StringComparer.Ordinal);
     private bool _isAsking;
@@ -171,7 +173,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             ExpiresMs = maker is { ExpiresMs: > 0 } ? Math.Min(maker.ExpiresMs, session.ExpiresMs) : session.ExpiresMs,
             Limits = rows.Find(session.Kind, session.Principal) is { } row ? Settings.LimitsOf.Find(row.Documents) : null,
         };
-        _keys.Set(session.Token, key);
+        Keep(session.Token, key, rows.CompiledBytes + session.Token.Length);
         return key;
     }
 
@@ -232,11 +234,12 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
     {
         try
         {
+            long before = rows.CompiledBytes;
             AccessKey? key = Make(id, rows, readAt);
             if (key is null)
                 _keys.Remove(id);
             else
-                _keys.Set(id, key);
+                Keep(id, key, rows.CompiledBytes - before + (rows.Find(IdentityType.IdentityKey, id)?.Document.Length ?? 0));
 
             answer.SetResult(key);
         }
@@ -245,6 +248,9 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             answer.SetException(error);
         }
     }
+
+    private void Keep(string name, AccessKey key, long policyBytes)
+        => _keys.Set(name, key, (int)Math.Min(KeyBytes + (Expansion * policyBytes), int.MaxValue));
 
     private AccessKey? Make(string id, PrincipalBuilder rows, ulong readAt)
     {

@@ -24,6 +24,9 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
     private readonly Dictionary<(IdentityType, string), IdentityRow> _rows = rows.Where(row => row.Id.Length > 0)
         .GroupBy(row => (row.Kind, row.Id)).ToDictionary(group => group.Key, group => group.First());
 
+    /// <summary>The length of all stored policies that it has compiled so far.</summary>
+    public long CompiledBytes { get; private set; }
+
     public IdentityRow? Find(IdentityType kind, string id) => _rows.GetValueOrDefault((kind, id));
 
     /// <summary>True if a user, or one of the user's groups, is disabled.</summary>
@@ -81,7 +84,7 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
         if (BuiltInPolicies.Find(id) is { } builtIn)
             return builtIn.Policy;
         return Find(IdentityType.IdentityPolicy, id) is { } row && PolicyTexts.Default(row) is var version
-            ? Compile(version.Text.Span, Arns.Of(row), version.Scope)
+            ? CompileStored(version.Text.Span, Arns.Of(row), version.Scope)
             : Compile([], id);
     }
 
@@ -132,7 +135,13 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
 
     private IEnumerable<Policy> OwnPolicies(IdentityRow identity)
         => identity.Policies.Select(Attached).Concat(
-            identity.Inline.Select(inline => Compile(inline.Text.Span, $"{inline.Name} of {Arns.Of(identity)}", inline.Scope)));
+            identity.Inline.Select(one => CompileStored(one.Text.Span, $"{one.Name} of {Arns.Of(identity)}", one.Scope)));
+
+    private Policy CompileStored(ReadOnlySpan<byte> text, string name, PolicyScope scope)
+    {
+        CompiledBytes += text.Length;
+        return Compile(text, name, scope);
+    }
 
     private sealed class KeptClaims(IReadOnlyDictionary<string, string[]> claims) : IRequestKeys
     {

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Settings;
+using Predastore.Shards;
 using Predastore.Shards.Caching;
 
 namespace Predastore.Http.Identity;
@@ -9,12 +10,13 @@ namespace Predastore.Http.Identity;
 /// request that begins after it: nothing here can be too old.
 /// </summary>
 /// <param name="identities">Accounts, whose own settings count as well.</param>
-public sealed class RuleCache(Identities identities)
+/// <param name="machine">Gives the size of the cache.</param>
+public sealed class RuleCache(Identities identities, MachineLimits machine)
 {
-    /// <summary>Buckets that are kept. Their policies have up to 64 KiB each.</summary>
-    private const int BucketsMax = 4096;
+    // What the rules of any bucket take, and how much larger than its document a parsed setting is. A policy grows more.
+    private const int BucketBytes = 2 << 10, Expansion = 2, PolicyExpansion = 4;
 
-    private readonly BoundedCache<ulong, (ulong Generation, BucketRules Rules)> _rules = new(BucketsMax);
+    private readonly BoundedCache<ulong, (ulong Generation, BucketRules Rules)> _rules = new(machine.RuleCacheBytes);
 
     /// <summary>The rules of a bucket as its row has them.</summary>
     public BucketRules Of(BucketRow bucket)
@@ -29,7 +31,9 @@ public sealed class RuleCache(Identities identities)
         if (_rules.TryGet(bucket.Id, out (ulong Generation, BucketRules Rules) known) && known.Generation == bucket.Generation)
             return known.Rules;
         var rules = BucketRules.Read(bucket);
-        _rules.Set(bucket.Id, (bucket.Generation, rules));
+        int bytes = BucketBytes + (Expansion * RowMemory.DocumentBytes(bucket))
+            + (PolicyExpansion * (bucket.Documents.GetValueOrDefault(BucketRules.PolicyDocument)?.Length ?? 0));
+        _rules.Set(bucket.Id, (bucket.Generation, rules), bytes);
         return rules;
     }
 }

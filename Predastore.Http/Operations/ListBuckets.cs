@@ -4,13 +4,14 @@ using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
+using BucketQuery = Predastore.Actors.Metadata.ListBuckets;
 
 namespace Predastore.Http.Operations;
 
 /// <summary>GET service: the caller's buckets.</summary>
 internal static class ListBuckets
 {
-    private const int BucketsMax = 10_000;
+    private const int BucketsMax = 10_000, ListedBytes = 200;
     private const uint PageMax = 1000;
 
     public static async Task RunAsync(S3Request request)
@@ -21,8 +22,13 @@ internal static class ListBuckets
         string? token = request.Query("continuation-token");
         int? limit = Limit(request);
         bool seesAll = Access.MayUnlessDenied(request, new Subject(new BucketRow { Owner = account.Id }, ""), "s3:ListAllMyBuckets");
-        (List<BucketRow> buckets, bool truncated) = await FindAsync(
-            request, account.Id, prefix ?? "", bucket => (region is null || bucket.Region == region) && (seesAll || MayEnter(request, bucket)), token ?? "", limit ?? int.MaxValue);
+
+        // Only the policy of a bucket can tell whether a caller without that right may see it.
+        var query = new BucketQuery { Owner = account.Id, Prefix = prefix ?? "", After = token ?? "", Brief = seesAll };
+        (List<Listed> buckets, bool truncated) = await FindAsync(
+            request, query, bucket => (region is null || bucket.Region == region) && (seesAll || MayEnter(request, bucket)),
+            limit ?? int.MaxValue);
+        request.Memory?.NotePage(buckets.Count * ListedBytes);
         if (!seesAll && buckets.Count == 0)
             Access.Require(request, new BucketRow { Owner = account.Id });
 
@@ -33,7 +39,7 @@ internal static class ListBuckets
             xml.Declaration().Root("ListAllMyBucketsResult");
             Owners.Write(xml, "Owner", account);
             xml.Open("Buckets");
-            foreach (BucketRow bucket in buckets)
+            foreach (Listed bucket in buckets)
             {
                 xml.Open("Bucket").Element("Name", bucket.Name).Time("CreationDate", bucket.CreatedMs)
                     .Element("BucketRegion", isPart ? bucket.Region : null).Close();
@@ -48,28 +54,17 @@ internal static class ListBuckets
         => Access.May(request, new Subject(bucket, ""), "s3:ListBucket") || Access.May(request, new Subject(bucket, ""), "s3:GetBucketLocation");
 
     // Read one bucket more than requested, to know whether more follow. Buckets that do not fit do not count.
-    private static async Task<(List<BucketRow> Buckets, bool Truncated)> FindAsync(
-        S3Request request, string owner, string prefix, Func<BucketRow, bool> fits, string after, int limit)
+    private static async Task<(List<Listed> Buckets, bool Truncated)> FindAsync(
+        S3Request request, BucketQuery query, Func<BucketRow, bool> fits, int limit)
     {
-        var found = new List<BucketRow>();
+        var found = new List<Listed>();
         bool more = true;
         while (more && found.Count <= limit)
         {
-            QueryResult page = await request.Store.QueryAsync(
-                new Query
-                {
-                    ListBuckets = new Predastore.Actors.Metadata.ListBuckets
-                    {
-                        Owner = owner,
-                        Prefix = prefix,
-                        After = after,
-                        Limit = Math.Min(PageMax, (uint)limit - (uint)found.Count + 1),
-                    },
-                },
-                request.Cancel);
-            found.AddRange(page.Buckets.Where(fits));
-            more = page.Truncated;
-            after = page.NextAfter;
+            query.Limit = Math.Min(PageMax, (uint)limit - (uint)found.Count + 1);
+            QueryResult page = await request.Store.QueryAsync(new Query { ListBuckets = query.Clone() }, request.Cancel);
+            found.AddRange(page.Buckets.Where(fits).Select(bucket => new Listed(bucket.Name, bucket.CreatedMs, bucket.Region)));
+            (more, query.After) = (page.Truncated, page.NextAfter);
         }
 
         bool truncated = found.Count > limit;
@@ -84,4 +79,6 @@ internal static class ListBuckets
             ? asked
             : throw S3Error.InvalidArgument.With("ArgumentName", "max-buckets", $"Argument max-buckets must be an integer between 1 and {BucketsMax}");
     }
+
+    private sealed record Listed(string Name, long CreatedMs, string Region);
 }

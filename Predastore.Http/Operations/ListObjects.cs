@@ -72,10 +72,11 @@ internal static class ListObjects
                     Delimiter = listing.Delimiter,
                     After = after,
                     Limit = (uint)listing.Limit,
+                    Brief = !ListedMetadata.IsWanted(request),
                 },
             },
             request.Cancel);
-        StoreResults.Require(page.Code, page.Message);
+        Listing.Take(request, page);
         return page;
     }
 }
@@ -102,11 +103,12 @@ internal static class ListObjectVersions
                     After = keyMarker,
                     AfterVersion = versionMarker,
                     Limit = (uint)listing.Limit,
+                    Brief = !ListedMetadata.IsWanted(request),
                     AllVersions = true,
                 },
             },
             request.Cancel);
-        StoreResults.Require(page.Code, page.Message);
+        Listing.Take(request, page);
         await request.WriteAsync(xml =>
         {
             xml.Declaration().Root("ListVersionsResult").Element("Name", request.Bucket)

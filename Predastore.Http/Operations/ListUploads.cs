@@ -29,7 +29,7 @@ internal static class ListParts
                 },
             },
             request.Cancel);
-        StoreResults.Require(page.Code, page.Message);
+        Listing.Take(request, page);
         BucketLifecycle.WriteAbort(request, bucket, page.Upload);
         await request.WriteAsync(xml =>
         {
@@ -85,10 +85,11 @@ internal static class ListMultipartUploads
                     After = keyMarker,
                     AfterUpload = uploadMarker.Length > 0 ? Marker(uploadMarker) : ByteString.Empty,
                     Limit = (uint)listing.Limit,
+                    Brief = true,
                 },
             },
             request.Cancel);
-        StoreResults.Require(page.Code, page.Message);
+        Listing.Take(request, page);
         await request.WriteAsync(xml =>
         {
             xml.Declaration().Root("ListMultipartUploadsResult").Element("Bucket", request.Bucket)

@@ -12,6 +12,8 @@ namespace Predastore.Http.Operations;
 /// </summary>
 internal static class ListedMetadata
 {
+    public static bool IsWanted(S3Request request) => request.Target["metadata"] == "true";
+
     /// <summary>Writes them into the entry of an object, if the request asks for them.</summary>
     /// <param name="xml">Stands in the entry.</param>
     /// <param name="request">The listing.</param>
@@ -19,7 +21,7 @@ internal static class ListedMetadata
     /// <param name="versionId">Its id in a listing of versions, which needs the rights on versions; else "".</param>
     public static void Write(S3XmlWriter xml, S3Request request, VersionRow version, string versionId = "")
     {
-        if (request.Target["metadata"] != "true" || version.DeleteMarker)
+        if (!IsWanted(request) || version.DeleteMarker)
             return;
         var on = new Subject(request.Row!, version.Key, version, versionId);
         string read = versionId.Length > 0 ? "s3:GetObjectVersion" : "s3:GetObject";

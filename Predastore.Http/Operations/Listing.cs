@@ -9,7 +9,7 @@ namespace Predastore.Http.Operations;
 /// <summary>What all listings share: their parameters and how keys are written.</summary>
 internal sealed class Listing
 {
-    private const int PageMax = 1000;
+    private const int PageMax = 1000, PartBytes = 500;
 
     private readonly bool _encode;
 
@@ -39,6 +39,14 @@ internal sealed class Listing
 
     /// <summary>What a page holds at most.</summary>
     public int Limit => Math.Min(Asked, PageMax);
+
+    /// <summary>Accepts the page of a listing, and charges its size.</summary>
+    /// <exception cref="S3Exception">The query was refused.</exception>
+    public static void Take(S3Request request, QueryResult page)
+    {
+        StoreResults.Require(page.Code, page.Message);
+        request.Memory?.NotePage(page.Entries.Sum(RowMemory.Of) + (page.Parts.Count * PartBytes));
+    }
 
     /// <summary>A key or a part of one, as the client wants it.</summary>
     public string Text(string key) => _encode ? PercentCoding.Encode(key, keepSlash: true) : key;

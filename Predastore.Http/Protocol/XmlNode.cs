@@ -151,7 +151,7 @@ public sealed class XmlNode
                     break;
                 case XmlNodeType.EndElement:
                     XmlNode ended = stack.Pop();
-                    ended.Text = ended._text?.ToString() ?? "";
+                    (ended.Text, ended._text) = (ended._text?.ToString() ?? "", null);
                     break;
                 case XmlNodeType.Text or XmlNodeType.CDATA or XmlNodeType.SignificantWhitespace or XmlNodeType.Whitespace:
                     // Keep white space if the element has no children, because a key may be a single space.

@@ -7,6 +7,7 @@ using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Settings;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Requests;
@@ -25,7 +26,7 @@ public sealed class Gate
         _options = options;
         Authenticator = new Authenticator(Identities.File, Region, Time, options.StrictRegion);
         Callers = new Callers(Identities, Authenticator);
-        Rules = new RuleCache(Identities);
+        Rules = new RuleCache(Identities, MachineLimits.Current);
         Rates = new RequestRates(Identities, servingNodes, Time);
         Denials = new DenialLog(denials, Time);
         PublicAcls = new PublicAclLog(Rules, denials, Time);

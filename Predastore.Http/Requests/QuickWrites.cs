@@ -19,19 +19,23 @@ public sealed class QuickWrites(TimeProvider time)
     private const int BodyBytesMax = (1 << 20) + 512;
 
     private static readonly int KeptBytesMax = MachineLimits.Current.Scaled(32 << 20);
-    private const int BucketsMax = 256;
+
+    // At least 256 buckets with few settings.
+    private const int AnswerBytes = 16 << 10;
+    private static readonly int AnswersBytesMax = MachineLimits.Current.Scaled(64 << 20, least: 256 * AnswerBytes);
 
     // Nothing safe rests on this time. It keeps a node without a quorum from proposing writes whose outcome it cannot learn.
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
 
-    private readonly BoundedCache<string, (QueryResult Answer, long At)> _answers = new(BucketsMax);
+    private readonly BoundedCache<string, (QueryResult Answer, long At)> _answers = new(AnswersBytesMax);
     private long _keptBytes;
 
     /// <summary>Asks for the bucket of a request, and keeps the answer for the next ones.</summary>
     internal async Task<BucketRow> AskAsync(S3Request request)
     {
         QueryResult answer = await request.AskForBucketAsync(request.Bucket);
-        _answers.Set(answer.Bucket.Name, (answer, time.GetTimestamp()));
+        int bytes = Math.Max(AnswerBytes, RowMemory.DocumentBytes(answer.Bucket));
+        _answers.Set(answer.Bucket.Name, (answer, time.GetTimestamp()), bytes);
         return answer.Bucket;
     }
 

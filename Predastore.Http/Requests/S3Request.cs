@@ -67,6 +67,9 @@ public sealed class S3Request
     /// <summary>The bucket alias in the copy source; null for none.</summary>
     internal BucketAlias? SourceAlias { get; set; }
 
+    /// <summary>What the request is charged; null if it is not.</summary>
+    internal RequestMemory? Memory { get; set; }
+
     public string Bucket => Name.Bucket;
 
     public string Key => Name.Key;
@@ -165,6 +168,7 @@ public sealed class S3Request
         if (bucket is null)
             return;
         Row = bucket;
+        Memory?.NoteBucket(bucket);
         ObjectSize = answer.Version?.Size ?? ObjectSize;
     }
 

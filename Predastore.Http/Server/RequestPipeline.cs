@@ -63,13 +63,16 @@ internal sealed class RequestPipeline
         (_signed, _unsigned) = (new(options.Limits.Machine, divisor: 1), new(options.Limits.Machine, divisor: 2));
         AdminActions actions = options.Admin(gate);
 
+        // Administrators must get in while S3 clients hold all their shares.
+        var calls = new RequestAdmission(options.Limits.Machine, divisor: 1);
+
         // A starting node does not know yet that there are stored keys. Later, administrators must also reach an unready node.
         _admin = new AdminDoor(
-            actions, gate, cancel => options.Health.IsStarting ? RequireReadyAsync(cancel) : Task.CompletedTask);
+            actions, gate, calls, cancel => options.Health.IsStarting ? RequireReadyAsync(cancel) : Task.CompletedTask);
         _minio = new MinioPaths(gate, () => options.Health.IsReady);
-        _mc = new McDoor(gate, actions, options.Health.StatusAsync);
+        _mc = new McDoor(gate, actions, calls, options.Health.StatusAsync);
         _stopCheck = new StopCheck(options.Health, gate.Time);
-        _identity = new IdentityDoor(gate, options.Loggers.CreateLogger<IdentityDoor>());
+        _identity = new IdentityDoor(gate, _unsigned, calls, options.Loggers.CreateLogger<IdentityDoor>());
         _websites = new WebsiteDoor((http, name, instead) => Open(http, RawTarget.Parse("/"), name, AuthResult.Anonymous, instead));
     }
 
@@ -93,7 +96,7 @@ internal sealed class RequestPipeline
                 record.Operation = RequestRecord.Website;
                 record.Name = new ResourceName(site, "", VirtualHost: true);
                 await RequireReadyAsync(http.RequestAborted);
-                using IDisposable? admitted = await _unsigned.EnterAsync(S3Operation.GetObject, 0, http.RequestAborted);
+                using IDisposable? admitted = await _unsigned.EnterAsync(S3Operation.GetObject, site, 0, http.RequestAborted);
                 await _websites.HandleAsync(http, new ResourceName(site, ResourceName.DecodeKey(target.Path.AsSpan(1)), VirtualHost: true));
                 return;
             }
@@ -171,8 +174,8 @@ internal sealed class RequestPipeline
         if (_site is not null && !HttpMethods.IsGet(http.Request.Method) && !HttpMethods.IsHead(http.Request.Method))
             await _site.AwaitStartupCheckAsync(http.RequestAborted);
 
-        using IDisposable? admitted = await (auth.Key is null ? _unsigned : _signed).EnterAsync(
-            request.Route.Operation, http.Request.ContentLength, http.RequestAborted);
+        using RequestMemory? admitted = request.Memory = await (auth.Key is null ? _unsigned : _signed).EnterAsync(
+            request.Route.Operation, name.Bucket, RequestAdmission.BodyBytesOf(http), http.RequestAborted);
         await OperationTable.RunAsync(request);
     }
 

@@ -53,10 +53,11 @@ public sealed partial class MetadataQueries
         if (start.AsSpan().SequenceCompareTo(prefix) < 0)
             start = prefix;
         string last = "";
+        long bytes = 0;
         using IKvCursor cursor = _view.CursorBefore(KeySchema.After(prefix));
         for (cursor.Seek(start); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
-            if (result.Identities.Count == limit || scanned++ == ScanMax)
+            if (result.Identities.Count == limit || bytes >= RowMemory.PageBytesMax || scanned++ == ScanMax)
             {
                 (result.Truncated, result.NextAfter) = (true, last);
                 break;
@@ -65,8 +66,10 @@ public sealed partial class MetadataQueries
             string id = Encoding.UTF8.GetString(query.AllAccounts ? cursor.Key[prefix.Length..] : cursor.Value);
             IdentityRow row = _identities.Find(query.Kind, id)!;
             last = query.AllAccounts ? row.Id : row.Folded;
-            if (query.RefersTo.Length == 0 || Refers(row, query.RefersTo))
-                result.Identities.Add(row);
+            if (query.RefersTo.Length > 0 && !Refers(row, query.RefersTo))
+                continue;
+            result.Identities.Add(row);
+            bytes += RowMemory.Of(row);
         }
 
         return result;

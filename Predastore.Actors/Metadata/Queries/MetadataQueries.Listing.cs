@@ -16,7 +16,7 @@ public sealed partial class MetadataQueries
         if (_rows.Bucket(query.Bucket) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         var result = new QueryResult { Bucket = bucket };
         if (query.Limit == 0) return result;
-        int limit = Limit(query.Limit, RowsMax);
+        var page = new EntryPage(result, Limit(query.Limit, RowsMax), query.Brief);
         var window = new ListingWindow(query.Prefix, query.Delimiter, query.After);
         byte[] range = KeySchema.VersionsFrom(bucket.Id, window.Prefix);
         byte[] start = range;
@@ -61,7 +61,7 @@ public sealed partial class MetadataQueries
                 continue;
             }
 
-            if (result.Entries.Count == limit)
+            if (page.IsFull)
             {
                 result.Truncated = true;
                 break;
@@ -71,7 +71,7 @@ public sealed partial class MetadataQueries
             {
                 string commonPrefix = KeySchema.Unescape(group);
                 byte[] past = KeySchema.After(KeySchema.VersionsFrom(bucket.Id, group));
-                result.Entries.Add(new ListEntry { CommonPrefix = commonPrefix });
+                page.Add(new ListEntry { CommonPrefix = commonPrefix });
                 result.NextAfter = commonPrefix;
                 moving?.Pass(commonPrefix);
                 result.NextAfterVersion = "";
@@ -79,10 +79,9 @@ public sealed partial class MetadataQueries
                 continue;
             }
 
-            row.ClearData();
             bool latest = !key.SequenceEqual(latestOf);
             latestOf = key.ToArray();
-            result.Entries.Add(new ListEntry { Version = row, IsLatest = latest });
+            page.Add(new ListEntry { Version = row, IsLatest = latest });
             result.NextAfter = row.Key;
             result.NextAfterVersion = query.AllVersions ? VersionId.Format(row.Position) : "";
             if (query.AllVersions) cursor.Next();
@@ -131,7 +130,7 @@ public sealed partial class MetadataQueries
         if (_rows.Bucket(query.Bucket) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         var result = new QueryResult { Bucket = bucket };
         if (query.Limit == 0) return result;
-        int limit = Limit(query.Limit, RowsMax);
+        var page = new EntryPage(result, Limit(query.Limit, RowsMax), query.Brief);
         var window = new ListingWindow(query.Prefix, query.Delimiter, query.After);
         byte[] range = KeySchema.OpenUploadsFrom(bucket.Id, window.Prefix);
         byte[] start = range;
@@ -155,7 +154,7 @@ public sealed partial class MetadataQueries
                 continue;
             }
 
-            if (result.Entries.Count == limit)
+            if (page.IsFull)
             {
                 result.Truncated = true;
                 break;
@@ -165,7 +164,7 @@ public sealed partial class MetadataQueries
             {
                 result.NextAfter = KeySchema.Unescape(group);
                 result.NextCursor = Google.Protobuf.ByteString.Empty;
-                result.Entries.Add(new ListEntry { CommonPrefix = result.NextAfter });
+                page.Add(new ListEntry { CommonPrefix = result.NextAfter });
                 cursor.Seek(past);
                 continue;
             }
@@ -173,7 +172,7 @@ public sealed partial class MetadataQueries
             var id = Google.Protobuf.ByteString.CopyFrom(KeySchema.UploadIdOfOpenUpload(cursor.Key));
             if (_rows.Upload(id) is { Linked: null } upload)
             {
-                result.Entries.Add(new ListEntry { Upload = upload });
+                page.Add(new ListEntry { Upload = upload });
                 result.NextAfter = upload.Key;
                 result.NextCursor = id;
             }

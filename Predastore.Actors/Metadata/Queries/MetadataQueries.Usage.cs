@@ -16,7 +16,7 @@ public sealed partial class MetadataQueries
     {
         QueryResult found = query.Bucket.Length > 0
             ? Answer(new GetBucket { Name = query.Bucket })
-            : Answer(new ListBuckets { Owner = query.Account, After = query.After, Limit = RowsMax });
+            : Answer(new ListBuckets { Owner = query.Account, After = query.After, Limit = RowsMax, Brief = true });
         if (found.Code != ResultCode.ResultOk) return found;
         if (found.Bucket is not null) found.Buckets.Add(found.Bucket);
         Counters total = _rows.Counters();

@@ -9,6 +9,7 @@ namespace Predastore.Actors.Metadata.Queries;
 /// bounded by <see cref="RowsMax"/> rows (buckets: 10,000), and every scan by <see cref="ScanMax"/> but two: a delimiter group of keys
 /// that have only delete markers, because no marker leads back into a group, and the buckets of other owners.
 /// </summary>
+/// <remarks>Pages of objects, uploads, buckets and identities also end at <see cref="RowMemory.PageBytesMax"/>.</remarks>
 /// <param name="view">What is read; the caller disposes it.</param>
 public sealed partial class MetadataQueries(IKvView view)
 {
@@ -20,6 +21,8 @@ public sealed partial class MetadataQueries(IKvView view)
 
     /// <summary>Rows that one query looks at before it stops with a cursor to go on from.</summary>
     public const int ScanMax = 100_000;
+
+    private static readonly MessageParser<BriefBucket> BriefParser = BriefBucket.Parser.WithDiscardUnknownFields(true);
 
     private readonly IKvView _view = view;
     private readonly MetadataReader _rows = new(view);
@@ -93,6 +96,7 @@ public sealed partial class MetadataQueries(IKvView view)
     private QueryResult Answer(ListBuckets query)
     {
         int limit = Limit(query.Limit, 10_000);
+        long bytes = 0;
         QueryResult result = new();
         byte[] prefix = KeySchema.Bucket(query.Prefix), deleted = KeySchema.Bucket(KeySchema.DeletedBucketPrefix);
         byte[] start = KeySchema.Bucket(query.After);
@@ -104,9 +108,9 @@ public sealed partial class MetadataQueries(IKvView view)
             // Rewind may keep very many deleted buckets.
             if (cursor.Key.StartsWith(deleted)) cursor.Seek(KeySchema.After(deleted));
             if (!cursor.Valid || !cursor.Key.StartsWith(prefix)) break;
-            BucketRow row = BucketRow.Parser.ParseFrom(cursor.Value);
+            BucketRow row = query.Brief ? BriefRow(cursor.Value) : BucketRow.Parser.ParseFrom(cursor.Value);
             if (row.Dropped || (query.Owner.Length > 0 && row.Owner != query.Owner)) continue;
-            if (result.Buckets.Count == limit)
+            if (result.Buckets.Count == limit || bytes >= RowMemory.PageBytesMax)
             {
                 result.Truncated = true;
                 result.NextAfter = result.Buckets[^1].Name;
@@ -114,9 +118,20 @@ public sealed partial class MetadataQueries(IKvView view)
             }
 
             result.Buckets.Add(row);
+            bytes += RowMemory.Of(row);
         }
 
         return result;
+    }
+
+    private static BucketRow BriefRow(ReadOnlySpan<byte> stored)
+    {
+        BriefBucket row = BriefParser.ParseFrom(stored);
+        return new()
+        {
+            Name = row.Name, Id = row.Id, Owner = row.Owner, CreatedMs = row.CreatedMs, Region = row.Region, Quota = row.Quota,
+            Dropped = row.Dropped, Compression = row.Compression,
+        };
     }
 
     private QueryResult Answer(GetData query) =>

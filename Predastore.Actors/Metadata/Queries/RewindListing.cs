@@ -28,8 +28,9 @@ internal sealed class RewindListing : IDisposable
         }
     }
 
-    public void Fill(QueryResult result, int limit)
+    public void Fill(QueryResult result, int limit, bool isBrief)
     {
+        var page = new EntryPage(result, limit, isBrief);
         for (int hidden = 0; NextKey() is { } escaped;)
         {
             ReadOnlySpan<byte> group = _window.GroupOf(escaped);
@@ -52,20 +53,19 @@ internal sealed class RewindListing : IDisposable
 
                 SkipKey(escaped);
             }
-            else if (result.Entries.Count == limit)
+            else if (page.IsFull)
             {
                 (result.Truncated, result.NextAfter) = (true, result.Entries[^1].Version?.Key ?? result.Entries[^1].CommonPrefix);
                 return;
             }
             else if (group.IsEmpty)
             {
-                row.ClearData();
-                result.Entries.Add(new ListEntry { Version = row, IsLatest = true });
+                page.Add(new ListEntry { Version = row, IsLatest = true });
                 SkipKey(escaped);
             }
             else
             {
-                result.Entries.Add(new ListEntry { CommonPrefix = KeySchema.Unescape(group) });
+                page.Add(new ListEntry { CommonPrefix = KeySchema.Unescape(group) });
                 SkipPrefix(group);
             }
         }

@@ -87,7 +87,7 @@ internal sealed class RewindQueries(MetadataReader rows)
         else if (Resolve(query.At, result) is { } snapshot && query.Limit > 0)
         {
             using var listing = new RewindListing(rows.View, snapshot, query);
-            listing.Fill(result, (int)Math.Min(query.Limit, MetadataQueries.RowsMax));
+            listing.Fill(result, (int)Math.Min(query.Limit, MetadataQueries.RowsMax), query.Brief);
         }
 
         return result;

@@ -3,6 +3,9 @@ namespace Predastore.Actors.Raft.Core;
 /// <summary>Timings in ticks and bounds of a replica.</summary>
 public sealed record RaftSettings
 {
+    /// <summary>The <see cref="UncommittedBytesMax"/> of a node with ample memory.</summary>
+    public const int UncommittedBytesFull = 64 << 20;
+
     /// <summary>Ticks without a leader before a replica campaigns; it adds up to as many again at random.</summary>
     public int ElectionTicks { get; init; } = 10;
 
@@ -40,7 +43,7 @@ public sealed record RaftSettings
     public int UncommittedMax { get; init; } = 8192;
 
     /// <summary>Bytes of those entries. More are refused, because clients faster than the disks would fill the memory.</summary>
-    public long UncommittedBytesMax { get; init; } = 64L << 20;
+    public long UncommittedBytesMax { get; init; } = UncommittedBytesFull;
 
     /// <summary>True if the caller may have entries that the log has dropped, and answers requests for them.</summary>
     public bool HasHistory { get; init; }

@@ -238,10 +238,12 @@ internal sealed class JournalReader(IKvView view)
     /// All events that are left, checked: none is missing, none is out of its place, and the last one is the last that was written.
     /// </summary>
     /// <exception cref="JournalDamagedException">They are not.</exception>
-    public List<JournalRecord> Events(string persistenceId)
+    public List<JournalRecord> Events(string persistenceId) => [.. Replay(persistenceId)];
+
+    /// <summary>As <see cref="Events"/>, one at a time. Damage may show only after the last one.</summary>
+    public IEnumerable<JournalRecord> Replay(string persistenceId)
     {
         JournalHead head = Head(persistenceId);
-        List<JournalRecord> records = [];
         byte[] chain = head.DeletedChain;
         long expected = head.Deleted + 1;
         using IKvCursor cursor = view.Cursor();
@@ -253,13 +255,12 @@ internal sealed class JournalReader(IKvView view)
             if (JournalRows.SequenceOf(cursor.Key) != expected
                 || !JournalRows.TryRead(chain, cursor.Value, out int serializerId, out string manifest, out byte[] payload))
                 throw new JournalDamagedException($"event {expected} of {persistenceId} is missing or changed");
-            records.Add(new JournalRecord(expected, serializerId, manifest, payload));
             chain = cursor.Value[..JournalRows.ChainBytes].ToArray();
+            yield return new JournalRecord(expected, serializerId, manifest, payload);
         }
 
         // If no events are left, the last deleted one must be the last one written. Otherwise a damaged head row could make a journal look empty.
         if (expected != head.Highest + 1 || !chain.AsSpan().SequenceEqual(head.HighestChain))
             throw new JournalDamagedException($"the last event of {persistenceId} is {expected - 1}, but {head.Highest} were written");
-        return records;
     }
 }

@@ -51,19 +51,21 @@ public sealed class RaftJournal : AsyncWriteJournal
         => _store.ReadAsync(reader => reader.Head(persistenceId).Highest);
 
     /// <inheritdoc/>
-    public override async Task ReplayMessagesAsync(
+    public override Task ReplayMessagesAsync(
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
-        Action<IPersistentRepresentation> recoveryCallback)
+        Action<IPersistentRepresentation> recoveryCallback) => _store.ReadAsync(reader =>
     {
-        List<JournalRecord> records = await _store.ReadAsync(reader => reader.Events(persistenceId)).ConfigureAwait(false);
-        foreach (JournalRecord record in records)
+        // Each record is dropped once it is parsed, because the journal may not fit into memory twice.
+        foreach (JournalRecord record in reader.Replay(persistenceId))
         {
             if (record.SequenceNr < fromSequenceNr || record.SequenceNr > toSequenceNr || max-- <= 0)
                 continue;
             object payload = _serialization.Deserialize(record.Payload, record.SerializerId, record.Manifest);
             recoveryCallback(new Persistent(payload, record.SequenceNr, persistenceId, record.Manifest));
         }
-    }
+
+        return true;
+    });
 
     /// <inheritdoc/>
     protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(

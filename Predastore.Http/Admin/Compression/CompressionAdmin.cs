@@ -23,7 +23,7 @@ public sealed class CompressionAdmin(Gate gate, Actors.Nodes.NodeMaintenance mai
     private async Task<CompressionStatus> StatusAsync(CancellationToken cancel)
     {
         QueryResult rows = await _rows.QueryAsync(new Query { GetCluster = new() }, cancel);
-        ILookup<BucketCompression, string> buckets = await new Query { ListBuckets = new() }
+        ILookup<BucketCompression, string> buckets = await new Query { ListBuckets = new() { Brief = true } }
             .PagesAsync(next => _rows.QueryAsync(next, cancel)).SelectMany(page => page.Buckets)
             .ToLookupAsync(bucket => bucket.Compression, bucket => bucket.Name, cancellationToken: cancel);
         return new CompressionStatus(

@@ -18,7 +18,8 @@ namespace Predastore.Http.Minio.Mc;
 /// The calls of <c>mc admin</c> that set a store up, below <c>/minio/admin/v3/</c>.
 /// <see cref="AdminRoutes"/> has their permissions.
 /// </summary>
-internal sealed class McDoor(Gate gate, AdminActions adminActions, Func<CancellationToken, Task<ClusterStatus>> status)
+internal sealed class McDoor(
+    Gate gate, AdminActions adminActions, RequestAdmission admission, Func<CancellationToken, Task<ClusterStatus>> status)
 {
     private static readonly Dictionary<string, string> NoParameters = [];
 
@@ -54,6 +55,8 @@ internal sealed class McDoor(Gate gate, AdminActions adminActions, Func<Cancella
             string route = $"{http.Request.Method} {name}";
             (AuthResult auth, bool isSelfService) = await AuthoriseAsync(http, target, route);
             McAction action = Actions.GetValueOrDefault(route) ?? throw McRefusals.Refuse(http, name);
+            using RequestMemory? memory = await admission.EnterCallAsync(
+                HttpMethods.IsGet(http.Request.Method), RequestAdmission.BodyBytesOf(http), cancel);
             byte[] body = await AdminDoor.ReadBodyAsync(http.Request, auth);
             AccessKey key = auth.Key!;
             if (action.IsBodySealed)

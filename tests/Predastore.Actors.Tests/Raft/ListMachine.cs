@@ -31,6 +31,9 @@ internal sealed class ListMachine(string root) : IStateMachine
 
     public bool IsStalled { get; set; }
 
+    /// <summary>What opening throws; null for nothing.</summary>
+    public Exception? OpenFailure { get; set; }
+
     public LogPosition Applied
     {
         get { lock (_gate) return _applied; }
@@ -43,6 +46,8 @@ internal sealed class ListMachine(string root) : IStateMachine
 
     public void Open(string folder)
     {
+        if (OpenFailure is { } failure)
+            throw failure;
         lock (_gate)
         {
             _folder = folder.Length == 0 ? "first" : folder;

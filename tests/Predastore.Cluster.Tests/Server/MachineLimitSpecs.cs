@@ -127,6 +127,47 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
             => RunAsync(s5cmd, "--log", "error", "--retry-count", "0", "--endpoint-url", _server.Url, "cp", from, to);
     }
 
+    [SkippableTheory]
+    [InlineData("--as=4294967296", "LimitAS")]
+    [InlineData("--data=1073741824", "LimitDATA")]
+    public async Task Low_limit_of_virtual_memory_should_be_refused_at_the_start(string limit, string setting)
+    {
+        Skip.IfNot(await S3dProcess.CanRunAsync(["prlimit", limit, "true"]), "it needs prlimit");
+
+        CommandResult result = await S3dProcess.RunAsync(
+            ["server", _server["data"], "--address", $"{_server.Host}:9000"], _server.Variables, ["prlimit", limit]);
+
+        Assert.Contains(setting, result.Error);
+        Assert.False(Directory.Exists(_server["data"]));
+    }
+
+    [Fact]
+    public async Task Large_settings_and_listings_at_once_should_fit_into_256_mebibytes_of_memory()
+    {
+        using AmazonS3Client s3 = await StartAsync(ContainerBytes, disks: 1);
+        string[] buckets = [.. Enumerable.Range(0, 100).Select(number => $"tenant-{number}")];
+        await Task.WhenAll(buckets.Select(bucket => s3.PutBucketAsync(bucket)));
+        List<LifecycleRule> rules = [.. Enumerable.Range(0, 1000).Select(number => new LifecycleRule
+        {
+            Id = $"expire-customer-{number}",
+            Status = LifecycleRuleStatus.Enabled,
+            Filter = new() { Prefix = $"customers/{number}/tmp/" },
+            Expiration = new() { Days = 30 },
+        })];
+
+        await AllAsync(bucket => s3.PutLifecycleConfigurationAsync(bucket, new() { Rules = rules }));
+        await AllAsync(async _ => Assert.Equal(buckets.Length + 1, (await s3.ListBucketsAsync()).Buckets.Count));
+        await AllAsync(bucket => s3.WriteAsync(bucket, "key", "text"));
+
+        Assert.Equal("text", await s3.TextAsync(buckets[0], "key"));
+        Assert.DoesNotContain("OutOfMemory", await File.ReadAllTextAsync(_server["log"]));
+        output.WriteLine($"peak: {_server.Process.ResidentBytesMax / Mib} MiB");
+        Assert.InRange(_server.Process.ResidentBytesMax, 1, S3dProcess.IsNative ? ContainerBytes : long.MaxValue);
+
+        Task AllAsync(Func<string, Task> call) => Task.WhenAll(buckets.Select(async bucket => Assert.True(
+            await Record.ExceptionAsync(() => call(bucket)) is null or AmazonS3Exception { ErrorCode: "SlowDown" }, bucket)));
+    }
+
     private static async Task<string> StatusAsync(TcpClient upload)
     {
         using var reader = new StreamReader(upload.GetStream(), leaveOpen: true);
@@ -146,12 +187,12 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
     }
 
     // The runtime derives these two values from the limit of a container.
-    private async Task<AmazonS3Client> StartAsync(long memoryBytes)
+    private async Task<AmazonS3Client> StartAsync(long memoryBytes, int disks = 12)
     {
         _server.Variables["DOTNET_GCTotalPhysicalMemory"] = $"{memoryBytes:x}";
         _server.Variables["DOTNET_GCHeapHardLimit"] = $"{memoryBytes / 4 * 3:x}";
         _server.Variables["S3D_BUCKETS"] = "files";
-        await _server.StartAsync([.. Enumerable.Range(1, 12).Select(disk => _server[$"disk{disk}"])]);
+        await _server.StartAsync([.. Enumerable.Range(1, disks).Select(disk => _server[$"disk{disk}"])]);
         return _server.Client();
     }
 

@@ -27,7 +27,7 @@ public sealed class AdminRouteSpecs
                 .Where(field => field.FieldType.IsAssignableTo(typeof(AdminContract)))
                 .Select(field => ((AdminContract)field.GetValue(null)!).Name).Except(AdminRoutes.OfIdentityCalls),
             .. IamActions.All.Keys.Concat(IdentityAdmin.AdminOnlyActions).Select(AdminRoutes.OfIdentity),
-            .. new McDoor(null!, AdminActions.None, null!).Actions.Keys.Select(AdminRoutes.OfMc),
+            .. new McDoor(null!, AdminActions.None, null!, null!).Actions.Keys.Select(AdminRoutes.OfMc),
         ];
         string[] declared = [.. AdminRoutes.All.Select(route => route.Key)];
 
