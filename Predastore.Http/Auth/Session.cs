@@ -67,6 +67,10 @@ internal sealed record Session
     [JsonIgnore]
     public string Token { get; init; } = "";
 
+    /// <summary>Identifies the master key that opened the token; null for the key of a pair of sites.</summary>
+    [JsonIgnore]
+    public ulong? SecretsKeyId { get; init; }
+
     /// <summary>Its own bound, if it has one, and those that it inherited.</summary>
     public IEnumerable<SessionBound> AllBounds()
         => Policy is null && PolicyIds.Count == 0 ? Bounds ?? [] : [new SessionBound(Policy, PolicyIds), .. Bounds ?? []];

@@ -77,7 +77,8 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             return null;
         if (token is null && file.FindKey(id) is not null)
             return null;
-        AccessKey? key = _keys.TryGet(token ?? id, out AccessKey? known) ? known
+        AccessKey? key = _keys.TryGet(token ?? id, out AccessKey? known) && !SessionTokens.HasLostItsKey(masters, known.Session)
+            ? known
             : token is null ? await ReadAsync(id, cancel)
             : await ReadSessionAsync(token, id, cancel);
         if (key is null || !IsOver(key.ExpiresMs))

@@ -65,8 +65,16 @@ internal static class SessionTokens
         using var packed = new MemoryStream(TextBytesMax);
         deflate.CopyTo(packed);
         Session? session = JsonSerializer.Deserialize(packed.ToArray(), SessionJson.Default.Session);
-        return session is not null && token[0] == VersionOf(session) ? session with { Token = text } : null;
+        if (session is null || token[0] != VersionOf(session))
+            return null;
+        ulong? keyId = ofSites is null ? KeyWrap.KeyIdOf(token.AsSpan(2, token[1])) : null;
+        session = session with { Token = text, SecretsKeyId = keyId };
+        return HasLostItsKey(masters, session) ? null : session;
     }
+
+    /// <summary>The removal of a master key ends its sessions, because whoever has stolen that key can forge them.</summary>
+    public static bool HasLostItsKey(MasterKeys masters, Session? session)
+        => session?.SecretsKeyId is { } id && !masters.HoldsSecretsKey(id);
 
     private static byte VersionOf(Session session) => session.Grounds is null ? FirstVersion : GroundedVersion;
 }

@@ -129,7 +129,7 @@ public sealed class MasterKeys : IDisposable
     /// <exception cref="KeyUnwrapException">The blob is malformed, of a master key this node has not, or damaged.</exception>
     public BucketKey UnwrapBucketKey(ReadOnlySpan<byte> blob, uint version)
     {
-        byte[] bytes = Unwrap(blob, static k => k.BucketKeys, "bucket key", _held.EverHeld);
+        byte[] bytes = Unwrap(blob, static k => k.BucketKeys, "bucket key");
         try
         {
             if (bytes.Length != BucketKey.SizeBytes)
@@ -145,16 +145,22 @@ public sealed class MasterKeys : IDisposable
     /// <summary>Wraps an account secret of 1 to <see cref="KeyWrap.SecretBytesMax"/> bytes.</summary>
     public byte[] WrapSecret(ReadOnlySpan<byte> secret) => Current.Secrets.Wrap(secret);
 
-    /// <summary>Unwraps an account secret. The caller zeroes it after use.</summary>
+    /// <summary>
+    /// Unwraps a stored secret, also under a key that was removed since it was read. The caller zeroes it after use.
+    /// What a client presents must also pass <see cref="HoldsSecretsKey"/>.
+    /// </summary>
     /// <exception cref="KeyUnwrapException">The blob is malformed, of a master key this node has not, or damaged.</exception>
     public byte[] UnwrapSecret(ReadOnlySpan<byte> blob) => Unwrap(blob, static k => k.Secrets, "secret");
+
+    /// <summary>False once the master key that has this <see cref="MasterKey.SecretsId"/> was removed.</summary>
+    public bool HoldsSecretsKey(ulong id) => _held.Keys.Any(key => key.SecretsId == id);
 
     /// <summary>A wrapped bucket key or secret as it is under the current key.</summary>
     /// <exception cref="KeyUnwrapException">The blob is malformed, of a master key this node has not, or damaged.</exception>
     public byte[] WrapAnew(ReadOnlySpan<byte> blob)
     {
         ulong id = KeyWrap.KeyIdOf(blob);
-        Func<MasterKey, KeyWrap> purpose = _held.Keys.Any(k => k.Id == id) ? static k => k.BucketKeys : static k => k.Secrets;
+        Func<MasterKey, KeyWrap> purpose = _held.EverHeld.Any(k => k.Id == id) ? static k => k.BucketKeys : static k => k.Secrets;
         byte[] bytes = Unwrap(blob, purpose, "key or secret");
         try
         {
@@ -185,10 +191,10 @@ public sealed class MasterKeys : IDisposable
         }
     }
 
-    private byte[] Unwrap(ReadOnlySpan<byte> blob, Func<MasterKey, KeyWrap> purpose, string what, MasterKey[]? keys = null)
+    private byte[] Unwrap(ReadOnlySpan<byte> blob, Func<MasterKey, KeyWrap> purpose, string what)
     {
         ulong id = KeyWrap.KeyIdOf(blob);
-        foreach (MasterKey key in keys ?? _held.Keys)
+        foreach (MasterKey key in _held.EverHeld)
         {
             KeyWrap wrap = purpose(key);
             if (wrap.KeyId != id) continue;
@@ -202,7 +208,7 @@ public sealed class MasterKeys : IDisposable
 
     private sealed record HeldKeys(MasterKey[] Keys, MasterKey Current)
     {
-        // An upload or a backup that began before a rotation still has the bucket row of that time.
+        // Caches, uploads, backups and jobs still have the rows that they read before a rotation rewrapped them.
         public MasterKey[] EverHeld { get; init; } = Keys;
     }
 }

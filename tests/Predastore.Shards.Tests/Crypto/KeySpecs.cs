@@ -131,7 +131,11 @@ public sealed class KeySpecs
         Assert.True(keys.Follow(Cluster, second.Fingerprint(Cluster), new HashSet<ulong>()));
         keys.Renew(new MasterKeys(new MasterKey(Bytes(3)), new MasterKey(Bytes(2))));
         Assert.Equal(second.Id, keys.Current.Id);
-        Assert.Throws<KeyUnwrapException>(() => keys.UnwrapSecret(old));
+        Assert.Equal((false, true), (keys.HoldsSecretsKey(KeyWrap.KeyIdOf(old)), keys.HoldsSecretsKey(second.SecretsId)));
+
+        // A cache or a job may have read it before the rotation.
+        Assert.Equal("s"u8, keys.UnwrapSecret(old));
+        Assert.True(keys.IsCurrent(keys.WrapAnew(old)));
     }
 
     [Fact]
