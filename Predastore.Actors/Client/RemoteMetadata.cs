@@ -21,6 +21,9 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
     /// <inheritdoc/>
     public async Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
     {
+        // A replica drops a far too large request unread. That looks like an unknown outcome, which is retried for ever.
+        if (CommandSize.Refusal(command) is { } tooLarge)
+            return tooLarge;
         MetadataReply reply = await AskAsync(new MetadataRequest { Command = command }, timeout, cancel).ConfigureAwait(false);
         return reply.Result ?? throw Failed(reply);
     }

@@ -169,11 +169,18 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
         {
             if (_deletes.Count == 0 || !await IsCurrentAsync(cancel).ConfigureAwait(false))
                 return;
-            var delete = new DeleteVersions { Bucket = bucket.Name, BucketId = bucket.Id, Owner = bucket.Owner, Items = { _deletes }, Origin = Origin };
+            List<DeleteItem>[] chunks = [.. CommandSize.Split(_deletes)];
             _deletes.Clear();
             using IDisposable turn = await parts.Pace.EnterAsync(spare: 0, cancel).ConfigureAwait(false);
-            CommandResult result = await parts.Proposer.RunAsync(new Command { DeleteVersions = delete }, cancel).ConfigureAwait(false);
-            _deleted += result.Deletes.Count(outcome => outcome.Code == ResultCode.ResultOk);
+            foreach (List<DeleteItem> items in chunks)
+            {
+                var delete = new DeleteVersions { Bucket = bucket.Name, BucketId = bucket.Id, Owner = bucket.Owner };
+                delete.Items.AddRange(items);
+                delete.Origin = Origin;
+                CommandResult result = await parts.Proposer.RunAsync(new Command { DeleteVersions = delete }, cancel)
+                    .ConfigureAwait(false);
+                _deleted += result.Deletes.Count(outcome => outcome.Code == ResultCode.ResultOk);
+            }
         }
 
         private async Task MoveAsync(VersionRow row, string storageClass, CancellationToken cancel)

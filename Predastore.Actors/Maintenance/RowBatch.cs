@@ -21,6 +21,9 @@ internal sealed class RowBatch : IDisposable
 {
     private const int RoundsMax = 6;
 
+    // So many rows fit into one command, even if each moves 32 shards.
+    private const int RowsMax = 512;
+
     private readonly List<(PlaceShards Place, ulong Since, TaskCompletionSource<ResultCode> Answer)> _places = [];
 
     private RowBatch(MaintenanceParts parts)
@@ -41,7 +44,7 @@ internal sealed class RowBatch : IDisposable
             foreach (RowTask task in tasks)
             {
                 IDisposable? permit = await TryEnterAsync(parts, task.Spare, cancel).ConfigureAwait(false);
-                if (permit is null || IsFull(begun.Count) || begun.Exists(row => row.Done.IsFaulted))
+                if (permit is null || begun.Count == RowsMax || IsFull(begun.Count) || begun.Exists(row => row.Done.IsFaulted))
                 {
                     permit?.Dispose();
                     break;

@@ -68,7 +68,7 @@ internal static class ComparisonWorker
             metadata, query, versions, result with { Findings = tally.Findings }, cancel).ConfigureAwait(false);
 
         // Only the last command advances the cursor, so an interrupted range is compared again.
-        List<List<Finding>> chunks = [.. ReplicationMetadata.Chunks(findings, finding => finding).DefaultIfEmpty([])];
+        List<List<Finding>> chunks = [.. CommandSize.Split(findings).DefaultIfEmpty([])];
         foreach (List<Finding> chunk in chunks)
         {
             var report = new ComparedRange

@@ -159,7 +159,7 @@ internal sealed class InFlightWork(
     {
         DeliveryResult result = await sending.ConfigureAwait(false);
         await result.ConfirmAsync(_stopping.Token).ConfigureAwait(false);
-        foreach (List<AcknowledgedEntry> chunk in ReplicationMetadata.Chunks(result.Rows, row => row))
+        foreach (List<AcknowledgedEntry> chunk in CommandSize.Split(result.Rows))
         {
             var acknowledge = new ChangeLink { Peer = result.Peer, Acknowledged = { chunk } };
             await metadata.ChangeAsync(acknowledge, _stopping.Token).ConfigureAwait(false);

@@ -102,7 +102,7 @@ internal sealed class ReplicationIntake(
         HistoryToken? held = null;
         token = token is null ? null : new HistoryToken(token) { KeyId = key.Id, Origin = head.Origin };
         IEnumerable<int> undecided = Enumerable.Range(0, outcomes.Length).Where(index => outcomes[index] is null);
-        foreach (List<int> chunk in ReplicationMetadata.Chunks(undecided, index => offer.Items[index]).DefaultIfEmpty([]))
+        foreach (List<int> chunk in CommandSize.Split(undecided, index => offer.Items[index]).DefaultIfEmpty([]))
         {
             var merge = new LinkOffer { Head = head, BucketId = bucket.Id, Token = held is null ? token : null };
             merge.Items.AddRange(chunk.Select(index => offer.Items[index].Clone()));

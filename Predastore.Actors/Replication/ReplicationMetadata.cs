@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Replication;
@@ -6,31 +5,7 @@ namespace Predastore.Actors.Replication;
 /// <summary>Reads and changes the metadata of one replication stream. Thread-safe.</summary>
 internal sealed class ReplicationMetadata(ReplicationSender sender, ulong id)
 {
-    // Leaves room in a Raft log entry for the rest of the command.
-    private const int ChunkBytesMax = 200 << 10;
-
     public ulong Id => id;
-
-    /// <summary>Splits a list so that each chunk fits into one command.</summary>
-    public static IEnumerable<List<T>> Chunks<T>(IEnumerable<T> items, Func<T, IMessage> message)
-    {
-        (List<T> chunk, int bytes) = ([], 0);
-        foreach (T item in items)
-        {
-            int size = CodedOutputStream.ComputeMessageSize(message(item)) + 1;
-            if (bytes + size > ChunkBytesMax && chunk.Count > 0)
-            {
-                yield return chunk;
-                (chunk, bytes) = ([], 0);
-            }
-
-            chunk.Add(item);
-            bytes += size;
-        }
-
-        if (chunk.Count > 0)
-            yield return chunk;
-    }
 
     /// <summary>Returns null if the stream is paused or no longer exists.</summary>
     /// <exception cref="ReplicationException">The bucket owner is no longer allowed to use the target.</exception>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
@@ -42,18 +43,13 @@ internal static class CompleteMultipartUpload
         }
 
         List<CompletePart> parts = Parts(request, await ReadAsync(request));
-        ByteString? packed = PackedParts.TryPack(parts);
-        if (packed is not null)
-            complete.PackedParts = packed;
-        else
-            complete.Parts.AddRange(parts);
-        CommandResult result = await request.Store.ExecuteAsync(new Command { CompleteUpload = complete }, request.Cancel);
+        CommandResult result = await UploadCompletion.RunAsync(request.Store, complete, parts, request.Cancel);
         bool lacksKey = result.Code == ResultCode.ResultInvalidRequest && !complete.CustomerKey
             && await KeylessCompletion.IsAllowedAsync(request);
         if (lacksKey)
         {
-            var again = new CompleteUpload(complete) { CustomerKey = true };
-            result = await request.Store.ExecuteAsync(new Command { CompleteUpload = again }, request.Cancel);
+            complete.CustomerKey = true;
+            result = await UploadCompletion.RunAsync(request.Store, complete, parts, request.Cancel);
         }
 
         StoreResults.Require(result.Code, result.Message);

@@ -15,9 +15,6 @@ internal static class DeleteObjects
     /// <summary>Bytes of a version id or an ETag: longer than any that there is, and short enough for an entry.</summary>
     private const int TextBytesMax = 1024;
 
-    /// <summary>Bytes of items in one command: a log entry holds 256 KiB.</summary>
-    private const int EntryItemBytesMax = 128 << 10;
-
     public static async Task RunAsync(S3Request request)
     {
         BucketRow bucket = await request.FindBucketAsync(request.Bucket);
@@ -70,7 +67,7 @@ internal static class DeleteObjects
         S3Request request, BucketRow bucket, IEnumerable<DeleteItem> items, bool bypass)
     {
         List<(DeleteItem Item, DeleteResult Result)> outcomes = [];
-        foreach (List<DeleteItem> batch in Cut(items).DefaultIfEmpty([]))
+        foreach (List<DeleteItem> batch in CommandSize.Split(items).DefaultIfEmpty([]))
         {
             var delete = new DeleteVersions
             {
@@ -156,27 +153,6 @@ internal static class DeleteObjects
     private static int ETagBytes(DeleteItem item) => item.Preconditions?.IfMatch.Sum(Bytes) ?? 0;
 
     private static int Bytes(string text) => Encoding.UTF8.GetByteCount(text);
-
-    private static IEnumerable<List<DeleteItem>> Cut(IEnumerable<DeleteItem> items)
-    {
-        var batch = new List<DeleteItem>();
-        int bytes = 0;
-        foreach (DeleteItem item in items)
-        {
-            int more = Bytes(item.Key) + Bytes(item.VersionId) + ETagBytes(item) + 64;
-            if (batch.Count > 0 && bytes + more > EntryItemBytesMax)
-            {
-                yield return batch;
-                (batch, bytes) = ([], 0);
-            }
-
-            batch.Add(item);
-            bytes += more;
-        }
-
-        if (batch.Count > 0)
-            yield return batch;
-    }
 
     private static void Write(S3XmlWriter xml, DeleteItem item, DeleteResult result, bool quiet)
     {

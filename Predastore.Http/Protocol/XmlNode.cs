@@ -12,8 +12,8 @@ public sealed class XmlNode
     /// <summary>Nesting allowed; S3's deepest document has 6.</summary>
     public const int DepthMax = 16;
 
-    /// <summary>Elements allowed: 10,000 parts with two elements and a checksum each, and room.</summary>
-    public const int ElementsMax = 60_000;
+    /// <summary>Elements allowed: 10,000 parts with number, ETag, checksum, size and time, and room.</summary>
+    public const int ElementsMax = 64_000;
 
     /// <summary>Longest tag, in bytes: a reader keeps every attribute of one, and S3's documents have at most one.</summary>
     public const int TagBytesMax = 4096;

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Lifecycle;
+using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Settings;
@@ -9,8 +10,8 @@ internal static class LifecycleChange
 {
     public const string MinimumHeader = "x-amz-transition-default-minimum-object-size";
 
-    // The document and the rules that are made of it go into one entry of the log, which has at most 256 KiB.
-    private const int StoredBytesMax = 252 << 10;
+    // The document and the rules that are made of it go into one entry of the log.
+    private const int StoredBytesMax = CommandSize.DocumentBytesMax;
 
     /// <exception cref="S3Exception">The rules are refused.</exception>
     public static void Apply(SettingChange change)

@@ -33,8 +33,15 @@ internal sealed class StoredSetting<T> : BucketSetting
     {
         Check?.Invoke(change.Document, change.Level);
         T? value = Read(change.Document);
-        change.Update.PutDocuments[Document] = ByteString.CopyFrom(
-            Write is null ? change.Document : S3XmlWriter.BytesOf(xml => Write(xml, value!)));
+        byte[] stored = Write is null ? change.Document : S3XmlWriter.BytesOf(xml => Write(xml, value!));
+        if (stored.Length > CommandSize.DocumentBytesMax)
+        {
+            throw S3Error.EntityTooLarge.Because(
+                $"A bucket setting may take {CommandSize.DocumentBytesMax} bytes, and this one takes {stored.Length}. "
+                + "Use fewer rules, or less whitespace.");
+        }
+
+        change.Update.PutDocuments[Document] = ByteString.CopyFrom(stored);
     }
 
     public override Action<S3XmlWriter>? AnswerOf(BucketRow bucket, BucketRules rules)

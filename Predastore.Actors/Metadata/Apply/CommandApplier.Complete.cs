@@ -100,26 +100,7 @@ internal sealed partial class CommandApplier
 
     private CommandResult? ResolveParts(CompleteUpload complete, IReadOnlyList<CompletePart> named, out List<PartRow> parts)
     {
-        parts = new List<PartRow>(named.Count);
-        uint last = 0;
-        foreach (CompletePart wanted in named)
-        {
-            if (wanted.Number < last) return Refuse(ResultCode.ResultInvalidPartOrder);
-            last = wanted.Number;
-        }
-
-        // A part that was sent twice at once may be named twice: what counts is the one that ended last.
-        for (int i = 0; i < named.Count;)
-        {
-            uint number = named[i].Number;
-            PartRow? part = _rows.Part(complete.UploadId, number);
-            bool same = false;
-            for (; i < named.Count && named[i].Number == number; i++)
-                same |= part is not null && IsNamed(part, named[i]);
-            if (!same) return Refuse(ResultCode.ResultInvalidPart, $"part {number}");
-            parts.Add(part!);
-        }
-
+        if (NamedParts.Resolve(named, number => _rows.Part(complete.UploadId, number), out parts) is { } wrong) return wrong;
         foreach (PartRow part in parts.SkipLast(1))
         {
             if (part.Size < complete.PartBytesMin)
@@ -133,9 +114,6 @@ internal sealed partial class CommandApplier
     private static bool HaveChecksums(UploadRow upload, List<PartRow> parts)
         => upload.ChecksumAlgorithm != ChecksumAlgorithm.ChecksumNone
             || parts.Exists(part => part.Checksum is { Algorithm: not (ChecksumAlgorithm.ChecksumNone or ChecksumAlgorithm.ChecksumCrc64Nvme) });
-
-    private static bool IsNamed(PartRow part, CompletePart wanted) => Preconditioning.SameEtag(part.Etag, wanted.Etag)
-        && (wanted.Checksum is null || (part.Checksum is not null && part.Checksum.Value == wanted.Checksum.Value));
 
     // Offsets go into the rows and into the index by offset; a part that was not named is dropped. Returns the bytes of those.
     private long StoreParts(ByteString uploadId, List<PartRow> parts)

@@ -11,8 +11,6 @@ namespace Predastore.Actors.Metadata.Replica;
 /// </summary>
 public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine, MetadataSpace? space = null) : IMetadata
 {
-    private const int EntryBytesMax = 256 << 10;
-
     /// <inheritdoc/>
     public MetadataNews? News => group.Status is { Readable: true, Leader: not null } ? machine.News : null;
 
@@ -35,8 +33,8 @@ public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine, M
             return Unsupported($"the command needs feature level {command.FeatureLevel}, the cluster has {machine.ClusterFeatureLevel}");
         if (command.FeatureLevel > FeatureLevels.Max)
             return Unsupported($"the command needs feature level {command.FeatureLevel}, this replica knows levels up to {FeatureLevels.Max}");
-        if (command.CalculateSize() > EntryBytesMax)
-            return new CommandResult { Code = ResultCode.ResultEntityTooLarge, Message = $"a command has at most {EntryBytesMax} bytes" };
+        if (CommandSize.Refusal(command) is { } tooLarge)
+            return tooLarge;
         bool grows = MetadataSpace.Grows(command) && space?.Exempts(command) != true;
         ProposeResult result = await group.Propose(command.ToByteArray(), timeout, grows).WaitAsync(cancel);
         return result.Outcome switch

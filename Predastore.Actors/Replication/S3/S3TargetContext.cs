@@ -24,7 +24,7 @@ internal sealed record S3TargetContext(
 
     public async Task StoreAsync(IEnumerable<AcknowledgedEntry> rows)
     {
-        foreach (List<AcknowledgedEntry> chunk in ReplicationMetadata.Chunks(rows, row => row))
+        foreach (List<AcknowledgedEntry> chunk in CommandSize.Split(rows))
             await ChangeAsync(new ChangeLink { Acknowledged = { chunk } }).ConfigureAwait(false);
     }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Google.Protobuf;
+using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Admin.Users;
@@ -188,7 +189,25 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
             update.BucketId = made.Bucket.Id;
         }
 
-        CommandResult result = await gate.Store.ExecuteAsync(new Command { UpdateBucket = update }, cancel);
-        StoreResults.Require(result.Code, result.Message);
+        foreach (UpdateBucket part in Split(update))
+        {
+            CommandResult result = await gate.Store.ExecuteAsync(new Command { UpdateBucket = part }, cancel);
+            StoreResults.Require(result.Code, result.Message);
+        }
+    }
+
+    // Lifecycle rules alone may fill a log entry. They come last, because they delete objects.
+    private static UpdateBucket[] Split(UpdateBucket update)
+    {
+        if (update.CalculateSize() <= CommandSize.DocumentBytesMax || !update.PutDocuments.ContainsKey(LifecycleOf.RulesDocument))
+            return [update];
+        var lifecycle = new UpdateBucket { Name = update.Name, BucketId = update.BucketId };
+        foreach (string name in (string[])[LifecycleOf.ClientDocument, LifecycleOf.RulesDocument])
+        {
+            lifecycle.PutDocuments[name] = update.PutDocuments[name];
+            update.PutDocuments.Remove(name);
+        }
+
+        return [update, lifecycle];
     }
 }

@@ -28,7 +28,7 @@ internal sealed class DirectMetadata : IMetadata, IDisposable
     public Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
     {
         Before?.Invoke(command);
-        return Task.FromResult(Apply(command));
+        return Task.FromResult(CommandSize.Refusal(command) ?? Apply(command));
     }
 
     public Task<QueryResult> QueryAsync(Query query, TimeSpan timeout, CancellationToken cancel)

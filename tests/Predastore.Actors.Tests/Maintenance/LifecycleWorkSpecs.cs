@@ -37,6 +37,22 @@ public sealed class LifecycleWorkSpecs
     }
 
     [Fact]
+    public async Task Migrated_versions_with_the_longest_ids_should_expire()
+    {
+        await using MaintenanceFixture fixture = WithRule();
+        Apply(fixture, new Command { RaiseLevel = new RaiseLevel { Level = 3, Origin = 1 } });
+        Update(fixture, new UpdateBucket { Versioning = Versioning.Enabled });
+        for (uint i = 1; i <= 200; i++)
+        {
+            var marker = new VersionRow { Key = $"{i}".PadRight(1024, 'k'), ForeignId = $"{i}".PadRight(1024, 'v') };
+            (marker.DeleteMarker, marker.Position) = (true, new Position { Index = Stamp.Imported(i) });
+            Apply(fixture, new Command { PutVersion = new() { Bucket = fixture.Bucket.Name, Version = marker, Merge = true } });
+        }
+
+        Assert.Empty(await WalkAsync(fixture));
+    }
+
+    [Fact]
     public async Task Removed_rule_should_stop_after_the_batch_under_way()
     {
         await using MaintenanceFixture fixture = WithRule();

@@ -100,7 +100,7 @@ public sealed class ModelStore : IObjectStore, IDisposable
         Assert.InRange(CommandLevel.Of(command, BucketSettings.Levels), FeatureLevels.Min, FeatureLevel);
         if (command.CreateBucket is { Key: null } create)
             create.Key = new WrappedKey { KeyVersion = 1, Blob = Hash(create.Name) };
-        return Apply(command);
+        return CommandSize.Refusal(command) ?? Apply(command);
     }
 
     public async Task<IStagedObject> StageAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)

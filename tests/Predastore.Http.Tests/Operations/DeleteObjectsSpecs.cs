@@ -48,7 +48,7 @@ public sealed class DeleteObjectsSpecs : IAsyncLifetime
             items.Append(Item($"k{i}", versionId: new string('0', 600), etag: new string('0', 400)));
         int before = _door.Store.Commands;
         Assert.Equal(200, (await DeleteAsync(items.ToString())).Status);
-        Assert.InRange(_door.Store.Commands - before, 4, 10);
+        Assert.InRange(_door.Store.Commands - before, 3, 10);
     }
 
     [Fact]

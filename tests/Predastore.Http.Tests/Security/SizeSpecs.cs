@@ -5,6 +5,7 @@ using Predastore.Http.Tests.Wire;
 namespace Predastore.Http.Tests.Security;
 
 /// <summary>Declared sizes cost nothing, and sizes over the limits are refused before a byte of them is read.</summary>
+[Collection(nameof(SizeSpecs))]
 public sealed class SizeSpecs(DoorFixture fixture) : IClassFixture<DoorFixture>
 {
     private const long ObjectBytesMax = 5L << 30;

@@ -99,6 +99,21 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
         Assert.Equal(ImportOutcome.Made, results.Single(result => result.Name == "three-group").Outcome);
     }
 
+    [Fact]
+    public async Task Settings_that_exceed_a_log_entry_together_should_all_arrive()
+    {
+        string rule = "<Rule><ID>a</ID><Filter/><Status>Enabled</Status><Expiration><Days>1</Days></Expiration></Rule>";
+        string tags = string.Concat(Enumerable.Range(0, 50).Select(at => $"<Tag><Key>{at}</Key><Value>{at:D250}</Value></Tag>"));
+        var settings = new Dictionary<string, string>
+        {
+            ["lifecycle"] = $"<LifecycleConfiguration>{rule}{new string(' ', 255_000)}</LifecycleConfiguration>",
+            ["tagging"] = $"<Tagging><TagSet>{tags}</TagSet></Tagging>",
+        };
+        var request = new ImportRequest { Items = [new ImportedBucket { Name = "large-settings", Settings = settings }] };
+        Assert.Equal(ImportOutcome.Made, Assert.Single(await ImportAsync(request)).Outcome);
+        Assert.Equal(ImportOutcome.Same, Assert.Single(await ImportAsync(request)).Outcome);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
