@@ -28,8 +28,8 @@ public static class ProtocolLimits
     public const int MessageBytesMax = 64 << 20;
 
     /// <summary>
-    /// How long an upload may stand still between two batches: they are filled by a client that may be very slow, and a dead peer
-    /// shows earlier, in its connection.
+    /// How long an upload may send no frame. It sends an empty one four times as often, but a node of version 0.5.0 or older
+    /// sends only its batches. A dead peer shows earlier, in its connection.
     /// </summary>
     public static readonly TimeSpan UploadSilenceMax = TimeSpan.FromMinutes(10);
 

@@ -4,7 +4,7 @@ namespace Predastore.Shards.Protocol;
 
 /// <summary>
 /// One shard on its way to a peer. Write, then commit; disposing without a commit that returned aborts it at the peer. One caller
-/// at a time.
+/// at a time. A slow client may take hours to fill a batch, so empty Data frames tell the peer that the upload goes on.
 /// </summary>
 public sealed class ShardUpload : IAsyncDisposable
 {
@@ -15,6 +15,10 @@ public sealed class ShardUpload : IAsyncDisposable
     private readonly TaskCompletionSource _accepted = new(AnswerOptions.Current);
     private readonly TimeProvider _time;
     private readonly Task _answers;
+    private readonly Lock _lock = new();
+    private ITimer? _keepAliveTimer;
+    private Task _keepAlive = Task.CompletedTask;
+    private bool _isWriting;
     private bool _disposed;
 
     internal ShardUpload(ClientExchange exchange, TimeProvider time)
@@ -57,6 +61,8 @@ public sealed class ShardUpload : IAsyncDisposable
 
         // From now on the peer waits for this side.
         _exchange.Stream.AllowSilence(ProtocolLimits.UploadSilenceMax);
+        TimeSpan interval = ProtocolLimits.UploadSilenceMax / 4;
+        _keepAliveTimer ??= _time.CreateTimer(static upload => ((ShardUpload)upload!).KeepAlive(), this, interval, interval);
     }
 
     /// <summary>Makes the shard durable and readable at the peer; returns only when it is.</summary>
@@ -76,6 +82,13 @@ public sealed class ShardUpload : IAsyncDisposable
     {
         if (_disposed) return;
         _disposed = true;
+        _keepAliveTimer?.Dispose();
+        if (TakeWriter() is { IsCompleted: false } keepAlive)
+        {
+            _exchange.Stream.Abort();
+            await keepAlive.ConfigureAwait(false);
+        }
+
         if (!_exchange.Writer.Ended && !_answers.IsCompleted || _answers.IsFaulted && _answers.Exception.InnerException is ShardException)
             await TryAbortAsync().ConfigureAwait(false);
         // Nobody may be reading into the buffers when they are returned.
@@ -107,12 +120,50 @@ public sealed class ShardUpload : IAsyncDisposable
         if (_answers.IsCompleted) await _answers.ConfigureAwait(false);
         try
         {
+            await TakeWriter().WaitAsync(cancel).ConfigureAwait(false);
             await _exchange.Writer.WriteAsync(type, body, last, cancel).ConfigureAwait(false);
+
+            // After the last frame or a failed one, nothing more may be written.
+            lock (_lock)
+                _isWriting = last;
         }
         catch (TransportException) when (_answers.IsFaulted && _answers.Exception.InnerException is ShardException)
         {
             // Prefer the error that the peer sent before it closed the connection.
             await _answers.ConfigureAwait(false);
+        }
+    }
+
+    // No keep-alive begins from now on. The caller may write once the returned one has ended.
+    private Task TakeWriter()
+    {
+        lock (_lock)
+        {
+            _isWriting = true;
+            return _keepAlive;
+        }
+    }
+
+    private void KeepAlive()
+    {
+        lock (_lock)
+        {
+            if (!_isWriting && _keepAlive.IsCompleted && !_answers.IsCompleted)
+                _keepAlive = SendEmptyFrameAsync();
+        }
+    }
+
+    private async Task SendEmptyFrameAsync()
+    {
+        try
+        {
+            await _exchange.Writer.WriteAsync(FrameType.Data, default, last: false, CancellationToken.None).ConfigureAwait(false);
+            await _exchange.Writer.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (IOException)
+        {
+            // The next write reports the failure.
+            _exchange.Stream.Abort();
         }
     }
 

@@ -67,6 +67,34 @@ public sealed class ShardPatienceSpecs
         Assert.Equal(1, cluster.Service.Count);
     }
 
+    [SkippableTheory]
+    [MemberData(nameof(Kinds))]
+    public async Task Upload_should_stay_open_while_a_slow_client_fills_a_batch(TransportKind kind)
+    {
+        var time = new FakeTimeProvider();
+        await using ShardCluster cluster = new(kind, new TransportOptions { Time = time });
+        SemaphoreSlim arrived = CountWrites(cluster);
+        var client = new ShardClient(cluster.Harness.Transport, time);
+        await using ShardUpload upload = await client.PutShardAsync(cluster.Peer, ShardCluster.NewPut(new Random(1)));
+
+        // With a byte at its sink the server has written its acceptance, so no write is under way when the clock jumps.
+        await upload.WaitAcceptedAsync().AsTask().WaitAsync(Patience);
+        await upload.WriteAsync(new byte[1]);
+        await upload.WaitAcceptedAsync();
+        Assert.True(await arrived.WaitAsync(Patience));
+
+        // A byte that is only gathered travels with the next keep-alive, and shows that this has arrived.
+        for (int step = 0; step < 12; step++)
+        {
+            await upload.WriteAsync(new byte[1]);
+            time.Advance(ProtocolLimits.UploadSilenceMax / 4);
+            Assert.True(await arrived.WaitAsync(Patience));
+        }
+
+        await upload.CommitAsync(1).AsTask().WaitAsync(Patience);
+        Assert.Equal(1, cluster.Service.Count);
+    }
+
     private static SemaphoreSlim CountWrites(ShardCluster cluster)
     {
         var arrived = new SemaphoreSlim(0);
