@@ -1,0 +1,60 @@
+using System.Text;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Rewind;
+using Predastore.Http.Tests.Admin;
+using Predastore.Http.Tests.Wire;
+
+namespace Predastore.Http.Tests.Limits;
+
+/// <summary>The limits that the manual states for events and rewind: each is accepted, and one more is refused.</summary>
+[Trait("Tier", "CI")]
+public sealed class StatedAdminLimitSpecs : IAsyncLifetime
+{
+    private WireDoor _door = null!;
+
+    private IEnumerable<AdminAction> Rewind => new RewindAdmin(_door.Gate).Actions();
+
+    public async Task InitializeAsync() => _door = await WireDoor.StartAsync();
+
+    public async Task DisposeAsync() => await _door.DisposeAsync();
+
+    [Fact]
+    public async Task Events_should_take_64_targets_and_100_rules()
+    {
+        for (int number = 1; number <= 65; number++)
+        {
+            var target = new TargetRow { Name = $"t{number}", Accounts = { WireDoor.Main.Account.Id } };
+            CommandResult result = await _door.Store.ExecuteAsync(new Command { PutTarget = target }, default);
+            Assert.Equal(number <= 64 ? ResultCode.ResultOk : ResultCode.ResultInvalidState, result.Code);
+        }
+
+        string bucket = await _door.BucketAsync();
+        foreach ((int rules, int status) in ((int, int)[])[(100, 200), (101, 400)])
+        {
+            string list = string.Concat(Enumerable.Range(0, rules).Select(at => "<QueueConfiguration>"
+                + "<Queue>arn:aws:sqs:::t1</Queue><Event>s3:ObjectCreated:*</Event><Filter><S3Key><FilterRule><Name>prefix</Name>"
+                + $"<Value>{at}/</Value></FilterRule></S3Key></Filter></QueueConfiguration>"));
+            byte[] body = Encoding.UTF8.GetBytes($"<NotificationConfiguration>{list}</NotificationConfiguration>");
+            RawAnswer answer = await (_door.Call("PUT", $"/{bucket}", body) with { Query = ["notification"] }).SendAsync();
+            Assert.True(answer.Status == status, answer.Body);
+        }
+    }
+
+    [Fact]
+    public async Task Rewind_should_take_a_window_of_365_days_and_100_of_the_longest_keys()
+    {
+        const uint Year = 365 * 86_400;
+        await _door.Store.ExecuteAsync(new Command { CountUsage = new() }, default);
+        await Rewind.AskAsync(RewindActions.Set, new(Default: true, KeepSeconds: Year));
+        await RefusedAsync("365 days", () => Rewind.AskAsync(RewindActions.Set, new(Default: true, KeepSeconds: Year + 1)));
+
+        var request = new RewindRestoreRequest(await _door.BucketAsync(), Deleted: true);
+        string[] keys = [.. Enumerable.Range(0, 101).Select(at => $"{at:D1024}")];
+        await Rewind.AskAsync(RewindActions.Restore, request with { Keys = keys[..100] });
+        await RefusedAsync("100", () => Rewind.AskAsync(RewindActions.Restore, request with { Keys = keys }));
+    }
+
+    private static async Task RefusedAsync(string words, Func<Task> call)
+        => Assert.Contains(words, (await Assert.ThrowsAsync<AdminException>(call)).Message, StringComparison.Ordinal);
+}
