@@ -53,8 +53,7 @@ public sealed class BackupRows(SnapshotFile snapshot)
         {
             if (row.Keys.FirstOrDefault(key => buckets.ContainsKey(key.BucketId)) is not { } key)
                 continue;
-            row.Keys.Clear();
-            row.Keys.Add(key);
+            row.KeepOnlyKeyOf(key.BucketId);
             yield return new BackupItem(row, buckets[key.BucketId]);
         }
     }

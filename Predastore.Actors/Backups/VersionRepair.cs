@@ -52,8 +52,11 @@ internal sealed class VersionRepair(
         // Success is decided by reading the data again, because the repair of a copy that shares it may have won the race.
         QueryResult now = await store.QueryAsync(new Query { GetData = new GetData { DataId = damaged.DataId } }, Cancel)
             .ConfigureAwait(false);
-        if (now.Data is null || !await store.IsReadableAsync(bucket, now.Data, Cancel).ConfigureAwait(false))
-            throw new InvalidDataException($"it is still unreadable after its repair ({result.Code}); run the command again");
+        if (now.Data is not null && await store.IsReadableAsync(bucket, now.Data, Cancel).ConfigureAwait(false))
+            return;
+        throw new InvalidDataException(result.Code == ResultCode.ResultEntityTooLarge
+            ? $"it is still unreadable. {result.Message}"
+            : $"it is still unreadable after its repair ({result.Code}); run the command again");
     }
 
     // Discards the parts before the given part number. A version without parts has a single body.

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Maintenance;
 
@@ -12,8 +13,10 @@ internal sealed class ConversionScope(MaintenanceParts parts, Conversion convers
     {
         if (!conversion.Covers(row))
             return null;
-        foreach (ulong id in row.Keys.Select(key => key.BucketId).Where(id => !_buckets.ContainsKey(id)))
-            _buckets[id] = (await parts.QueryAsync(new() { GetBucket = new() { Id = id } }, cancel).ConfigureAwait(false)).Bucket;
+        IEnumerable<ulong> unknown = row.Keys.Select(key => key.BucketId).Where(id => !_buckets.ContainsKey(id));
+        var found = SharingBuckets.ReadAsync(unknown, query => parts.QueryAsync(query, cancel));
+        await foreach ((ulong id, BucketRow? bucket) in found.ConfigureAwait(false))
+            _buckets[id] = bucket;
         BucketRow[] sharing = [.. row.Keys.Select(key => _buckets[key.BucketId]).OfType<BucketRow>()];
         return conversion.IsAllowedBy(sharing, store) ? sharing.FirstOrDefault() : null;
     }

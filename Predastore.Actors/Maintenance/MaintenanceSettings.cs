@@ -32,6 +32,9 @@ internal sealed record MaintenanceSettings
     /// <summary>A storage id that was away for this long is given up: its shards are rebuilt on others.</summary>
     public TimeSpan RelocateAfter { get; init; } = TimeSpan.FromMinutes(15);
 
+    /// <summary>Keys of shared data in one command. The simulation lowers it.</summary>
+    internal int KeysPerCommand { get; init; } = Metadata.DataRow.KeysPerCommand;
+
     /// <summary>Age at which an open upload is aborted.</summary>
     public TimeSpan AbortUploadsAfter { get; init; } = TimeSpan.FromDays(7);
 

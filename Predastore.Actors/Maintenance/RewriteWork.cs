@@ -27,18 +27,23 @@ internal sealed class RewriteWork(
         var cluster = parts.Cluster.Require();
         if (!UploadPlan.IsFullWidth(cluster, parts.TakesWrites))
             return false;
-        string name = Convert.ToHexStringLower(row.ObjectHash.Span);
         try
         {
-            CommandResult result = await RewriteAsync(row, bucket, contradicts, null, cancel).ConfigureAwait(false);
-            if (result.Code == ResultCode.ResultOk)
+            // Use only the data shards. If parity does not match them, computed bytes would be wrong and would be sealed as if
+            // they were the object.
+            DataRow source = row.AsStored();
+            IEnumerable<int> parity = Enumerable.Range((int)row.DataShards, (int)row.ParityShards);
+            if (contradicts)
+                source.Missing.AddRange(parity.Select(shard => (uint)shard).Except(row.Missing));
+            ResultCode code = await CopyAsync(row, source, bucket, follows: !contradicts, null, cancel).ConfigureAwait(false);
+            if (code == ResultCode.ResultOk)
                 parts.Progress.Rewrote();
-            Log.Rewritten(log, name, cluster.Geometry.ToString(), result.Code.ToString());
-            return result.Code == ResultCode.ResultOk;
+            Log.Rewritten(log, NameOf(row), cluster.Geometry.ToString(), code.ToString());
+            return code == ResultCode.ResultOk;
         }
         catch (Exception error) when (error is StoreException or ShardException or IOException)
         {
-            Log.NotRewritten(log, name, error.Message);
+            Log.NotRewritten(log, NameOf(row), error.Message);
             return false;
         }
     }
@@ -48,52 +53,95 @@ internal sealed class RewriteWork(
     {
         try
         {
-            double ratio = conversion.Decompresses ? 1 : await ProbeAsync(row, bucket, cancel).ConfigureAwait(false);
-            long shardBytes = (long)(ratio * row.Size / row.DataShards);
-            return (!conversion.Decompresses && ratio >= 1)
-                || await _room.TryWriteAsync(conversion, shardBytes, WriteAsync, cancel).ConfigureAwait(false);
+            return conversion.Decompresses
+                ? await WriteIfItFitsAsync(1, () => CopyAsync(row, row, bucket, follows: true, conversion, cancel))
+                    .ConfigureAwait(false)
+                : !MayShrink(row) || await CompressAsync().ConfigureAwait(false);
         }
         catch (Exception error) when (error is StoreException or ShardException or IOException)
         {
-            Log.NotRewritten(log, Convert.ToHexStringLower(row.ObjectHash.Span), error.Message);
+            Log.NotRewritten(log, NameOf(row), error.Message);
             return false;
         }
 
-        async Task<bool> WriteAsync() => await RewriteAsync(row, bucket, contradicts: false, conversion, cancel)
-            .ConfigureAwait(false) is { Code: ResultCode.ResultOk or ResultCode.ResultNotFound };
+        // The first block decides whether the row is written, and is then the start of the upload.
+        async Task<bool> CompressAsync()
+        {
+            bool isWritten = false;
+            await using RowStream bytes = Open(row, bucket, follows: true, BlockLayout.BlockBytes, cancel);
+            await using var body = new PacedStream(
+                bytes, read => parts.Pace.TakeAsync(read + (isWritten ? ShardBytesOf(read) : 0), cancel));
+            using CompressingStream blocks = await uploader.CompressAsync(body, cancel).ConfigureAwait(false);
+            if (!blocks.IsCompressed)
+            {
+                await MarkIncompressibleAsync(row, cancel).ConfigureAwait(false);
+                return true;
+            }
+
+            return await WriteIfItFitsAsync(blocks.Ratio, async () =>
+            {
+                isWritten = true;
+                await parts.Pace.TakeAsync(ShardBytesOf(blocks.Size), cancel).ConfigureAwait(false);
+                return await ReplaceAsync(row, bucket, blocks, (long)row.Size, conversion, cancel).ConfigureAwait(false);
+            }).ConfigureAwait(false);
+        }
+
+        Task<bool> WriteIfItFitsAsync(double ratio, Func<Task<ResultCode>> write) => _room.TryWriteAsync(
+            conversion, (long)(ratio * row.Size / row.DataShards),
+            async () => await write().ConfigureAwait(false) is ResultCode.ResultOk or ResultCode.ResultNotFound, cancel);
     }
 
     /// <summary>The ratio of stored to logical bytes that the first block would get; 1 if the row stays uncompressed.</summary>
     public async Task<double> ProbeAsync(DataRow row, BucketRow bucket, CancellationToken cancel)
     {
-        if (row.Size is 0 or > CompressingStream.BodyBytesMax)
+        if (!MayShrink(row))
             return 1;
-        long length = Math.Min((long)row.Size, BlockLayout.BlockBytes);
-        await parts.Pace.TakeAsync(length, cancel).ConfigureAwait(false);
-        await using ObjectReader reader = Open(row, bucket, follows: true);
-        await reader.StartAsync(0, length, cancel).ConfigureAwait(false);
-        await using var block = new CopyStream(reader, cancel);
-        using CompressingStream stored = await CompressingStream.OpenAsync(block, Zstd.Compress, cancel).ConfigureAwait(false);
-        return stored.Ratio;
+        await parts.Pace.TakeAsync(Math.Min((long)row.Size, BlockLayout.BlockBytes), cancel).ConfigureAwait(false);
+        await using RowStream bytes = Open(row, bucket, follows: true, BlockLayout.BlockBytes, cancel);
+        using CompressingStream blocks = await uploader.CompressAsync(bytes, cancel).ConfigureAwait(false);
+        return blocks.Ratio;
     }
 
-    private ObjectReader Open(DataRow row, BucketRow bucket, bool follows) => ObjectReader.OfData(
-        reads with { Follows = follows, PrefersNear = false }, bucket, row, parts.Proposer.Sessions.Require());
+    private static bool MayShrink(DataRow row) => row.Size is > 0 and <= CompressingStream.BodyBytesMax;
 
-    private async Task<CommandResult> RewriteAsync(
-        DataRow row, BucketRow bucket, bool contradicts, Conversion? conversion, CancellationToken cancel)
+    private static string NameOf(DataRow row) => Convert.ToHexStringLower(row.ObjectHash.Span);
+
+    private long ShardBytesOf(long bytes)
     {
-        // Use only the data shards. If parity does not match them, computed bytes would be wrong and would be sealed as if they were the object.
-        DataRow source = conversion is null ? row.AsStored() : row;
-        if (contradicts)
-            source.Missing.AddRange(Enumerable.Range((int)row.DataShards, (int)row.ParityShards).Select(shard => (uint)shard).Except(row.Missing));
-        await using ObjectReader reader = Open(source, bucket, follows: !contradicts);
-        await reader.StartAsync(0, (long)source.Size, cancel).ConfigureAwait(false);
-        await using var copy = new CopyStream(reader, cancel);
         Geometry geometry = parts.Cluster.Require().Geometry;
-        await using var body = new PacedStream(copy, read => parts.Pace.TakeAsync(read + (read * geometry.Total / geometry.K), cancel));
+        return bytes * geometry.Total / geometry.K;
+    }
 
-        var upload = new UploadSource((long)source.Size) { LogicalSize = (long)row.Size };
+    private RowStream Open(DataRow row, BucketRow bucket, bool follows, long startBytes, CancellationToken cancel)
+    {
+        ReadContext context = reads with { Follows = follows, PrefersNear = false };
+        return new RowStream(
+            () => ObjectReader.OfData(context, bucket, row, parts.Proposer.Sessions.Require()),
+            (long)row.Size, startBytes, cancel);
+    }
+
+    // Otherwise every later conversion and estimate would read the row again.
+    private async Task MarkIncompressibleAsync(DataRow row, CancellationToken cancel)
+    {
+        var mark = new Command { ChangeCompression = new() { MarkIncompressible = row.DataId } };
+        if (parts.Cluster.Require().FeatureLevel >= Feature.IncompressibleMarks)
+            await parts.ProposeAsync(mark, cancel).ConfigureAwait(false);
+    }
+
+    // Writes the bytes that the source reads as: the stored ones of the row, or the logical ones.
+    private async Task<ResultCode> CopyAsync(
+        DataRow row, DataRow source, BucketRow bucket, bool follows, Conversion? conversion, CancellationToken cancel)
+    {
+        await using RowStream bytes = Open(source, bucket, follows, (long)source.Size, cancel);
+        await bytes.RequestAsync().ConfigureAwait(false);
+        await using var body = new PacedStream(bytes, read => parts.Pace.TakeAsync(read + ShardBytesOf(read), cancel));
+        return await ReplaceAsync(row, bucket, body, (long)source.Size, conversion, cancel).ConfigureAwait(false);
+    }
+
+    private async Task<ResultCode> ReplaceAsync(
+        DataRow row, BucketRow bucket, Stream body, long size, Conversion? conversion, CancellationToken cancel)
+    {
+        var upload = new UploadSource(size) { LogicalSize = (long)row.Size };
         bool compress = conversion is { Decompresses: false };
         await using StagedShards staged = await uploader.UploadAsync(bucket, body, upload, compress, cancel)
             .ConfigureAwait(false);
@@ -104,7 +152,16 @@ internal sealed class RewriteWork(
         if (staged.Narrow)
             throw new StoreException(StoreFailure.Unavailable,
                 "disks failed during re-encoding, so the object would lack shards again");
-        return await new DataReplacement(parts.Proposer, parts.Keys, parts.QueryAsync) { Conversion = conversion?.Id ?? 0 }
-            .CommitAsync(row, staged, bucket, cancel).ConfigureAwait(false);
+        var replacement = new DataReplacement(parts.Proposer, parts.Keys, parts.QueryAsync, parts.Cluster.Require().FeatureLevel)
+        {
+            Conversion = conversion?.Id ?? 0,
+            KeysPerCommand = parts.Settings.KeysPerCommand,
+        };
+        CommandResult result = await replacement.CommitAsync(row, staged, bucket, cancel).ConfigureAwait(false);
+
+        // A row that was changed or deleted meanwhile is no failure.
+        if (result.Code is not (ResultCode.ResultOk or ResultCode.ResultConflict or ResultCode.ResultNotFound))
+            Log.NotRewritten(log, NameOf(row), $"the metadata refused the new shards ({result.Code}). {result.Message}");
+        return result.Code;
     }
 }

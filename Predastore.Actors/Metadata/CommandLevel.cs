@@ -43,6 +43,7 @@ public static class CommandLevel
         Op.MergeOffer => Highest(
             Feature.Links, From(Feature.CarriedTokens, command.MergeOffer.Token is not null),
             Highest([.. command.MergeOffer.Items.Select(item => Highest(Of(item.Version), Of(item.Removed)))])),
+        Op.ChangeRewind when command.ChangeRewind.Restore?.KeptDocuments.Count > 0 => Feature.KeptDocuments,
         Op.ChangeRewind when command.ChangeRewind.Restore?.Limits is not null => Feature.LimitedRestores,
         Op.ChangeRewind when command.ChangeRewind.Restore is { Incident: not null } or { KeepSettings: true }
             => Feature.UndoableRestores,
@@ -68,7 +69,9 @@ public static class CommandLevel
         Op.PlaceMany => Feature.RowBatches,
         Op.CountShapes => Feature.Shapes,
         Op.SetMaintenance => Feature.Maintenance,
+        Op.ChangeCompression when command.ChangeCompression.HasMarkIncompressible => Feature.IncompressibleMarks,
         Op.ChangeCompression => Feature.Compression,
+        Op.StageKeys => Feature.StagedKeys,
         Op.ReplaceData => Highest(Of(command.ReplaceData.Data), From(Feature.Compression, command.ReplaceData.Conversion != 0)),
         Op.RaiseLevel => Highest(
             command.RaiseLevel.Level, From(Feature.Rewind, command.RaiseLevel.RewindSeconds > 0),
@@ -146,7 +149,7 @@ public static class CommandLevel
 
     private static uint Of(DataRow? data) => Highest(
         From(Feature.Copies, data is { Copies: true }), From(Feature.Shapes, data is { Shape.IsEmpty: false }),
-        From(Feature.Pins, data?.Written > 0),
+        From(Feature.Pins, data?.Written > 0), From(Feature.StagedKeys, data?.Staged is not null),
         From(Feature.Compression, data is { Codec: not DataCodec.CodecUntried } or { StoredSize: > 0 }));
 
     private static uint Of(DeleteVersions delete)

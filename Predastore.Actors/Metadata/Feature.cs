@@ -292,4 +292,13 @@ public static class Feature
 
     /// <summary>The state machine refuses a delayed change of something that has changed since.</summary>
     public const uint Fencing = 6;
+
+    /// <summary>The keys of data that many buckets share are replaced in several commands, and copies drop dead ones.</summary>
+    public const uint StagedKeys = 6;
+
+    /// <summary>A conversion records the data that does not shrink.</summary>
+    public const uint IncompressibleMarks = 6;
+
+    /// <summary>A restore names the documents that a bucket keeps, instead of carrying them.</summary>
+    public const uint KeptDocuments = 6;
 }

@@ -1,7 +1,6 @@
 using Predastore.Shards;
 using Predastore.Shards.Codec;
 using Predastore.Shards.Crypto;
-using Predastore.Shards.Protocol;
 using Predastore.Shards.Striping;
 
 namespace Predastore.Actors.Objects;
@@ -29,9 +28,6 @@ internal sealed class BatchEncoder(Stream body, BatchScope scope, FragmentSealer
 
     /// <summary>Plain bytes in all batches so far.</summary>
     public long PlainBytes { get; private set; }
-
-    /// <summary>True if the open shards have waited so long for a batch that their nodes may soon give them up.</summary>
-    public bool IsOverdue => _lastBatchAt is { } at && time.GetElapsedTime(at) > ProtocolLimits.UploadSilenceMax / 4;
 
     /// <summary>The digests of all batches so far.</summary>
     public Digests Digests { get; } = new(scope.Shape.Geometry.Total);

@@ -175,7 +175,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         bool compress = damaged.IsCompressed && parts.Cluster.Require().Compresses(bucket);
         await using StagedShards staged = await parts.Uploader
             .UploadAsync(bucket, storedBytes, new UploadSource((long)damaged.Size), compress, cancel).ConfigureAwait(false);
-        return await new DataReplacement(parts.Proposer, parts.Keys, QueryAsync)
+        return await new DataReplacement(parts.Proposer, parts.Keys, QueryAsync, FeatureLevel)
             .CommitAsync(damaged, staged, bucket, cancel).ConfigureAwait(false);
     }
 
@@ -269,24 +269,27 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
     }
 
     // Returns the keys of all data of a version, wrapped for another bucket. Returns null if the bytes have to move: because one entry cannot hold so
-    // many keys, or because the data is inline and its key bound to the first bucket.
+    // many keys, because too many buckets share the data, or because the data is inline and its key bound to the first bucket.
     private async Task<List<RewrappedKey>?> RewrapAsync(
         QueryResult version, BucketRow target, CancellationToken cancel)
     {
-        if (version.Version.Parts > CopiedKeysMax)
+        if (version.Version.Parts > CopiedKeysMax || !IsSharable(version.Data))
             return null;
         List<RewrappedKey> keys = [];
         if (version.Data is { } own)
             keys.Add(Rewrap(version.Bucket, target, own));
         await foreach (Part part in PartsAsync(version, cancel).ConfigureAwait(false))
         {
-            if (part.Row.DataCase == PartRow.DataOneofCase.Inline)
+            if (part.Row.DataCase == PartRow.DataOneofCase.Inline || !IsSharable(part.Data))
                 return null;
             if (part.Data is { } row)
                 keys.Add(Rewrap(version.Bucket, target, row));
         }
 
         return keys;
+
+        bool IsSharable(DataRow? row)
+            => row is null || row.HasRoomForKey(FeatureLevel) || row.Keys.Any(key => key.BucketId == target.Id);
     }
 
     // All parts of a version, page by page.

@@ -41,7 +41,7 @@ internal sealed class ObjectUploader(
             return await StoreAsync(bucket, body, source, memory, tries, cancel).ConfigureAwait(false);
 
         // This is outside the attempts, because they repeat bytes that are already compressed.
-        using CompressingStream blocks = await CompressingStream.OpenAsync(body, Compress, cancel).ConfigureAwait(false);
+        using CompressingStream blocks = body as CompressingStream ?? await CompressAsync(body, cancel).ConfigureAwait(false);
         source.Blocks = blocks;
         using var block = new Permits.Lease(_admission.Memory, 0);
         if (blocks is { IsCompressed: true, HasBodyEnded: false })
@@ -49,11 +49,11 @@ internal sealed class ObjectUploader(
         StagedShards staged = await StoreAsync(bucket, blocks, source, memory, tries, cancel).ConfigureAwait(false);
         staged.Row.SetCodec(blocks.IsCompressed ? DataCodec.CodecZstd : DataCodec.CodecIncompressible, (ulong)blocks.Size);
         return staged;
-
-        // Gigabytes of zeros fill no batch, so a few blocks stay uncompressed to keep the shards open.
-        int Compress(ReadOnlySpan<byte> logical, Span<byte> frame)
-            => source.Encoder is { IsOverdue: true } ? 0 : limits.Compressor(logical, frame);
     }
+
+    /// <summary>Compresses the first block, for a caller who decides by it whether to upload the result.</summary>
+    public Task<CompressingStream> CompressAsync(Stream body, CancellationToken cancel)
+        => CompressingStream.OpenAsync(body, limits.Compressor, cancel);
 
     private async Task<StagedShards> StoreAsync(
         BucketRow bucket, Stream body, UploadSource source, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
@@ -127,7 +127,6 @@ internal sealed class ObjectUploader(
         using var scope = new BatchScope(_admission.Memory, shape);
         using var sealer = new FragmentSealer(write.Key, write.ObjectHash, write.WriteId);
         using var encoder = new BatchEncoder(body, scope, sealer, limits.Time);
-        source.Encoder = encoder;
 
         // Read the first batch before opening any shard, so that a slow client holds nothing on other nodes.
         ShardBatch first = await encoder.NextAsync(cancel).ConfigureAwait(false);

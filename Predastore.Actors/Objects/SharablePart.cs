@@ -38,7 +38,7 @@ public sealed record SharablePart(BucketRow Bucket, DataRow Data, string Etag, C
 
         // The ETag of a part must be its MD5. A copied or migrated object can have a multipart ETag although it has no parts.
         return found is { Etag.Length: Md5Digits } && found.Data.Size == (ulong)length
-            && found.Etag.All(char.IsAsciiHexDigitLower) ? found : null;
+            && found.Data.HasRoomForKey(store.FeatureLevel) && found.Etag.All(char.IsAsciiHexDigitLower) ? found : null;
     }
 
     private static async Task<Part?> PartAtAsync(IObjectStore store, QueryResult source, ulong offset, CancellationToken cancel)

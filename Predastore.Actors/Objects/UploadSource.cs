@@ -14,9 +14,6 @@ internal sealed class UploadSource(long sizeHint)
     /// <summary>The compression stage, if there is one.</summary>
     public CompressingStream? Blocks { get; set; }
 
-    /// <summary>Reads the body in the current attempt.</summary>
-    public BatchEncoder? Encoder { get; set; }
-
     /// <summary>The size that the disks need room for, or -1.</summary>
     public long StoredSizeHint => Blocks?.Estimate(SizeHint) ?? SizeHint;
 }

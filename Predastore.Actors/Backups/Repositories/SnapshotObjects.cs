@@ -91,6 +91,8 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
             throw new InvalidDataException("its data was still in the migration source when the snapshot was taken");
         await foreach (RestoreBody body in BodiesAsync(head.Version, cancel).ConfigureAwait(false))
         {
+            // The keys of thousands of other buckets would exceed the size of a frame.
+            body.Data?.KeepOnlyKeyOf(head.Bucket.Id);
             unsent = [.. unsent, .. RestoreStream.Frame(body)];
             BackupItem? item = body.Data is null ? null : new BackupItem(body.Data, head.Bucket);
             DataLocation? location = item is null ? null : await LocationAsync(item, cancel).ConfigureAwait(false);

@@ -79,13 +79,19 @@ internal sealed partial class CommandApplier
     private static CommandResult Rewritten() => Refuse(ResultCode.ResultRewritten, "the source's data was written anew meanwhile");
 
     // Adds the wrapped key to the row in memory; the caller stores it. Null, or the refusal with nothing changed.
-    private static CommandResult? AddKey(DataRow data, IEnumerable<RewrappedKey> keys, ulong bucketId)
+    private CommandResult? AddKey(DataRow data, IEnumerable<RewrappedKey> keys, ulong bucketId)
     {
         if (data.Keys.Any(k => k.BucketId == bucketId)) return null;
         if (keys.FirstOrDefault(k => k.DataId == data.DataId && k.Key?.BucketId == bucketId) is not { } key) return NoKey();
         if (!Opens(key, data)) return Rewritten();
-        data.Keys.Add(key.Key);
+        AppendKey(data, key.Key);
         return null;
+    }
+
+    private void AppendKey(DataRow data, WrappedKey key)
+    {
+        if (_context.HasFeature(Feature.StagedKeys)) DataKeys.DropSomeDead(_rows, data.Keys, _index);
+        data.Keys.Add(key);
     }
 
     // The key was read from the row before the command: whoever wrote the data anew since gave it another one.
@@ -111,7 +117,7 @@ internal sealed partial class CommandApplier
             if (data.Keys.Any(k => k.BucketId == bucketId)) continue;
             if (!given.TryGetValue(part.DataId, out RewrappedKey? key)) return NoKey();
             if (!Opens(key, data)) return Rewritten();
-            data.Keys.Add(key.Key);
+            AppendKey(data, key.Key);
             changed[part.Number] = data;
         }
 

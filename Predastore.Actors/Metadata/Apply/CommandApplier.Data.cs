@@ -49,6 +49,7 @@ internal sealed partial class CommandApplier
         data.DataId = data.ObjectHash;
         data.References = 1;
         data.Generation = 1;
+        data.Staged = null;
         if (_context.HasFeature(Feature.Pins)) data.Written = _index;
         if (missing.Count + data.Missing.Count > 0)
             Assign(data.Missing, Indexes(missing.Concat(data.Missing), data.Placement.Count));
@@ -153,7 +154,7 @@ internal sealed partial class CommandApplier
         if (CheckNewData(data) is { } wrong) return wrong;
 
         // A copy into another bucket since the rewrite began would be left without a key. A bucket that is gone needs none.
-        if (old.Keys.Any(key => data.Keys.All(k => k.BucketId != key.BucketId) && _rows.Bucket(key.BucketId) is not null))
+        if (!DataKeys.TryComplete(_rows, old, data))
             return Refuse(ResultCode.ResultConflict, "a bucket refers to the data whose key does not wrap the new data key");
         if (replace.Conversion != 0 && CompressionCommands.Admit(_rows, replace, old) is { } refusal) return refusal;
 
@@ -162,6 +163,7 @@ internal sealed partial class CommandApplier
 
         if (old.ObjectHash != old.DataId) _rows.Delete(KeySchema.Alias(old.ObjectHash.Span));
         _rows.SetShape(old, ByteString.Empty);
+        (old.Staged, data.Staged) = (null, null);
         _rows.AddGarbage(new GarbageRow { Index = _index, Id = old.DataId, Data = old });
         _rows.CountUse(old.Placement, add: false);
         data.DataId = old.DataId;

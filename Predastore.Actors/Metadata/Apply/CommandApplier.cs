@@ -140,6 +140,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.CountShapes => Count(_command.CountShapes),
             Command.OpOneofCase.SetMaintenance => Set(_command.SetMaintenance),
             Command.OpOneofCase.ReplaceData => Replace(_command.ReplaceData),
+            Command.OpOneofCase.StageKeys => DataKeys.Stage(_rows, _command.StageKeys),
             Command.OpOneofCase.QueueHeal => Queue(_command.QueueHeal),
             Command.OpOneofCase.CollectGarbage => Collect(_command.CollectGarbage),
             Command.OpOneofCase.ExpandGarbage => Expand(_command.ExpandGarbage),

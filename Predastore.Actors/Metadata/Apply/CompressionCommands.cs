@@ -31,6 +31,10 @@ internal static class CompressionCommands
             case Step.MarkKms:
                 KmsDataMarks.Scan(context.Rows, change.MarkKms);
                 return Ok();
+            case Step.MarkIncompressible:
+                if (context.Rows.Data(change.MarkIncompressible) is { Codec: DataCodec.CodecUntried } data)
+                    context.Rows.PutData(new DataRow(data) { Codec = DataCodec.CodecIncompressible });
+                return Ok();
             default:
                 return Refuse(ResultCode.ResultInvalidArgument, "The change of compression names no step.");
         }

@@ -29,6 +29,25 @@ internal static class RestoredSettings
         _ => start.To,
     };
 
+    /// <summary>Gives a restore its documents. Together they may exceed a log entry, so unchanged ones are only named.</summary>
+    /// <exception cref="AdminException">They are too large below the feature level that names them.</exception>
+    public static void AddTo(StartRestore start, BucketRow source, string name, uint level)
+    {
+        foreach ((string document, ByteString text) in Documents(source, name, start.KeepSettings))
+        {
+            if (level >= Feature.KeptDocuments && (start.KeepSettings || Kept.Contains(document)))
+                start.KeptDocuments.Add(document);
+            else
+                start.Documents.Add(document, text);
+        }
+
+        if (level < Feature.KeptDocuments && start.CalculateSize() > CommandSize.DocumentBytesMax)
+        {
+            throw new AdminException(AdminFault.Refused, $"The settings of {source.Name} are too large to restore during an "
+                + "upgrade, so nothing was changed. Run 's3d admin upgrade finish' first.");
+        }
+    }
+
     public static Dictionary<string, ByteString> Documents(BucketRow source, string name, bool keepsAll)
     {
         // The replication streams ended with the bucket.

@@ -82,7 +82,7 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
     {
         (StartRestore start, RewindBucket bucket, BucketRow source, _) = await PrepareAsync(request, caller, cancel);
         if (RestoredSettings.NewName(start, bucket.Row) is { } name)
-            start.Documents.Add(RestoredSettings.Documents(source, name, start.KeepSettings));
+            RestoredSettings.AddTo(start, source, name, gate.Store.FeatureLevel);
         start.Origin = new EventOrigin
         {
             Principal = RewindAccess.PrincipalOf(caller),

@@ -2,6 +2,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Shards.Compression;
 using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Maintenance;
@@ -53,6 +54,29 @@ public sealed class ConversionSpecs : IAsyncLifetime
         Assert.True(Conversion is { IsRunning: false, Cancelled: false, Rows: 1, BytesBefore: 300_000 }, $"{Conversion}");
         Assert.Equal(Fixture.Row("text").StoredSize, Conversion.BytesAfter);
         Assert.Equal(before, kept.Select(key => Fixture.Row(key).WriteId));
+        Assert.Equal(Text, await Fixture.ReadAsync("text"));
+    }
+
+    [Fact]
+    public async Task Conversion_should_compress_each_block_once_and_never_return_to_random_data()
+    {
+        await Fixture.PutAsync("random", 1 << 20);
+        int blocks = 0;
+        Fixture.Compressor = (logical, frame) =>
+        {
+            Interlocked.Increment(ref blocks);
+            return Zstd.Compress(logical, frame);
+        };
+        foreach (int _ in (int[])[1, 2])
+        {
+            Start();
+            await Fixture.RoundAsync();
+
+            // Two blocks of the text, and the first of the random data.
+            Assert.Equal((false, 3), (Conversion.IsRunning, blocks));
+        }
+
+        Assert.Equal(DataCodec.CodecIncompressible, Fixture.Row("random").Codec);
         Assert.Equal(Text, await Fixture.ReadAsync("text"));
     }
 

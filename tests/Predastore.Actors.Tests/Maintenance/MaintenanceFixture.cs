@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Streams;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
@@ -99,6 +100,8 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
     public ulong? Copied { get; set; }
 
     public FrameCompressor Compressor { get; set; } = Zstd.Compress;
+
+    public FakeLogger RewriteLog { get; } = new();
 
     public List<ShardFault> Faults { get; } = [];
 
@@ -337,7 +340,7 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
     }
 
     private PartitionWork NewWork() => new(
-        Parts, new RewriteWork(Parts, Uploader(_worker), Reads(), NullLogger.Instance), NullLogger.Instance);
+        Parts, new RewriteWork(Parts, Uploader(_worker), Reads(), RewriteLog), NullLogger.Instance);
 
     private ObjectUploader Uploader(SessionHolder sessions)
         => new(Stores, sessions, _view, Keys, IsUsable, Materializer,

@@ -134,20 +134,6 @@ public sealed class CompressedObjectSpecs
         Assert.Equal(StoreFailure.Damaged, error.Failure);
     }
 
-    [Fact]
-    public async Task Slow_upload_of_zeros_should_send_bytes_before_its_shards_time_out()
-    {
-        // The body takes 20 s for each block, and the other timeouts must not follow that clock.
-        var time = new SlowBodyClock();
-        await using var fixture = new StreamFixture(2, 1, 3, new UploadLimits { Time = time });
-        byte[] body = [.. Body[..3_000_000], .. new byte[60 * Block]];
-        time.Body = new MemoryStream(body);
-        await using StagedShards staged = await fixture.Uploader.UploadAsync(fixture.Bucket, time.Body, new(-1), true, default);
-        long batches = ((long)staged.Row.StoredSize - (await StoredBlocks.OfAsync(body)).Bytes.Length) / (2 * Block);
-        Assert.InRange(batches, 60 * 20 / (long)ProtocolLimits.UploadSilenceMax.TotalSeconds, 10);
-        Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
-    }
-
     private static async Task<DataRow> UploadAsync(StreamFixture fixture, byte[] body)
     {
         await using StagedShards staged =
@@ -167,14 +153,5 @@ public sealed class CompressedObjectSpecs
             BitConverter.TryWriteBytes(buffer.Span, _offset);
             return new((_offset += buffer.Length) <= size ? buffer.Length : 0);
         }
-    }
-
-    private sealed class SlowBodyClock : TimeProvider
-    {
-        public Stream Body { get; set; } = Stream.Null;
-
-        public override long TimestampFrequency => Block / 20;
-
-        public override long GetTimestamp() => Body.Position;
     }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
@@ -109,6 +110,35 @@ public sealed class RestorePlanSpecs : IAsyncLifetime
         await Admin.AskAsync(RewindActions.Restore, (await Admin.AskAsync(RewindActions.Plan, new(keep))).Request);
         Assert.Equal(200, (await (_door.Call("GET", "/one/a") with { Key = null }).SendAsync()).Status);
         await RefusedAsync("only to the restore of a deleted bucket", keep);
+    }
+
+    [Fact]
+    public async Task Deleted_bucket_should_keep_settings_that_exceed_a_log_entry_together()
+    {
+        string Padded(string root, string rule) => $"<{root}>{rule}{new string(' ', 200_000)}</{root}>";
+        Dictionary<string, string> settings = new()
+        {
+            ["website"] = Padded("WebsiteConfiguration", "<IndexDocument><Suffix>i</Suffix></IndexDocument>"),
+            ["encryption"] = Padded("ServerSideEncryptionConfiguration", "<Rule><ApplyServerSideEncryptionByDefault>"
+                + "<SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule>"),
+        };
+        foreach ((string name, string text) in settings)
+        {
+            S3Call put = _door.Call("PUT", "/one", Encoding.UTF8.GetBytes(text)) with { Query = [name] };
+            Assert.Equal(200, (await put.SendAsync()).Status);
+        }
+
+        await DeleteAsync("a");
+        await ExecuteAsync(new() { DeleteBucket = new() { Name = "one" } });
+        RewindRestoreRequest keep = Undelete with { KeepSettings = true };
+        _door.Store.FeatureLevel = Feature.KeptDocuments - 1;
+        AdminException early = await Assert.ThrowsAsync<AdminException>(() => Admin.AskAsync(RewindActions.Restore, keep));
+        Assert.Contains("upgrade finish", early.Message, StringComparison.Ordinal);
+
+        _door.Store.FeatureLevel = Feature.KeptDocuments;
+        await Admin.AskAsync(RewindActions.Restore, keep);
+        foreach ((string name, string text) in settings)
+            Assert.Equal(text, (await (_door.Call("GET", "/one") with { Query = [name] }).SendAsync()).Body);
     }
 
     [Fact]

@@ -25,7 +25,7 @@ public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
         SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInCi);
         output.WriteLine($"Seeds of clusters: {range}");
         TimeSpan before = Environment.CpuUsage.TotalTime;
-        (long definite, long all, long undecided, long flips, long converted) = (0, 0, 0, 0, 0);
+        (long definite, long all, long undecided, long flips, long converted, long staged) = (0, 0, 0, 0, 0, 0);
         (int seeds, ulong digest) = range.Run(seed =>
         {
             using ClusterSimulation simulation = Seeds.Run(Seeds.Draw(seed));
@@ -34,11 +34,13 @@ public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
             Interlocked.Add(ref undecided, simulation.History.Undecided);
             Interlocked.Add(ref flips, simulation.Flips);
             Interlocked.Add(ref converted, simulation.Compression.Converted);
+            Interlocked.Add(ref staged, simulation.Compression.Staged);
             return simulation.Digest.Value;
         }, seed => $"-s {seed}", SeedRunner.Until);
         output.WriteLine(
             $"{seeds} seeds, digest {digest:x16}, {definite} of {all} operations answered, {undecided} histories undecided, "
-            + $"{flips} shards damaged, {converted} rows converted, CPU {Environment.CpuUsage.TotalTime - before}");
+            + $"{flips} shards damaged, {converted} rows converted, {staged} keys staged, "
+            + $"CPU {Environment.CpuUsage.TotalTime - before}");
         output.WriteLine(range.UsedLimits);
         Assert.True(seeds < SeedsInTests || definite > seeds * 60, "the simulation hardly does anything");
         Assert.True(undecided * 1000 <= all, "too many histories were not decided");

@@ -15,6 +15,9 @@ internal sealed class CompressionClients(SimWorld world, string[] buckets)
 
     public int Converted { get; private set; }
 
+    /// <summary>Commands that have staged the keys of shared data.</summary>
+    public int Staged { get; private set; }
+
     public async Task RunAsync(Func<bool> isWorking, Func<Task, Task> guard)
     {
         for (; isWorking(); await world.Clock.DelayAsync(1 + _random.Next(world.Settings.TroubledMs / 15)))
@@ -33,12 +36,14 @@ internal sealed class CompressionClients(SimWorld world, string[] buckets)
             _optedOut.Remove(result.Bucket.Id);
         else if (command.ChangeCompression is { HasCancel: true })
             _cancelledAt = result.Index;
+        if (command.StageKeys is not null)
+            Staged++;
         if (command.ReplaceData is not { Conversion: > 0 } replace)
             return;
         Converted++;
         InvariantException.Check(replace.Conversion > _cancelledAt, "a cancelled conversion has replaced data");
         InvariantException.Check(
-            !replace.Data.IsCompressed || !replace.Data.Keys.Any(key => _optedOut.Contains(key.BucketId)),
+            !replace.Data.IsCompressed || !result.Data.Keys.Any(key => _optedOut.Contains(key.BucketId)),
             "a conversion has compressed data of a bucket with compression off");
     }
 

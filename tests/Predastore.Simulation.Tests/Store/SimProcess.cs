@@ -63,7 +63,7 @@ internal sealed class SimProcess
         var remote = new SimRemoteMetadata(this, simulation.Network);
         Metadata = new ObservedMetadata(
             new NodeMetadata(local, () => Replica?.Door.Status is { Readable: true, Leader: not null }, remote, Time), this, simulation);
-        var settings = new MaintenanceSettings { RowsAtOnceIdle = 2 };
+        var settings = new MaintenanceSettings { RowsAtOnceIdle = 2, KeysPerCommand = 1 };
         Objects = new ObjectLayer(new ObjectLayerBase(Node, Metadata, Shards, Topology, simulation.Masters, settings, Time)
         {
             Streams = NoStreams, Fault = Report, CopiesBytesMax = ClusterSettings.CopiesBytesMax,

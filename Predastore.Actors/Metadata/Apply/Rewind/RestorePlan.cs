@@ -69,6 +69,7 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
         (job.BucketId, job.Bucket, job.TargetId, job.Target) = (bucket.Id, bucket.Name, target.Id, name);
         (job.Index, job.Stamp, job.UndeletesBucket) = (source.Index, source.StampMax, undeletes);
         job.Request.Documents.Clear();
+        job.Request.KeptDocuments.Clear();
         return new RestorePlan(job, source, target);
     }
 
@@ -148,8 +149,9 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
         if (!request.KeepSettings)
             (target.Acl, target.Grants, target.Quota, target.DefaultRetention) = ("", null, null, null);
         target.Documents.Clear();
-        foreach (string document in request.Documents.Keys.Order(StringComparer.Ordinal))
-            target.Documents.Add(document, request.Documents[document]);
+        IEnumerable<string> kept = request.KeptDocuments.Where(source.Documents.ContainsKey);
+        foreach (string document in request.Documents.Keys.Union(kept).Order(StringComparer.Ordinal))
+            target.Documents.Add(document, request.Documents.GetValueOrDefault(document) ?? source.Documents[document]);
         return target;
     }
 }
