@@ -26,6 +26,9 @@ internal enum PlantedBug
     /// <summary>A write is acknowledged as soon as it can be read.</summary>
     QuorumTooSmall,
 
+    /// <summary>An upload is acknowledged with all its shards on one host.</summary>
+    HostsNotCounted,
+
     /// <summary>The shards of a write that was proposed are deleted when its request ends.</summary>
     AbortAfterPropose,
 
@@ -43,6 +46,9 @@ internal enum PlantedBug
 
     /// <summary>Results of write ids are not kept: a retry is applied again.</summary>
     ResultsForgotten,
+
+    /// <summary>A write is retried after its client has gone, and applied over newer ones.</summary>
+    LateWriteApplied,
 
     /// <summary>Writes of closed sessions are applied.</summary>
     ClosedSessionApplied,

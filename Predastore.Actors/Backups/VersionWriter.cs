@@ -68,7 +68,7 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
         {
             var abort = new AbortUpload { Bucket = bucket.Name, BucketId = bucket.Id, Key = row.Key, UploadId = id };
             if (!isDone)
-                await store.ExecuteAsync(new Command { AbortUpload = abort }, Cancel).ConfigureAwait(false);
+                await store.ExecuteAsync(new Command { AbortUpload = abort }, CancellationToken.None).ConfigureAwait(false);
         }
     }
 

@@ -5,11 +5,15 @@ using Predastore.Shards;
 namespace Predastore.Actors.Client;
 
 /// <summary>
-/// Gives a command its write id and brings it to a definite outcome: the same write id is retried for as long as the process lives,
-/// so that a write once proposed is never given up on in doubt. Thread-safe.
+/// Gives a command its write id and brings it to a definite outcome, so that a write once proposed is never given up on in doubt.
+/// The same write id is retried while the caller waits. After that the command is withdrawn, because it must not replace what its
+/// client has written since. From feature level 6, the state machine also refuses attempts that are still under way. Thread-safe.
 /// </summary>
 public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimeProvider time) : IDisposable
 {
+    // A change yields to one that was fenced more often for 2^contention milliseconds.
+    private const uint ContentionMax = 9;
+
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan BackoffMax = TimeSpan.FromMilliseconds(500);
@@ -21,6 +25,9 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
 
     /// <summary>The feature levels of the documents of bucket settings, by name. Null if the node has no gate.</summary>
     public IReadOnlyDictionary<string, uint>? SettingLevels { get; init; }
+
+    /// <summary>True if the changes of clients and administrators get a <see cref="Fence"/>.</summary>
+    public Func<bool> Fences { get; init; } = static () => false;
 
     /// <summary>The time that commands carry.</summary>
     public Func<DateTimeOffset> Now { get; init; } = time.GetUtcNow;
@@ -64,16 +71,23 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
 
     private async Task<CommandResult> AwaitOutcomeAsync(Command command, WriteSession session, ulong writeId, CancellationToken cancel)
     {
-        command.WriteId = writeId;
-        command.TimeMs = Now().ToUnixTimeMilliseconds();
+        (command.WriteId, command.TimeMs, command.Fence) = (writeId, Now().ToUnixTimeMilliseconds(), null);
+        if (Fences() && (ChangeSubjects.IsClientChange(command) || ChangeScope.Current is not null))
+        {
+            command.Fence = new Fence { Seen = Seen(session) };
+            command.FeatureLevel = Math.Max(command.FeatureLevel, Feature.Fencing);
+        }
+
         using Phase? phase = RequestTrace.Begin("commit");
-        Task<CommandResult> outcome = PursueAsync(command, session);
+        var caller = new Caller(cancel);
+        Task<CommandResult> outcome = PursueAsync(command, session, caller);
         try
         {
             return await outcome.WaitAsync(AnswerTimeout, time, cancel).ConfigureAwait(false);
         }
         catch (Exception error) when (error is TimeoutException or OperationCanceledException)
         {
+            caller.Leave();
             _ = outcome.ContinueWith(
                 static task => _ = task.Exception,
                 CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
@@ -81,7 +95,7 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
         }
     }
 
-    private async Task<CommandResult> PursueAsync(Command command, WriteSession session)
+    private async Task<CommandResult> PursueAsync(Command command, WriteSession session, Caller caller)
     {
         TimeSpan backoff = BackoffMin;
         CancellationToken stopping = _stopping.Token;
@@ -89,9 +103,23 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
         long? firstFull = null;
         while (true)
         {
+            // This must follow the reading of Fence.Seen, and come before that fence leaves the process.
+            bool withdraws = caller.HasGone && !Planted.Has(PlantedBug.LateWriteApplied);
+            if (withdraws && !inDoubt)
+            {
+                session.Decide(command.WriteId);
+                throw NotApplied();
+            }
+
             try
             {
-                CommandResult result = await metadata.ProposeAsync(command, AttemptTimeout, stopping).ConfigureAwait(false);
+                CommandResult result = await metadata
+                    .ProposeAsync(withdraws ? Withdrawal(command) : command, AttemptTimeout, stopping).ConfigureAwait(false);
+                if (result.Code == ResultCode.ResultFenced)
+                {
+                    command = await RepeatAsync(command, result, session, stopping).ConfigureAwait(false);
+                    continue;
+                }
 
                 // A refusal without a log index means that this attempt was not proposed. An earlier attempt may have been.
                 if (inDoubt && result.Index == 0)
@@ -100,6 +128,8 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
                 if (result.Code is not (ResultCode.ResultSessionClosed or ResultCode.ResultBelowLow))
                 {
                     session.Advance(result.Index);
+                    if (withdraws && result.Code != ResultCode.ResultOk)
+                        break;
                     await Audit.NoteAsync(command, result, inDoubt).ConfigureAwait(false);
                     return result;
                 }
@@ -133,5 +163,46 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
                 throw new StoreException(StoreFailure.Unknown, $"{error.Message} The write may have taken effect.", error);
             }
         }
+
+        throw NotApplied();
+    }
+
+    private ulong Seen(WriteSession session) => Math.Max(session.Floor, metadata.AppliedIndex);
+
+    // The change that was fenced most often goes first, so that a distant gateway also gets its turn at a key that others keep
+    // writing.
+    private async Task<Command> RepeatAsync(
+        Command command, CommandResult refusal, WriteSession session, CancellationToken stopping)
+    {
+        session.Advance(refusal.Index);
+        if (refusal.Contention > command.Fence.Refusals)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(1 << (int)Math.Min(refusal.Contention, ContentionMax)), time, stopping)
+                .ConfigureAwait(false);
+        }
+
+        // An attempt that has timed out may still be read by the thread that sends it.
+        Command next = command.Clone();
+        next.Fence = new Fence { Seen = Seen(session), Ticket = refusal.Index, Refusals = command.Fence.Refusals + 1 };
+        return next;
+    }
+
+    // Every version refuses this command, because no bucket has an empty name. Under the same write id, it returns the result of
+    // an attempt that was applied. Otherwise its own result is kept, and every attempt that arrives later gets that.
+    private static Command Withdrawal(Command command)
+        => new() { WriteId = command.WriteId, TimeMs = command.TimeMs, FeatureLevel = FeatureLevels.Min, AbortUpload = new() };
+
+    private static StoreException NotApplied()
+        => new(StoreFailure.Unavailable, "The write was withdrawn, because its client has gone.");
+
+    /// <summary>Whoever waits for a command.</summary>
+    private sealed class Caller(CancellationToken cancel)
+    {
+        private volatile bool _hasLeft;
+
+        // Without a token, the command is a cleanup that must outlast the client.
+        public bool HasGone => _hasLeft || cancel.IsCancellationRequested || (cancel.CanBeCanceled && ClientPresence.HasGone);
+
+        public void Leave() => _hasLeft = true;
     }
 }

@@ -70,6 +70,16 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
         }
     }
 
+    /// <summary>The highest log index that this session knows to be committed.</summary>
+    public ulong Floor
+    {
+        get
+        {
+            lock (_lock)
+                return _floor;
+        }
+    }
+
     /// <summary>Reads open now.</summary>
     public int OpenReads
     {

@@ -8,6 +8,12 @@ public interface IMetadata
     /// <summary>What the replica of this process has applied; null if it has none that answers now.</summary>
     MetadataNews? News => null;
 
+    /// <summary>The log index that this replica has applied; 0 in the same case.</summary>
+    ulong AppliedIndex => 0;
+
+    /// <summary>The newest ring that this process has heard of; 0 for none.</summary>
+    ulong RingEpoch => News?.RingEpoch ?? 0;
+
     /// <summary>
     /// Proposes the command as it stands and waits until it is applied.
     /// </summary>

@@ -26,6 +26,12 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
     public MetadataNews? News => Nearest.News;
 
     /// <inheritdoc/>
+    public ulong AppliedIndex => Nearest.AppliedIndex;
+
+    /// <inheritdoc/>
+    public ulong RingEpoch => Nearest.RingEpoch;
+
+    /// <inheritdoc/>
     public Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
         => ChangeScope.Current is { } change
             ? ProposeAsync(change, command, timeout, cancel)

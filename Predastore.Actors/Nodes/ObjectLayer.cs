@@ -53,6 +53,7 @@ internal sealed class ObjectLayer : IDisposable
         Proposer = new Proposer(below.Metadata, Sessions, below.Time)
         {
             SettingLevels = below.SettingLevels,
+            Fences = () => Store!.FeatureLevel >= Feature.Fencing,
             Now = Clock.Now,
             Room = Room,
         };

@@ -154,7 +154,11 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
         catch (TimeoutException)
         {
             Metrics?.Proposed(ProposeOutcome.Unknown, timeout);
-            return ProposeResult.Unknown($"no response within {timeout.TotalSeconds:0.#} s");
+            ProposeResult unknown = ProposeResult.Unknown($"no response within {timeout.TotalSeconds:0.#} s");
+
+            // A loop that was blocked must not propose it later.
+            message.Answer.TrySetResult(unknown);
+            return unknown;
         }
         catch (OperationCanceledException)
         {

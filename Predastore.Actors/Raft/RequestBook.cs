@@ -47,6 +47,8 @@ internal sealed partial class RequestBook(
     /// <summary>A command of this process.</summary>
     public void OnPropose(RaftRequests.Propose message)
     {
+        if (message.Answer.Task.IsCompleted)
+            return;
         if (Pending >= pendingMax)
         {
             message.Answer.TrySetResult(ProposeResult.NotProposed(TooMany));

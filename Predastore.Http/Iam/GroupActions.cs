@@ -58,19 +58,21 @@ internal static class GroupActions
         ["AddUserToGroup"] = async call =>
         {
             (IdentityRow group, IdentityRow user) = await MemberAsync(call);
-            if (user.Groups.Contains(group.Id))
-                return [];
-            if (user.Groups.Count(id => !DirectoryNames.IsGroupId(id)) >= GroupsMax)
-                throw IamError.Limit($"Cannot exceed quota for GroupsPerUser: {GroupsMax}");
-            user.Groups.Add(group.Id);
+            if (!user.Groups.Contains(group.Id))
+            {
+                if (user.Groups.Count(id => !DirectoryNames.IsGroupId(id)) >= GroupsMax)
+                    throw IamError.Limit($"Cannot exceed quota for GroupsPerUser: {GroupsMax}");
+                user.Groups.Add(group.Id);
+            }
+
             call.Put(user);
             return [];
         },
         ["RemoveUserFromGroup"] = async call =>
         {
             (IdentityRow group, IdentityRow user) = await MemberAsync(call);
-            if (user.Groups.Remove(group.Id))
-                call.Put(user);
+            user.Groups.Remove(group.Id);
+            call.Put(user);
             return [];
         },
     };

@@ -27,6 +27,10 @@ internal static class BucketNotification
                 Notifications = wanted, TestOrigin = skipsTest ? null : EventOrigins.Of(request),
             });
         }
+        else
+        {
+            await SettingOperations.ClearAsync(request, bucket, new UpdateBucket { Notifications = wanted }, isSet: false);
+        }
 
         await request.Empty(StatusCodes.Status200OK);
 

@@ -39,8 +39,8 @@ internal static class BucketPolicy
     public static async Task DeleteAsync(S3Request request)
     {
         BucketRow bucket = await FindAsync(request);
-        if (bucket.Documents.ContainsKey(BucketRules.PolicyDocument))
-            await SettingOperations.ExecuteAsync(request, bucket, BucketPolicies.Remove(bucket));
+        bool isSet = bucket.Documents.ContainsKey(BucketRules.PolicyDocument);
+        await SettingOperations.ClearAsync(request, bucket, BucketPolicies.Remove(bucket), isSet);
         await request.Empty(StatusCodes.Status204NoContent);
     }
 

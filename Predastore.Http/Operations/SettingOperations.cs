@@ -79,15 +79,28 @@ internal static class SettingOperations
     }
 
     /// <summary>Removes the setting. Removing one that is not set succeeds.</summary>
-    public static async Task DeleteAsync(S3Request request, BucketRow bucket, BucketSetting setting)
+    public static Task DeleteAsync(S3Request request, BucketRow bucket, BucketSetting setting)
     {
         var update = new UpdateBucket();
-        if (bucket.Documents.ContainsKey(setting.Document))
+        if (setting.Document.Length > 0)
             update.DeleteDocuments.Add(setting.Document);
-        else if (setting.Document.Length > 0)
-            return;
         setting.Clear?.Invoke(update);
-        await ExecuteAsync(request, bucket, update);
+        bool isSet = setting.Document.Length == 0 || bucket.Documents.ContainsKey(setting.Document);
+        return ClearAsync(request, bucket, update, isSet);
+    }
+
+    /// <summary>
+    /// Commits the removal of a setting even if it is not set, because a request that has failed may still be about to set it.
+    /// A standby and an older feature level cannot fence that request, and report success.
+    /// </summary>
+    public static async Task ClearAsync(S3Request request, BucketRow bucket, UpdateBucket removal, bool isSet)
+    {
+        if (!isSet && request.Store.FeatureLevel < Feature.Fencing)
+            return;
+        (removal.Name, removal.BucketId) = (bucket.Name, bucket.Id);
+        CommandResult result = await request.Store.ExecuteAsync(new Command { UpdateBucket = removal }, request.Cancel);
+        if (isSet || result.Code != ResultCode.ResultReadOnly)
+            StoreResults.Require(result.Code, result.Message);
     }
 
     /// <summary>Changes this bucket, and no later one of its name.</summary>

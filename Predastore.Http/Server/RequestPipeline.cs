@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Tracing;
 using Predastore.Http.Admin;
@@ -85,6 +86,7 @@ internal sealed class RequestPipeline
         Http10Reader.RemoveAddedLength(http);
         string raw = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         using TimedBody? body = TimedBody.Attach(http, _options.Limits.BodyIdle);
+        using ClientPresence? client = ClientSocket.Watch(http);
         RequestRecord record = _watch.Begin(http, body);
         try
         {

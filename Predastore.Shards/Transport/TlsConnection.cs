@@ -134,8 +134,17 @@ internal sealed class TlsConnection : IDisposable
     /// <summary>Sends close_notify on a connection of the control plane.</summary>
     public Task ShutdownAsync() => ((SslStream)Stream).ShutdownAsync();
 
-    /// <summary>Closes the socket from any thread; pending operations fail.</summary>
-    public void Cut() => _socket.Dispose();
+    /// <summary>
+    /// Closes the socket from any thread; pending operations fail. A control connection also discards its unsent bytes, or the
+    /// kernel would deliver old commands once the network is back.
+    /// </summary>
+    public void Cut()
+    {
+        if (Blocking is null)
+            _socket.Dispose();
+        else
+            _socket.Close(timeout: 0);
+    }
 
     /// <inheritdoc/>
     public void Dispose()

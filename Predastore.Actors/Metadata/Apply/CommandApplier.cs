@@ -14,7 +14,7 @@ namespace Predastore.Actors.Metadata.Apply;
 /// Applies one command: a pure function of the rows, the command and its log index. No clock, no randomness, no floating point, no
 /// enumeration of unordered collections; the only time is the one in the command. Invariants that every command keeps:
 /// <list type="bullet">
-/// <item>a refused command writes nothing but its kept result;</item>
+/// <item>a refused command writes nothing but its kept result, and the marks of <see cref="WriteFencing"/>;</item>
 /// <item>references of a data row = versions and parts that name it; at zero it is garbage, in the same entry;</item>
 /// <item>references are added before others are dropped, so that replacing a source by its own copy keeps the bytes;</item>
 /// <item>an object hash is named by at most one data row or garbage row;</item>
@@ -101,7 +101,8 @@ internal sealed partial class CommandApplier
         if (Sessions.Refusal(_command.WriteId) is { } refusal) return refusal;
         CommandResult result = Dispatch();
         result.Index = _index;
-        if (!Planted.Has(PlantedBug.ResultsForgotten)) _rows.Put(KeySchema.Result(_command.WriteId), result);
+        if (result.Code != ResultCode.ResultFenced && !Planted.Has(PlantedBug.ResultsForgotten))
+            _rows.Put(KeySchema.Result(_command.WriteId), result);
         return result;
     }
 
@@ -113,6 +114,7 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultRefused, "the cluster is not initialised");
         if (cluster is not null && LevelRefusal(cluster) is { } refusal) return refusal;
         if (_sites.CheckRole() is { } readOnly) return readOnly;
+        if (_command.Fence is not null && new WriteFencing(_rows, _command, _index).Admit() is { } fenced) return fenced;
         CommandResult result = _command.OpCase switch
         {
             Command.OpOneofCase.InitCluster => Init(_command.InitCluster),

@@ -15,6 +15,9 @@ public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine, M
     public MetadataNews? News => group.Status is { Readable: true, Leader: not null } ? machine.News : null;
 
     /// <inheritdoc/>
+    public ulong AppliedIndex => group.Status.Readable ? machine.Applied.Index : 0;
+
+    /// <inheritdoc/>
     public async Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
     {
         // Refuse an unknown or empty command, because every replica would halt on it.

@@ -41,6 +41,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 35 shape                                          shape            -> ShapeRow
 /// 40 session 4                                      session          -> SessionRow
 /// 41 session 4, counter 4                           result           -> CommandResult
+/// 42 slot 2                                         latest changes   -> FenceRow
 /// 50 epoch 8                                        ring             -> RingRow
 /// 51 storage id 4                                   storage          -> StorageRow
 /// 52 storage id 4                                   storage use      -> data rows that name it, 8 B
@@ -95,6 +96,9 @@ public static partial class KeySchema
     /// <summary>Number of partitions that maintenance cuts data ids into.</summary>
     public const int Partitions = 64;
 
+    /// <summary>Number of rows in the table of the latest changes.</summary>
+    internal const ushort FenceSlots = 16384;
+
     internal const byte MetaTable = 0x00;
     internal const byte BucketTable = 0x10;
     internal const byte BucketIdTable = 0x11;
@@ -113,6 +117,7 @@ public static partial class KeySchema
     internal const byte ShapeTable = 0x35;
     internal const byte SessionTable = 0x40;
     internal const byte ResultTable = 0x41;
+    internal const byte FenceTable = 0x42;
     internal const byte RingTable = 0x50;
     internal const byte StorageTable = 0x51;
     internal const byte StorageUseTable = 0x52;
@@ -204,6 +209,9 @@ public static partial class KeySchema
 
     /// <summary>Prefix of a session's results.</summary>
     public static byte[] Results(uint session) => Number(ResultTable, session);
+
+    /// <summary>Key of a slot in the table of the latest changes.</summary>
+    public static byte[] Fence(ushort slot) => [FenceTable, (byte)(slot >> 8), (byte)slot];
 
     /// <summary>Key of a ring epoch.</summary>
     public static byte[] Ring(ulong epoch)

@@ -45,6 +45,19 @@ public sealed class ObjectHistorySpecs
     }
 
     [Fact]
+    public void Failed_write_should_never_replace_one_that_began_after_its_failure()
+    {
+        var failed = new KeyOperation(KeyAction.Write, KeyOutcome.Unknown, "b");
+        var deletion = new KeyOperation(KeyAction.Delete, KeyOutcome.Unknown);
+        Assert.NotNull(Judge((0, 1, failed), (2, 3, WriteA), (4, 5, Read("b"))));
+        Assert.NotNull(Judge((0, 1, deletion), (2, 3, WriteA), (4, 5, Read(null))));
+        Assert.NotNull(Judge((0, 1, failed), (2, 3, deletion with { Outcome = KeyOutcome.Done }), (4, 5, Read("b"))));
+        Assert.Null(Judge((0, 1, failed), (2, 9, WriteA), (4, 5, Read("b")), (10, 11, Read("a"))));
+        Assert.Null(Judge((0, 2, failed), (1, 3, WriteA), (4, 5, Read("a")), (6, 7, Read("b"))));
+        Assert.Null(Judge((0, 1, failed with { IsFenced = false }), (2, 3, WriteA), (4, 5, Read("b"))));
+    }
+
+    [Fact]
     public void Conditions_should_be_decided_in_the_order()
     {
         var once = new KeyOperation(KeyAction.Write, KeyOutcome.Done, "b", IfNoneMatch: true);

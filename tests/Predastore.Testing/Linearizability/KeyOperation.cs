@@ -16,7 +16,9 @@ public enum KeyAction
 /// <summary>How it ended.</summary>
 public enum KeyOutcome
 {
-    /// <summary>No definite answer: a write may take effect later or never.</summary>
+    /// <summary>
+    /// No definite answer: a write may take effect later or never, but not over one that began after its failure.
+    /// </summary>
     Unknown,
 
     /// <summary>Carried out. A read saw <see cref="KeyOperation.Value"/>, or nothing if that is null.</summary>
@@ -37,9 +39,18 @@ public enum KeyOutcome
 public sealed record KeyOperation(
     KeyAction Action, KeyOutcome Outcome, string? Value = null, string? IfMatch = null, bool IfNoneMatch = false)
 {
+    /// <summary>
+    /// False for a write of a node that does not fence yet. It may be applied late, and others may be applied over it.
+    /// </summary>
+    public bool IsFenced { get; init; } = true;
+
+    /// <summary>When an acknowledged write began, or when one of unknown outcome failed. The history sets it.</summary>
+    internal long? Turn { get; init; }
+
     /// <inheritdoc/>
     public override string ToString()
-        => $"{Action} {Value ?? "nothing"}{(IfMatch is null ? "" : $" if {IfMatch}")}{(IfNoneMatch ? " if none" : "")}: {Outcome}";
+        => $"{Action} {Value ?? "nothing"}{(IfMatch is null ? "" : $" if {IfMatch}")}{(IfNoneMatch ? " if none" : "")}: {Outcome}"
+            + (Outcome == KeyOutcome.Unknown && Turn is { } failed ? $" since {failed}" : "");
 }
 
 /// <summary>A key as a sequential object: it holds one value or none.</summary>
@@ -58,10 +69,13 @@ public static class KeyModel
         {
             KeyOutcome.Refused => holds ? null : state,
             KeyOutcome.Done when !holds => null,
-            KeyOutcome.Unknown when !holds => state,
-            _ => operation.Action == KeyAction.Write ? new KeyState(operation.Value) : Absent,
+            KeyOutcome.Unknown when !holds || operation.Turn < state.NewestStart => state,
+            KeyOutcome.Unknown => state with { Value = ValueOf(operation) },
+            _ => new KeyState(ValueOf(operation), Math.Max(state.NewestStart, operation.Turn ?? long.MinValue)),
         };
     }
+
+    private static string? ValueOf(KeyOperation write) => write.Action == KeyAction.Write ? write.Value : null;
 
     // Deleting what is not there succeeds whatever the condition, as S3 has it.
     private static bool Holds(KeyState state, KeyOperation operation)
@@ -74,5 +88,5 @@ public static class KeyModel
     }
 }
 
-/// <summary>What a key holds.</summary>
-public sealed record KeyState(string? Value);
+/// <summary>What a key holds, and the latest start among the acknowledged writes so far.</summary>
+public sealed record KeyState(string? Value, long NewestStart = long.MinValue);

@@ -12,7 +12,8 @@ namespace Predastore.Testing.Linearizability;
 /// history.Add("bucket/key", start, clock(), new KeyOperation(KeyAction.Write, KeyOutcome.Done, etag));
 /// string? wrong = history.Judge();
 /// </code>
-/// A write without a definite answer is added with <see cref="KeyOutcome.Unknown"/>, a read without one is left out.
+/// A write without a definite answer is added with <see cref="KeyOutcome.Unknown"/>, and ends when it failed or its client left.
+/// A read without an answer is left out.
 /// </summary>
 public sealed class ObjectHistory
 {
@@ -33,8 +34,13 @@ public sealed class ObjectHistory
 
     /// <summary>Adds an operation on a key, named with its bucket.</summary>
     public void Add(string key, long start, long end, KeyOperation operation)
-        => _keys.GetOrAdd(key, _ => new ConcurrentQueue<Timed<KeyOperation>>())
-            .Enqueue(new Timed<KeyOperation>(start, operation.Outcome == KeyOutcome.Unknown ? Timed<KeyOperation>.Open : end, operation));
+    {
+        bool isUnknown = operation.Outcome == KeyOutcome.Unknown;
+        if (operation.IsFenced && end != Timed<KeyOperation>.Open)
+            operation = operation with { Turn = isUnknown ? end : start };
+        _keys.GetOrAdd(key, _ => new ConcurrentQueue<Timed<KeyOperation>>())
+            .Enqueue(new Timed<KeyOperation>(start, isUnknown ? Timed<KeyOperation>.Open : end, operation));
+    }
 
     /// <summary>Adds a whole listing of the keys under a prefix.</summary>
     /// <param name="prefix">Bucket and prefix, as keys are named here.</param>
