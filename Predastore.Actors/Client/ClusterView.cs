@@ -70,6 +70,11 @@ public sealed record ClusterView(
     /// <summary>True if new data of a bucket is compressed.</summary>
     public bool Compresses(BucketRow bucket) => FeatureLevel >= Feature.Compression && bucket.Compresses(Counters);
 
+    /// <summary>True if this node has heard of a newer ring, feature level or compression default.</summary>
+    public bool IsBehind(IMetadata metadata, uint level)
+        => Epoch < metadata.RingEpoch || FeatureLevel < level
+            || (metadata.News is { } news && news.Compresses != Counters.Compresses);
+
     /// <summary>
     /// Node of every storage id that may hold shards: those of the ring, and those registered that were not removed, for a draining id
     /// is read until it is empty.
@@ -148,19 +153,21 @@ public sealed class ClusterViewHolder
         set => _current = value;
     }
 
+    /// <inheritdoc cref="ClusterView.IsBehind"/>
+    public Func<ClusterView, bool> IsBehind { get; set; } = static _ => false;
+
     /// <summary>
-    /// Reads the view again if the local replica has a newer ring, feature level or compression default. Otherwise, uploads
-    /// would get the former one for some seconds after the status has shown the new one. Without a response, the view stays.
+    /// Reads the view again if it <see cref="IsBehind"/>. Otherwise, uploads would follow it for some seconds after the status
+    /// has shown the new one. Without a response, the view stays. It never throws.
     /// </summary>
-    public async ValueTask CatchUpAsync(MetadataNews? news, uint level, CancellationToken cancel)
+    public async ValueTask CatchUpAsync(TimeProvider time, CancellationToken cancel)
     {
-        if (_current is not { } view || news is null
-            || (view.Epoch >= news.RingEpoch && view.FeatureLevel >= level && view.Counters.Compresses == news.Compresses))
+        if (_current is not { } view || !IsBehind(view))
             return;
         Task refreshed;
         lock (_lock)
             refreshed = _refreshing = _refreshing.IsCompleted ? Refresh() : _refreshing;
-        await refreshed.WaitAsync(CatchUpMax, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await refreshed.WaitAsync(CatchUpMax, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>The newest view.</summary>

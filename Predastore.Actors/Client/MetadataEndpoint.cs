@@ -40,7 +40,7 @@ public sealed class MetadataEndpoint(IMetadata replica, IRaftGroup? group = null
         try
         {
             TimeSpan timeout = TimeSpan.FromMilliseconds(Math.Clamp(request.TimeoutMs, 1, (long)TimeoutMax.TotalMilliseconds));
-            return request.WhatCase switch
+            MetadataReply reply = request.WhatCase switch
             {
                 MetadataRequest.WhatOneofCase.Command => new MetadataReply
                 {
@@ -58,6 +58,8 @@ public sealed class MetadataEndpoint(IMetadata replica, IRaftGroup? group = null
                 },
                 _ => Failed(StoreFailure.Unavailable, "this node runs a version that does not support this request"),
             };
+            reply.RingEpoch = replica.RingEpoch;
+            return reply;
         }
         catch (StoreException error)
         {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
@@ -16,7 +17,28 @@ public delegate Task<byte[]> BulkRequest(uint node, uint kind, ReadOnlyMemory<by
 public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMetadata
 {
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LinkInterval = TimeSpan.FromSeconds(1);
+
+    // Three rounds of the cluster watch, which asks every 3 seconds.
+    private static readonly TimeSpan ResponseHolds = TimeSpan.FromSeconds(10);
+
     private int _turn;
+    private long _respondedAt;
+    private ulong _ringEpoch;
+
+    /// <inheritdoc/>
+    public ulong RingEpoch => Volatile.Read(ref _ringEpoch);
+
+    /// <summary>True if the metadata group has recently served a request through another node.</summary>
+    public bool Responds => Volatile.Read(ref _respondedAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) < ResponseHolds;
+
+    /// <summary>
+    /// True if the link to the leader is broken, and that to another replica is not. Heartbeats may still arrive then, so the
+    /// local replica would keep forwarding requests that are lost.
+    /// </summary>
+    public bool HasBetterPathTo(uint leader) => leader != topology.View.Self
+        && (topology.Links.IsBroken(leader) || topology.View.Nodes.GetValueOrDefault(leader) is { Up: true, Reachable: false })
+        && topology.View.DbNodes.Any(node => node != topology.View.Self && IsLinked(node));
 
     /// <inheritdoc/>
     public async Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
@@ -61,6 +83,11 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
             last = await AskAsync(node, request, onBulk, timeout, cancel).ConfigureAwait(false);
             if (last.Outcome == MetadataReply.Types.Outcome.TooLarge)
                 last = await AskAsync(node, request, true, timeout, cancel).ConfigureAwait(false);
+            if (last.Outcome == MetadataReply.Types.Outcome.Answered)
+            {
+                Volatile.Write(ref _respondedAt, Stopwatch.GetTimestamp());
+                Volatile.Write(ref _ringEpoch, last.RingEpoch);
+            }
 
             // Ask another replica in this attempt only if the command was certainly not proposed.
             if (last.Outcome != MetadataReply.Types.Outcome.Unavailable)
@@ -78,14 +105,21 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
             if (!onBulk)
             {
                 return topology.Find(node, $"user/{MetadataEndpointActor.Name}") is { } replica
-                    ? await replica.Ask<MetadataReply>(request, timeout + Grace, cancel).ConfigureAwait(false)
+                    ? await WatchAsync(node, replica.Ask<MetadataReply>(request, timeout + Grace, cancel)).ConfigureAwait(false)
                     : new MetadataReply { Outcome = MetadataReply.Types.Outcome.Unavailable, Message = $"node {node} is not reachable" };
             }
 
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             limit.CancelAfter(timeout + Grace);
-            return MetadataReply.Parser.ParseFrom(
-                await bulk(node, MetadataEndpoint.MessageKind, request.ToByteArray(), limit.Token).ConfigureAwait(false));
+            try
+            {
+                Task<byte[]> reply = bulk(node, MetadataEndpoint.MessageKind, request.ToByteArray(), limit.Token);
+                return MetadataReply.Parser.ParseFrom(await WatchAsync(node, reply).ConfigureAwait(false));
+            }
+            finally
+            {
+                await limit.CancelAsync().ConfigureAwait(false);
+            }
         }
         catch (Exception error) when (error is not OperationCanceledException || !cancel.IsCancellationRequested)
         {
@@ -100,11 +134,36 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
         }
     }
 
+    // A request does not wait for its timeout if its link breaks meanwhile.
+    private async Task<T> WatchAsync<T>(uint node, Task<T> reply)
+    {
+        bool wasLinked = IsLinked(node) && node != topology.View.Self;
+        while (wasLinked)
+        {
+            await ((Task)reply).WaitAsync(LinkInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (reply.IsCompleted)
+                break;
+            topology.Links.Doubt(node);
+            if (topology.View.IsAlive(node) && !topology.Links.IsBroken(node))
+                continue;
+            _ = reply.ContinueWith(
+                static task => _ = task.Exception,
+                CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            throw new IOException($"the link to node {node} is broken");
+        }
+
+        return await reply.ConfigureAwait(false);
+    }
+
+    private bool IsLinked(uint node) => topology.IsUsable(node) && !topology.Links.IsBroken(node);
+
+    // This node is last, because its replica was not used for a reason.
     private IOrderedEnumerable<uint> Candidates()
     {
         uint[] usable = [.. topology.View.DbNodes.Where(topology.IsUsable)];
         uint first = (uint)Interlocked.Increment(ref _turn);
-        return usable.Select((_, at) => usable[(first + at) % usable.Length]).OrderBy(node => topology.Slow.Nodes.Contains(node));
+        return usable.Select((_, at) => usable[(first + at) % usable.Length])
+            .OrderBy(node => (node == topology.View.Self, topology.Links.IsBroken(node), topology.Slow.Nodes.Contains(node)));
     }
 
     private static StoreException Failed(MetadataReply reply) => new(

@@ -11,4 +11,9 @@ internal interface ILatencyProbes
 
     /// <summary>Exchanges reports with a peer.</summary>
     Task<LatencyReport> ProbeNodeAsync(uint node, LatencyReport report, CancellationToken cancel);
+
+    /// <summary>Gives no more requests to the present connections to a peer.</summary>
+    void DropConnections(uint node)
+    {
+    }
 }

@@ -1,20 +1,25 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Topology;
+using Predastore.Shards.Protocol;
+using Predastore.Shards.Transport;
 
 namespace Predastore.Actors.Health;
 
 /// <summary>
 /// Runs the probes that <see cref="LatencyState"/> chooses, and publishes the result as <see cref="ITopology.Slow"/>. No round
-/// waits for a probe, so a hung node or disk does not delay the others. Nodes and the simulation run this class. Thread-safe.
+/// waits for a probe, so a hung node or disk does not delay the others. The probes of nodes also test the
+/// <see cref="ITopology.Links"/>. Nodes and the simulation run this class. Thread-safe.
 /// </summary>
 internal sealed partial class LatencyMonitor(
-    SlowSettings settings, ITopology topology, SessionHolder gateway, ILatencyProbes probes, TimeProvider time, ILogger log)
+    SlowSettings settings, ITopology topology, SessionHolder gateway, ClusterViewHolder cluster, ILatencyProbes probes,
+    TimeProvider time, ILogger log)
 {
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5), LinkPause = TimeSpan.FromMilliseconds(490);
 
     private readonly Lock _lock = new();
     private readonly LatencyState _state = new(topology.View.Self, settings);
+    private readonly LinkWatch _links = new(topology, cluster, probes, log);
     private TimeSpan _clientsWaited;
     private TopologyView? _view;
     private uint[] _disks = [];
@@ -52,9 +57,12 @@ internal sealed partial class LatencyMonitor(
         ProbeRound round;
         LatencyReport report;
         SlowSet slow;
+        (uint[] doubted, bool isWatching) = _links.Review(
+            better => _ = Eviction?.TransferAsync(better, "this node cannot reach the data ports of the others", Now));
         lock (_lock)
         {
-            if (waited == _clientsWaited && ReferenceEquals(view, _view) && disks.SequenceEqual(_disks) && _state.IsQuiet(Now))
+            if (waited == _clientsWaited && ReferenceEquals(view, _view) && disks.SequenceEqual(_disks) && _state.IsQuiet(Now)
+                && !isWatching)
                 return LatencyState.IdlePause;
             round = _state.Begin(view.Nodes.Keys.Where(view.IsAlive), disks, hasClients: waited != _clientsWaited, Now);
             (report, slow, reporters) = (_state.Report(Now), _state.Verdict, [.. _state.Reporters]);
@@ -63,6 +71,8 @@ internal sealed partial class LatencyMonitor(
         (_clientsWaited, _view, _disks) = (waited, view, disks);
         foreach (uint node in round.Nodes)
             _ = MeasureAsync(_state.Nodes, node, ExchangeAsync(node, report));
+        foreach (uint node in doubted.Except(round.Nodes))
+            _ = ProbeLinkAsync(node, report);
         foreach (uint disk in round.Disks)
             _ = MeasureAsync(_state.Disks, disk, probes.ProbeDiskAsync(disk));
 
@@ -70,16 +80,38 @@ internal sealed partial class LatencyMonitor(
         LogChanges("Disk", topology.Slow.Disks, slow.Disks);
         topology.Slow = slow;
         if (slow.Nodes.Contains(view.Self))
-            _ = Eviction?.TransferAsync([.. reporters.Except(slow.Nodes).Where(topology.IsUsable)], Now);
-        return round.Pause;
+        {
+            _ = Eviction?.TransferAsync(
+                [.. reporters.Except(slow.Nodes).Where(topology.IsUsable)], "the other nodes report this node as slow", Now);
+        }
+
+        return isWatching && round.Pause > LinkPause ? LinkPause : round.Pause;
     }
+
+    private async Task ProbeLinkAsync(uint node, LatencyReport report)
+        => await ExchangeAsync(node, report).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task ExchangeAsync(uint node, LatencyReport report)
     {
         using var limit = new CancellationTokenSource(ProbeTimeout, time);
-        LatencyReport response = await probes.ProbeNodeAsync(node, report, limit.Token).ConfigureAwait(false);
-        lock (_lock)
-            _state.Receive(node, response, Now);
+        bool? works = false;
+        topology.Links.BeginProbe(node);
+        try
+        {
+            LatencyReport response = await probes.ProbeNodeAsync(node, report, limit.Token).ConfigureAwait(false);
+            works = true;
+            lock (_lock)
+                _state.Receive(node, response, Now);
+        }
+        catch (Exception error) when (error is ShardException or TransportException { Busy: true })
+        {
+            works = null;
+            throw;
+        }
+        finally
+        {
+            topology.Links.EndProbe(node, works);
+        }
     }
 
     private async Task MeasureAsync(SlowDetector detector, uint id, Task probe)

@@ -29,6 +29,12 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
     /// </summary>
     public Func<uint, bool> MayAnswer { get; init; } = static _ => false;
 
+    /// <summary>
+    /// True for a disk of a running node that this one cannot reach. Its time does not run: a node that is cut off would rebuild
+    /// the shards of all others on its own disks.
+    /// </summary>
+    public Func<uint, bool> IsBehindBrokenLink { get; init; } = static _ => false;
+
     /// <summary>Looks at a storage id: zero while it can be used, else the time since it was first seen out of reach.</summary>
     public TimeSpan Look(uint storageId)
     {
@@ -39,6 +45,8 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
             since = _since.GetOrAdd(storageId, time.GetTimestamp());
         }
 
+        if (IsBehindBrokenLink(storageId) && !HasFailed(storageId))
+            _since[storageId] = since = time.GetTimestamp();
         TimeSpan away = time.GetElapsedTime(since);
 
         // Never return zero here, because zero means that the disk can be used.

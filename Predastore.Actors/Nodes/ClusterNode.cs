@@ -277,6 +277,8 @@ public sealed class ClusterNode : IAsyncDisposable
             CopyKeys = { _disks.Copies.NeededKeys },
             SlowNodes = { Topology.Slow.Nodes.Remove(Node).Where(Topology.View.IsAlive) },
             SlowDisks = { Topology.Slow.Disks.Intersect(Disks.Ids) },
+            BrokenDataLinks = { Topology.Links.Broken.Where(Topology.Responds) },
+            BrokenPeerLinks = { Topology.View.Nodes.Where(node => node.Value.IsHeardByOthers).Select(node => node.Key).Order() },
             Jobs = { Jobs.States.Select(NodeReports.Of) },
         };
         Masters.Describe(report, _local.Settings.Accounts);

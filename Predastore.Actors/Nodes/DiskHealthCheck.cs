@@ -78,8 +78,8 @@ internal sealed class DiskHealthCheck
 
     private void Check(uint id, OpenDisk disk)
     {
-        disk.Health.CanBeSpared = _parts.Cluster.Current is { Geometry.M: > 0 and int parity } cluster
-            && cluster.Ring.Nodes.Keys.Where(other => other != id && _parts.TakesWrites(other)).Skip(parity).Any();
+        disk.Health.CanBeSpared = _parts.Cluster.Current is { Geometry.M: > 0 } cluster
+            && cluster.Spread.AllowsUpload(cluster.Ring.Nodes.Keys.Where(other => other != id && _parts.TakesWrites(other)));
         if (disk.Health.Tick() && disk.Probe.IsCompleted)
         {
             disk.Probe = Task.Factory.StartNew(

@@ -45,8 +45,8 @@ internal sealed class DiskPhase : IDisposable
         layer.Maintenance.Corrupted = health.ReportAsync;
         Reporter = new HealReporter(layer.Proposer, local.Logger, objects.Jobs) { Corrupted = health.ReportAsync };
         objects.ShardFaulted += OnFault;
-        Job latency = new NodeLatency(peers, All, local.Monitored)
-            .Connect(SlowSettings.From(local.Hocon), layer.Sessions, network.Service, replica, local.Logger);
+        Job latency = new NodeLatency(peers, All, local.Monitored, network.DropConnections)
+            .Connect(SlowSettings.From(local.Hocon), layer, network.Service, replica, local.Logger);
         HealthJobs = [health.Job, latency];
     }
 

@@ -14,12 +14,12 @@ internal sealed class MetadataPhase
         {
             Replica = new NodeReplica(
                 local.Settings, folder, local.Disk, local.Databases, network.Client, network.Service, Listeners.Local,
-                HistoryLimits.From(local.Hocon));
+                HistoryLimits.From(local.Hocon), network.Topology.Links);
             Replica.Machine.Quarantined += why => Log.Quarantined(local.Logger, why);
             local.Machine = Replica.Machine;
         }
 
-        Access = new NodeMetadata(Replica?.Local, () => Replica is { Answers: true }, Others, TimeProvider.System)
+        Access = new NodeMetadata(Replica?.Local, IsLocalNearest, Others, TimeProvider.System)
         {
             HasFailed = () => Replica is { StopsRequests: true },
         };
@@ -33,4 +33,6 @@ internal sealed class MetadataPhase
 
     /// <summary>Uses the local replica while it responds, and else the others.</summary>
     public NodeMetadata Access { get; }
+
+    private bool IsLocalNearest() => Replica is { Answers: true, Status.Leader: { } leader } && !Others.HasBetterPathTo(leader);
 }

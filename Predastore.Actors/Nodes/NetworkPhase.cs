@@ -15,10 +15,12 @@ namespace Predastore.Actors.Nodes;
 internal sealed class NetworkPhase : IAsyncDisposable
 {
     private readonly DataListeners _ports;
+    private readonly IReadOnlyDictionary<uint, Peer> _addresses;
 
     public NetworkPhase(LocalPhase local, ILoggerFactory loggers)
     {
         ClusterNodeSettings settings = local.Settings;
+        _addresses = settings.Peers;
         Transport = new ClusterTransport(
             settings.System.Trust, settings.Transport, settings.Hub, null,
             (peer, why) => Log.FellBack(local.Logger, peer.ToString(), why));
@@ -78,6 +80,13 @@ internal sealed class NetworkPhase : IAsyncDisposable
 
     public IMaterializer Materializer() => Keeper.Current?.Materializer()
         ?? throw new StoreException(StoreFailure.Unavailable, "This node is reconnecting to the cluster; try again.");
+
+    /// <inheritdoc cref="ITransport.DropConnections"/>
+    public void DropConnections(uint node)
+    {
+        if (_addresses.TryGetValue(node, out Peer? peer))
+            Transport.DropConnections(peer);
+    }
 
     /// <summary>Leaves the cluster. The data plane stays open.</summary>
     public async Task StopActorsAsync()

@@ -1,27 +1,31 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
-using Predastore.Actors.Client;
 using Predastore.Actors.Health;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Stores;
+using Predastore.Actors.Topology;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Nodes;
 
 /// <summary>Connects the <see cref="LatencyMonitor"/> to the peers, disks and metadata replica of a node. Thread-safe.</summary>
-internal sealed class NodeLatency(NodePeers peers, NodeDisks disks, IDisk files) : ILatencyProbes
+internal sealed class NodeLatency(NodePeers peers, NodeDisks disks, IDisk files, Action<uint> dropConnections) : ILatencyProbes
 {
     private const int ReportBytesMax = 64 << 10;
 
+    private static readonly ByteString Padding = ByteString.CopyFrom(new byte[DataLinks.ProbeBytes]);
+
     /// <summary>Creates the monitor, and returns the job that runs it.</summary>
-    public Job Connect(SlowSettings settings, SessionHolder gateway, ShardService service, NodeReplica? replica, ILogger log)
+    public Job Connect(SlowSettings settings, ObjectLayer objects, ShardService service, NodeReplica? replica, ILogger log)
     {
-        var monitor = new LatencyMonitor(settings, peers.Topology, gateway, this, TimeProvider.System, log)
+        var monitor = new LatencyMonitor(
+            settings, peers.Topology, objects.Sessions, objects.Cluster, this, TimeProvider.System, log)
         {
             Eviction = replica is null ? null : new LeaderEviction(replica.Raft.Group, log),
         };
-        peers.Serve(QuestionKinds.Latency, LatencyReport.Parser, ReportBytesMax, monitor.Respond);
+        peers.Serve(QuestionKinds.Latency, LatencyReport.Parser, ReportBytesMax,
+            (node, report) => new LatencyReport(monitor.Respond(node, report)) { Padding = report.Padding });
         service.CommitTimed = monitor.NoteSync;
         if (replica?.Copies is { } copies)
         {
@@ -54,6 +58,11 @@ internal sealed class NodeLatency(NodePeers peers, NodeDisks disks, IDisk files)
     });
 
     public async Task<LatencyReport> ProbeNodeAsync(uint node, LatencyReport report, CancellationToken cancel)
-        => LatencyReport.Parser.ParseFrom(
-            await peers.SendAsync(node, QuestionKinds.Latency, report.ToByteArray(), cancel).ConfigureAwait(false));
+    {
+        byte[] padded = new LatencyReport(report) { Padding = Padding }.ToByteArray();
+        return LatencyReport.Parser.ParseFrom(
+            await peers.SendAsync(node, QuestionKinds.Latency, padded, cancel).ConfigureAwait(false));
+    }
+
+    public void DropConnections(uint node) => dropConnections(node);
 }

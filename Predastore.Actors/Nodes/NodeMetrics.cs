@@ -27,7 +27,8 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
         Gauge(meter, "predastore.build.info", null, "The s3d version, and the highest feature level that it supports. "
             + "The value is always 1.", () =>
             [new Measurement<double>(1, new("version", FeatureLevels.Version), new("feature_level", FeatureLevels.Max))]);
-        Gauge(meter, "predastore.node.ready", null, "1 while this node serves requests.", () => One(node.IsReady ? 1 : 0));
+        Gauge(meter, "predastore.node.ready", null, "1 while this node serves requests.",
+            () => One(node.IsReady && !node.Topology.Links.IsOutdone ? 1 : 0));
         Gauge(meter, "predastore.certificate.expiry.timestamp", "s", "When the node's certificate expires, as Unix time.", () =>
             settings.System.Trust is { } trust
                 ? [new(new DateTimeOffset(trust.Certificate.NotAfter).ToUnixTimeSeconds(), new KeyValuePair<string, object?>("use", "node"))]

@@ -68,8 +68,10 @@ internal sealed class NodePeers(uint self, IReadOnlyDictionary<uint, Peer> peers
         => (await Task.WhenAll(Others.Select(node => LoadOfAsync(node, cancel))).ConfigureAwait(false)).OfType<LoadReport>();
 
     /// <summary>Asks another node; returns null if it does not answer within <see cref="Timeout"/>. It may get the question several times.</summary>
-    public Task<T?> AskAsync<T>(uint node, uint kind, byte[] question, MessageParser<T> parser, CancellationToken cancel)
-        where T : class, IMessage<T> => PeerCall.TryAsync(async limit =>
+    public async Task<T?> AskAsync<T>(uint node, uint kind, byte[] question, MessageParser<T> parser, CancellationToken cancel)
+        where T : class, IMessage<T>
+    {
+        T? answer = await PeerCall.TryAsync(async limit =>
         {
             while (topology.View.IsAlive(node))
             {
@@ -85,7 +87,11 @@ internal sealed class NodePeers(uint self, IReadOnlyDictionary<uint, Peer> peers
             }
 
             return null;
-        }, Timeout, cancel);
+        }, Timeout, cancel).ConfigureAwait(false);
+        if (answer is null && node != self && topology.View.IsAlive(node))
+            topology.Links.Doubt(node);
+        return answer;
+    }
 
     /// <summary>Sends bytes and returns the answer. The caller bounds the time.</summary>
     public async Task<byte[]> SendAsync(uint node, uint kind, ReadOnlyMemory<byte> payload, CancellationToken cancel)

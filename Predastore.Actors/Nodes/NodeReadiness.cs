@@ -1,3 +1,4 @@
+using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft;
@@ -7,7 +8,8 @@ namespace Predastore.Actors.Nodes;
 
 /// <summary>Whether this node serves, and why not. Thread-safe.</summary>
 internal sealed class NodeReadiness(
-    NodeSettings settings, ActorSystemKeeper keeper, NodeReplica? local, ObjectLayer objects, ClockWatch clocks)
+    NodeSettings settings, ActorSystemKeeper keeper, NodeReplica? local, RemoteMetadata others, ObjectLayer objects,
+    ClockWatch clocks)
 {
     private readonly DiskSight _disksSeen = new(TimeProvider.System);
     private volatile bool _joined;
@@ -58,6 +60,8 @@ internal sealed class NodeReadiness(
 
         if (!keeper.IsUp)
             return $"the other nodes have not admitted it to the cluster yet{Unseen(settings.Nodes.Keys)}";
+        if (Replica is null && _joined && !others.Responds)
+            return $"the metadata group does not respond{Unseen(settings.DbNodes)}";
         return objects.Cluster.Current is { } cluster && objects.UsableDisks(cluster) <= cluster.Geometry.M
             ? $"{objects.UsableDisks(cluster)} of {cluster.Ring.Members.Count} disks can be used, and a write needs {cluster.Geometry.M + 1}{Unseen(settings.Nodes.Keys)}"
             : "it is still opening its disks and its write session";
@@ -75,10 +79,11 @@ internal sealed class NodeReadiness(
         || (objects.Cluster.Current is { } cluster && _disksSeen.Look(objects.UsableDisks(cluster), cluster.Ring.Members.Count, cluster.Geometry.M));
 
     // A starting replica will answer soon, so wait for it. If it cannot run, ask the replicas of other nodes.
-    private bool HasMetadata() => Replica is not { } replica || replica.Phase switch
+    // So does one that has lost only its link to the leader.
+    private bool HasMetadata() => Replica is not { } replica ? others.Responds : replica.Phase switch
     {
         RaftPhase.Running or RaftPhase.Recovering or RaftPhase.Refused when local!.IsOutOfService => !local.StopsRequests,
-        RaftPhase.Running => replica.Leader is not null || replica.Outside,
+        RaftPhase.Running => replica.Leader is not null || replica.Outside || (others.Responds && !replica.Abstains),
         _ => false,
     };
 }

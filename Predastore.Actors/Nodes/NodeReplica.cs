@@ -37,7 +37,7 @@ internal sealed class NodeReplica : IDisposable
     private readonly ConcurrentDictionary<string, string> _fileSystems = [];
 
     public NodeReplica(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases, ShardClient client, ShardService service,
-        BucketListeners listeners, HistoryLimits history)
+        BucketListeners listeners, HistoryLimits history, Topology.DataLinks links)
     {
         _raftMetrics = new RaftMetrics(settings.Meters);
         _sharedDisk = settings.DiskOfReplica;
@@ -73,6 +73,8 @@ internal sealed class NodeReplica : IDisposable
             DataPath = folder,
             Machine = Machine,
             Client = client,
+            Links = links,
+            MaySplitMessages = () => Machine.ClusterFeatureLevel >= Feature.MessagePieces,
             Disk = disk,
             Databases = _watch,
             // Only an empty replica asks, so that a disk that hangs does not hold up every start.
@@ -226,6 +228,7 @@ internal sealed class NodeReplica : IDisposable
         {
             Role = replica.Phase == RaftPhase.Running && IsOutOfService ? ReplicaRoles.Recovering : RoleOf(replica),
             Term = replica.Term,
+            Leader = replica.Leader ?? 0,
             Commit = replica.Commit,
             Applied = replica.Applied,
             Incarnation = replica.Id.Incarnation,

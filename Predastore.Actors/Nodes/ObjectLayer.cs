@@ -63,13 +63,18 @@ internal sealed class ObjectLayer : IDisposable
         {
             ReplicaLevel = below.ReplicaLevel,
         });
+        Cluster.IsBehind = view => view.IsBehind(Metadata, Store.FeatureLevel);
         Maintenance = new MaintenanceParts(
             below.Metadata, new Proposer(below.Metadata, MaintenanceSessions, below.Time), below.Shards, Cluster, Keys, Topology.IsStorageUsable, below.Time)
         {
             Settings = below.Maintenance,
             Pace = new MaintenancePace(below.Maintenance, below.IsServing, below.Time) { Cluster = () => Cluster.Current },
             Progress = new MaintenanceProgress(below.Time),
-            Away = new AwayClock(Topology.IsStorageUsable, below.Time) { MayAnswer = Topology.MayStorageAnswer },
+            Away = new AwayClock(Topology.IsStorageUsable, below.Time)
+            {
+                MayAnswer = Topology.MayStorageAnswer,
+                IsBehindBrokenLink = id => Topology.TryNodeOf(id, out uint node) && Topology.HasBrokenLinkTo(node),
+            },
             IsFull = Topology.IsStorageFull,
             IsSlow = id => below.Shards.IsSlow(id) || (Topology.Slow.Nodes.Contains(below.Node) && below.Shards.IsLocal(id)),
         };
@@ -141,11 +146,11 @@ internal sealed class ObjectLayer : IDisposable
     {
         if (Maintenance.TakesWrites(storageId))
             return true;
-        if (Cluster.Current is not { } cluster || !IsThere(storageId)
-            || cluster.Ring.Members.Count(member => Maintenance.TakesWrites(member.StorageId)) > cluster.Geometry.M)
+        if (Cluster.Current is not { } cluster || !IsThere(storageId) || AllowsUpload(Maintenance.TakesWrites))
             return false;
-        return !IsOnLeaving(storageId)
-            || cluster.Ring.Members.Count(member => IsThere(member.StorageId) && !IsOnLeaving(member.StorageId)) <= cluster.Geometry.M;
+        return !IsOnLeaving(storageId) || !AllowsUpload(disk => IsThere(disk) && !IsOnLeaving(disk));
+
+        bool AllowsUpload(Func<uint, bool> usable) => cluster.Spread.AllowsUpload(cluster.Ring.Nodes.Keys.Where(usable));
     }
 
     private bool IsThere(uint storageId) => Topology.TryNodeOf(storageId, out uint node) && Topology.View.IsAlive(node);

@@ -25,7 +25,7 @@ internal sealed class ObjectPhase
         });
         Maintenance = new NodeMaintenance(Layer, network.Peers, local.Logger);
         Clocks = new ClockWatch(network.Peers, Layer.Clock, local.Logger);
-        Readiness = new NodeReadiness(local.Settings.System, network.Keeper, metadata.Replica, Layer, Clocks);
+        Readiness = new NodeReadiness(local.Settings.System, network.Keeper, metadata.Replica, metadata.Others, Layer, Clocks);
         Jobs = new BackgroundJobs(loggers.CreateLogger<BackgroundJobs>(), TimeProvider.System)
         {
             Leads = () => metadata.Replica is { Leads: true },

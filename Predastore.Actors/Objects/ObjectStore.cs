@@ -59,7 +59,6 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         int read = await body.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancel).ConfigureAwait(false);
         if (read <= StagedInline.BodyBytesMax)
             return new StagedInline(bucket, start[..read]);
-        await parts.Cluster.CatchUpAsync(parts.Metadata.News, FeatureLevel, cancel).ConfigureAwait(false);
         return await parts.Uploader.UploadAsync(bucket, new PrefixedStream(start, body), sizeHint, cancel).ConfigureAwait(false);
     }
 
@@ -71,6 +70,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         {
             put.Version.DataId = shards.Row.DataId;
             put.Data = shards.Row;
+            put.Missing.Clear();
             put.Missing.AddRange(shards.Row.Missing);
             put.Narrow = shards.Narrow;
         });
@@ -84,6 +84,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         {
             put.Part.DataId = shards.Row.DataId;
             put.Data = shards.Row;
+            put.Missing.Clear();
             put.Missing.AddRange(shards.Row.Missing);
             put.Narrow = shards.Narrow;
         });
@@ -236,16 +237,32 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
                 return await parts.Proposer.RunAsync(command, session, writeId, cancel).ConfigureAwait(false);
 
             case StagedShards shards:
-                setShards(shards);
-                shards.HandOver();
-                CommandResult result = await parts.Proposer.RunAsync(command, shards.Session, shards.Row.WriteId, cancel)
-                    .ConfigureAwait(false);
-                if (result.Code != ResultCode.ResultOk)
-                    await shards.AbortAsync().ConfigureAwait(false);
-                return result;
+                return await CommitAsync(shards, command, setShards, mayRestage: true, cancel).ConfigureAwait(false);
 
             default:
                 throw new ArgumentException("Not staged here.", nameof(staged));
+        }
+    }
+
+    private async Task<CommandResult> CommitAsync(
+        StagedShards shards, Command command, Action<StagedShards> setShards, bool mayRestage, CancellationToken cancel)
+    {
+        setShards(shards);
+        shards.HandOver();
+        CommandResult result = await parts.Proposer.RunAsync(command, shards.Session, shards.Row.WriteId, cancel)
+            .ConfigureAwait(false);
+        if (result.Code == ResultCode.ResultOk)
+            return result;
+        try
+        {
+            if (result.Code != ResultCode.ResultStalePlacement || !mayRestage)
+                return result;
+            await using StagedShards again = await parts.Uploader.RestageAsync(shards, cancel).ConfigureAwait(false);
+            return await CommitAsync(again, command, setShards, mayRestage: false, cancel).ConfigureAwait(false);
+        }
+        finally
+        {
+            await shards.AbortAsync().ConfigureAwait(false);
         }
     }
 

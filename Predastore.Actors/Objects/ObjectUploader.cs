@@ -1,5 +1,4 @@
 using Akka.Streams;
-using Google.Protobuf;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Stores;
@@ -24,8 +23,24 @@ internal sealed class ObjectUploader(
     private readonly UploadAdmission _admission = new(shards, limits);
 
     /// <summary>Uploads a body of more than inline size; see <see cref="IObjectStore.StageAsync"/>.</summary>
-    public Task<StagedShards> UploadAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
-        => UploadAsync(bucket, body, new UploadSource(sizeHint), cluster.Current?.Compresses(bucket) == true, cancel);
+    public async Task<StagedShards> UploadAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
+    {
+        await cluster.CatchUpAsync(limits.Time, cancel).ConfigureAwait(false);
+        return await UploadAsync(bucket, body, new UploadSource(sizeHint), cluster.Current?.Compresses(bucket) == true, cancel)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Writes shards again that the metadata group has refused, because its ring is newer. The old ones stay.</summary>
+    public async Task<StagedShards> RestageAsync(StagedShards refused, CancellationToken cancel)
+    {
+        await cluster.CatchUpAsync(limits.Time, cancel).ConfigureAwait(false);
+        using Permits.Lease slot = await _admission.TakeSlotAsync(cancel).ConfigureAwait(false);
+        using Permits.Lease memory = await _admission.TakeMemoryAsync((long)refused.Row.StoredBytes, cancel)
+            .ConfigureAwait(false);
+        StagedShards staged = await ReadBackAsync(refused, refused.Size, [], memory, cancel).ConfigureAwait(false);
+        staged.Row.SetCodec(refused.Row.Codec, refused.Row.Size);
+        return staged;
+    }
 
     /// <summary>
     /// The only place that stores the output of the compressor, which may differ between runs. Every attempt has a new key, so no
@@ -59,18 +74,27 @@ internal sealed class ObjectUploader(
         BucketRow bucket, Stream body, UploadSource source, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
     {
         StagedShards staged = await TryUntilStagedAsync(bucket, body, source, memory, tries, cancel).ConfigureAwait(false);
-        if (staged.HasQuorum)
+
+        // The ring may have changed while the body arrived.
+        await cluster.CatchUpAsync(limits.Time, cancel).ConfigureAwait(false);
+        if (staged.IsDurable(cluster.Require()))
             return staged;
 
-        // A disk has failed, and K shards are left: too few to acknowledge, but enough to write them again without the client.
+        // At least K shards are left: too few to acknowledge, but enough to write them again without the client.
         await using StagedShards incomplete = staged;
-        DataKey key = keys.Unwrap(bucket, staged.Row.Keys);
-        using var reader = new DataReader(shards, staged.Row, key, new(limits.Time), static _ => { });
-        using var stored = new StoredRange(reader, 0, staged.Size);
-        var again = new UploadTries(limits);
-        again.Avoid(tries.Avoided);
-        var readBack = new UploadSource(staged.Size) { LogicalSize = source.LogicalSize };
-        return await TryUntilStagedAsync(bucket, stored, readBack, memory, again, cancel).ConfigureAwait(false);
+        return await ReadBackAsync(staged, source.LogicalSize, tries.Avoided, memory, cancel).ConfigureAwait(false);
+    }
+
+    private async Task<StagedShards> ReadBackAsync(
+        StagedShards staged, long logicalSize, IEnumerable<uint> failed, Permits.Lease memory, CancellationToken cancel)
+    {
+        DataRow row = staged.Row.AsStored();
+        using var reader = new DataReader(shards, row, keys.Unwrap(staged.Bucket, row.Keys), new(limits.Time), static _ => { });
+        using var stored = new StoredRange(reader, 0, (long)row.Size);
+        var tries = new UploadTries(limits);
+        tries.Avoid(failed);
+        var source = new UploadSource((long)row.Size) { LogicalSize = logicalSize };
+        return await TryUntilStagedAsync(staged.Bucket, stored, source, memory, tries, cancel).ConfigureAwait(false);
     }
 
     private async Task<StagedShards> TryUntilStagedAsync(
@@ -80,7 +104,7 @@ internal sealed class ObjectUploader(
         while (true)
         {
             tries.Begin();
-            using Write? write = Begin(bucket, tries, small);
+            using UploadAttempt? write = Begin(bucket, tries, small);
             if (write is null)
             {
                 await tries.PauseAsync(cancel).ConfigureAwait(false);
@@ -107,11 +131,11 @@ internal sealed class ObjectUploader(
     }
 
     // Returns null if too few disks are usable now, and another attempt may follow.
-    private Write? Begin(BucketRow bucket, UploadTries tries, bool small)
+    private UploadAttempt? Begin(BucketRow bucket, UploadTries tries, bool small)
     {
         try
         {
-            return new Write(bucket, sessions.Require(), cluster.Require(), keys, usable, tries, small);
+            return new UploadAttempt(bucket, sessions.Require(), cluster.Require(), keys, usable, tries, small);
         }
         catch (StoreException error) when (error.Failure == StoreFailure.Unavailable && !tries.IsLast)
         {
@@ -120,7 +144,7 @@ internal sealed class ObjectUploader(
     }
 
     private async Task<StagedShards> UploadAsync(
-        Write write, Stream body, UploadSource source, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
+        UploadAttempt write, Stream body, UploadSource source, Permits.Lease memory, UploadTries tries, CancellationToken cancel)
     {
         var shape = new BatchShape(write.Plan.Geometry, source.SizeHint);
         memory.Resize(_admission.BytesOf(write.Plan, shape));
@@ -131,12 +155,12 @@ internal sealed class ObjectUploader(
         // Read the first batch before opening any shard, so that a slow client holds nothing on other nodes.
         ShardBatch first = await encoder.NextAsync(cancel).ConfigureAwait(false);
         using IDisposable? permits = await _admission.TakeShardsAsync(write.Cluster, write.Plan, cancel).ConfigureAwait(false);
-        var timeouts = new ShardTimeouts(write.Plan, write.Cluster, usable, limits, cancel);
+        var timeouts = new ShardTimeouts(write.Plan, write.Cluster, usable, limits, cancel) { CheckLink = shards.CheckLink };
         long storedHint = first.IsLast ? first.PlainBytes : source.StoredSizeHint;
         List<ShardTarget> targets = await OpenAsync(write, timeouts, storedHint, cancel).ConfigureAwait(false);
         try
         {
-            if (targets.Count < write.Plan.Quorum)
+            if (!write.IsDurableOn(targets))
             {
                 // Make a new plan, because the disks that failed or are full are known now, and fewer shards may be possible.
                 tries.IsFull = write.MetFullDisk && !write.HasFailures;
@@ -148,7 +172,8 @@ internal sealed class ObjectUploader(
             // An object of one batch can be sent again, so keep that batch until the end.
             if (first.IsLast)
                 first.Retain(1);
-            int needed = !first.IsLast && tries.MayReadBack ? write.Plan.Geometry.K : write.Plan.Quorum;
+            bool mayReadBack = !first.IsLast && tries.MayReadBack;
+            int needed = write.Plan.Geometry.K + (mayReadBack ? 0 : Math.Min(write.Plan.Geometry.M, 1));
             if (!first.IsLast || tries.IsLast)
                 timeouts.Needed = needed;
             if (first.IsLast)
@@ -159,10 +184,11 @@ internal sealed class ObjectUploader(
             byte[][] all = encoder.Digests.Finish();
             await Task.WhenAll(targets.Select(target => target.CommitAsync(all[target.Shard]))).ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();
-            int committed = targets.Count(target => target.Committed);
-            if (committed < write.Plan.Quorum)
-                tries.Avoid(targets.Where(target => !target.Committed).Select(target => target.Request.StorageId));
-            if (committed < needed)
+            List<ShardTarget> committed = targets.FindAll(target => target.Committed);
+            bool isDurable = write.IsDurableOn(committed);
+            if (!isDurable)
+                tries.Avoid(targets.Except(committed).Select(target => target.Request.StorageId));
+            if (!isDurable && !(mayReadBack && committed.Count >= needed))
                 throw Lost(targets, first.IsLast && !tries.IsLast ? write.Unseal(first) : null, tries);
             return write.Stage(shards, encoder.PlainBytes, all, targets, limits.Time);
         }
@@ -185,7 +211,8 @@ internal sealed class ObjectUploader(
     }
 
     // Opens every shard; one that is refused goes to a spare storage id, and is left out where there is none.
-    private async Task<List<ShardTarget>> OpenAsync(Write write, ShardTimeouts timeouts, long sizeHint, CancellationToken cancel)
+    private async Task<List<ShardTarget>> OpenAsync(
+        UploadAttempt write, ShardTimeouts timeouts, long sizeHint, CancellationToken cancel)
     {
         Task<ShardTarget?>[] opening = [.. Enumerable.Range(0, write.Plan.Geometry.Total)
             .Select(shard => OpenOneAsync(write, timeouts, shard, sizeHint, cancel))];
@@ -204,7 +231,7 @@ internal sealed class ObjectUploader(
     }
 
     private async Task<ShardTarget?> OpenOneAsync(
-        Write write, ShardTimeouts timeouts, int shard, long sizeHint, CancellationToken cancel)
+        UploadAttempt write, ShardTimeouts timeouts, int shard, long sizeHint, CancellationToken cancel)
     {
         long shardHint = sizeHint < 0 ? -1
             : FragmentLayout.SealedBytes(new StripeLayout(sizeHint, write.Plan.Geometry).ShardBytes);
@@ -236,155 +263,16 @@ internal sealed class ObjectUploader(
     private static Exception Lost(List<ShardTarget> targets, byte[]? buffered, UploadTries tries)
     {
         Exception? cause = targets.Select(target => target.Failure).FirstOrDefault(failure => failure is not null);
-        tries.IsFull = FailureOf(cause) == StoreFailure.Full;
+        tries.IsFull = UploadAttempt.FailureOf(cause) == StoreFailure.Full;
         if (buffered is not null)
             return new RetryException(new MemoryStream(buffered, writable: false), cause);
-        return new StoreException(FailureOf(cause), $"Too many disks failed during the upload: {cause?.Message}", cause);
+        return new StoreException(
+            UploadAttempt.FailureOf(cause), $"Too many disks failed during the upload: {cause?.Message}", cause);
     }
-
-    private static StoreFailure FailureOf(Exception? error) => error switch
-    {
-        ShardException { Error: ShardError.Full } => StoreFailure.Full,
-        ShardException { Error: ShardError.Busy } => StoreFailure.Busy,
-        _ => StoreFailure.Unavailable,
-    };
 
     /// <summary>The write failed, but everything read from its body is still in memory. It is repeated with another write id.</summary>
     private sealed class RetryException(Stream body, Exception? inner) : Exception("retry", inner)
     {
         public Stream Body => body;
-    }
-
-    /// <summary>One attempt: its identity, key and plan.</summary>
-    private sealed class Write : IDisposable
-    {
-        private readonly BucketRow _bucket;
-        private readonly WriteSession _session;
-        private readonly KeyCache _keys;
-        private readonly UploadTries _tries;
-        private readonly uint[] _placed;
-        private readonly uint[] _tried;
-        private readonly HashSet<StoreFailure> _failures = [];
-        private List<uint>? _spares;
-        private string _lastError = "";
-
-        public Write(BucketRow bucket, WriteSession session, ClusterView cluster, KeyCache keys, Func<uint, bool> usable, UploadTries tries, bool small)
-        {
-            (_bucket, _session, _keys, _tries) = (bucket, session, keys, tries);
-            WriteId = session.Allocate();
-            ObjectHash = Predastore.Shards.Crypto.ObjectHash.Compute(cluster.ClusterId, WriteId);
-            Key = DataKey.Generate();
-            try
-            {
-                Plan = SlowDiskBypass.Plan(cluster, ObjectHash, usable, tries, small);
-            }
-            catch
-            {
-                Undecide();
-                Key.Dispose();
-                throw;
-            }
-
-            _placed = [.. Plan.Placement];
-            _tried = [.. Plan.Placement];
-            Cluster = cluster;
-        }
-
-        public ClusterView Cluster { get; }
-
-        public ulong WriteId { get; }
-
-        public ObjectHash ObjectHash { get; }
-
-        public DataKey Key { get; }
-
-        public UploadPlan Plan { get; }
-
-        /// <summary>True if a disk failed, so that another plan may succeed. A lack of permits would remain.</summary>
-        public bool HasFailures => _failures.Contains(StoreFailure.Unavailable);
-
-        public bool MetFullDisk => _failures.Contains(StoreFailure.Full);
-
-        public PutShardRequest Request(int shard, uint storageId, long hint) => new(
-            ObjectHash, (uint)shard, WriteId, Entropy.NewGuid(), (ushort)Plan.Geometry.K, (ushort)Plan.Geometry.M, storageId, hint);
-
-        public void Place(int shard, uint storageId)
-        {
-            lock (_tried)
-                _placed[shard] = storageId;
-        }
-
-        /// <summary>Another disk for a shard, which does not make the placement crowded.</summary>
-        public uint? NextSpare(int shard, Func<uint, bool> usable)
-        {
-            lock (_tried)
-            {
-                _spares ??= [.. Plan.Spares()];
-                bool isCrowded = Cluster.Spread.IsCrowded(_tried);
-                int found = _spares.FindIndex(
-                    spare => usable(spare) && (isCrowded || Cluster.Spread.Allows(_tried, shard, spare)));
-                if (found < 0)
-                    return null;
-                _tried[shard] = _spares[found];
-                _spares.RemoveAt(found);
-                return _tried[shard];
-            }
-        }
-
-        public void Refused(uint storageId, Exception error)
-        {
-            lock (_tried)
-            {
-                _tries.Avoid([storageId]);
-                _lastError = error.Message;
-                _failures.Add(FailureOf(error));
-            }
-        }
-
-        /// <summary>Why too few storage ids took the write.</summary>
-        public StoreException Refusal(int taken) => new(
-            _failures.Contains(StoreFailure.Busy) ? StoreFailure.Busy : HasFailures ? StoreFailure.Unavailable : StoreFailure.Full,
-            $"Only {taken} of {Plan.Geometry.Total} disks accepted the upload: {_lastError}")
-        {
-            Advice = HasFailures && !_failures.Contains(StoreFailure.Busy)
-                ? "Too few disks accepted the upload. Retry it; if the error persists, 's3d status' shows the affected disks."
-                : null,
-        };
-
-        /// <summary>The plain bytes of the first batch, which nobody sends any more.</summary>
-        public byte[] Unseal(ShardBatch batch)
-        {
-            using var opener = new FragmentOpener(Key, ObjectHash, WriteId);
-            BufferedBody.Open(batch, opener);
-            return BufferedBody.Copy(batch);
-        }
-
-        public void Undecide() => _session.Decide(WriteId);
-
-        public StagedShards Stage(
-            IShardAccess shards, long size, byte[][] digests, List<ShardTarget> targets, TimeProvider time)
-        {
-            var row = new DataRow
-            {
-                DataId = ByteString.CopyFrom(ObjectHash.ToArray()),
-                ObjectHash = ByteString.CopyFrom(ObjectHash.ToArray()),
-                WriteId = WriteId,
-                Size = (ulong)size,
-                DataShards = (uint)Plan.Geometry.K,
-                ParityShards = (uint)Plan.Geometry.M,
-                Epoch = Plan.Epoch,
-                Copies = Plan.IsCopies,
-            };
-            row.Placement.AddRange(_placed);
-            row.Digests.AddRange(digests.Select(digest => ByteString.CopyFrom(digest)));
-            row.Keys.Add(_keys.Wrap(_bucket, Key));
-            ShardTarget[] durable = [.. targets.Where(target => target.Committed)];
-            row.Missing.AddRange(Enumerable.Range(0, Plan.Geometry.Total)
-                .Except(durable.Select(target => target.Shard)).Select(shard => (uint)shard));
-            return new StagedShards(shards, _session, row, Plan.Narrow || Cluster.Spread.IsCrowded(_placed),
-                [.. durable.Select(target => target.Request)], time);
-        }
-
-        public void Dispose() => Key.Dispose();
     }
 }

@@ -4,16 +4,22 @@ namespace Predastore.Actors.Objects;
 
 /// <summary>
 /// Times the disk calls of one upload attempt. A timeout is renewed, up to <see cref="UploadLimits.SpinUpMax"/>, while the upload
-/// cannot do without the late disks, because they may be spinning up. Thread-safe; one call per shard at a time.
+/// cannot do without the late disks, because they may be spinning up. A call over a broken link ends before its timeout.
+/// Thread-safe; one call per shard at a time.
 /// </summary>
 internal sealed class ShardTimeouts(
     UploadPlan plan, ClusterView cluster, Func<uint, bool> usable, UploadLimits limits, CancellationToken cancel)
 {
+    private static readonly TimeSpan LinkInterval = TimeSpan.FromSeconds(1);
+
     private readonly Call?[] _calls = new Call?[plan.Geometry.Total];
     private readonly UploadLimits _limits = limits;
 
     /// <summary>The shards that must respond before a late one is given up. The default assumes a possible retry.</summary>
     public int Needed { get; set; } = Math.Min(plan.Geometry.K, plan.Geometry.Total - 1);
+
+    /// <inheritdoc cref="Stores.IShardAccess.CheckLink"/>
+    public Func<uint, bool> CheckLink { get; init; } = static _ => true;
 
     public Call Start(int shard, uint storageId, TimeSpan timeout) => _calls[shard] = new Call(this, storageId, timeout, cancel);
 
@@ -25,11 +31,12 @@ internal sealed class ShardTimeouts(
         if (_calls.Count(call => call is not { HasFailed: true }) < Needed)
             return false;
         uint[] silent = [.. _calls.OfType<Call>().Where(call => call.HasFailed || call.IsLate).Select(call => call.StorageId)];
-        int responding = _calls.Length - silent.Length;
+        uint[] responding = [.. _calls.Select((call, shard) => call?.StorageId ?? plan.Placement[shard]).Except(silent)];
 
-        // Below the quorum the object is written again, which takes M+1 disks.
-        return responding < Needed
-            || (responding < plan.Quorum && cluster.Ring.Nodes.Keys.Except(silent).Count(usable) <= plan.Geometry.M);
+        // Without enough durable shards the object is written again, on other disks.
+        return responding.Length < Needed
+            || (!UploadPlan.IsDurable(cluster, plan.Geometry.K, responding)
+                && !cluster.Spread.AllowsUpload(cluster.Ring.Nodes.Keys.Except(silent).Where(usable)));
     }
 
     /// <summary>One open, write or commit. Dispose it when it has ended.</summary>
@@ -38,16 +45,17 @@ internal sealed class ShardTimeouts(
         private readonly ShardTimeouts _owner;
         private readonly CancellationTokenSource _cancel;
         private readonly ITimer _timer;
-        private readonly TimeSpan _timeout;
+        private readonly TimeSpan _timeout, _period;
         private readonly long _started;
         private int _periods;
-        private volatile bool _ended;
+        private volatile bool _ended, _isCutOff;
 
         public Call(ShardTimeouts owner, uint storageId, TimeSpan timeout, CancellationToken cancel)
         {
             (_owner, StorageId, _timeout, _started) = (owner, storageId, timeout, owner._limits.Time.GetTimestamp());
             _cancel = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            _timer = owner._limits.Time.CreateTimer(static call => ((Call)call!).OnTimeout(), this, timeout, timeout);
+            _period = timeout < LinkInterval ? timeout : LinkInterval;
+            _timer = owner._limits.Time.CreateTimer(static call => ((Call)call!).OnTimer(), this, _period, _period);
         }
 
         public uint StorageId { get; }
@@ -57,7 +65,7 @@ internal sealed class ShardTimeouts(
         public bool HasFailed { get; set; }
 
         // Half the timeout, because the calls of the shards do not begin at the same moment.
-        public bool IsLate => !_ended && _owner._limits.Time.GetElapsedTime(_started) >= _timeout / 2;
+        public bool IsLate => !_ended && (_isCutOff || _owner._limits.Time.GetElapsedTime(_started) >= _timeout / 2);
 
         public void Dispose()
         {
@@ -66,9 +74,14 @@ internal sealed class ShardTimeouts(
             _cancel.Dispose();
         }
 
-        private void OnTimeout()
+        private void OnTimer()
         {
-            if (_ended || (Interlocked.Increment(ref _periods) * _timeout < _owner._limits.SpinUpMax && _owner.NeedsLateDisks()))
+            if (_ended)
+                return;
+            TimeSpan waited = Interlocked.Increment(ref _periods) * _period;
+            _isCutOff = !_owner.CheckLink(StorageId);
+            bool isDue = _isCutOff || waited.Ticks % _timeout.Ticks < _period.Ticks;
+            if (!isDue || (waited < _owner._limits.SpinUpMax && _owner.NeedsLateDisks()))
                 return;
             try
             {

@@ -22,7 +22,7 @@ internal static class SlowDiskBypass
 
         // A slow disk is better than one that has failed this upload.
         HashSet<uint> fast = [.. cluster.Ring.Nodes.Keys.Where(id => usable(id) && !tries.IsSlow(id)).Except(tries.Avoided)];
-        if (fast.Count <= cluster.Geometry.M)
+        if (!cluster.Spread.AllowsUpload(fast))
             return usual;
         UploadPlan bypass = UploadPlan.Make(cluster, hash, fast.Contains, tries.Avoided, small);
         if (cluster.Spread.IsCrowded(bypass.Placement) || FailureDomains.Any(domain

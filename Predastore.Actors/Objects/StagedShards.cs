@@ -19,8 +19,12 @@ internal sealed class StagedShards(
     /// <inheritdoc/>
     public long Size => (long)row.Size;
 
-    /// <summary>False if too few shards are durable for the row to be committed.</summary>
-    public bool HasQuorum => durable.Count >= UploadPlan.QuorumOf(new((int)row.DataShards, (int)row.ParityShards));
+    /// <summary>False if too few shards are durable, by this ring, for the row to be committed.</summary>
+    public bool IsDurable(ClusterView cluster)
+        => UploadPlan.IsDurable(cluster, (int)row.DataShards, [.. durable.Select(shard => shard.StorageId)]);
+
+    /// <summary>The bucket that it was staged for.</summary>
+    public required BucketRow Bucket { get; init; }
 
     /// <summary>The row to commit.</summary>
     public DataRow Row => row;

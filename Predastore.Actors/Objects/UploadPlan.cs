@@ -19,14 +19,12 @@ internal sealed record UploadPlan(
     public bool IsCopies { get; init; }
 
     /// <summary>
-    /// Shards that must be durable before the write may commit: one more than it takes to read it, so that right after the
-    /// acknowledgement one more loss is survived.
+    /// True if a write may commit with shards on these disks: right after the acknowledgement, one more failure must be survived.
     /// </summary>
-    public int Quorum => QuorumOf(Geometry);
-
-    /// <summary>See <see cref="Quorum"/>.</summary>
-    public static int QuorumOf(Geometry geometry)
-        => Planted.Has(PlantedBug.QuorumTooSmall) ? geometry.K : geometry.M <= 1 ? geometry.Total : geometry.K + 1;
+    public static bool IsDurable(ClusterView cluster, int dataShards, ReadOnlySpan<uint> disks)
+        => Planted.Has(PlantedBug.QuorumTooSmall) ? disks.Length >= dataShards
+            : Planted.Has(PlantedBug.HostsNotCounted) ? disks.Length >= dataShards + Math.Min(cluster.Geometry.M, 1)
+            : cluster.Spread.SurvivesFailure(disks, dataShards);
 
     /// <summary>
     /// The geometry for a number of usable storage ids: the full one, else (R-M, M), down to (1, M); null below M+1.
@@ -40,7 +38,7 @@ internal sealed record UploadPlan(
     /// <param name="usable">True for a storage id that may take a shard.</param>
     /// <param name="avoid">Storage ids that failed this write before: used only if there are not enough others.</param>
     /// <param name="small">True for an object that is stored as M+1 copies once the cluster has their feature level.</param>
-    /// <exception cref="StoreException">Fewer than M+1 storage ids are usable.</exception>
+    /// <exception cref="StoreException">Fewer than M+1 storage ids are usable, or they are all on one host.</exception>
     public static UploadPlan Make(ClusterView cluster, ObjectHash objectHash, Func<uint, bool> usable, IReadOnlySet<uint> avoid, bool small = false)
     {
         bool copies = small && cluster.FeatureLevel >= Feature.Copies;
@@ -53,19 +51,18 @@ internal sealed record UploadPlan(
 
         // Read the usable disks only once. If a disk became suspect between counting and placing, the placement would be shorter than the geometry.
         HashSet<uint> ready = [.. cluster.Ring.Members.Select(member => member.StorageId).Where(usable)];
-        if (ready.Count(id => !avoid.Contains(id)) > cluster.Geometry.M)
+        if (cluster.Spread.AllowsUpload(ready.Except(avoid)))
             ready.ExceptWith(avoid);
-        int count = ready.Count;
-        Geometry geometry = GeometryFor(count, full) ?? throw new StoreException(
-            StoreFailure.Unavailable,
-            $"Only {count} disks are usable now, and an upload needs at least {cluster.Geometry.M + 1}.");
-        IReadOnlyList<uint> chosen = cluster.Ring.Place(objectHash, count, ready.Contains, fuller);
-        List<uint> apart = Apart(cluster, chosen, full);
+        IReadOnlyList<uint> chosen = cluster.Ring.Place(objectHash, ready.Count, ready.Contains, fuller);
+        List<uint> placement = Apart(cluster, chosen, full);
 
-        // Fewer shards far apart survive the loss of another host. All shards on few hosts do not, so they are the last choice.
-        Geometry? safe = GeometryFor(apart.Count, full);
-        List<uint> placement = safe is null ? [.. chosen.Take(geometry.Total)] : apart;
-        return Plan(safe ?? geometry, placement, () => chosen.Except(placement), narrow: safe != full);
+        // The last choice is several shards on a host, but never more than the parity.
+        Geometry? safe = GeometryFor(placement.Count, full);
+        if (safe is null)
+            placement =
+                [.. (Planted.Has(PlantedBug.HostsNotCounted) ? chosen : cluster.Spread.WithinParity(chosen)).Take(full.Total)];
+        Geometry geometry = GeometryFor(placement.Count, full) ?? throw TooFewDisks(ready.Count, full.M);
+        return Plan(geometry, placement, () => chosen.Except(placement), narrow: safe != full);
 
         bool IsWanted(uint storageId) => usable(storageId) && !avoid.Contains(storageId);
 
@@ -94,4 +91,11 @@ internal sealed record UploadPlan(
 
         return apart;
     }
+
+    private static StoreException TooFewDisks(int usable, int parity) => usable <= parity
+        ? new(StoreFailure.Unavailable, $"Only {usable} disks are usable now, and an upload needs at least {parity + 1}.")
+        : new(StoreFailure.Unavailable, $"All {usable} usable disks are on one host, and an upload must survive its loss.")
+        {
+            Advice = "This server reaches the disks of only one host. Retry the upload, if possible through another server.",
+        };
 }

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Google.Protobuf;
+using Predastore.Actors.Topology;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
 
@@ -52,6 +53,9 @@ public sealed partial class RaftBulk : IAsyncDisposable
         _group = group;
     }
 
+    /// <summary>Has the links probed that messages use, because heartbeats say nothing about them. Null for none.</summary>
+    public DataLinks? Links { get; init; }
+
     /// <summary>True while messages for the node wait or are on their way.</summary>
     public bool HasPending(uint node) => _outboxes.TryGetValue(node, out Lazy<Outbox>? outbox) && outbox.Value.Pending > 0;
 
@@ -62,6 +66,7 @@ public sealed partial class RaftBulk : IAsyncDisposable
         if (message is not (RaftMessage or ProposeRequest))
             throw new ArgumentException($"{message.Descriptor.Name} does not travel on the data plane");
         byte[] payload = RaftWire.Write(message);
+        Links?.Doubt(node);
         _outboxes.GetOrAdd(node, n => new Lazy<Outbox>(() => new Outbox(this, n))).Value.Add(payload);
     }
 
@@ -199,6 +204,7 @@ public sealed partial class RaftBulk : IAsyncDisposable
                 if (_bulk._peerOf(_node) is not { } peer)
                     return false;
                 await _bulk._client.SendMessageAsync(peer, MessageKind, payload, limit.Token).ConfigureAwait(false);
+                _bulk.Links?.NoteTransfer(_node, payload.Length);
                 return true;
             }
             catch (Exception)

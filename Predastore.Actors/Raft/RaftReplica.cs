@@ -19,6 +19,7 @@ public sealed class RaftReplica : IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private readonly ReplicaFolder _folder;
+    private readonly MessagePieces _pieces = new();
     private readonly TaskCompletionSource<ReplicaIdentity> _identified = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<string> _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ReplicaIdentity? _identity;
@@ -31,7 +32,7 @@ public sealed class RaftReplica : IAsyncDisposable
         Settings = settings;
         _folder = folder;
         Group = new RaftGroup { Metrics = settings.Metrics };
-        Bulk = new RaftBulk(settings.Client, settings.DataPeer, settings.Machine, Group);
+        Bulk = new RaftBulk(settings.Client, settings.DataPeer, settings.Machine, Group) { Links = settings.Links };
         Group.Publish(RaftStatus.Initial with
         {
             Phase = folder.Identity is null ? RaftPhase.Bootstrapping : RaftPhase.Recovering,
@@ -194,7 +195,7 @@ public sealed class RaftReplica : IAsyncDisposable
                 identity.Initial,
                 () => new ReplicaStart(Identity!.Boots, ProcessOf(Nonce)),
                 Settings.Machine,
-                new ActorRaftPeers(system, Settings.ControlAddress, Bulk, line),
+                new ActorRaftPeers(system, Settings.ControlAddress, Bulk, line) { MaySplit = Settings.MaySplitMessages },
                 BinaryPrimitives.ReadUInt64BigEndian(RandomNumberGenerator.GetBytes(8)))
             {
                 Nodes = Settings.DbNodes,
@@ -224,6 +225,12 @@ public sealed class RaftReplica : IAsyncDisposable
         try
         {
             message = RaftWire.Read(bytes);
+            if (message is MessagePiece piece)
+            {
+                if (_pieces.Add(node, piece) is not { } whole)
+                    return;
+                message = RaftWire.Read(whole);
+            }
         }
         catch (Exception error) when (error is InvalidDataException or InvalidProtocolBufferException)
         {

@@ -29,6 +29,12 @@ public sealed record RaftReplicaSettings
     /// <summary>Client of the data plane. Stays the caller's.</summary>
     public required ShardClient Client { get; init; }
 
+    /// <inheritdoc cref="RaftBulk.Links"/>
+    public Topology.DataLinks? Links { get; init; }
+
+    /// <inheritdoc cref="ActorRaftPeers.MaySplit"/>
+    public Func<bool> MaySplitMessages { get; init; } = static () => false;
+
     /// <summary>Small files of the folder.</summary>
     public IDisk Disk { get; init; } = new FileDisk();
 

@@ -21,6 +21,7 @@ internal static class RaftWire
         Of(SnapshotRequest.Parser), // 10
         Of(ReachPing.Parser),
         Of(ReachPong.Parser),
+        Of(MessagePiece.Parser),
     ];
 
     /// <summary>The bytes of a message.</summary>

@@ -66,6 +66,9 @@ internal sealed class ControlAssociation : AssociationHandle
     /// <summary>True if <see cref="WriteStraight"/> may be used: the other side knows it.</summary>
     public bool IsStraight => ControlWire.KnowsStraight(_connection.Version);
 
+    /// <summary>The bytes that wait to be written.</summary>
+    public int QueuedBytes => Volatile.Read(ref _queued);
+
     /// <summary>Ends when the connection is closed and everybody has been told. Never fails.</summary>
     public Task Ended { get; }
 

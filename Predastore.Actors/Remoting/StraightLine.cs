@@ -25,6 +25,9 @@ internal sealed class StraightLine
     /// <summary>Queues a message for a node until the next <see cref="Flush"/>; false if it must take another way.</summary>
     public bool TrySend(uint node, ByteString message) => _lines.TryGetValue(node, out ControlAssociation? line) && line.WriteStraight(message);
 
+    /// <summary>The bytes that wait to be sent to a node.</summary>
+    public int QueuedBytes(uint node) => _lines.TryGetValue(node, out ControlAssociation? line) ? line.QueuedBytes : 0;
+
     /// <summary>Lets the queued messages leave, those for one node together. Never blocks.</summary>
     public void Flush()
     {

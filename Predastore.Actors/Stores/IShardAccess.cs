@@ -35,6 +35,11 @@ public interface IShardAccess
     /// <summary>Avoids a storage id that was silent for too long, and its node unless that answers a ping.</summary>
     void Suspect(uint storageId);
 
+    /// <summary>
+    /// For a call that is late: has the link to the disk probed, and returns false if it is known to be broken.
+    /// </summary>
+    bool CheckLink(uint storageId) => true;
+
     /// <summary>True if the storage id is on this process: reading it costs no network.</summary>
     bool IsLocal(uint storageId);
 

@@ -19,6 +19,9 @@ public sealed class ShardAccess(
     uint self, IShardService? local, ShardClient client, ITopology topology, IReadOnlyDictionary<uint, Peer> peers,
     TimeProvider? time = null) : IShardAccess
 {
+    // A write that returns proves nothing while it may still lie in the buffers of the connection.
+    private const int BufferedBytesMax = 4 << 20;
+
     private static readonly TimeSpan PingMax = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<uint, bool> _pinged = [];
@@ -43,6 +46,15 @@ public sealed class ShardAccess(
     /// <inheritdoc/>
     public bool IsSlow(uint storageId) => topology.Slow is { IsEmpty: false } slow && (slow.Disks.Contains(storageId)
         || (topology.TryNodeOf(storageId, out uint node) && node != self && slow.Nodes.Contains(node)));
+
+    /// <inheritdoc/>
+    public bool CheckLink(uint storageId)
+    {
+        if (!topology.TryNodeOf(storageId, out uint node) || node == self)
+            return true;
+        topology.Links.Doubt(node);
+        return !topology.Links.IsBroken(node);
+    }
 
     /// <inheritdoc/>
     public void Suspect(uint storageId)
@@ -214,6 +226,8 @@ public sealed class ShardAccess(
         }
     }
 
+    private void NoteTransfer(uint storageId, long bytes) => topology.Links.NoteTransfer(NodeOf(storageId), bytes);
+
     // A broken connection makes the node suspect, and a refusing disk only that disk. If the caller gave up, or this node was too busy, nobody
     // becomes suspect.
     private Exception Judge(uint storageId, Exception error, CancellationToken cancel)
@@ -273,6 +287,7 @@ public sealed class ShardAccess(
             try
             {
                 await download.ReadExactlyAsync(destination, cancel).ConfigureAwait(false);
+                owner.NoteTransfer(storageId, destination.Length);
             }
             catch (Exception error)
             {
@@ -309,6 +324,7 @@ public sealed class ShardAccess(
             try
             {
                 await upload.WriteAsync(sealedBytes, cancel).ConfigureAwait(false);
+                owner.NoteTransfer(storageId, upload.Written - BufferedBytesMax);
             }
             catch (Exception error)
             {
@@ -323,6 +339,7 @@ public sealed class ShardAccess(
             try
             {
                 await upload.CommitAsync(digest, cancel).ConfigureAwait(false);
+                owner.NoteTransfer(storageId, length);
             }
             catch (Exception error)
             {

@@ -14,13 +14,29 @@ public interface ITopology
     /// <summary>The nodes and disks that requests avoid if they have a choice. Only the latency monitor sets it.</summary>
     SlowSet Slow { get; set; }
 
+    /// <summary>The links to the data ports of the other nodes.</summary>
+    DataLinks Links { get; }
+
+    /// <summary>The node responds on its peer port, and does not stop. Its data port may not work.</summary>
+    bool Responds(uint node) => View.IsAlive(node);
+
+    /// <summary>The node is running, but this one cannot use one of its ports.</summary>
+    bool HasBrokenLinkTo(uint node)
+        => (Links.IsBroken(node) && Responds(node)) || View.Nodes.GetValueOrDefault(node) is { IsHeardByOthers: true };
+
+    /// <summary>Asks a node on its peer port whether it <see cref="DataLinks.IsCutOff"/>; null without a response.</summary>
+    Task<bool?> IsCutOffAsync(uint node) => Task.FromResult<bool?>(null);
+
     /// <summary>The node is up, reachable, not suspect to this node, and does not stop.</summary>
     bool IsUsable(uint node);
 
     /// <summary>The node became a member seconds ago, and may still be opening its disks.</summary>
     bool IsStarting(uint node) => false;
 
-    /// <summary>The node of the storage id is usable and the storage id itself is not suspect. Unknown ids are not usable.</summary>
+    /// <summary>
+    /// The node of the storage id is usable, the link to it works, and the storage id itself is not suspect. Unknown ids are not
+    /// usable.
+    /// </summary>
     bool IsStorageUsable(uint storageId);
 
     /// <summary>

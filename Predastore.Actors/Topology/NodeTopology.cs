@@ -13,6 +13,8 @@ internal sealed partial class NodeTopology : ITopology
     /// <summary>How long a node or storage id that failed this node is avoided.</summary>
     public static readonly TimeSpan SuspectFor = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(2);
+
     private readonly NodeSettings _settings;
     private readonly TimeProvider _time;
 
@@ -30,6 +32,7 @@ internal sealed partial class NodeTopology : ITopology
     {
         _settings = settings;
         _time = time;
+        Links = new DataLinks(time);
         _view = new TopologyView(0, settings.Node, settings.Nodes.Select(pair => Absent(pair.Key)), settings.DbNodes, settings.StorageNodes);
     }
 
@@ -37,24 +40,32 @@ internal sealed partial class NodeTopology : ITopology
 
     public SlowSet Slow { get; set; } = SlowSet.Empty;
 
+    public DataLinks Links { get; }
+
     public NodeSettings Settings => _settings;
 
-    public bool IsUsable(uint node) =>
-        _view.IsAlive(node) && !IsSuspect(_suspectNodes, node) && !IsSuspect(_lostNodes, node) && !IsLeaving(node);
+    public bool Responds(uint node) => _view.IsAlive(node) && !IsSuspect(_lostNodes, node) && !IsLeaving(node);
+
+    public bool IsUsable(uint node) => Responds(node) && !IsSuspect(_suspectNodes, node);
 
     public bool IsStarting(uint node) => IsSuspect(_startingNodes, node);
 
     public bool IsStorageUsable(uint storageId) =>
-        TryNodeOf(storageId, out uint node) && IsUsable(node) && !IsSuspect(_suspectStorage, storageId);
+        TryNodeOf(storageId, out uint node) && IsUsable(node) && !Links.IsBroken(node) && !IsSuspect(_suspectStorage, storageId);
 
     public bool MayStorageAnswer(uint storageId) =>
-        TryNodeOf(storageId, out uint node) && _view.IsAlive(node) && !IsSuspect(_suspectStorage, storageId);
+        TryNodeOf(storageId, out uint node) && _view.IsAlive(node) && !Links.IsBroken(node)
+        && !IsSuspect(_suspectStorage, storageId);
 
     public bool IsStorageFull(uint storageId) => IsSuspect(_fullStorage, storageId);
 
     public bool TryNodeOf(uint storageId, out uint node) => _view.StorageNodes.TryGetValue(storageId, out node);
 
-    public void SuspectNode(uint node) => Suspect(_suspectNodes, node);
+    public void SuspectNode(uint node)
+    {
+        Suspect(_suspectNodes, node);
+        if (_suspectNodes.ContainsKey(node)) Links.Doubt(node);
+    }
 
     public void AcquitNode(uint node) => _suspectNodes.TryRemove(node, out _);
 
@@ -74,6 +85,15 @@ internal sealed partial class NodeTopology : ITopology
         Change(view => new TopologyView(view.Version + 1, view.Self, view.Nodes.Values, view.DbNodes, storageNodes));
 
     public IActorRef? Find(uint node, string path) => IsUsable(node) ? _refs?.Find(node, path) : null;
+
+    public async Task<bool?> IsCutOffAsync(uint node)
+    {
+        if (_refs?.Find(node, $"user/{TopologyActor.Name}") is not { } peer) return null;
+        Task<Wire.ProbeReply> reply = peer.Ask<Wire.ProbeReply>(
+            new Wire.Probe { Sender = Describe().Sender, AnswerOnly = true }, AnswerMax);
+        await ((Task)reply).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reply.IsCompletedSuccessfully ? (await reply.ConfigureAwait(false)).CutOff : null;
+    }
 
     /// <summary>A connection with the node was lost: it is suspect until it gives a sign of life.</summary>
     internal void Lost(uint node) => Suspect(_lostNodes, node);
@@ -123,6 +143,8 @@ internal sealed partial class NodeTopology : ITopology
                 if (node.Uid != 0) Trust(node.Node, view);
             }
 
+            // A large packet that is dropped also blocks the connection to the peer port.
+            if (node is { Up: true, Reachable: false } && node.Node != view.Self) Links.Doubt(node.Node);
             nodes[node.Node] = node;
             same = false;
         }
@@ -145,7 +167,8 @@ internal sealed partial class NodeTopology : ITopology
         new(node, _settings.Nodes[node].Host, _settings.Nodes[node].Port, [], Up: false, Reachable: false, Uid: 0);
 
     private static bool Same(NodeView a, NodeView b) =>
-        a.Up == b.Up && a.Reachable == b.Reachable && a.Uid == b.Uid && a.Roles.SequenceEqual(b.Roles);
+        a.Up == b.Up && a.Reachable == b.Reachable && a.IsHeardByOthers == b.IsHeardByOthers && a.Uid == b.Uid
+        && a.Roles.SequenceEqual(b.Roles);
 
     // What failed on the node before it was started anew says nothing of it now.
     private void Trust(uint node, TopologyView view)

@@ -181,7 +181,14 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
     {
         if (probe.Sender is null || !_settings.Nodes.ContainsKey(probe.Sender.Node)) return;
         if (probe.Leaving) _topology.Leaves(probe.Sender);
-        Sender.Tell(new ProbeReply { Sender = Me, Heard = { _answers.All(Now) }, Usable = { UsableNodes() }, Leaving = _topology.IsSelfLeaving });
+        Sender.Tell(new ProbeReply
+        {
+            Sender = Me,
+            Heard = { _answers.All(Now) },
+            Usable = { UsableNodes() },
+            Leaving = _topology.IsSelfLeaving,
+            CutOff = _topology.Links.IsCutOff,
+        });
         if (!probe.AnswerOnly) YieldIfApart(probe);
     }
 
@@ -348,11 +355,13 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
             .OrderByDescending(m => m.Status is MemberStatus.Up or MemberStatus.WeaklyUp)
             .FirstOrDefault();
         if (member is null) return _topology.Absent(node);
+        bool reachable = !IsUnreachable(member) || _answers.HasAnswered(IncarnationOf(member), Now);
         return _topology.Absent(node) with
         {
             Roles = [.. member.Roles.Order(StringComparer.Ordinal)],
             Up = member.Status is MemberStatus.Up or MemberStatus.WeaklyUp,
-            Reachable = !IsUnreachable(member) || _answers.HasAnswered(IncarnationOf(member), Now),
+            Reachable = reachable,
+            IsHeardByOthers = !reachable && _answers.IsHeard(IncarnationOf(member), Now),
             Uid = member.UniqueAddress.Uid,
         };
     }

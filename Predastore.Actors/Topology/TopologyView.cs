@@ -15,6 +15,9 @@ public sealed record NodeView(
 {
     /// <summary>Up and reachable: worth a request, unless this node suspects it.</summary>
     public bool Alive => Up && Reachable;
+
+    /// <summary>True if it does not respond to this node, but to another one.</summary>
+    public bool IsHeardByOthers { get; init; }
 }
 
 /// <summary>

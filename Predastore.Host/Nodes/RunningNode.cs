@@ -123,7 +123,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     public Task Completion { get; }
 
-    public bool TellReady() => _readiness.Tell(IsReady);
+    // A node that is cut off from the disks still serves what it can to clients that come anyway.
+    public bool TellReady() => _readiness.Tell(IsReady && !_node.Topology.Links.IsOutdone);
 
     public Task<string> DescribeRewindAsync(CancellationToken cancel) => RewindBanner.ReadAsync(_node, _status, cancel);
 

@@ -18,8 +18,10 @@ internal static class ClusterStatusOf
     public static ClusterStatus Make(ClusterFile file, StatusInputs inputs, IReadOnlyList<TransportStatus> transports)
     {
         ClusterStatus status = Figures(file, inputs, transports);
-        return HealthReasons.AddTo(
-            status with { Warnings = [.. StatusWarnings.Of(file, inputs), .. StatusWarnings.Uploads(status)] });
+        return HealthReasons.AddTo(status with
+        {
+            Warnings = [.. BrokenLinksOf.Warnings(status), .. StatusWarnings.Of(file, inputs), .. StatusWarnings.Uploads(status)],
+        });
     }
 
     private static ClusterStatus Figures(ClusterFile file, StatusInputs inputs, IReadOnlyList<TransportStatus> transports) => new()
@@ -41,6 +43,7 @@ internal static class ClusterStatusOf
         Nodes = [.. file.Nodes.Select(number => Node(file, number, inputs))],
         Storages = [.. StorageIds(file, inputs).Select(id => Storage(file, id, inputs))],
         Transports = [.. file.Nodes.Where(number => number != inputs.Node).Select(number => Transport(number, transports))],
+        BrokenLinks = BrokenLinksOf.Make(file, inputs),
         Maintenance = MaintenanceStatusOf.Make(inputs.Rows, inputs.Reports) with { Work = RedundancyStatusOf.Work(inputs) },
         Redundancy = RedundancyStatusOf.Make(file, inputs),
         Replication = inputs.Replication,
@@ -68,9 +71,10 @@ internal static class ClusterStatusOf
         ReplicaReport? copied = voters.Length > 1 ? null : Array.Find(replicas, replica => replica.CopiesWanted > 1);
         var tolerance = new MetadataTolerance(file, inputs);
         return new RaftStatus(
-            inputs.Leader?.Key, replicas.Select(replica => replica.Term).DefaultIfEmpty().Max(),
+            inputs.LeaderNode, replicas.Select(replica => replica.Term).DefaultIfEmpty().Max(),
             replicas.Select(replica => replica.Commit).DefaultIfEmpty().Max(),
-            voters.Length > 0 ? voters.Length : file.Dbs.Count, voters.Count(inputs.Votes))
+            voters.Length > 0 ? voters.Length : file.Dbs.Count,
+            voters.Length > 0 ? voters.Count(inputs.Votes) : file.Dbs.Count(db => inputs.VotesWithoutReport(db.Node)))
         {
             Copies = (int?)copied?.Copies,
             CopiesWanted = (int?)copied?.CopiesWanted,

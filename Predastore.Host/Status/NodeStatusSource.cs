@@ -34,6 +34,7 @@ internal sealed class NodeStatusSource(CurrentFile current, ClusterNode node)
             Reports = reports,
             Surveys = await surveys,
             Topology = node.Topology.View,
+            Responding = [.. file.Nodes.Where(node.Topology.Responds)],
             ClocksAheadMs = node.ClocksAhead.ToDictionary(clock => clock.Key, clock => (long)clock.Value.TotalMilliseconds),
             Files = await FilesAsync(file, reports, cancel),
             Replication = await replication,

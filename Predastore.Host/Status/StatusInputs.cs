@@ -36,6 +36,9 @@ internal sealed record StatusInputs
     /// <summary>Membership.</summary>
     public required TopologyView Topology { get; init; }
 
+    /// <summary>The nodes that respond to this one on their peer port. Reports use the data port.</summary>
+    public IReadOnlyCollection<uint> Responding { get; init; } = [];
+
     /// <summary>Milliseconds by which the clock of each node that answers is ahead of this one's.</summary>
     public IReadOnlyDictionary<uint, long> ClocksAheadMs { get; init; } = new Dictionary<uint, long>();
 
@@ -59,10 +62,18 @@ internal sealed record StatusInputs
         .Select(report => KeyValuePair.Create(report.Key, report.Value.Replica)).OrderByDescending(replica => replica.Value.Term)
         .Cast<KeyValuePair<uint, ReplicaReport>?>().FirstOrDefault();
 
+    /// <summary>The node that leads. If the metadata group responds, a follower's word is enough.</summary>
+    public uint? LeaderNode
+        => Leader?.Key ?? (Rows is not null && BestReplica is { Leader: > 0 } follower ? follower.Leader : null);
+
     /// <summary>Who votes, as the best replica knows it; empty if none answers.</summary>
     public Membership Members => Membership.From(BestReplica?.Members);
 
     /// <summary>True if this very replica answers and takes part: a new one in an emptied folder of its node is another.</summary>
-    public bool Votes(ReplicaId voter) => Reports.GetValueOrDefault(voter.Node)?.Replica is { } replica
-        && replica.Incarnation == voter.Incarnation && ReplicaRoles.Votes(replica.Role);
+    public bool Votes(ReplicaId voter) => Reports.TryGetValue(voter.Node, out NodeReport? report)
+        ? report.Replica is { } replica && replica.Incarnation == voter.Incarnation && ReplicaRoles.Votes(replica.Role)
+        : VotesWithoutReport(voter.Node);
+
+    /// <summary>True if only its report is missing. Raft does not need the data port.</summary>
+    public bool VotesWithoutReport(uint node) => Rows is not null && Responding.Contains(node);
 }

@@ -29,8 +29,9 @@ internal static class StatusWarnings
     ];
 
     public static IEnumerable<string> Uploads(ClusterStatus status) => status.Raft.Leader is not null && ClusterHealth.LacksDisksForUploads(status)
-        ? [$"Uploads of more than 4 KiB can fail, because they need {status.Ring.Parity + 1} working disks: "
-            + "bring a disk back online, or replace one."]
+        ? [$"Uploads of more than 4 KiB can fail, because they need {status.Ring.Parity + 1} working disks"
+            + (status.Ring.ShardsPerNode is null ? "" : ", on at least two nodes")
+            + (status.BrokenLinks is null ? ": bring a disk back online, or replace one." : ": repair the network.")]
         : [];
 
     private static IEnumerable<string> Group(StatusInputs inputs)
@@ -87,7 +88,7 @@ internal static class StatusWarnings
 
     private static IEnumerable<string> Nodes(ClusterFile file, StatusInputs inputs)
     {
-        foreach (uint silent in file.Nodes.Where(number => !inputs.Reports.ContainsKey(number)))
+        foreach (uint silent in file.Nodes.Except(inputs.Reports.Keys).Except(inputs.Responding))
             yield return HealthReasons.NoResponse(silent);
         foreach ((uint node, NodeReport report) in inputs.Reports.OrderBy(report => report.Key))
         {

@@ -46,40 +46,44 @@ public static class ClusterHealth
             return Critical;
         bool lacks = votersAway || lacking > 0 || status.Nodes.Any(node => node.State is not NodeStates.Up)
             || spared < status.Redundancy?.HostsSpared || status.Maintenance.HealBacklog > 0
-            || disks.Any(disk => disk.State is DiskStates.Full) || raft.DivergedNodes is not null;
+            || disks.Any(disk => disk.State is DiskStates.Full) || raft.DivergedNodes is not null
+            || status.BrokenLinks is not null;
         return lacks ? Degraded : status.Warnings.Count > 0 ? Warning : Ok;
     }
 
-    /// <summary>True if disks are away, and no more than M are left. An upload needs one more.</summary>
+    /// <summary>True if disks are away, and the others cannot take an upload.</summary>
     public static bool LacksDisksForUploads(ClusterStatus status)
     {
         StorageStatus[] disks = DisksInUse(status);
-        int left = disks.Count(disk => !IsAway(disk));
-        return left < disks.Length && left <= status.Ring.Parity;
+        return disks.Any(IsAway) && !AllowUploads(disks.Where(disk => !IsAway(disk)), status.Ring);
     }
 
     /// <summary>True if the cluster would go on serving every request without the node that gave this status.</summary>
     public static bool CanSpareAnswerer(ClusterStatus status)
     {
         // Without the rows the backlog is not known.
-        if (status.FeatureLevel is null)
+        if (status.FeatureLevel is null || status.BrokenLinks is not null)
             return false;
         NodeStatus[] leaving = [.. status.Nodes.Where(node => node.Stopping || node.Node == status.AnsweredBy)];
         int voters = status.Raft.VotersReachable - leaving.Count(node => ReplicaRoles.Votes(node.Replica?.Role));
         StorageStatus[] used = [.. status.Storages.Where(disk => !disk.Unused)];
         StorageStatus[] gone = [.. used.Where(disk => Lacks(disk)
             || (disk.State is not DiskStates.Removed && leaving.Any(node => node.Node == disk.Node)))];
-        int writable = used.Except(gone).Count(disk => disk.State is DiskStates.Ok or DiskStates.Low);
+        IEnumerable<StorageStatus> writable = used.Except(gone).Where(disk => disk.State is DiskStates.Ok or DiskStates.Low);
         // The counts go by hosts, so they cannot tell what one of several nodes of a host holds. The ring can, if all objects follow it.
         // Without counts, shards on the move may be leaving a crowded host.
         bool allFollow = status.Maintenance.HealBacklog == 0
             && (status.Redundancy is { } counts ? counts.Irregular == 0 : !status.Maintenance.Nodes.Any(node => node.Rate > 0));
         bool readable = status.Redundancy?.SparesAnswerer == true || (allFollow && ShardsOn(gone, status.Ring) <= status.Ring.Parity);
-        return voters > status.Raft.Voters / 2 && readable && writable > status.Ring.Parity;
+        return voters > status.Raft.Voters / 2 && readable && AllowUploads(writable, status.Ring);
     }
 
     internal static StorageStatus[] DisksInUse(ClusterStatus status)
         => [.. status.Storages.Where(storage => storage is { State: not DiskStates.Removed, Unused: false })];
+
+    // An upload needs M+1 disks. If the ring survives the loss of a node, no node may get more than M shards.
+    private static bool AllowUploads(IEnumerable<StorageStatus> disks, RingStatus ring) => disks.CountBy(disk => disk.Node)
+        .Sum(node => ring.ShardsPerNode is null ? node.Value : Math.Min(node.Value, ring.Parity)) > ring.Parity;
 
     private static bool IsAway(StorageStatus disk) => disk.State is DiskStates.Unreachable or DiskStates.Fenced;
 

@@ -34,6 +34,9 @@ public sealed record ClusterStatus
     /// <summary>The data-plane transport that the responding node uses for each peer.</summary>
     public required IReadOnlyList<PeerTransportStatus> Transports { get; init; }
 
+    /// <summary>The links that fail between running nodes; null if there are none.</summary>
+    public IReadOnlyList<BrokenLinkStatus>? BrokenLinks { get; init; }
+
     public required MaintenanceStatus Maintenance { get; init; }
 
     /// <summary>Open write sessions, sorted by ID.</summary>

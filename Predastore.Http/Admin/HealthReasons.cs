@@ -28,7 +28,9 @@ public static class HealthReasons
         if (status is { FeatureLevel: null, Warnings.Count: > 0 })
             yield break;
         RaftStatus raft = status.Raft;
-        if (raft.Leader is null)
+
+        // The metadata group has just responded, and only the reports that would name its leader are missing.
+        if (raft.Leader is null && status.BrokenLinks is null)
             yield return "The metadata group has no leader, so requests fail until it elects one.";
         if (raft.VotersReachable < raft.Voters)
         {
@@ -48,7 +50,8 @@ public static class HealthReasons
            where node.State is not NodeStates.Up
            select node.Version is null
                ? NoResponse(node.Node)
-               : $"Node {node.Node} is running, but node {status.AnsweredBy} sees it as {node.State}.";
+               : $"Node {node.Node} is running, but node {status.AnsweredBy} sees it as {node.State}. "
+                   + $"If that lasts, check the connections to its peer port ({node.Host}).";
 
     private static IEnumerable<string> Disks(ClusterStatus status)
     {

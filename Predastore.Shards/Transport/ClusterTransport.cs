@@ -66,6 +66,13 @@ public sealed class ClusterTransport : ITransport
     }
 
     /// <inheritdoc/>
+    public void DropConnections(Peer peer)
+    {
+        _quic?.DropConnections(peer);
+        _tls?.DropConnections(peer);
+    }
+
+    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         if (_quic is not null) await _quic.DisposeAsync().ConfigureAwait(false);

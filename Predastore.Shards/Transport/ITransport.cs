@@ -42,6 +42,11 @@ public interface ITransport : IAsyncDisposable
     /// </summary>
     /// <exception cref="TransportException">The peer cannot be reached in time, or is not the node that was dialled.</exception>
     ValueTask<ITransportStream> OpenAsync(Peer peer, CancellationToken cancel);
+
+    /// <summary>Makes later exchanges with a peer use new connections. Running ones continue.</summary>
+    void DropConnections(Peer peer)
+    {
+    }
 }
 
 /// <summary>

@@ -95,7 +95,7 @@ internal sealed class QuicPool : IAsyncDisposable
     }
 
     // Otherwise requests would have to find out for each connection that it is dead. Running streams continue.
-    private void ForgetAll(long silentSince = long.MaxValue)
+    public void ForgetAll(long silentSince = long.MaxValue)
     {
         for (uint slot = 0; slot < _links.Length; slot++)
             if (Volatile.Read(ref _links[slot]) is { IsCompletedSuccessfully: true } dial && dial.Result.HeardAt <= silentSince)

@@ -39,6 +39,9 @@ public sealed class QuicTransport : ITransport
     }
 
     /// <inheritdoc/>
+    public void DropConnections(Peer peer) => _pools.GetValueOrDefault(peer)?.ForgetAll();
+
+    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         if (_disposed) return;

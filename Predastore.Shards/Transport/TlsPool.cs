@@ -61,14 +61,14 @@ internal sealed class TlsPool : IDisposable
     }
 
     /// <summary>Closes what was not used for too long, or exceeds the share of this peer.</summary>
-    public void Trim()
+    public void Trim(int idleMax)
     {
         var old = new List<TlsConnection>();
         lock (_lock)
         {
             int keep = _idle.FindIndex(c => IsRecent(c.UsedAt));
             if (keep < 0) keep = _idle.Count;
-            keep = Math.Max(keep, _idle.Count - _idleMax());
+            keep = Math.Max(keep, _idle.Count - idleMax);
             old.AddRange(_idle[..keep]);
             _idle.RemoveRange(0, keep);
         }

@@ -40,6 +40,9 @@ public sealed class TlsTransport : ITransport
     }
 
     /// <inheritdoc/>
+    public void DropConnections(Peer peer) => _pools.GetValueOrDefault(peer)?.Trim(idleMax: 0);
+
+    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         if (_disposed) return;
@@ -56,6 +59,6 @@ public sealed class TlsTransport : ITransport
     private void Trim()
     {
         lock (_sharing) _idlePerPeerMax = Math.Max(1, _options.PooledMax / Math.Max(1, _pools.Values.Count(pool => pool.IsUsed)));
-        foreach (TlsPool pool in _pools.Values) pool.Trim();
+        foreach (TlsPool pool in _pools.Values) pool.Trim(_idlePerPeerMax);
     }
 }

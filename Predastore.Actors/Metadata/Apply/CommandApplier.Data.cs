@@ -29,7 +29,21 @@ internal sealed partial class CommandApplier
         if (data.WriteId != _command.WriteId && Sessions.Refusal(data.WriteId) is { } refusal) return refusal;
         if (_rows.DataByHash(data.ObjectHash) is not null || _rows.GarbageByHash(data.ObjectHash) is not null)
             return Refuse(ResultCode.ResultInvalidArgument, "this object hash was committed before");
-        return StalePlacement(data.Placement);
+        return StalePlacement(data.Placement) ?? OutdatedRedundancy(data);
+    }
+
+    // The gateway has not learned the current ring, which may promise more than the one that it has used.
+    private CommandResult? OutdatedRedundancy(DataRow data)
+    {
+        ulong epoch = _rows.Peek(KeySchema.Cluster, ClusterRow.Parser)!.Epoch;
+        if (_command.Fence is null || data.Epoch >= epoch || _rows.Ring(epoch) is not { ParityShards: > 0 } ring)
+            return null;
+        long[] hosts = _rows.Hosts.Of(_rows, data.Placement.Where((_, shard) => !data.Missing.Contains((uint)shard)));
+        bool hasSeveralHosts = ring.Members.DistinctBy(disk => (disk.Zone, disk.Host)).Skip(1).Any();
+        int lost = hasSeveralHosts ? hosts.CountBy(host => host).Select(host => host.Value).DefaultIfEmpty().Max() : 1;
+        return hosts.Length - lost < data.DataShards
+            ? Refuse(ResultCode.ResultStalePlacement, $"the shards of ring {data.Epoch} survive less than ring {epoch} promises")
+            : null;
     }
 
     private CommandResult? StalePlacement(IEnumerable<uint> placement)

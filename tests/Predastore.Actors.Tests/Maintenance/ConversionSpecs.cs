@@ -103,7 +103,8 @@ public sealed class ConversionSpecs : IAsyncLifetime
         ClusterViewHolder view = Fixture.Parts.Cluster;
         view.Current = Fixture.Refresh() with { FeatureLevel = Feature.Compression - 1 };
         view.Refresh = () => Task.FromResult(Fixture.Refresh());
-        await view.CatchUpAsync(Fixture.Metadata.News, level, default);
+        view.IsBehind = known => known.IsBehind(Fixture.Metadata, level);
+        await view.CatchUpAsync(TimeProvider.System, default);
         Assert.Equal(level, view.Require().FeatureLevel);
     }
 

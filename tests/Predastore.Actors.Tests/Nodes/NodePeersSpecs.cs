@@ -50,6 +50,8 @@ public sealed class NodePeersSpecs
     {
         public SlowSet Slow { get; set; } = SlowSet.Empty;
 
+        public DataLinks Links { get; } = new(TimeProvider.System);
+
         public bool IsUp { get; set; } = true;
 
         public TopologyView View => new(1, 1, [new NodeView(2, Other.Host, 6660, [], IsUp, Reachable: true, Uid: 1)], [], []);

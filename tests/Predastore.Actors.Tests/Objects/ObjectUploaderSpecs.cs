@@ -128,8 +128,7 @@ public sealed class ObjectUploaderSpecs
     [InlineData(new uint[] { 6 }, false, "1 2 3")]
     [InlineData(new uint[] { 5, 6 }, false, "1 2")]
     [InlineData(new uint[] { 5, 6 }, true, "1 2")]
-    [InlineData(new uint[] { 3, 4, 5, 6 }, true, "1 1")]
-    public async Task Shards_should_share_a_host_only_if_no_other_one_is_left(uint[] down, bool known, string hosts)
+    public async Task Shards_should_be_on_different_hosts_even_if_that_means_fewer(uint[] down, bool known, string hosts)
     {
         await using var fixture = new StreamFixture(2, 1, 6, disksPerHost: 2);
         for (int i = 0; i < 20; i++)

@@ -49,7 +49,7 @@ public sealed class SpinUpSpecs
         await SpinUpAsync(disks: 3);
 
         await using StagedShards staged = await upload.WaitAsync(Timeout);
-        Assert.Equal((true, false), (staged.HasQuorum, staged.Narrow));
+        Assert.Equal((true, false), (staged.IsDurable(fixture.Cluster), staged.Narrow));
         Assert.Empty(fixture.Shards.Suspects);
     }
 

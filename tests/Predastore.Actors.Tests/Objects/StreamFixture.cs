@@ -30,14 +30,16 @@ internal sealed class StreamFixture : IAsyncDisposable
             Guid.Parse("00112233-4455-6677-8899-aabbccddeeff"), 1, new Geometry(k, m),
             new Ring([.. Enumerable.Range(1, storages).Select(i => new RingMember((uint)i, (uint)i, $"h{(i - 1) / disksPerHost}", "", 1))]),
             new Dictionary<uint, StorageRow>()) { FeatureLevel = level };
-        var holder = new ClusterViewHolder { Current = Cluster };
+        View.Current = Cluster;
         Session = new WriteSession(1, 1);
         Uploader = new ObjectUploader(
-            Shards, new SessionHolder { Current = Session }, holder, Keys,
+            Shards, new SessionHolder { Current = Session }, View, Keys,
             id => !Shards.Suspects.ContainsKey(id), () => _system.Materializer(), limits ?? new UploadLimits());
     }
 
     public KeyCache Keys { get; }
+
+    public ClusterViewHolder View { get; } = new();
 
     public MemoryShards Shards { get; } = new();
 

@@ -108,7 +108,7 @@ public sealed class UploadPipelineSpecs
         await using StagedShards staged =
             await fixture.Uploader.UploadAsync(fixture.Bucket, body, body.Length, default).WaitAsync(Timeout);
 
-        Assert.Equal((3, true), (writes, staged.HasQuorum));
+        Assert.Equal((3, true), (writes, staged.IsDurable(fixture.Cluster)));
     }
 
     [Fact]

@@ -27,6 +27,9 @@ public abstract class ThreeNodeStatus
 
     private protected RewindTotals? Rewind { get; set; }
 
+    /// <summary>The nodes that respond on their peer port, although their report is missing.</summary>
+    private protected List<uint> Silent { get; } = [];
+
     protected ThreeNodeStatus()
     {
         for (uint node = 1; node <= 3; node++)
@@ -93,12 +96,14 @@ public abstract class ThreeNodeStatus
             Surveys = Surveys,
             Topology = new TopologyView(
                 1, 1,
-                File.Nodes.Select(node => new NodeView(
-                    node, File.HostOf(node), 6660, [], Reports.ContainsKey(node), Reports.ContainsKey(node), 1)),
+                File.Nodes.Select(node => new NodeView(node, File.HostOf(node), 6660, [], Responds(node), Responds(node), 1)),
                 [1, 2, 3], []),
+            Responding = [.. File.Nodes.Where(Responds)],
             Files = files ?? [],
             ClocksAheadMs = clocks ?? [],
             Now = Now,
         },
         []);
+
+    private bool Responds(uint node) => Reports.ContainsKey(node) || Silent.Contains(node);
 }

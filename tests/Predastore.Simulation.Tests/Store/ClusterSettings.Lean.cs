@@ -74,7 +74,14 @@ internal sealed partial record ClusterSettings
                 Troubles = [Trouble.NewRing, Trouble.Crash, Trouble.DiskErrors], TroubleMs = soon,
             },
 
+            // Hosts with more disks than the parity, and with a quorum but without the data port.
+            PlantedBug.HostsNotCounted => FailingInPart(drawn) with
+            {
+                Nodes = 3, Replicas = 3, DisksPerNode = 2, DataShards = 2, ParityShards = 1, Troubles = [Trouble.OnePort],
+            },
+
             // Rules of the highest feature level.
+            PlantedBug.LateWriteApplied => FailingInPart(drawn) with { Keys = 2 },
             PlantedBug.PinsIgnored => drawn with { RaisePerMille = 0, PausesDownloads = true, Keys = 3, MaintenanceMs = 300 },
             PlantedBug.TailNotReplayed => drawn with { Troubles = Crashes, TroubleMs = soon + 2_000, RaisePerMille = 0 },
             PlantedBug.UnwalkedKeysBelieved or PlantedBug.MoveTombstoneDropped or PlantedBug.ClockNotRaised => CalmMove(drawn),

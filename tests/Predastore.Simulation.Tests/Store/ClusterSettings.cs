@@ -88,6 +88,9 @@ internal sealed partial record ClusterSettings
     /// <summary>A disk that was replaced returns to its node.</summary>
     public bool DisksReturn { get; init; }
 
+    /// <summary>Some clients give up on a write, after milliseconds or seconds.</summary>
+    public bool HasImpatientClients { get; init; }
+
     /// <summary>Rewind is turned on as soon as the feature level allows it.</summary>
     public bool HasRewind { get; init; }
 
@@ -112,7 +115,7 @@ internal sealed partial record ClusterSettings
         while (nodes * disks < k + m)
             (nodes, disks) = nodes < 7 && random.Chance(700) ? (nodes + 1, disks) : (nodes, disks + 1);
         bool badNetwork = random.Chance(600);
-        IEnumerable<Trouble> all = Enum.GetValues<Trouble>().Except(Changes);
+        IEnumerable<Trouble> all = Enum.GetValues<Trouble>().Except(Changes).Except(LinkFaults.All);
         var drawn = new ClusterSettings
         {
             Seed = seed,
@@ -153,6 +156,8 @@ internal sealed partial record ClusterSettings
             return drawn;
         if (changes.Length > 0)
             drawn = drawn with { Troubles = [.. drawn.Troubles, .. changes], TroubledMs = 80_000 };
+        if (drawn.Seed % 5 == 0)
+            drawn = drawn with { Troubles = [.. drawn.Troubles, .. LinkFaults.All], HasImpatientClients = true };
         if (drawn.Seed % 3 == 0 && drawn.SegmentBytes >= 1 << 20)
             drawn = drawn with { HasLargeObjects = true };
         if (drawn.Seed % 8 == 3 || SeedRunner.Number("PREDA_REWIND") == 1)
@@ -161,6 +166,8 @@ internal sealed partial record ClusterSettings
             return Moving(drawn);
         if (drawn.Seed % 8 == 6 || SeedRunner.Number("PREDA_DRIVES") == 1)
             return drawn.With(random.Pick(DrivePlan.All)) with { RaisePerMille = random.Chance(750) ? 0 : null };
+        if (drawn.Seed % 8 == 7)
+            return FailingInPart(drawn);
         if (drawn.Seed % 4 != 1)
             return drawn;
         drawn = drawn with { RaisePerMille = random.Next(1000) };
@@ -173,6 +180,16 @@ internal sealed partial record ClusterSettings
         Drive = drive,
         Troubles = [.. Troubles.Except([Trouble.DiskErrors, Trouble.NewDisk])],
         TroubledMs = BadDrive.TroubledMs,
+    };
+
+    // Few other faults, because they would end those of the links.
+    private static ClusterSettings FailingInPart(ClusterSettings drawn) => Grouped(drawn) with
+    {
+        Troubles =
+            [.. LinkFaults.All, .. drawn.Troubles.Intersect([Trouble.Crash, Trouble.Freeze, Trouble.Clog, Trouble.NewRing])],
+        TroubleMs = drawn.TroubleMs + 2_000,
+        HasImpatientClients = true,
+        RaisePerMille = 0,
     };
 
     // The clients of the move take the place of most others.
@@ -194,7 +211,7 @@ internal sealed partial record ClusterSettings
         + $"log {CompactEntries}+{CompactTail}, maintenance {MaintenanceMs}/{OrphanRounds}, until {TroubledMs}"
         + (RaisePerMille is { } raise ? $", level rises at {raise}" : "") + (DisksReturn ? ", disks return" : "")
         + (Moves ? ", buckets move in" : "") + (HasLargeObjects ? ", large objects" : "") + (HasRewind ? ", rewind" : "")
-        + (Drive is null ? "" : $", {Drive}");
+        + (HasImpatientClients ? ", impatient clients" : "") + (Drive is null ? "" : $", {Drive}");
 }
 
 /// <summary>Kinds of faults.</summary>
@@ -247,4 +264,13 @@ internal enum Trouble
 
     /// <summary>A storage id is drained, or comes into the ring again.</summary>
     NewRing,
+
+    /// <summary>Two nodes cannot reach each other.</summary>
+    OneLink,
+
+    /// <summary>A node cannot send, or cannot receive.</summary>
+    OneDirection,
+
+    /// <summary>The data port or the peer port of a node is blocked: from it, to it, or both.</summary>
+    OnePort,
 }

@@ -102,6 +102,10 @@ internal sealed class ObservedMetadata(IMetadata inner, SimProcess process, SimW
 {
     public MetadataNews? News => inner.News;
 
+    public ulong AppliedIndex => inner.AppliedIndex;
+
+    public ulong RingEpoch => inner.RingEpoch;
+
     public async Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
     {
         CommandResult result = await inner.ProposeAsync(command, timeout, cancel);

@@ -30,7 +30,7 @@ internal sealed partial class ClusterSimulation
             < 50 when _old.Of(bucket, key) is [{ Listed.DeleteMarker: false } current, ..]
                 => PutMovedAsync(gate, store, bucket, key, new Preconditions { IfMatch = { current.Listed.Etag } }),
             < 62 => RecordAsync(
-                gate, NameOf(bucket, key), Clock.Now, KeyAction.Delete, null, null, false, ()
+                gate, NameOf(bucket, key), Clock.Now, KeyAction.Delete, null, null, false, _
                     => DeleteMovedAsync(store, bucket, key, "")),
             < 72 => ListMovedAsync(gate, store, bucket),
             < 86 when some is not null && some != versions[0] => DeleteByIdAsync(gate, store, some),
@@ -80,7 +80,7 @@ internal sealed partial class ClusterSimulation
         await RecordAsync(
             gate, NameOf(bucket, key), start, KeyAction.Write, etag, wanted?.IfMatch.FirstOrDefault(),
                 wanted?.IfNoneMatchAny == true,
-            () => store.PutAsync(staged, put, CancellationToken.None));
+            cancel => store.PutAsync(staged, put, cancel));
     }
 
     private static Task<CommandResult> DeleteMovedAsync(IObjectStore store, string bucket, string key, string id)

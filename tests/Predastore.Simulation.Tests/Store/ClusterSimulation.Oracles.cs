@@ -49,6 +49,10 @@ internal sealed partial class ClusterSimulation
         // What disks hold is only asked when the first replica applies it: later they have gone on.
         _appliedTo = entry.Position.Index;
         CommandResult answer = CommandResult.Parser.ParseFrom(result);
+
+        // It was not carried out now: it is fenced, or it gets the refusal of its withdrawal.
+        if (answer.Code is ResultCode.ResultFenced or ResultCode.ResultNoSuchBucket && command.WriteId != 0)
+            return;
         if (command.UpdateBucket is { HasIfGeneration: true })
             CheckBucketGeneration(command, answer);
         if (command.SetDefinition is { } definition && answer.Code == ResultCode.ResultOk)
@@ -66,6 +70,8 @@ internal sealed partial class ClusterSimulation
         if (command.WriteId != 0 && !_done.Add(command.WriteId))
             return;
         CheckSessionOpen(command, answer);
+        if ((command.PutVersion?.Data ?? command.PutPart?.Data) is { } uploaded)
+            HostDurability.Check(uploaded, command.Fence is not null, RingOf(replica)!);
         Compression.Observe(command, answer);
         if (command.UpdateBucket is { HasCompression: true } update && update.Name == Buckets[0])
             _bucketGeneration++;

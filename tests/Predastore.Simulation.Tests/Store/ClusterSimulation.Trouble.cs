@@ -36,6 +36,9 @@ internal sealed partial class ClusterSimulation
             case Trouble.OneWay:
                 CutSome(bothWays: false);
                 break;
+            case Trouble.OneLink or Trouble.OneDirection or Trouble.OnePort:
+                Note(LinkFaults.Begin(this, trouble, host, _troubleRandom));
+                break;
             case Trouble.Clog:
                 Network.Clog(host.Node, _troubleRandom.Pick(Hosts).Node, _troubleRandom.Next(2_000));
                 break;

@@ -113,24 +113,31 @@ internal sealed partial class ClusterSimulation
         var put = new PutVersion { Bucket = bucket, BucketId = row.Id, Version = Version(key, etag), Preconditions = new Preconditions { IfNoneMatchAny = ifNoneMatch } };
         if (ifMatch is not null)
             put.Preconditions.IfMatch.Add(ifMatch);
-        await RecordAsync(gate, $"{bucket}/{key}", start, KeyAction.Write, etag, ifMatch, ifNoneMatch, () => gate.Store.PutAsync(staged, put, CancellationToken.None));
+        await RecordAsync(gate, $"{bucket}/{key}", start, KeyAction.Write, etag, ifMatch, ifNoneMatch,
+            cancel => gate.Store.PutAsync(staged, put, cancel));
     }
 
     // From here on the write may take effect at any time, until there is an answer.
     private async Task<CommandResult?> RecordAsync(
-        SimProcess gate, string name, long start, KeyAction action, string? etag, string? ifMatch, bool ifNoneMatch, Func<Task<CommandResult>> run)
+        SimProcess gate, string name, long start, KeyAction action, string? etag, string? ifMatch, bool ifNoneMatch,
+        Func<CancellationToken, Task<CommandResult>> run)
     {
         var outcome = KeyOutcome.Unknown;
         bool counts = true;
-        var entry = new Pending(name, start, new KeyOperation(action, KeyOutcome.Unknown, etag, ifMatch, ifNoneMatch));
+        var entry = new PendingWrite(gate, name, start, new KeyOperation(action, KeyOutcome.Unknown, etag, ifMatch, ifNoneMatch)
+        {
+            IsFenced = gate.Store.FeatureLevel >= Feature.Fencing,
+        });
         _pending.Add(entry);
         if (action == KeyAction.Delete)
             _deleting.Add(name);
         CommandResult? result = null;
         try
         {
-            result = await run();
-            if (!Answered(gate))
+            int? patienceMs = Settings.HasImpatientClients && _workRandom.Chance(400)
+                ? _workRandom.Next(1 << _workRandom.Next(13)) : null;
+            result = await entry.RunAsync(run, Clock, patienceMs);
+            if (entry.HasFailed || !Answered(gate))
                 return null;
             ResultCode code = result.Deletes.Count > 0 ? result.Deletes[0].Code : result.Code;
             Digest.Add((ulong)code);
@@ -162,15 +169,13 @@ internal sealed partial class ClusterSimulation
         return result;
     }
 
-    private readonly List<Pending> _pending = [];
+    private readonly List<PendingWrite> _pending = [];
 
-    private sealed record Pending(string Name, long Start, KeyOperation Operation);
-
-    // What has no answer at the end stays open.
+    // What has no answer at the end may have taken effect.
     private void AddPending()
     {
-        foreach (Pending pending in _pending)
-            History.Add(pending.Name, pending.Start, Timed<KeyOperation>.Open, pending.Operation);
+        foreach (PendingWrite pending in _pending)
+            History.Add(pending.Name, pending.Start, pending.End, pending.Operation);
         _pending.Clear();
     }
 
@@ -237,7 +242,7 @@ internal sealed partial class ClusterSimulation
         var delete = new DeleteVersions { Bucket = bucket };
         delete.Items.Add(new DeleteItem { Key = key });
         return RecordAsync(gate, $"{bucket}/{key}", Clock.Now, KeyAction.Delete, null, null, false,
-            () => gate.Store.ExecuteAsync(new Command { DeleteVersions = delete }, CancellationToken.None));
+            cancel => gate.Store.ExecuteAsync(new Command { DeleteVersions = delete }, cancel));
     }
 
     // Two operations: a read of the source, and a write of what it held to the target.
@@ -257,7 +262,8 @@ internal sealed partial class ClusterSimulation
         if (Settings.CopyPauseMs > 0)
             await Task.Delay(TimeSpan.FromMilliseconds(Settings.CopyPauseMs), gate.Time);
         var put = new PutVersion { Bucket = toBucket, BucketId = target.Id, Version = Version(to, etag) };
-        await RecordAsync(gate, $"{toBucket}/{to}", start, KeyAction.Write, etag, null, false, () => gate.Store.CopyAsync(source, target, put, CancellationToken.None));
+        await RecordAsync(gate, $"{toBucket}/{to}", start, KeyAction.Write, etag, null, false,
+            cancel => gate.Store.CopyAsync(source, target, put, cancel));
     }
 
     private async Task UploadAsync(SimProcess gate, string bucket, string key)
@@ -304,7 +310,7 @@ internal sealed partial class ClusterSimulation
 
         string whole = _bodies.Join($"{bucket}/{key}", parts);
         await RecordAsync(gate, $"{bucket}/{key}", start, KeyAction.Write, whole, null, false,
-            () => gate.Store.ExecuteAsync(new Command { CompleteUpload = complete }, CancellationToken.None));
+            cancel => gate.Store.ExecuteAsync(new Command { CompleteUpload = complete }, cancel));
     }
 
     private async Task<bool> TryUploadPartAsync(SimProcess gate, BucketRow bucket, PutPart put)

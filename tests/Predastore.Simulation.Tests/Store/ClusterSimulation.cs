@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Simulation.Tests.Raft;
+using Predastore.Simulation.Tests.Store.Slowness;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Simulation.Tests.Store;
@@ -29,6 +30,8 @@ internal sealed partial class ClusterSimulation(ClusterSettings settings) : SimW
     {
         foreach (uint id in process.Host.NewDisks)
             process.After(1, () => _ = process.JoinAsync(id, RegisterDiskAsync(process, id)));
+        if (Settings.Troubles.Contains(Trouble.OnePort))
+            new SimLatencyProbes(this, process).Start(SimLatencyProbes.LinksOnly);
         if (Settings.Bug.Length == 0 && Settings.Seed % 4 == 0)
             Comparisons.Start(process, () => _ready && !_healed);
     }

@@ -10,6 +10,7 @@ namespace Predastore.Simulation.Tests.Store;
 internal sealed class SimNetwork(VirtualClock clock, SimRandom random, ClusterSettings settings, Digest digest)
 {
     private readonly HashSet<(uint From, uint To)> _cut = [];
+    private readonly HashSet<(uint From, uint To, Port Port)> _blocked = [];
     private readonly Dictionary<(uint From, uint To), int> _clogs = [];
 
     public Func<uint, SimProcess?> Running { get; set; } = static _ => null;
@@ -22,8 +23,18 @@ internal sealed class SimNetwork(VirtualClock clock, SimRandom random, ClusterSe
 
     public void Cut(uint from, uint to) => _cut.Add((from, to));
 
+    /// <summary>Blocks what one node sends to a port of another, as a firewall does.</summary>
+    public void Block(uint from, uint to, Port port) => _blocked.Add((from, to, port));
+
+    public bool IsBlocked(uint from, uint to, Port port) => _blocked.Contains((from, to, port));
+
+    /// <summary>True if a request and its response get through. Two nodes share one connection for the peer port.</summary>
+    public bool Connects(uint from, uint to, Port port) => !IsCut(from, to) && !IsCut(to, from) && !IsBlocked(from, to, port)
+        && !(port == Port.Peer && IsBlocked(to, from, port));
+
     public void Join()
     {
+        _blocked.Clear();
         _cut.Clear();
         _clogs.Clear();
     }
@@ -64,7 +75,7 @@ internal sealed class SimNetwork(VirtualClock clock, SimRandom random, ClusterSe
             uint sender = from.Node;
             clock.After(delay, () =>
             {
-                if (Lost(sender, to) || Running(to) is not { } process)
+                if (Lost(sender, to) || IsBlocked(sender, to, Port.Peer) || Running(to) is not { } process)
                     return;
                 process.Do(() =>
                 {
@@ -82,7 +93,7 @@ internal sealed class SimNetwork(VirtualClock clock, SimRandom random, ClusterSe
             return;
         clock.After(Delay(from.Node, to), () =>
         {
-            if (Lost(from.Node, to) || Running(to) is not { } process)
+            if (Lost(from.Node, to) || IsBlocked(from.Node, to, Port.Peer) || Running(to) is not { } process)
                 return;
             digest.Add(from.Node, to, request);
             process.Do(() => _ = serve(process, request, reply =>
@@ -92,10 +103,17 @@ internal sealed class SimNetwork(VirtualClock clock, SimRandom random, ClusterSe
                 digest.Add(to, from.Node, reply);
                 clock.After(Delay(to, from.Node), () =>
                 {
-                    if (!Lost(to, from.Node))
+                    if (!Lost(to, from.Node) && !IsBlocked(to, from.Node, Port.Peer))
                         from.Do(() => answered(reply));
                 });
             }));
         });
     }
+}
+
+/// <summary>The ports between nodes.</summary>
+internal enum Port
+{
+    Peer,
+    Data,
 }

@@ -84,6 +84,7 @@ internal sealed class SimProcess
 
         Watch();
         Every(3_000, ReadClusterAsync);
+        Cluster.Refresh = ReadClusterAsync;
         KeepSession(new SessionReports(Objects.SessionOf(SessionKind.SessionGate)));
         KeepSession(new SessionReports(Objects.SessionOf(SessionKind.SessionMaintenance)));
     }
@@ -95,6 +96,8 @@ internal sealed class SimProcess
     public int Life { get; }
 
     public bool Alive { get; private set; } = true;
+
+    public long? DiedAt { get; private set; }
 
     public bool Frozen { get; private set; }
 
@@ -195,7 +198,7 @@ internal sealed class SimProcess
     /// <summary>The process is gone.</summary>
     public void Die(bool reset)
     {
-        Alive = false;
+        (Alive, DiedAt) = (false, _clock.Now);
         Host.Process = null;
         foreach (SimStream stream in Streams.ToArray())
             stream.OwnerDied(reset);
@@ -238,19 +241,22 @@ internal sealed class SimProcess
         foreach (SimHost other in _simulation.Hosts)
         {
             bool responds = other.Process is { Frozen: false } or { Host.StallsBriefly: true };
-            if (other == Host || (responds && !_simulation.Network.IsCut(Node, other.Node)
-                && !_simulation.Network.IsCut(other.Node, Node)))
+            if (other == Host || (responds && _simulation.Network.Connects(Node, other.Node, Port.Peer)))
                 _heard[other.Node] = _clock.Now;
         }
 
         Topology.Update(_simulation.Hosts.Select(other => Topology.Absent(other.Node) with
         {
             Up = true,
-            Reachable = _heard.TryGetValue(other.Node, out long heard) && _clock.Now - heard < 2_500,
+            Reachable = IsHeard(other.Node),
+            IsHeardByOthers = !IsHeard(other.Node) && _simulation.Hosts.Any(third
+                => third != Host && third != other && IsHeard(third.Node) && third.Process?.IsHeard(other.Node) == true),
             Uid = 1,
         }));
         After(500, Watch);
     }
+
+    private bool IsHeard(uint node) => _heard.TryGetValue(node, out long heard) && _clock.Now - heard < 2_500;
 
     /// <summary>Repeats work while the process lives, one round at a time.</summary>
     public void Every(int milliseconds, Func<Task> work)

@@ -18,7 +18,7 @@ internal sealed class SimTransport(SimProcess owner, SimNetwork network, Virtual
         owner.After(DialMs, () => opened.TrySetException(new TransportException($"{peer} was not reached in time")));
         clock.After(network.Delay(from, peer.Node), () =>
         {
-            if (network.IsCut(from, peer.Node) || network.IsCut(peer.Node, from))
+            if (!network.Connects(from, peer.Node, Port.Data))
                 return;
             if (network.Running(peer.Node) is not { } target)
             {
@@ -27,6 +27,7 @@ internal sealed class SimTransport(SimProcess owner, SimNetwork network, Virtual
             }
 
             (SimStream near, SimStream far) = SimStream.Pair(owner, target, network, clock);
+            near.IsDialler = true;
             target.Do(() => _ = ServeAsync(target, far, from));
             owner.After(network.Delay(peer.Node, from), () =>
             {
@@ -150,6 +151,9 @@ internal sealed class SimStream : ITransportStream
         return ValueTask.CompletedTask;
     }
 
+    /// <summary>True at the end that has connected to the data port of the other.</summary>
+    public bool IsDialler { get; set; }
+
     /// <summary>The owner's process is gone; the peer hears of it now, or only when nothing comes any more.</summary>
     public void OwnerDied(bool reset)
     {
@@ -169,7 +173,7 @@ internal sealed class SimStream : ITransportStream
         _lastArrival = at;
         _clock.After(at - _clock.Now, () =>
         {
-            if (!_network.IsCut(from, to))
+            if (!_network.IsCut(from, to) && !_network.IsBlocked(IsDialler ? from : to, IsDialler ? to : from, Port.Data))
             {
                 if (_leaving.TryDequeue(out (byte[] Bytes, bool Last) next))
                     _peer._owner.Do(() => _peer.Arrive(next.Bytes, next.Last));

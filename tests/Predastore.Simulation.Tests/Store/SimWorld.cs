@@ -310,7 +310,7 @@ internal abstract class SimWorld : IDisposable
         Clock.After(Network.Delay(from.Node, to.Node) * 3, () =>
         {
             bool delivered = false;
-            if (!Network.Lost(from.Node, to.Node)
+            if (!Network.Lost(from.Node, to.Node) && !Network.IsBlocked(from.Node, to.Node, Port.Data)
                 && _byNode[to.Node].Process is { Frozen: false, Acts: true, Replica: { } replica } target)
             {
                 IReadOnlyList<byte[]> arrived = damaged ? Damage(chunks) : chunks;

@@ -13,9 +13,14 @@ internal sealed class SimLatencyProbes(SimWorld world, SimProcess process) : ILa
 
     public static SlowSettings Settings { get; } = SlowSettings.From(NodeConfiguration.Load(TimingProfile.Production));
 
-    public void Start()
+    /// <summary>Nothing is ever slow.</summary>
+    public static SlowSettings LinksOnly
+        => Settings with { NodeLatency = TimeSpan.FromHours(1), DiskLatency = TimeSpan.FromHours(1) };
+
+    public void Start(SlowSettings settings)
     {
-        var monitor = new LatencyMonitor(Settings, process.Topology, process.Sessions, this, process.Time, NullLogger.Instance)
+        var monitor = new LatencyMonitor(
+            settings, process.Topology, process.Sessions, process.Cluster, this, process.Time, NullLogger.Instance)
         {
             Eviction = process.Replica is { } replica ? new LeaderEviction(replica.Door, NullLogger.Instance) : null,
         };

@@ -69,7 +69,8 @@ internal sealed class SlownessSimulation(ClusterSettings settings, SlowPart part
     public override IReadOnlyList<DeleteOutcome> Delete(uint storageId, SegmentStore store, IReadOnlyList<ShardToDelete> shards)
         => store.Delete(shards);
 
-    protected override void ObserveStart(SimProcess process) => new SimLatencyProbes(this, process).Start();
+    protected override void ObserveStart(SimProcess process)
+        => new SimLatencyProbes(this, process).Start(SimLatencyProbes.Settings);
 
     protected override void Play()
     {

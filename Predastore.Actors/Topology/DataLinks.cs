@@ -1,0 +1,120 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+
+namespace Predastore.Actors.Topology;
+
+/// <summary>
+/// Which peers this node cannot use on their data port, although they respond on their peer port. A firewall or a path that drops
+/// large packets causes that. A link is broken once its probes have failed for <see cref="BrokenAfter"/>, and stays so until a
+/// probe succeeds, so that no client has to find out again. Thread-safe.
+/// </summary>
+public sealed class DataLinks(TimeProvider time)
+{
+    /// <summary>The size of a probe, in each direction. It fills a jumbo frame.</summary>
+    public const int ProbeBytes = 10 << 10;
+
+    /// <summary>Longer than a busy machine pauses a process, and short enough that writes resume within 10 seconds.</summary>
+    public static readonly TimeSpan BrokenAfter = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan ReviewGapMax = TimeSpan.FromSeconds(2);
+
+    private readonly ConcurrentDictionary<uint, Link> _links = [];
+    private readonly Lock _lock = new();
+    private long? _reviewedAt;
+    private volatile bool _isCutOff, _isOutdone;
+
+    /// <summary>The peers with a broken link, including those that have stopped since.</summary>
+    public ImmutableArray<uint> Broken { get; private set; } = [];
+
+    /// <summary>True while broken links keep this node from uploading or downloading objects.</summary>
+    public bool IsCutOff { get => _isCutOff; internal set => _isCutOff = value; }
+
+    /// <summary>True while it <see cref="IsCutOff"/>, and another node is not. Clients should then go there.</summary>
+    public bool IsOutdone { get => _isOutdone && _isCutOff; internal set => _isOutdone = value; }
+
+    /// <summary>True if requests should avoid the data port of a peer.</summary>
+    public bool IsBroken(uint node) => Broken.Contains(node);
+
+    /// <summary>Asks for a probe, because a request to the peer has failed or is late.</summary>
+    public void Doubt(uint node) => Of(node).IsDoubted = true;
+
+    /// <summary>Notes a completed transfer. While large ones succeed, late probes only mean overload.</summary>
+    public void NoteTransfer(uint node, long bytes)
+    {
+        if (bytes >= ProbeBytes)
+            Volatile.Write(ref Of(node).ExcusedAt, time.GetTimestamp());
+    }
+
+    internal void BeginProbe(uint node)
+    {
+        lock (_lock)
+        {
+            Link link = Of(node);
+            (link.IsDoubted, link.Probes, link.FailingSince) = (false, link.Probes + 1, link.FailingSince ?? time.GetTimestamp());
+        }
+    }
+
+    /// <param name="node">The peer.</param>
+    /// <param name="works">Null if the probe says nothing about the link.</param>
+    internal void EndProbe(uint node, bool? works)
+    {
+        lock (_lock)
+        {
+            Link link = Of(node);
+            link.Probes--;
+            if (works != false)
+                link.FailingSince = null;
+            if (works == true)
+                Broken = Broken.Remove(node);
+        }
+    }
+
+    /// <summary>Marks the links that have failed for long enough. Call it at least once a second.</summary>
+    /// <param name="responds">True for a peer that responds on its peer port.</param>
+    /// <returns>The peers to probe now, and whether any link is still in question.</returns>
+    internal (uint[] Due, bool IsWatching) Review(Func<uint, bool> responds)
+    {
+        lock (_lock)
+        {
+            // The probes of a process that was paused are late by its own fault.
+            long now = time.GetTimestamp();
+            bool wasPaused = _reviewedAt is { } last && time.GetElapsedTime(last, now) > ReviewGapMax;
+            _reviewedAt = now;
+            (List<uint> due, bool isWatching) = ([], false);
+            foreach ((uint node, Link link) in _links)
+            {
+                if (!responds(node))
+                {
+                    (link.IsDoubted, link.FailingSince) = (link.IsDoubted || link.FailingSince is not null, null);
+                    continue;
+                }
+
+                if (wasPaused)
+                    Volatile.Write(ref link.ExcusedAt, now);
+                if (link.FailingSince is { } since && !IsBroken(node)
+                    && time.GetElapsedTime(Math.Max(since, Volatile.Read(ref link.ExcusedAt)), now) >= BrokenAfter)
+                    Broken = Broken.Add(node).Sort();
+                bool isInQuestion = link.IsDoubted || link.FailingSince is not null || IsBroken(node);
+                isWatching |= isInQuestion;
+                if (isInQuestion && link.Probes == 0)
+                    due.Add(node);
+            }
+
+            return ([.. due.Order()], isWatching);
+        }
+    }
+
+    private Link Of(uint node) => _links.GetOrAdd(node, static _ => new Link());
+
+    private sealed class Link
+    {
+        public long ExcusedAt = long.MinValue;
+
+        public bool IsDoubted { get; set; }
+
+        public int Probes { get; set; }
+
+        /// <summary>When the first probe began that has not succeeded.</summary>
+        public long? FailingSince { get; set; }
+    }
+}

@@ -1,0 +1,35 @@
+using Predastore.Host.Config;
+using Predastore.Http.Admin;
+using Predastore.Shards;
+
+namespace Predastore.Host.Status;
+
+/// <summary>Names the links that fail between running nodes, so that nobody looks for the fault at the nodes. Pure.</summary>
+internal static class BrokenLinksOf
+{
+    /// <summary>Null if there are none.</summary>
+    public static IReadOnlyList<BrokenLinkStatus>? Make(ClusterFile file, StatusInputs inputs)
+    {
+        IEnumerable<(uint From, uint To, string Port)> reported = inputs.Reports.Values.SelectMany(report
+            => report.BrokenDataLinks.Select(to => (report.Node, to, BrokenLinkStatus.Data))
+                .Concat(report.BrokenPeerLinks.Select(to => (report.Node, to, BrokenLinkStatus.Peer))));
+        IEnumerable<(uint From, uint To, string Port)> silent = inputs.Responding.Where(node => !inputs.Reports.ContainsKey(node))
+            .Select(node => (inputs.Node, node, BrokenLinkStatus.Data));
+        BrokenLinkStatus[] links =
+        [
+            .. from link in reported.Union(silent)
+               where file.Nodes.Contains(link.To)
+               orderby link.To, link.Port, link.From
+               let address = link.Port == BrokenLinkStatus.Data ? file.DataOf(link.To) : file.ControlOf(link.To)
+               select new BrokenLinkStatus(link.From, link.To, link.Port, address.ToString()),
+        ];
+        return links.Length > 0 ? links : null;
+    }
+
+    public static IEnumerable<string> Warnings(ClusterStatus status)
+        => from link in status.BrokenLinks ?? []
+           group link.From by (link.To, link.Port, link.Address) into sources
+           select $"{Plural.Word(sources.Count(), "Node")} {string.Join(", ", sources)} cannot use the {sources.Key.Port} port "
+               + $"of node {sources.Key.To} ({sources.Key.Address}), although it is running: check the firewalls, and that the "
+               + "path carries packets of the full MTU.";
+}

@@ -1,0 +1,105 @@
+using Microsoft.Extensions.Time.Testing;
+using Predastore.Actors.Maintenance;
+using Predastore.Actors.Topology;
+
+namespace Predastore.Actors.Tests.Topology;
+
+public sealed class DataLinksSpecs
+{
+    private const uint Peer = 2;
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly DataLinks _links;
+    private bool _responds = true;
+
+    public DataLinksSpecs() => _links = new DataLinks(_time);
+
+    [Fact]
+    public void Link_should_be_probed_only_while_it_is_in_question()
+    {
+        Assert.Empty(Review());
+        _links.Doubt(Peer);
+        Assert.Equal([Peer], Review());
+        _links.BeginProbe(Peer);
+        Assert.Empty(Review());
+        _links.EndProbe(Peer, works: true);
+        Assert.Empty(Review());
+    }
+
+    [Fact]
+    public void Link_should_stay_broken_until_a_probe_succeeds()
+    {
+        _links.BeginProbe(Peer);
+        Pass(2);
+        Assert.False(_links.IsBroken(Peer));
+        Pass(1);
+        _links.EndProbe(Peer, works: false);
+        _responds = false;
+        Pass(100);
+        _responds = true;
+        Assert.True(_links.IsBroken(Peer));
+        Assert.Equal([Peer], Review());
+
+        _links.BeginProbe(Peer);
+        _links.EndProbe(Peer, works: true);
+        Assert.False(_links.IsBroken(Peer));
+    }
+
+    [Theory]
+    [InlineData(DataLinks.ProbeBytes, false)]
+    [InlineData(100, true)]
+    public void Late_probe_should_be_excused_only_by_large_transfers(int bytes, bool isBroken)
+    {
+        _links.BeginProbe(Peer);
+        for (int second = 0; second < 10; second++)
+        {
+            _links.NoteTransfer(Peer, bytes);
+            Pass(1);
+        }
+
+        Assert.Equal(isBroken, _links.IsBroken(Peer));
+    }
+
+    [Fact]
+    public void Pause_of_this_process_should_break_no_link()
+    {
+        Review();
+        _links.BeginProbe(Peer);
+        _time.Advance(TimeSpan.FromSeconds(20));
+        Review();
+        Assert.False(_links.IsBroken(Peer));
+    }
+
+    [Fact]
+    public void Peer_that_has_stopped_should_not_count_as_a_broken_link()
+    {
+        _links.BeginProbe(Peer);
+        _responds = false;
+        Pass(10);
+        Assert.False(_links.IsBroken(Peer));
+    }
+
+    [Fact]
+    public void Disk_behind_a_broken_link_should_never_count_as_lost()
+    {
+        bool isRunning = true;
+        var away = new AwayClock(_ => false, _time) { IsBehindBrokenLink = _ => isRunning };
+        away.Look(1);
+        _time.Advance(TimeSpan.FromHours(1));
+        Assert.Equal(TimeSpan.FromTicks(1), away.Look(1));
+        isRunning = false;
+        _time.Advance(TimeSpan.FromMinutes(20));
+        Assert.Equal(TimeSpan.FromMinutes(20), away.Look(1));
+    }
+
+    private uint[] Review() => _links.Review(_ => _responds).Due;
+
+    private void Pass(int seconds)
+    {
+        for (int second = 0; second < seconds; second++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            Review();
+        }
+    }
+}
