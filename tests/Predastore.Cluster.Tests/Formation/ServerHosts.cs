@@ -39,7 +39,7 @@ internal sealed class ServerHosts : IDisposable
 
     public S3dProcess this[int host] => _processes[host];
 
-    private string Tails => string.Concat(_processes.Select(one => $"\n\n-- host {one.Key}\n{one.Value.Tail}"));
+    public string Tails => string.Concat(_processes.Select(one => $"\n\n-- host {one.Key}\n{one.Value.Tail}"));
 
     public string Address(int host) => Addresses.GetValueOrDefault(host) ?? _network.Host(host);
 
@@ -82,23 +82,21 @@ internal sealed class ServerHosts : IDisposable
     }
 
     /// <summary>Waits until a host passes its readiness check.</summary>
-    public async Task ServesAsync(int host)
-    {
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
-        await Poll.UntilAsync(IsReadyAsync, Limit, () => $"the readiness of host {host}{Tails}", TimeSpan.FromMilliseconds(200));
+    public Task ServesAsync(int host) => Poll.UntilAsync(
+        () => IsReadyAsync(host), Limit, () => $"the readiness of host {host}{Tails}", TimeSpan.FromMilliseconds(200));
 
-        async Task<bool> IsReadyAsync()
+    public async Task<bool> IsReadyAsync(int host)
+    {
+        Assert.False(this[host].HasExited, $"host {host} has exited{Tails}");
+        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
+        try
         {
-            Assert.False(this[host].HasExited, $"host {host} has exited{Tails}");
-            try
-            {
-                using HttpResponseMessage response = await http.GetAsync(new Uri($"{Url(host)}/_/health/ready"));
-                return response.IsSuccessStatusCode;
-            }
-            catch (Exception error) when (NoAnswer.IsBroken(error))
-            {
-                return false;
-            }
+            using HttpResponseMessage response = await http.GetAsync(new Uri($"{Url(host)}/_/health/ready"));
+            return response.IsSuccessStatusCode;
+        }
+        catch (Exception error) when (NoAnswer.IsBroken(error))
+        {
+            return false;
         }
     }
 
