@@ -52,11 +52,16 @@ public sealed class RestoreSessions(IReplicationStore store, MasterKeys masters,
     private async Task<RestoreResponse> RespondAsync(
         Guid id, RestoreStream stream, Task<RestoreResponse> work, CancellationToken cancel)
     {
-        Task progress = Task.WhenAny(work, stream.DemandAsync(cancel));
-        await progress.WaitAsync(PollAfter, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!stream.Polls)
-            await progress.ConfigureAwait(false);
-        cancel.ThrowIfCancellationRequested();
+        do
+        {
+            Task progress = Task.WhenAny(work, stream.DemandAsync(cancel), stream.Client.DemandAsync(cancel));
+            await progress.WaitAsync(PollAfter, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!stream.Polls)
+                await progress.ConfigureAwait(false);
+            cancel.ThrowIfCancellationRequested();
+        }
+        while (await stream.Client.TryAttendAsync(cancel).ConfigureAwait(false));
+
         if (!work.IsCompleted)
             return new RestoreResponse { Outcome = stream.TakeDemand() ? RestoreOutcome.NeedsData : RestoreOutcome.Working };
         Forget(id);

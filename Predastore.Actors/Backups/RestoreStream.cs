@@ -11,8 +11,9 @@ namespace Predastore.Actors.Backups;
 /// </summary>
 internal sealed class RestoreStream(ReadOnlyMemory<byte> first, TimeProvider time) : ForwardStream
 {
+    public static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(2);
+
     private const int MessageBytesMax = 1 << 20;
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(2);
 
     private readonly Channel<ReadOnlyMemory<byte>> _chunks = Channel.CreateBounded<ReadOnlyMemory<byte>>(1);
     private readonly Channel<bool> _demand = Channel.CreateBounded<bool>(1);
@@ -21,6 +22,9 @@ internal sealed class RestoreStream(ReadOnlyMemory<byte> first, TimeProvider tim
 
     /// <summary>True if the sender understands <see cref="RestoreOutcome.Working"/> and polls for the result.</summary>
     public bool Polls { get; set; }
+
+    /// <summary>The sender.</summary>
+    public RestoreClient Client { get; } = new(time);
 
     /// <summary>Prefixes a message with its length.</summary>
     public static byte[] Frame(IMessage message)

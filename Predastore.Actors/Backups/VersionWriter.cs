@@ -25,11 +25,11 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
             return await WritePartsAsync(row, merge).ConfigureAwait(false);
         var put = new PutVersion { Bucket = bucket.Name, BucketId = bucket.Id, Version = row, Merge = merge };
         if (row.DeleteMarker)
-            return await store.ExecuteAsync(new Command { PutVersion = put }, Cancel).ConfigureAwait(false);
+            return await CommitAsync(new Command { PutVersion = put }).ConfigureAwait(false);
         RestoreBody body = await stream.ReadAsync(RestoreBody.Parser, Cancel).ConfigureAwait(false);
         IStagedObject staged = await StageAsync(body.Data, head.Version.Inline).ConfigureAwait(false);
         await using (staged.ConfigureAwait(false))
-            return await store.PutAsync(staged, put, Cancel).ConfigureAwait(false);
+            return await stream.Client.CommitAsync(cancel => store.PutAsync(staged, put, cancel)).ConfigureAwait(false);
     }
 
     /// <summary>Creates a new version that shares the data of a version in the bucket.</summary>
@@ -38,8 +38,11 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
         row.ClearData();
         var source = new CopySource { BucketId = bucket.Id, Key = row.Key, Position = original };
         var put = new PutVersion { Bucket = bucket.Name, BucketId = bucket.Id, Version = row, Source = source };
-        return store.ExecuteAsync(new Command { PutVersion = put }, Cancel);
+        return CommitAsync(new Command { PutVersion = put });
     }
+
+    private Task<CommandResult> CommitAsync(Command command)
+        => stream.Client.CommitAsync(cancel => store.ExecuteAsync(command, cancel));
 
     private async Task<CommandResult> WritePartsAsync(VersionRow row, bool merge)
     {
@@ -68,7 +71,7 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
         {
             var abort = new AbortUpload { Bucket = bucket.Name, BucketId = bucket.Id, Key = row.Key, UploadId = id };
             if (!isDone)
-                await store.ExecuteAsync(new Command { AbortUpload = abort }, CancellationToken.None).ConfigureAwait(false);
+                await store.ExecuteAsync(new Command { AbortUpload = abort }, Cancel).ConfigureAwait(false);
         }
     }
 
@@ -96,7 +99,7 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
 
         var complete = CompleteUpload.OfCopy(bucket, row, id, parts);
         complete.Merge = merge ? row : null;
-        return await store.ExecuteAsync(new Command { CompleteUpload = complete }, Cancel).ConfigureAwait(false);
+        return await CommitAsync(new Command { CompleteUpload = complete }).ConfigureAwait(false);
     }
 
     private async Task<IStagedObject> StageAsync(DataRow? data, InlineData? inline)

@@ -15,6 +15,9 @@ public sealed class ClientPresence : IDisposable
     /// <summary>False outside of a request.</summary>
     internal static bool HasGone => Flowing.Value?._hasGone?.Invoke() ?? false;
 
+    /// <summary>For work that acts on behalf of the current request, but runs elsewhere.</summary>
+    internal static Func<bool> Capture() => Flowing.Value?._hasGone ?? (static () => false);
+
     /// <summary>Begins a request, for the calling method and all that it calls.</summary>
     public static ClientPresence Begin(Func<bool> hasGone) => Flowing.Value = new ClientPresence(hasGone);
 

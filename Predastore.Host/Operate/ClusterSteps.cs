@@ -112,7 +112,7 @@ internal sealed class ClusterSteps(CurrentFile current, ClusterNode node)
             change = change with { PlannedVoters = 0 };
         ChangeResult result = await node.ChangeReplicaAsync(change, StepTimeout, cancel);
         if (result.Outcome == ChangeOutcome.Done)
-            await AdminAudit.WriteAsync(node.Store, $"{change.Step} replica {change.Replica.Incarnation:x16}", cancel);
+            await AdminAudit.WriteAsync(node.Store, $"{change.Step} replica {change.Replica.Incarnation:x16}");
         return result;
     }
 

@@ -108,7 +108,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
         {
             if (await node.DiskChanges.RenewAsync(disk.Node, disk.StorageId, cancel) is { } why)
                 throw new AdminException(AdminFault.Refused, $"Disk {disk.StorageId} was not reinitialized: {why}.");
-            await AdminAudit.WriteAsync(node.Store, $"renewed {disk.StorageId}", cancel);
+            await AdminAudit.WriteAsync(node.Store, $"renewed {disk.StorageId}");
         }
 
         return await ListAsync(cancel);
@@ -117,7 +117,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
     private async Task<StorageIds> ScrubAsync(StorageIds ids, CancellationToken cancel)
     {
         var begun = new StorageIds { Ids = await node.Scrubs.BeginAsync([.. ids.Ids], cancel) };
-        await AdminAudit.WriteAsync(node.Store, $"began on {string.Join(',', begun.Ids)}", cancel);
+        await AdminAudit.WriteAsync(node.Store, $"began on {string.Join(',', begun.Ids)}");
         return begun;
     }
 

@@ -9,8 +9,10 @@ namespace Predastore.Host.Status;
 internal sealed class MetadataTolerance(ClusterFile file, StatusInputs inputs)
 {
     private readonly int _voters = inputs.Members.Voters.Length;
-    private readonly NodeReport[] _working =
-        [.. inputs.Members.Voters.Where(inputs.Votes).Select(voter => inputs.Reports[voter.Node])];
+
+    // Nothing is known about the mirrors of a voter whose report is missing.
+    private readonly NodeReport[] _working = [.. inputs.Members.Voters.Where(inputs.Votes)
+        .Select(voter => inputs.Reports.GetValueOrDefault(voter.Node) ?? new NodeReport { Node = voter.Node, Replica = new() })];
 
     /// <summary>-1 without a quorum.</summary>
     public int Disks => MirrorPlan.DisksSpared(

@@ -11,9 +11,11 @@ public static class AdminAudit
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Writes the row of a change that is no command of the metadata, after the change has happened.</summary>
+    /// <summary>
+    /// Writes the row of a change that is no command of the metadata, after the change, even if its client has gone.
+    /// </summary>
     /// <exception cref="StoreException">The metadata group does not answer.</exception>
-    public static async Task WriteAsync(IObjectStore store, string detail, CancellationToken cancel)
+    public static async Task WriteAsync(IObjectStore store, string detail)
     {
         if (ChangeScope.Current is not { } change)
             return;
@@ -28,16 +30,16 @@ public static class AdminAudit
         {
             try
             {
-                if (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel)
+                if (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, CancellationToken.None)
                     is { Cluster.FeatureLevel: >= Feature.Audit })
-                    await store.ExecuteAsync(command, cancel);
+                    await store.ExecuteAsync(command, CancellationToken.None);
                 return;
             }
             catch (StoreException error)
                 when (error.Failure != StoreFailure.Unknown && TimeProvider.System.GetElapsedTime(started) < Patience)
             {
                 // The change may have removed the leader, and a node that has just started has no write session yet.
-                await Task.Delay(Pause, cancel);
+                await Task.Delay(Pause);
             }
         }
     }

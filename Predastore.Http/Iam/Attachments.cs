@@ -49,13 +49,11 @@ internal static class Attachments
         yield return new($"Attach{name}Policy", async call =>
         {
             IdentityRow row = await FindAsync(call), policy = await FindPolicyAsync(call, call.Needed("PolicyArn"));
-            if (!row.Policies.Contains(policy.Id))
-            {
-                if (row.Policies.Count >= AttachedMax)
-                    throw IamError.Limit($"Cannot exceed quota for PoliciesPer{name}: {AttachedMax}");
-                row.Policies.Add(policy.Id);
-            }
-
+            if (row.Policies.Contains(policy.Id))
+                return [];
+            if (row.Policies.Count >= AttachedMax)
+                throw IamError.Limit($"Cannot exceed quota for PoliciesPer{name}: {AttachedMax}");
+            row.Policies.Add(policy.Id);
             call.Put(row);
             return [];
         });

@@ -58,21 +58,19 @@ internal static class GroupActions
         ["AddUserToGroup"] = async call =>
         {
             (IdentityRow group, IdentityRow user) = await MemberAsync(call);
-            if (!user.Groups.Contains(group.Id))
-            {
-                if (user.Groups.Count(id => !DirectoryNames.IsGroupId(id)) >= GroupsMax)
-                    throw IamError.Limit($"Cannot exceed quota for GroupsPerUser: {GroupsMax}");
-                user.Groups.Add(group.Id);
-            }
-
+            if (user.Groups.Contains(group.Id))
+                return [];
+            if (user.Groups.Count(id => !DirectoryNames.IsGroupId(id)) >= GroupsMax)
+                throw IamError.Limit($"Cannot exceed quota for GroupsPerUser: {GroupsMax}");
+            user.Groups.Add(group.Id);
             call.Put(user);
             return [];
         },
         ["RemoveUserFromGroup"] = async call =>
         {
             (IdentityRow group, IdentityRow user) = await MemberAsync(call);
-            user.Groups.Remove(group.Id);
-            call.Put(user);
+            if (user.Groups.Remove(group.Id))
+                call.Put(user);
             return [];
         },
     };

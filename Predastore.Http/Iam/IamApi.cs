@@ -25,7 +25,7 @@ internal sealed class IamApi(Gate gate)
     {
         if (!IamActions.All.TryGetValue(action, out IamAction? run))
             throw new IamError("InvalidAction", 400, $"The action {action} is not supported.");
-        return await RunAsync(caller, action, parameters, run, cancel);
+        return await RunAsync(caller with { ExpectsChange = AuditedCall.IsIamChange(action) }, action, parameters, run, cancel);
     }
 
     /// <summary>Carries out an action that may be none of the API's.</summary>
@@ -47,6 +47,12 @@ internal sealed class IamApi(Gate gate)
                 }
                 catch (IamError) when (call.IsTorn)
                 {
+                    continue;
+                }
+                catch (IamError error) when (error.Code == IamError.AlreadyApplied)
+                {
+                    if (await TryConfirmAsync(call))
+                        throw;
                     continue;
                 }
 
@@ -106,10 +112,13 @@ internal sealed class IamApi(Gate gate)
     private static IamError Crowded(string account)
         => new("ConcurrentModification", 409, $"The account {account} has too many concurrent changes. Retry the request.");
 
+    private static async Task<bool> TryConfirmAsync(IamCall call) => !call.Caller.ExpectsChange || call.ReadAt is not { } revision
+        || await UnchangedRows.ConfirmAsync(call.Gate.Store, call.Account, revision, call.Cancel);
+
     private static async Task<bool> TryCommitAsync(IamCall call)
     {
         if (call.Change is not { } change)
-            return true;
+            return await TryConfirmAsync(call);
         try
         {
             await new AdminGuard(call).CheckAsync(change);

@@ -36,6 +36,9 @@ internal sealed record IamCaller(
 
     /// <summary>True for an import or a repair. The caller has not written the policies, so they grant no admin action.</summary>
     public bool CopiesPolicies { get; init; }
+
+    /// <summary>True if a client has asked for a change, and will take a success to mean that it is in force.</summary>
+    public bool ExpectsChange { get; init; }
 }
 
 /// <summary>
@@ -73,6 +76,9 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
 
     /// <summary>True if the account changed between two reads.</summary>
     public bool IsTorn { get; private set; }
+
+    /// <summary>The revision of the account that the call has read; null if it has read nothing.</summary>
+    public ulong? ReadAt => _readAt;
 
     /// <summary>What the action changes; null for nothing.</summary>
     public ChangeIdentities? Change

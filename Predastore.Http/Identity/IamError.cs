@@ -8,6 +8,9 @@ namespace Predastore.Http.Identity;
 /// <param name="message">For people: what is wrong, and what to do.</param>
 public sealed class IamError(string code, int status, string message) : Exception(message)
 {
+    /// <summary>mc takes this code for a success, so that a job can run again.</summary>
+    public const string AlreadyApplied = "XMinioAdminPolicyChangeAlreadyApplied";
+
     public string Code { get; } = code;
 
     public int Status { get; } = status;

@@ -44,8 +44,11 @@ internal static class ForceDelete
         // Oldest first: if the request breaks off, no older version has become current.
         items.Reverse();
 
-        // Even without items the command is sent, so that a standby and a bucket before its cutover refuse it.
-        foreach (DeleteItem[] batch in items.Chunk(PageRows).DefaultIfEmpty([]))
+        // The key is named even if it has no version, to fence a PUT that has failed. A standby also refuses only a command.
+        int found = items.Count;
+        if (!items.Exists(item => item.Key == request.Key))
+            items.Add(new DeleteItem { Key = request.Key, VersionId = VersionId.Null });
+        foreach (DeleteItem[] batch in items.Chunk(PageRows))
         {
             foreach ((_, DeleteResult result) in await DeleteObjects.ExecuteAsync(request, bucket, batch, bypass: false))
                 StoreResults.Require(result.Code);
@@ -54,7 +57,7 @@ internal static class ForceDelete
         if (await VersionsAsync(request, request.Cancel).AnyAsync(request.Cancel))
         {
             throw S3Error.ConditionalRequestConflict.Because(
-                $"{items.Count} versions were deleted, but new ones were written meanwhile. Retry the request.");
+                $"{found} versions were deleted, but new ones were written meanwhile. Retry the request.");
         }
 
         await request.Empty(StatusCodes.Status204NoContent);

@@ -18,13 +18,16 @@ internal sealed record AuditedCall(string Action, bool Changes, string? Target)
         "RoleSessionName", "newStatus", "isRemove", "LDAPUsername",
     };
 
-    private static readonly string[] Reading = ["Get", "List", "Simulate"];
+    private static readonly string[] Reading = ["Get", "List", "Find", "Simulate"];
 
     // These are named like reads, and issue a session.
     private static readonly string[] Issuing = ["GetSessionToken", "GetFederationToken"];
 
+    /// <summary>True if an action of IAM, or one of the administrators' own, is meant to change identities.</summary>
+    public static bool IsIamChange(string action) => !Reading.Any(verb => action.StartsWith(verb, StringComparison.Ordinal));
+
     public static AuditedCall OfIam(string action, IReadOnlyDictionary<string, string> form) => new(
-        Cut(action), Issuing.Contains(action) || !Reading.Any(verb => action.StartsWith(verb, StringComparison.Ordinal)),
+        Cut(action), Issuing.Contains(action) || IsIamChange(action),
         TargetOf(form.Where(pair => pair.Key != "Action").Select(pair => (pair.Key, pair.Value))));
 
     public static AuditedCall OfAdmin(string action, bool changes, ReadOnlyMemory<byte> body)

@@ -16,6 +16,9 @@ internal sealed class ApplyContext(MetadataWriter rows, Command command, ulong i
     /// <summary>The log index of the command.</summary>
     public ulong Index => index;
 
+    /// <inheritdoc cref="WriteFencing.BeginningOf"/>
+    public ulong Beginning => WriteFencing.BeginningOf(command, index);
+
     public IApplyCore Core => core;
 
     /// <summary>Changes of versions, for the audit log. Null unless replication, a migration or a restore makes them.</summary>

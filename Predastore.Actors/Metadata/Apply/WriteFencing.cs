@@ -20,16 +20,18 @@ internal readonly struct WriteFencing(MetadataWriter rows, Command command, ulon
     /// <summary>These limits are rules of the state machine, so other values need a feature level.</summary>
     private const int MarksMax = 8, MarkEntriesMax = 8192;
 
-    private readonly ulong[] _subjects = ChangeSubjects.Of(command);
+    private readonly ulong[] _subjects = ChangeSubjects.Of(command), _extended = ChangeSubjects.ExtendedBy(command);
 
     /// <summary>Returns the refusal, or else records the change and returns null.</summary>
     public CommandResult? Admit()
     {
         Fence fence = command.Fence;
+        if (fence.Ticket == 0 && ChangeSubjects.HasUnnamedKeys(command))
+            return new CommandResult { Code = ResultCode.ResultFenced };
         CommandResult? refusal = null;
 
         // Subjects of one command may share a slot, and must then share its row.
-        Dictionary<ushort, FenceRow>? read = _subjects.Length > 1 ? [] : null;
+        Dictionary<ushort, FenceRow>? read = _subjects.Length + _extended.Length > 1 ? [] : null;
         var marks = new (ushort Slot, FenceRow Row, FenceMark Mark)[_subjects.Length];
         for (int i = 0; i < marks.Length; i++)
         {
@@ -45,18 +47,30 @@ internal readonly struct WriteFencing(MetadataWriter rows, Command command, ulon
 
         if (refusal is not null)
             return refusal;
-        foreach ((ushort slot, FenceRow row, FenceMark mark) in marks)
-        {
-            mark.Changed = Math.Max(mark.Changed, fence.Ticket == 0 ? index : Math.Min(fence.Ticket, index));
-            if (mark.Waiting <= mark.Changed)
-                (mark.Waiting, mark.Contention) = (0, 0);
-            Put(slot, row, mark);
-        }
+        foreach ((ushort Slot, FenceRow Row, FenceMark Mark) found in marks)
+            NoteChange(found);
+        foreach (ulong subject in _extended)
+            NoteChange(Find(subject, read));
 
-        // A restore changes keys that its command does not name.
+        // Any key may be one of those that a restore changes.
         if (command.ChangeRewind?.Restore is not null)
             rows.Counters().RestoreBegan = index;
         return null;
+    }
+
+    /// <summary>
+    /// A log index above all changes that ended before this one began, and below all that began after it failed.
+    /// </summary>
+    public static ulong BeginningOf(Command command, ulong index)
+        => command.Fence is { Ticket: > 0 } fence ? Math.Min(fence.Ticket, index) : index;
+
+    private void NoteChange((ushort Slot, FenceRow Row, FenceMark Mark) found)
+    {
+        FenceMark mark = found.Mark;
+        mark.Changed = Math.Max(mark.Changed, BeginningOf(command, index));
+        if (mark.Waiting <= mark.Changed)
+            (mark.Waiting, mark.Contention) = (0, 0);
+        Put(found.Slot, found.Row, mark);
     }
 
     private (ushort Slot, FenceRow Row, FenceMark Mark) Find(ulong hash, Dictionary<ushort, FenceRow>? read)

@@ -101,7 +101,7 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
             group holder.Node by change into nodes
             select $"{nodes.Key} on node {string.Join(',', nodes)}";
         foreach (string change in changes)
-            await AdminAudit.WriteAsync(node.Store, change, cancel);
+            await AdminAudit.WriteAsync(node.Store, change);
         return new KeyHolders(holders);
     }
 

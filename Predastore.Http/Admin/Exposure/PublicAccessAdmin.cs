@@ -37,15 +37,12 @@ public sealed class PublicAccessAdmin(Gate gate, IMinioOrigins minio)
         if (asked.Bucket is null)
             return await SetStoreAsync(ignores, caller, cancel);
         BucketRow bucket = await AclScanner.BucketAsync(gate, asked.Bucket, cancel);
-        bool isChange = PublicAclSettings.OwnBlock(bucket).IgnoresAcls != ignores;
-        if (isChange || gate.Store.FeatureLevel >= Feature.Fencing)
+        if (PublicAclSettings.OwnBlock(bucket).IgnoresAcls != ignores
+            || !await UnchangedRows.ConfirmAsync(gate.Store, bucket, cancel))
         {
-            // Without a change, it only fences a request that has failed and may still be under way.
-            UpdateBucket update = PublicAclSettings.Change(bucket, ignores, gate.Store.FeatureLevel);
-            if (!isChange)
-                update.PutDocuments.Clear();
             await new AdminRows(gate, Feature.BucketSettings, "public access blocks").ChangeAsync(
-                new Command { UpdateBucket = update }, PublicAclSettings.ActionOf(ignores), $"bucket {bucket.Name}", cancel);
+                new Command { UpdateBucket = PublicAclSettings.Change(bucket, ignores, gate.Store.FeatureLevel) },
+                PublicAclSettings.ActionOf(ignores), $"bucket {bucket.Name}", cancel);
             bucket = await AclScanner.BucketAsync(gate, bucket.Name, cancel);
         }
 

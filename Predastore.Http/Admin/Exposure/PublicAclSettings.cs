@@ -30,7 +30,8 @@ public static class PublicAclSettings
         {
             QueryResult found = await store.QueryAsync(
                 new Query { FindIdentities = new FindIdentities { Names = { name } } }, cancel);
-            if (found.Identities[0].Documents.ContainsKey(document) == ignores)
+            if (found.Identities[0].Documents.ContainsKey(document) == ignores
+                && (ChangeScope.Current is null || await UnchangedRows.ConfirmAsync(store, "", found.IdentitiesChanged, cancel)))
                 return new CommandResult();
             var row = new IdentityRow(found.Identities[0]) { Kind = name.Kind, Id = name.Id, Name = name.Id, Folded = name.Id };
             if (ignores)

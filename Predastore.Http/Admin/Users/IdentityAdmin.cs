@@ -82,8 +82,9 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
         // What a removed account has left must be removable.
         if (!isOfAccounts && asked.Action is not ("RemoveKey" or "RemoveUser"))
             await _rows.RequireAccountAsync(account, cancel);
+        bool isChange = AuditedCall.IsIamChange(asked.Action);
         object?[] content = await (AdminOnly.TryGetValue(asked.Action, out IamAction? own)
-            ? _api.RunAsync(caller, asked.Action, asked.Parameters, own, cancel)
+            ? _api.RunAsync(caller with { ExpectsChange = isChange }, asked.Action, asked.Parameters, own, cancel)
             : _api.RunAsync(caller, asked.Action, asked.Parameters, cancel));
         return new IdentityAnswer(IamXml.ToJson(new XElement("Result", content)) as JsonObject ?? []);
     }

@@ -64,7 +64,11 @@ internal sealed class McDoor(
             McCall asked = action.IsBodyRaw ? McCall.Of(target, []) with { Raw = body } : McCall.Of(target, body);
             asked = asked with { IsSelfService = isSelfService };
             Audit(asked.Names());
-            IamCaller caller = IdentityAdmin.CallerOf(AdminDoor.CallerOf(http, gate, key), key.Account.Id) with { Key = key };
+            IamCaller caller = IdentityAdmin.CallerOf(AdminDoor.CallerOf(http, gate, key), key.Account.Id) with
+            {
+                Key = key,
+                ExpectsChange = !HttpMethods.IsGet(http.Request.Method) && AuditedCall.IsIamChange(action.Action),
+            };
             object?[] result = await _api.RunAsync(
                 caller, action.Action, NoParameters, async call => [await action.Run(call, asked)], cancel);
             if (action.Action == "CreateAccessKey" && result is [JsonNode made])

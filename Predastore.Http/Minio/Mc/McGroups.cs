@@ -66,8 +66,8 @@ internal static class McGroups
         foreach (string member in members)
         {
             IdentityRow user = await McUsers.FindAsync(call, member);
-            _ = removes ? user.Groups.Remove(group.Id) : Join(user, group);
-            call.Put(user);
+            if (removes ? user.Groups.Remove(group.Id) : Join(user, group))
+                call.Put(user);
         }
 
         string verb = removes ? "remove" : "add";

@@ -142,9 +142,8 @@ internal static class McPolicies
                 changed.Add((JsonNode)name);
         }
 
-        // mc takes this code for a success, so that a job can run again.
         if (changed.Count == 0)
-            throw new IamError("XMinioAdminPolicyChangeAlreadyApplied", 400, "The policy change is already in effect.");
+            throw new IamError(IamError.AlreadyApplied, 400, "The policy change is already in effect.");
         Put(call, holder, changed.Select(name => $"{name}"));
         return new JsonObject
         {

@@ -32,6 +32,7 @@ public sealed class ConversionSpecs : IAsyncLifetime
     {
         Fixture.Metadata.HasNews = true;
         Fixture.Parts.Cluster.Refresh = () => Task.FromResult(Fixture.Refresh());
+        Fixture.Parts.Cluster.IsBehind = view => view.IsBehind(Fixture.Metadata, view.FeatureLevel);
         Assert.False((await PutAsync("upgraded")).IsCompressed);
         Change(new() { Default = true });
         Assert.True((await PutAsync("on")).IsCompressed);
@@ -96,7 +97,7 @@ public sealed class ConversionSpecs : IAsyncLifetime
 
     [Theory]
     [InlineData(Feature.Compression - 1)]
-    [InlineData(Feature.Compression)]
+    [InlineData(FeatureLevels.Max)]
     public async Task View_should_follow_the_feature_level_of_the_replica_at_once(uint level)
     {
         Fixture.Metadata.HasNews = true;

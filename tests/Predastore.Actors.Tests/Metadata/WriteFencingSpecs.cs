@@ -20,7 +20,8 @@ public sealed class WriteFencingSpecs : IDisposable
         { "put", "put" }, { "put", "delete" }, { "delete", "put" }, { "delete many", "put" }, { "put", "delete many" },
         { "tag", "tag" }, { "tag", "put" }, { "complete", "put" }, { "rename from", "put" }, { "rename to", "put" },
         { "put", "rename from" }, { "part", "part" }, { "setting", "setting" }, { "create", "drop" }, { "drop", "create" },
-        { "quota", "quota" }, { "put", "restore" },
+        { "quota", "quota" }, { "put", "restore" }, { "abort", "part" }, { "complete", "part" }, { "drop b", "part" },
+        { "drop b", "upload" },
     };
 
     [Theory]
@@ -28,7 +29,7 @@ public sealed class WriteFencingSpecs : IDisposable
     public void Delayed_change_should_be_refused_after_a_newer_one(string delayed, string newer)
     {
         Command late = Fenced(Change(delayed));
-        Assert.NotEqual(ResultCode.ResultFenced, _bench.Execute(Fenced(Change(newer))).Code);
+        Pass(newer);
         VersionRow? before = _bench.Get("b", "key").Version;
 
         Assert.Equal(ResultCode.ResultFenced, _bench.Execute(late).Code);
@@ -41,6 +42,8 @@ public sealed class WriteFencingSpecs : IDisposable
     [InlineData("put", "setting")]
     [InlineData("part", "other part")]
     [InlineData("setting", "put")]
+    [InlineData("setting", "upload")]
+    [InlineData("upload", "upload")]
     public void Change_of_something_else_should_not_fence(string delayed, string newer)
     {
         Command late = Fenced(Change(delayed));
@@ -66,7 +69,7 @@ public sealed class WriteFencingSpecs : IDisposable
         Assert.Equal(ResultCode.ResultOk, _bench.Execute(racing[1]).Code);
         Assert.Equal("e", _bench.Get("b", "key").Version.Etag);
         foreach (string change in Rivals.Select(pair => (string)pair[1]))
-            Assert.NotEqual(ResultCode.ResultFenced, _bench.Execute(Fenced(Change(change))).Code);
+            Pass(change);
         ChangeRing();
         _bench.Execute(Fenced(OnDisks(1, 2, 3)));
         _bench.Execute(Fenced(OnDisks(1, 3, 5)));
@@ -150,6 +153,14 @@ public sealed class WriteFencingSpecs : IDisposable
         return command;
     }
 
+    private void Pass(string change)
+    {
+        Command command = Fenced(Change(change));
+        if (ChangeSubjects.HasUnnamedKeys(command))
+            command = Repeated(command, _bench.Execute(command));
+        Assert.NotEqual(ResultCode.ResultFenced, _bench.Execute(command).Code);
+    }
+
     private Command Repeated(Command command, CommandResult refusal) => new(command)
     {
         Fence = new Fence { Seen = _bench.Index, Ticket = refusal.Index, Refusals = command.Fence.Refusals + 1 },
@@ -162,7 +173,10 @@ public sealed class WriteFencingSpecs : IDisposable
         "delete" => Deletion(["key"]),
         "delete many" => Deletion(["a", "key", "z"]),
         "tag" => new() { UpdateVersion = new() { Bucket = "b", Key = "key", SetTags = true } },
-        "complete" => new() { CompleteUpload = new() { Bucket = "b", Key = "key" } },
+        "complete" => new() { CompleteUpload = new() { Bucket = "b", Key = "key", UploadId = Bench.Bytes("upload") } },
+        "abort" => new() { AbortUpload = new() { Bucket = "b", UploadId = Bench.Bytes("upload") } },
+        "upload" => new() { CreateUpload = new() { Bucket = "b", Upload = new() { Key = "key" } } },
+        "drop b" => new() { DeleteBucket = new() { Name = "b" } },
         "rename from" => new() { RenameKey = new() { Bucket = "b", Source = "key", Destination = "new" } },
         "rename to" => new() { RenameKey = new() { Bucket = "b", Source = "old", Destination = "key" } },
         "part" or "other part" => new()

@@ -48,7 +48,7 @@ public sealed class RaftWireSpecs
         Assert.Throws<ArgumentException>(() => RaftWire.Write(new JournalEvent()));
         Assert.Throws<InvalidDataException>(() => RaftWire.Read(ReadOnlyMemory<byte>.Empty));
         Assert.Throws<InvalidDataException>(() => RaftWire.Read(new byte[] { 0 }));
-        Assert.Throws<InvalidDataException>(() => RaftWire.Read(new byte[] { 13 }));
+        Assert.Throws<InvalidDataException>(() => RaftWire.Read(new byte[] { 14 }));
         Assert.Throws<InvalidProtocolBufferException>(() => RaftWire.Read(new byte[] { 1, 0xFF }));
     }
 }

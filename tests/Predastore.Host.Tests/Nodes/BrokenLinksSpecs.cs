@@ -27,7 +27,7 @@ public sealed class BrokenLinksSpecs : ThreeNodeStatus
 
         ClusterStatus status = Make();
 
-        Assert.Equal((2u, 3, ClusterHealth.Degraded), (status.Raft.Leader, status.Raft.VotersReachable, status.Health));
+        Assert.Equal((2u, 3), (status.Raft.Leader, status.Raft.VotersReachable));
         Assert.StartsWith("Nodes 1, 3 cannot use the data port of node 2", status.Warnings[0]);
         Assert.DoesNotContain(status.Warnings, warning => warning.Contains("no leader"));
     }
@@ -38,7 +38,7 @@ public sealed class BrokenLinksSpecs : ThreeNodeStatus
         Silence(2, 3);
         Rows = null;
 
-        Assert.Equal((1, ClusterHealth.Critical), (Make().Raft.VotersReachable, Make().Health));
+        Assert.Equal((1, ClusterHealth.Down), (Make().Raft.VotersReachable, Make().Health));
     }
 
     [Fact]

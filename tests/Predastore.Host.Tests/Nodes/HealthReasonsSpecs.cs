@@ -65,7 +65,9 @@ public sealed class HealthReasonsSpecs : ThreeNodeStatus
 
         Assert.Equal(
             [
-                "The metadata group reaches 4 of its 5 voters.", "Node 2 is running, but node 1 sees it as unreachable.",
+                "The metadata group reaches 4 of its 5 voters.",
+                "Node 2 is running, but node 1 sees it as unreachable. "
+                    + $"If that lasts, check the connections to its peer port ({status.Nodes[0].Host}).",
                 "30 objects can survive fewer host failures than new objects (1 instead of 2) "
                     + "until healing, rebalancing or re-encoding finishes.",
             ],

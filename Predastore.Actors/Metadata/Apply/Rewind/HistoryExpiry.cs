@@ -82,7 +82,7 @@ internal sealed class HistoryExpiry(ApplyContext context)
         if (isFirstPage)
         {
             _history.Clock.Mark();
-            state.Horizon = context.Index;
+            state.Horizon = Math.Max(state.Horizon, context.Beginning);
             _history.Store(state);
         }
 

@@ -22,7 +22,8 @@ internal sealed class KeyPurge(ApplyContext context, RewindRow state, RewindPage
         List<(byte[] Key, byte[] Value)> found = _rows.Page(range, purge.After.Span, RowsMax);
         if (found.Count > 0)
             state.PurgedIndex = context.Index;
-        List<PastRow> erased = found.ConvertAll(row => PastRow.Parser.ParseFrom(row.Value));
+        List<PastRow> erased =
+            [.. found.Select(row => PastRow.Parser.ParseFrom(row.Value)).Where(row => row.Until <= context.Beginning)];
         erased.ForEach(Free);
         if (found.Count == RowsMax)
             page.Next = ByteString.CopyFrom(found[^1].Key);

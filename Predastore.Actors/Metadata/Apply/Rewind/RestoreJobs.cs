@@ -49,6 +49,7 @@ internal sealed class RestoreJobs(ApplyContext context, ReplicationApplier repli
         if (stored.Count >= StoredMax)
             _rows.Delete(KeySchema.Restore(stored.Where(job => job.State != RestoreState.Running).MinBy(job => job.EndedMs)!.Id));
         (plan.Job.TargetId, plan.Job.StartedMs) = (plan.Target.Id, context.TimeMs);
+        plan.Job.Ticket = context.Command.Fence is null ? 0 : context.Beginning;
         _rows.Counters().Rewind.RunningRestores++;
         return Step(plan);
     }

@@ -44,7 +44,7 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
                 return;
             _job.Counts.Keys++;
             Position? current = rows.Newest(_target, key) is { DeleteMarker: false } row ? row.Position : null;
-            if (!Restore(key, new KeyProgress { Index = _job.Id, Current = current }))
+            if (!Restore(key, new KeyProgress { Index = _job.Ticket == 0 ? _job.Id : _job.Ticket, Current = current }))
                 return;
         }
 

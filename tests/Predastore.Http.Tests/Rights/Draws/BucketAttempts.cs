@@ -155,9 +155,8 @@ internal sealed class BucketAttempts(Scene scene, DrawnCaller caller, DrawnPolic
             name == "acl" ? [("s3:x-amz-acl", "public-read")] : []);
 
         // Another account gets 405 for the policy, and may never say where the log or copies go.
-        // Some documents say what is so already.
-        bool stays = (name == "policy" && !caller.IsOwn)
-            || name is "logging" or "notification" or "accelerate" or "requestPayment";
+        // Two settings have only one value, and store nothing.
+        bool stays = (name == "policy" && !caller.IsOwn) || name is "accelerate" or "requestPayment";
         return new Attempt(call, new Effect([need], stays ? [] : [Scene.OfBucket])
         {
             IsDue = verdicts => verdicts[0] == Verdict.Allowed
