@@ -25,7 +25,8 @@ internal static class HttpFraming
     private static Task CloseUnlessContinued(object state)
     {
         var http = (HttpContext)state;
-        if (http.Response.StatusCode >= StatusCodes.Status300MultipleChoices || RequestRecord.Of(http) is not { WasBodyRead: true })
+        if (http.Response.StatusCode >= StatusCodes.Status300MultipleChoices
+            || RequestRecord.Of(http) is not { WasBodyRead: true })
             http.Response.Headers.Connection = "close";
         return Task.CompletedTask;
     }

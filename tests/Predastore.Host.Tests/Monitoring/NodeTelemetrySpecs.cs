@@ -56,6 +56,31 @@ public sealed class NodeTelemetrySpecs : IDisposable
         Assert.Equal(status, answer.StatusCode);
     }
 
+    // The server may see the end of the connection before, during or after its response.
+    [Fact]
+    public async Task Abandoned_body_should_not_be_read_as_a_request()
+    {
+        using var lines = new FakeLoggerProvider();
+        using var loggers = new LoggerFactory([lines]);
+        var options = new MetricsOptions(AnyPort, null, Push: false);
+        await using (NodeTelemetry telemetry = (await NodeTelemetry.StartAsync(1, options, new NodeMeters(), loggers, default))!)
+        {
+            for (int attempt = 0; attempt < 20; attempt++)
+            {
+                using var client = new TcpClient();
+                await client.ConnectAsync(IPAddress.Loopback, telemetry.Page!.Port);
+                await client.Client.SendAsync(Encoding.ASCII.GetBytes(
+                    "PUT /outer HTTP/1.1\r\nHost: a\r\nContent-Length: 999\r\n\r\nGET /inner HTTP/1.1\r\nHost: a\r\n\r\n"));
+            }
+
+            await _http.GetStringAsync(telemetry.Page);
+        }
+
+        string log = string.Join('\n', lines.Collector.GetSnapshot().Select(line => line.Message));
+        Assert.Contains("/metrics", log);
+        Assert.DoesNotContain("/inner", log);
+    }
+
     [Fact]
     public async Task Port_in_use_should_fail()
     {

@@ -45,7 +45,8 @@ public sealed class AbandonedBodySpecs : IAsyncLifetime
         await StartAsync(engine);
         _door.Store.BeforeBody = cancel => Task.Delay(Patience, cancel);
         S3Call put = _door.Call("PUT", "/bucket/upload") with { Payload = "UNSIGNED-PAYLOAD", Length = 5 << 20 };
-        string head = KeepAlive(framing == "chunked" ? put with { Length = -1, Unsigned = [("Transfer-Encoding", "chunked")] } : put);
+        S3Call chunked = put with { Length = -1, Unsigned = [("Transfer-Encoding", "chunked")] };
+        string head = KeepAlive(framing == "chunked" ? chunked : put);
         if (framing == "HTTP/1.0")
             head = head.Replace("HTTP/1.1", framing, StringComparison.Ordinal);
         int bodies = _door.Store.Bodies;
@@ -128,8 +129,8 @@ public sealed class AbandonedBodySpecs : IAsyncLifetime
 
     private async Task<Stream> ConnectAsync(TcpClient client, string listener)
     {
-        await client.ConnectAsync(
-            IPAddress.Loopback, listener switch { "plain" => _door.Plain.Port, "https" => _door.Https.Port, _ => _door.Console.Port });
+        int port = listener switch { "plain" => _door.Plain.Port, "https" => _door.Https.Port, _ => _door.Console.Port };
+        await client.ConnectAsync(IPAddress.Loopback, port);
         if (listener == "plain")
             return client.GetStream();
         var tls = new SslStream(client.GetStream());
