@@ -16,32 +16,40 @@ internal sealed partial class PublicCertificate
 
     private readonly CertificateFiles _files;
     private readonly PublicCertificate[] _others;
-    private volatile SslStreamCertificateContext _context;
+    private volatile Loaded _loaded;
 
     /// <exception cref="StartupException">The files cannot be used.</exception>
     public PublicCertificate(CertificateFiles files)
-        => (_files, _context, _others) = (files, Load(files), [.. files.Others.Select(other => new PublicCertificate(other))]);
+        => (_files, _loaded, _others) = (files, Load(files), [.. files.Others.Select(other => new PublicCertificate(other))]);
 
-    public DateTimeOffset Ends => _context.TargetCertificate.NotAfter.ToUniversalTime();
+    public DateTimeOffset Ends => Context.TargetCertificate.NotAfter.ToUniversalTime();
+
+    private SslStreamCertificateContext Context => _loaded.Context;
 
     /// <summary>The certificate for a client that dials a name or an address.</summary>
     /// <param name="host">What the client dials.</param>
     /// <param name="own">The node's own, which stays for the names that only it has; null if there is none.</param>
     public SslStreamCertificateContext For(string host, SslStreamCertificateContext? own)
     {
-        SslStreamCertificateContext context = _context;
+        SslStreamCertificateContext context = Context;
         if (_others.Length > 0 && !Covers(context, host))
-            context = _others.Select(other => other._context).FirstOrDefault(other => Covers(other, host), context);
+            context = _others.Select(other => other.Context).FirstOrDefault(other => Covers(other, host), context);
         return own is not null && !Covers(context, host) && Covers(own, host) ? own : context;
     }
 
     /// <summary>What the status says of it.</summary>
     public IEnumerable<string> Warnings(DateTimeOffset now)
     {
-        TimeSpan life = Ends - _context.TargetCertificate.NotBefore.ToUniversalTime();
+        TimeSpan life = Ends - Context.TargetCertificate.NotBefore.ToUniversalTime();
         if (Ends - now < (life / 6 < EndsSoon ? life / 6 : EndsSoon))
         {
             yield return $"its S3 certificate {(Ends < now ? "expired" : "expires")} on {Ends:yyyy-MM-dd}: replace {_files.Cert}";
+        }
+
+        if (_loaded.Omitted is { } subject)
+        {
+            yield return $"it does not send the certificate {subject} of {_files.Cert}, because that is too weak for OpenSSL, or "
+                + $"is outside the chain and {TlsEngines.Variable}=dotnet sends only one chain: remove it from the file";
         }
 
         foreach (string warning in _others.SelectMany(other => other.Warnings(now)))
@@ -61,9 +69,9 @@ internal sealed partial class PublicCertificate
             other.Renew(log);
         try
         {
-            string before = _context.TargetCertificate.Thumbprint;
-            _context = Load(_files);
-            if (_context.TargetCertificate.Thumbprint != before)
+            string before = Context.TargetCertificate.Thumbprint;
+            _loaded = Load(_files);
+            if (Context.TargetCertificate.Thumbprint != before)
                 LogRenewed(log, Ends);
         }
         catch (StartupException error)
@@ -76,16 +84,16 @@ internal sealed partial class PublicCertificate
     private static bool Covers(SslStreamCertificateContext context, string host)
         => Uri.CheckHostName(host) != UriHostNameType.Unknown && context.TargetCertificate.MatchesHostname(host);
 
-    private static SslStreamCertificateContext Load(CertificateFiles files)
+    private static Loaded Load(CertificateFiles files)
     {
         try
         {
             string text = PemText.Read(files.Cert);
             X509Certificate2Collection chain = PemText.Chain(text, files.Cert);
             X509Certificate2 leaf = PemText.WithKey(text, PemText.Read(files.Key), files.Cert, files.Key);
-            var context = SslStreamCertificateContext.Create(leaf, [.. chain.Skip(1)], offline: true);
+            SslStreamCertificateContext context = CertificateChains.ContextOf(leaf, chain);
             RequireUsable(context, files.Cert);
-            return context;
+            return new Loaded(context, CertificateChains.Omitted(context, chain, TlsEngines.Default).FirstOrDefault()?.Subject);
         }
         catch (Exception error) when (error is InvalidDataException or IOException or UnauthorizedAccessException)
         {
@@ -114,4 +122,6 @@ internal sealed partial class PublicCertificate
         Message = "The certificate files changed, but {Reason}. "
             + "The node keeps the old certificate, which expires on {Ends:yyyy-MM-dd}")]
     private static partial void LogRefused(ILogger log, string reason, DateTimeOffset ends);
+
+    private sealed record Loaded(SslStreamCertificateContext Context, string? Omitted);
 }

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using NATS.Client.Core;
 using NATS.NKeys;
 using Predastore.Host.Config;
@@ -49,8 +50,8 @@ internal static class NatsLogin
             ConfigureClientAuthentication = tls =>
             {
                 tls.ClientCertificateContext = certificate;
-                if (table.Ca is null)
-                    tls.CertificateChainPolicy = DefaultTrust.Policy();
+                tls.CertificateChainPolicy = (table.Ca is null ? DefaultTrust.Policy() : null)
+                    ?? new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck };
                 return ValueTask.CompletedTask;
             },
         };
@@ -91,8 +92,8 @@ internal static class NatsLogin
         => table is not { ClientCert: { } cert, ClientKey: { } key } ? null : Use("client_cert and client_key", () =>
         {
             string chain = PemText.Read(cert);
-            return SslStreamCertificateContext.Create(
-                PemText.WithKey(chain, PemText.Read(key), cert, key), PemText.Certificates(chain, cert), offline: true);
+            return CertificateChains.ContextOf(
+                PemText.WithKey(chain, PemText.Read(key), cert, key), PemText.Certificates(chain, cert));
         });
 
     private static T Use<T>(string name, Func<T> read)

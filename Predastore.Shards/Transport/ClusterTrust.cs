@@ -25,8 +25,7 @@ public sealed class ClusterTrust : IDisposable
     {
         _time = time;
         Node = node;
-        // Offline: no certificate is ever downloaded while a handshake waits.
-        _files = new Files(roots, own, intermediates, SslStreamCertificateContext.Create(own, intermediates, offline: true));
+        _files = new Files(roots, own, intermediates, CertificateChains.ContextOf(own, intermediates));
     }
 
     /// <summary>The node this certificate is bound to.</summary>

@@ -72,7 +72,7 @@ internal sealed unsafe class OpenSslContext() : SafeHandleZeroOrMinusOneIsInvali
         byte[] leaf = certificate.TargetCertificate.RawData;
         Require(SSL_CTX_use_certificate_ASN1(context, leaf.Length, leaf) == 1);
         context.UseKeyOf(certificate.TargetCertificate);
-        foreach (X509Certificate2 intermediate in certificate.IntermediateCertificates)
+        foreach (X509Certificate2 intermediate in CertificateChains.SentByOpenSsl(certificate))
             context.AddToChain(intermediate.RawData);
 
         // A session resumes only under the certificate that it began with.

@@ -125,6 +125,37 @@ public sealed class HttpsSpecs : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Engines))]
+    public async Task Chain_should_continue_past_a_root_that_this_host_trusts(TlsEngine engine)
+    {
+        using var roots = new X509Store(StoreName.Root, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
+        X509Certificate2 root = roots.Certificates.First(one => one.GetRSAPublicKey() is not null && one.NotAfter > DateTime.Now);
+        using RSA key = RSA.Create(2048), weak = RSA.Create(512);
+        X509Certificate2 leaf = Issue(Name("leaf"), Name("middle"), key, isCa: false).CopyWithPrivateKey(key);
+        X509Certificate2 middle = Issue(Name("middle"), root.SubjectName, key), other = Issue(Name("other"), Name("old"), key);
+        X509Certificate2 crossSigned = Issue(root.SubjectName, Name("old"), key, publicKey: root.PublicKey);
+        X509Certificate2Collection file = [leaf, crossSigned, other, middle];
+        SslStreamCertificateContext context = CertificateChains.ContextOf(leaf, file);
+        await StartAsync(engine, certificateFor: _ => context);
+
+        X509Certificate2[] omitted = engine == TlsEngine.OpenSsl ? [] : [other];
+        Assert.Equal(new[] { leaf, middle, crossSigned, other }.Except(omitted), await SentAsync());
+        Assert.Equal(omitted, CertificateChains.Omitted(context, file, engine));
+
+        file = [leaf, middle, Issue(root.SubjectName, Name("old"), weak)];
+        context = CertificateChains.ContextOf(leaf, file);
+        Assert.Equal([leaf, middle], await SentAsync());
+        Assert.Equal([file[2]], CertificateChains.Omitted(context, file, engine));
+
+        async Task<X509Certificate2[]> SentAsync()
+        {
+            X509Certificate2Collection sent = [];
+            sent.ImportFromPem(await OpenSslAsync("-ign_eof -showcerts -servername s3.test"));
+            return [.. sent];
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Engines))]
     public async Task Stalled_handshakes_and_plain_http_should_be_closed_and_counted(TlsEngine engine)
     {
         await StartAsync(engine, new S3Limits { Handshake = TimeSpan.FromMilliseconds(100) });
@@ -197,16 +228,21 @@ public sealed class HttpsSpecs : IAsyncLifetime
     private static SslStreamCertificateContext Chain(string name)
     {
         using var key = RSA.Create(2048);
-        return SslStreamCertificateContext.Create(Issue(name, "middle").CopyWithPrivateKey(key), [Issue("middle", "root")], true);
+        X509Certificate2 leaf = Issue(Name(name), Name("middle"), key, isCa: false).CopyWithPrivateKey(key);
+        return CertificateChains.ContextOf(leaf, [Issue(Name("middle"), Name("root"), key)]);
+    }
 
-        X509Certificate2 Issue(string subject, string issuer)
-        {
-            var request = new CertificateRequest($"CN={subject}", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
-            request.CertificateExtensions.Add(new X509BasicConstraintsExtension(subject != name, false, 0, true));
-            var signer = X509SignatureGenerator.CreateForRSA(key, RSASignaturePadding.Pkcs1);
-            DateTimeOffset now = DateTimeOffset.UtcNow;
-            return request.Create(new X500DistinguishedName($"CN={issuer}"), signer, now.AddDays(-1), now.AddDays(1), [1]);
-        }
+    private static X500DistinguishedName Name(string common) => new($"CN={common}");
+
+    // The order of a chain depends on names, so one key can sign everything.
+    private static X509Certificate2 Issue(
+        X500DistinguishedName subject, X500DistinguishedName issuer, RSA key, bool isCa = true, PublicKey? publicKey = null)
+    {
+        var request = new CertificateRequest(subject, publicKey ?? new PublicKey(key), HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isCa, false, 0, true));
+        var signer = X509SignatureGenerator.CreateForRSA(key, RSASignaturePadding.Pkcs1);
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        return request.Create(issuer, signer, now.AddDays(-1), now.AddDays(1), [1, .. RandomNumberGenerator.GetBytes(8)]);
     }
 
     private static async Task<string> ReadToEndAsync(Stream stream)
