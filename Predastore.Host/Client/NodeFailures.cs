@@ -20,7 +20,8 @@ internal sealed class NodeFailures(StatusTarget target)
             return;
         _denial = body.IndexOf("<Code>RequestTimeTooSkewed<"u8) >= 0
             ? "the clocks of this machine and the node differ too much; synchronize them"
-            : ReasonOf(body) ?? $"the access key {target.Credentials.AccessKeyId} is not an admin key, or its secret or the "
+            : ReasonOf(body) ?? target.DenialHint
+                ?? $"the access key {target.Credentials.AccessKeyId} is not an admin key, or its secret or the "
                 + $"region {target.Region} is wrong";
     }
 

@@ -24,6 +24,9 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
     /// <summary>The token header of temporary credentials; empty for a long-term key.</summary>
     public IReadOnlyList<(string Name, string Value)> SessionHeaders { get; init; } = [];
 
+    /// <summary>A likely reason if the nodes reject <see cref="Credentials"/>; null if none is known.</summary>
+    public string? DenialHint { get; private init; }
+
     /// <exception cref="StartupException">Something is missing; one line.</exception>
     public static StatusTarget Resolve(
         ClusterFile? file, string? endpoint, string? ca, Func<string, string?> environment, bool allowsHttp = false)
@@ -52,6 +55,7 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
         return new StatusTarget(endpoints, caFile, region, credentials)
         {
             TrustsSystem = file?.S3.Certificate is not null,
+            DenialHint = root?.Ambiguity,
             SessionHeaders = token.Length > 0 ? [("x-amz-security-token", token)] : [],
         };
     }

@@ -33,6 +33,12 @@ internal sealed partial class EnvironmentFile(
             + "put a comment on a line of its own, or quote the value"
         : null;
 
+    /// <summary>Says where systemd would give a unit another value from this file; null if it would not.</summary>
+    public string? EscapeIn(string name) => values.GetValueOrDefault(name) is { HasEscape: true } entry
+        ? $"{path}:{entry.Line}: systemd removes backslashes and inner quotes from {name}, but s3d keeps them; "
+            + "write the value that the server uses in single quotes"
+        : null;
+
     /// <summary>Looks up a variable in the file, and then in the process.</summary>
     public string? Find(string name) => values.GetValueOrDefault(name)?.Value ?? environment(name);
 
@@ -85,7 +91,9 @@ internal sealed partial class EnvironmentFile(
                 line = JoinContinued(lines, ref at);
             if (Assignment().Match(line) is not { Success: true, Groups: var parts } || line.Contains('\0'))
                 throw new TextFileException(number, "write the line as NAME=value or NAME=\"value\", or begin it with #");
-            found[parts["name"].Value] = new(parts["value"].Value, number, !parts["q"].Success && Comment().IsMatch(line));
+            (string quote, string value) = (parts["q"].Value, parts["value"].Value);
+            bool hasEscape = (quote is not "'" && value.Contains('\\')) || (quote is [var inner] && value.Contains(inner));
+            found[parts["name"].Value] = new(value, number, quote is "" && Comment().IsMatch(line), hasEscape);
         }
 
         return found;
@@ -118,5 +126,6 @@ internal sealed partial class EnvironmentFile(
 
     /// <summary>A value and the line on which it begins.</summary>
     /// <param name="HasComment">True if a shell would read its end as a comment.</param>
-    internal sealed record Entry(string Value, int Line, bool HasComment);
+    /// <param name="HasEscape">True if it has a backslash or a quote that systemd may not take literally.</param>
+    internal sealed record Entry(string Value, int Line, bool HasComment, bool HasEscape);
 }

@@ -21,6 +21,9 @@ internal sealed record RootKey(string Id, string Secret, string Source)
     private static readonly string[] KnownSecrets =
         ["minioadmin", "minio123", "miniosecret", "minio-secret-key", "password", "12345678", ClusterFileRules.KnownSecret];
 
+    /// <summary>Why a server that reads the same environment file may have another key; null for no reason.</summary>
+    public string? Ambiguity { get; private init; }
+
     /// <summary>True if anybody could guess the secret.</summary>
     public bool IsWellKnown => Secret == Id || KnownSecrets.Contains(Secret, StringComparer.OrdinalIgnoreCase);
 
@@ -51,7 +54,7 @@ internal sealed record RootKey(string Id, string Secret, string Source)
             if (!IsId(id))
                 throw Wrong(file?.CommentIn(idName) ?? $"{idName} {IdRule}");
             return secret.Length is >= 8 and <= 128
-                ? new RootKey(id, secret, idName)
+                ? new RootKey(id, secret, idName) { Ambiguity = file?.EscapeIn(idName) ?? file?.EscapeIn(secretName) }
                 : throw Wrong($"{secretName} has {secret.Length} characters; it must have 8 to 128");
         }
 

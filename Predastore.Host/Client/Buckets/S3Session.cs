@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Predastore.Host.Config;
 using Predastore.Http.Outbound;
 
 namespace Predastore.Host.Client.Buckets;
@@ -39,6 +40,9 @@ internal sealed class S3Session(StatusTarget target, TimeProvider time, Cancella
                 try
                 {
                     S3Response response = await SendOnceAsync(method, uri, Encoding.UTF8.GetBytes(body), headers);
+                    if (response is { Status: 403, ErrorCode: "SignatureDoesNotMatch" or "InvalidAccessKeyId" }
+                        && target.DenialHint is { } hint)
+                        throw new StartupException($"access denied: {hint}", ExitCode.Unreachable);
                     if (response.Status < 500)
                         return response;
                     failures.Add($"{uri.Authority}: {response.Problem}");

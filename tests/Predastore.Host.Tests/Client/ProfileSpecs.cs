@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using Predastore.Host.Client;
 using Predastore.Host.Client.Profiles;
 using Predastore.Host.Commands;
@@ -94,6 +95,25 @@ public sealed class ProfileSpecs : IDisposable
     [InlineData("MINIO_OPTS=\"--quiet --address :9100\"")]
     public void Environment_file_should_give_the_address_of_its_server(string line)
         => Assert.Equal(9100, Resolve($"{Root} MINIO_CONFIG_ENV_FILE={_home.Write("env", line)}", "").Endpoints[0].Port);
+
+    [Theory]
+    [InlineData("\"long\\$secret\"", true)]
+    [InlineData("\"long\\\"secret\"", true)]
+    [InlineData("long\\#secret", true)]
+    [InlineData("'long'\\''secret'", true)]
+    [InlineData("\"long\"\"secret\"", true)]
+    [InlineData("'long\\$\"secret'", false)]
+    [InlineData("\"long$secret's\"", false)]
+    public void Denial_should_name_a_password_that_systemd_reads_differently(string value, bool differs)
+    {
+        string file = _home.Write("env", $"MINIO_ROOT_USER=admin\nMINIO_ROOT_PASSWORD={value}\n");
+        var failures = new NodeFailures(Resolve($"MINIO_CONFIG_ENV_FILE={file}", ""));
+
+        failures.Inspect(HttpStatusCode.Forbidden, []);
+
+        Assert.Contains(differs ? "env:2: systemd removes backslashes" : "its secret or the region", failures.ToError().Message);
+        Assert.DoesNotContain("long", failures.ToError().Message);
+    }
 
     [Fact]
     public async Task Profile_should_be_saved_privately_listed_without_its_secret_and_removed()
