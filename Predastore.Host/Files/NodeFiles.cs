@@ -1,4 +1,5 @@
 using Predastore.Host.Config;
+using Predastore.Http.Minio.Volume;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Transport;
@@ -40,7 +41,10 @@ internal static class NodeFiles
     public static IEnumerable<string> WarningsOf(NodeOptions node)
         => node.MasterKeyFiles.Append(node.Tls?.KeyFile).OfType<string>().Where(UnixModes.AreIgnoredFor).Select(file =>
             $"other users can read the key {file}, because its file system has no Unix permissions; "
-                + "keep it on another file system");
+                + "keep it on another file system")
+            .Concat(MinioBucketsAround(node).Select(bucket =>
+                $"MinIO lists {bucket} as a bucket, and deleting that bucket erases data of this store; "
+                + "move the data to a directory whose name begins with a dot, or remove .minio.sys if MinIO is gone"));
 
     /// <summary>Reads the master keys, and returns their ids.</summary>
     /// <exception cref="StartupException">A file is missing, open to others or no key.</exception>
@@ -56,4 +60,8 @@ internal static class NodeFiles
             throw new StartupException(e.Message);
         }
     }
+
+    private static IEnumerable<string> MinioBucketsAround(NodeOptions node)
+        => node.Storages.Select(storage => storage.Folder).Append(node.Db?.Folder).Append(node.NodeFolder).OfType<string>()
+            .Select(folder => DiskThread.AnswerOr(null, () => MinioVolume.FindBucketAround(folder))).OfType<string>().Distinct();
 }

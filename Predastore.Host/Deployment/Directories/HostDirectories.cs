@@ -42,7 +42,7 @@ internal sealed record HostDirectories(IReadOnlyList<FoundDirectory> Data, Found
     {
         FoundDirectory[] found = FoundDirectory.ReadAll(
             [.. data.Append(metadata).OfType<string>().Distinct()], probes,
-            path => StoreFolders.RequireUsable(path, allowsOtherFiles || !data.Contains(path), path == importedVolume));
+            path => StoreFolders.RequireUsable(path, allowsOtherFiles || !data.Contains(path), importedVolume));
 
         // A store that already keeps its metadata under a second path of a data directory must go on starting.
         DirectoryAliases.Refuse(found

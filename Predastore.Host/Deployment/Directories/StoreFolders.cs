@@ -42,10 +42,19 @@ internal static partial class StoreFolders
             .Where(name => ResourceName.IsValidBucket(name) && IsEmptyFolder(Path.Combine(folder, name))),
     ];
 
-    public static void RequireUsable(string folder, bool allowsOtherFiles = false, bool isImported = false)
+    public static void RequireUsable(string folder, bool allowsOtherFiles = false, string? importedVolume = null)
     {
         if (File.Exists(folder))
             throw new StartupException($"{folder} is a file; specify a data directory");
+
+        // A store that is already there must still start, and gets a warning.
+        if (folder != importedVolume && !Directory.Exists(Path.Combine(folder, Own))
+            && MinioVolume.FindBucketAround(folder) is { } bucket)
+        {
+            throw new StartupException($"{bucket} would be a bucket of MinIO, and deleting that bucket would erase this store; "
+                + $"specify {Path.Join(Path.GetDirectoryName(bucket), ".predastore")}, which MinIO ignores, or another drive");
+        }
+
         if (!Directory.Exists(folder))
             return;
         try
@@ -53,7 +62,9 @@ internal static partial class StoreFolders
             string[] entries = [.. Directory.EnumerateFileSystemEntries(folder).Select(entry => Path.GetFileName(entry))];
             if (entries.Contains(Own))
                 _ = Directory.GetFileSystemEntries(Path.Combine(folder, Own));
-            else if (!isImported && (!allowsOtherFiles || entries.Contains(".minio.sys")))
+            else if (folder != importedVolume && MinioVolume.IsIn(folder))
+                throw new StartupException(AdviceForMinio(folder, importedVolume));
+            else if (folder != importedVolume && !allowsOtherFiles)
                 RequireUnused(folder, [.. entries.Except(BucketsIn(folder)).Order(StringComparer.Ordinal)]);
         }
         catch (UnauthorizedAccessException)
@@ -68,16 +79,15 @@ internal static partial class StoreFolders
         : $"user {UserId()} has no permission to use {folder}; run 'chown -R {UserId()} {folder}' as root, "
             + "or run s3d as the owner of the directory (in a container: the image with the tag 'root')");
 
+    // The format decides first, so that the advice is never an import that would be refused.
+    private static string AdviceForMinio(string folder, string? importedVolume) => new MinioVolume(folder).WhyNotImportable()
+        ?? $"{folder} contains MinIO data, which s3d has not touched; " + (importedVolume is null
+            ? $"to import it, stop MinIO and run 's3d server' with {MinioImportStart.Flag} {folder} or "
+                + $"{MinioImportStart.Variable}={folder}, or else {MinioVolumeException.MigrateOnline}"
+            : $"the import takes only {importedVolume}, so omit this directory, and use 's3d admin migrate' for it");
+
     private static void RequireUnused(string folder, string[] entries)
     {
-        if (entries.Contains(".minio.sys"))
-        {
-            throw new StartupException(
-                $"{folder} contains MinIO data, which s3d has not touched; to import it, stop MinIO and run 's3d server' with "
-                + $"{MinioImportStart.Flag} {folder} or {MinioImportStart.Variable}={folder}, or else "
-                + MinioVolumeException.MigrateOnline);
-        }
-
         if (Array.Find(entries, name => !StrayFiles.IsStray(name)) is { } foreign)
             throw new StartupException(
                 $"{folder} contains {foreign}, which does not belong to this store, so nothing was changed; "

@@ -17,7 +17,7 @@ namespace Predastore.Http.Minio.Volume;
 public sealed class MinioVolume(string root)
 {
     private const string SystemName = ".minio.sys";
-    private const int SystemObjectBytesMax = 16 << 20;
+    private const int SystemObjectBytesMax = 16 << 20, LinksMax = 8;
 
     /// <summary>The absolute path.</summary>
     public string Root => root;
@@ -29,6 +29,29 @@ public sealed class MinioVolume(string root)
 
     /// <summary>True if any kind of MinIO has used the directory.</summary>
     public static bool IsIn(string directory) => Directory.Exists(Path.Join(directory, SystemName));
+
+    /// <summary>
+    /// The directory at or above an absolute path that a MinIO on that drive would list as a bucket; null if there is none.
+    /// Neither directory need exist.
+    /// </summary>
+    /// <exception cref="IOException">A symbolic link cannot be resolved.</exception>
+    public static string? FindBucketAround(string path) => FindBucketAround(path, LinksMax);
+
+    /// <summary>Why the kind of this MinIO directory cannot be imported, and what to do instead; null if it can.</summary>
+    public string? WhyNotImportable()
+    {
+        if (!File.Exists(SystemPath("format.json")))
+            return $"{root} contains MinIO data without a readable format.json; {MinioVolumeException.MigrateOnline}";
+        try
+        {
+            ReadId();
+            return null;
+        }
+        catch (MinioVolumeException error)
+        {
+            return error.Message;
+        }
+    }
 
     internal string SystemPath(string name) => Path.Join(root, SystemName, name);
 
@@ -76,6 +99,20 @@ public sealed class MinioVolume(string root)
         foreach (ReadOnlyMemory<byte> piece in XlBlocks.Read(directory, version, 0, version.Size))
             content.Write(piece.Span);
         return content.ToArray();
+    }
+
+    private static string? FindBucketAround(string path, int linksLeft)
+    {
+        for (var directory = new DirectoryInfo(path); directory.Parent is { } parent; directory = parent)
+        {
+            if (IsBucketName(directory.Name) && IsIn(parent.FullName))
+                return directory.FullName;
+            if (linksLeft > 0 && directory.LinkTarget is not null
+                && FindBucketAround(directory.ResolveLinkTarget(returnFinalTarget: true)!.FullName, linksLeft - 1) is { } bucket)
+                return bucket;
+        }
+
+        return null;
     }
 
     private static bool IsBucketName(string name) => char.IsAsciiLetterOrDigit(name[0]) && !StrayFiles.IsStray(name);

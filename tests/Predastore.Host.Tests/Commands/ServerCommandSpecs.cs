@@ -18,6 +18,15 @@ public sealed class ServerCommandSpecs : IDisposable
     [InlineData("minio", "", "s3d admin migrate")]
     [InlineData("new", "S3D_IMPORT_MINIO=/none", "/none/.minio.sys/format.json does not exist")]
     [InlineData("minio/new --import-minio minio", "", "would be a bucket of MinIO")]
+    [InlineData("minio/store", "", "minio/.predastore, which MinIO ignores")]
+    [InlineData("minio/photos/below/store", "", "minio/photos would be a bucket of MinIO")]
+    [InlineData("link/store", "", "minio/photos would be a bucket of MinIO")]
+    [InlineData("new --metadata-dir minio/ssd", "", "would be a bucket of MinIO")]
+    [InlineData("new --index-dir minio/ssd", "", "would be a bucket of MinIO")]
+    [InlineData("single", "", "run 's3d server' with --import-minio")]
+    [InlineData("drive{1...2}", "", "one of several drives of a MinIO, which cannot be imported; start s3d on an empty")]
+    [InlineData("drive{1...2} --import-minio drive1", "", "one of several drives")]
+    [InlineData("drive1 single --import-minio drive1", "", "omit this directory")]
     [InlineData("other", "", "contains PG_VERSION")]
     [InlineData("new new", "", "twice")]
     [InlineData("new --peer-port=7000", "", "opens no ports")]
@@ -54,6 +63,14 @@ public sealed class ServerCommandSpecs : IDisposable
     {
         _temp.Write("file", "");
         Directory.CreateDirectory(_temp["minio/.minio.sys"]);
+        Directory.CreateSymbolicLink(_temp["link"], Directory.CreateDirectory(_temp["minio/photos"]).FullName);
+        foreach ((string drive, string set) in new[] { ("single", "'a'"), ("drive1", "'a','b'"), ("drive2", "'a','b'") })
+        {
+            Directory.CreateDirectory(_temp[$"{drive}/.minio.sys"]);
+            string format = $"{{'format':'xl','id':'{Guid.Empty}','xl':{{'sets':[[{set}]]}}}}";
+            _temp.Write($"{drive}/.minio.sys/format.json", format.Replace('\'', '"'));
+        }
+
         Directory.CreateDirectory(_temp["other"]);
         _temp.Write("other/PG_VERSION", "15");
         _temp.Write("other/private.key", "");
@@ -61,6 +78,20 @@ public sealed class ServerCommandSpecs : IDisposable
             _variables[pair[0]] = pair[1];
 
         Assert.Contains(why, await RefusalAsync(words));
+    }
+
+    [Fact]
+    public async Task Store_that_is_already_a_bucket_of_MinIO_should_start_with_a_warning()
+    {
+        Directory.CreateDirectory(_temp["d1"]);
+        Directory.CreateDirectory(_temp["d2/.minio.sys"]);
+        await StartAsync("d1/store d2/.predastore");
+        Assert.DoesNotContain("as a bucket", _said);
+
+        Directory.CreateDirectory(_temp["d1/.minio.sys"]);
+        await StartAsync("d1/store d2/.predastore");
+
+        Assert.Contains($"MinIO lists {_temp["d1/store"]} as a bucket", _said);
     }
 
     [Fact]
