@@ -188,7 +188,9 @@ public static class CommandLevel
         .. row.Documents.Keys.Select(DocumentLevels.OfIdentity),
     ]);
 
-    private static uint Of(IdentityType kind) => From(Feature.Sites, kind == IdentityType.IdentitySiteKey);
+    private static uint Of(IdentityType kind) => Highest(
+        From(Feature.Sites, kind == IdentityType.IdentitySiteKey),
+        From(Feature.ImportRecords, kind == IdentityType.IdentityImportRecord));
 
     private static uint Of(UploadRow? upload) => upload is null ? 1 : Highest(
         From(Feature.InnerSeals, upload.InnerSeal is not null),

@@ -290,6 +290,9 @@ public static class Feature
     /// <summary>Objects and parts may be compressed.</summary>
     public const uint Compression = 5;
 
+    /// <summary>Imports record the identities that they create, so that a repeated import restores no removed one.</summary>
+    public const uint ImportRecords = 6;
+
     /// <summary>The state machine refuses a delayed change of something that has changed since.</summary>
     public const uint Fencing = 6;
 

@@ -107,6 +107,7 @@ public sealed partial class MetadataQueries
         {
             IdentityType.IdentityKey => "access key",
             IdentityType.IdentityEncryptionKey => "encryption key",
+            IdentityType.IdentityImportRecord => "import record",
             IdentityType.IdentitySiteKey => "key of",
             _ when !Enum.IsDefined(row.Kind) => "identity",
             _ => row.Kind.ToString()["Identity".Length..].ToLowerInvariant(),

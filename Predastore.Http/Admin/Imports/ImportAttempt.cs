@@ -10,13 +10,15 @@ using Predastore.Http.PolicyRows;
 namespace Predastore.Http.Admin.Imports;
 
 /// <summary>One try to take items over: it compares each with what is there, and writes what is new or to be replaced.</summary>
-internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, IdentityRow? ldap)
+internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, bool restoresRemoved, IdentityRow? ldap)
 {
     private const string Unconfirmed = "not yet confirmed by the directory";
 
     private readonly Dictionary<(IdentityType Kind, string Folded), IdentityRow> _named = [];
     private readonly Dictionary<string, IdentityRow> _keys = new(StringComparer.Ordinal);
     private readonly AdminIdentities _administrators = new(call);
+    private readonly ImportRecords _records = new(call);
+    private readonly HashSet<(IdentityType Kind, string Name)> _wanted = [];
 
     public async Task<IReadOnlyList<ImportResult>> RunAsync(IReadOnlyList<ImportedItem> items)
     {
@@ -31,6 +33,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
         await LoadAsync(IdentityType.IdentityUser, items.Select(item => item switch { ImportedUser => item.Name, ImportedKey key => key.User, _ => null }).OfType<string>());
         foreach (IdentityRow key in await call.FindAsync(IdentityType.IdentityKey, items.OfType<ImportedKey>().Select(key => key.Name)))
             _keys[key.Id] = key;
+        await _records.LoadAsync(_wanted.Concat(items.Select(item => (ImportRecords.KindOf(item), item.Name))));
 
         var results = new List<ImportResult>();
         foreach (ImportedItem item in items)
@@ -38,6 +41,8 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
             try
             {
                 results.Add(await TakeAsync(item));
+                if (!dryRun && results[^1].Outcome != ImportOutcome.Differs && !IsEmptyMapping(item))
+                    _records.Add(item);
             }
             catch (IamError error)
             {
@@ -48,8 +53,13 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
         return results;
     }
 
+    // Such as a directory user who only owns keys. A later import may bring the first policies.
+    private static bool IsEmptyMapping(ImportedItem item)
+        => DirectoryNames.IsName(item.Name) && item is ImportedUser { Policies: [] } or ImportedGroup { Policies: [] };
+
     private async Task LoadAsync(IdentityType kind, IEnumerable<string> names)
     {
+        _wanted.UnionWith(names.Select(name => (kind, name)));
         foreach (IdentityRow row in await call.PeekAsync(kind, names))
             _named[(kind, row.Folded)] = row;
     }
@@ -99,6 +109,8 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
 
         // A sign-in creates a row without policies, which must not keep a Deny of the source out.
         bool isUnmapped = old is null or { Policies.Count: 0, Directory.HadPolicies: false };
+        if (isUnmapped)
+            RequireNotRemoved(kind, item.Name);
         try
         {
             row.Policies.Clear();
@@ -196,6 +208,8 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
 
     private ImportResult Settle(ImportedItem item, IdentityRow? old, string? difference, Func<IdentityRow> write)
     {
+        if (old is null)
+            RequireNotRemoved(ImportRecords.KindOf(item), item.Name);
         if (old is not null && difference is null)
             return ImportResult.Of(item, ImportOutcome.Same);
         if (old is not null && !replace)
@@ -227,7 +241,23 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, Ide
 
     // A dry run has not made what an item refers to. A real one must not leave out a policy that may deny something.
     private string[] Ids(IdentityType kind, IEnumerable<string> names)
-        => [.. names.Select(name => Find(kind, name)?.Id ?? (dryRun ? $"new {name}" : throw IamError.NoSuchEntity($"The {Arns.NameOf(kind)} {name}"))).Distinct()];
+        => [.. names.Select(name => Find(kind, name)?.Id ?? IdOfMissing(kind, name)).Distinct()];
+
+    private string IdOfMissing(IdentityType kind, string name)
+    {
+        RequireNotRemoved(kind, name);
+        return dryRun ? $"new {name}" : throw IamError.NoSuchEntity($"The {Arns.NameOf(kind)} {name}");
+    }
+
+    // Call it only for an identity that does not exist.
+    private void RequireNotRemoved(IdentityType kind, string name)
+    {
+        if (!restoresRemoved && _records.Has(kind, name))
+        {
+            throw IamError.Invalid(
+                $"The {Arns.NameOf(kind)} {name} was removed from this store after an earlier import. --replace restores it.");
+        }
+    }
 
     private async Task<string> TellAsync(IdentityType kind, string what, IEnumerable<string> ids, IReadOnlyList<string> names)
     {

@@ -25,6 +25,9 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
     private readonly IamApi _api = new(gate);
     private readonly AdminRows _rows = new(gate, Feature.Identities, "identities");
 
+    /// <summary>True if an import also creates the identities that were removed after an earlier import.</summary>
+    internal bool RestoresRemoved { get; init; }
+
     /// <summary>The actions that <c>identity/read</c> and <c>identity/change</c> accept besides those of the IAM API.</summary>
     public static IReadOnlyList<string> AdminOnlyActions => AdminOnly.Keys;
 
@@ -104,7 +107,8 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
         string account = asked.Account ?? firstAccount;
         await _rows.RequireAccountAsync(account, cancel);
         var import = new IdentityImport(
-            _api, CallerOf(admin, account) with { CopiesPolicies = true }, asked.DryRun, asked.Replace);
+            _api, CallerOf(admin, account) with { CopiesPolicies = true }, asked.DryRun, asked.Replace,
+            asked.Replace || RestoresRemoved);
         var buckets = new BucketImport(gate, account, asked.DryRun, asked.Replace);
         await _api.RequireLevelAsync(cancel);
         List<ImportResult> results = [.. await import.RunAsync([.. asked.Items.Where(item => item is not ImportedBucket)], cancel)];

@@ -111,8 +111,9 @@ internal sealed class VolumeMigrations(Gate gate, string account)
             : loss.Reason.Replace("the archive", "the volume", StringComparison.Ordinal),
     };
 
+    // An administrator removes an identity of the same name precisely to let that of the volume in.
     private Task<List<ImportResult>> ImportIdentitiesAsync(MinioImport import, bool dryRun, CancellationToken cancel)
-        => new IdentityAdmin(gate, account).ImportAllAsync(
+        => new IdentityAdmin(gate, account) { RestoresRemoved = true }.ImportAllAsync(
             new() { Items = [.. import.Items.Where(item => item is not ImportedBucket)], DryRun = dryRun }, Caller, cancel);
 
     private async Task<List<ImportResult>> CreateBucketAsync(ImportedBucket bucket, CancellationToken cancel)

@@ -150,6 +150,25 @@ public sealed class LdapImportSpecs : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Repeated_import_should_not_restore_the_mapping_of_a_removed_user(bool hasReturned)
+    {
+        await ConfigureAsync();
+        await ImportAsync();
+        await _iam.AdminAsync("RemoveUser", ("UserName", "ldap:alice"));
+
+        // Like a sign-in, this creates a new row without policies.
+        if (hasReturned)
+            await _iam.Door.McAsync("PUT idp/ldap/add-service-account", "{'targetUser':'alice'}");
+
+        Assert.Matches("user ldap:\\S+ Lost .* was removed", await ImportAsync());
+        Assert.Equal("403 InvalidAccessKeyId", await _iam.S3Async(Alice, "GET", "/"));
+        await ImportAsync(replace: true);
+        Assert.Equal("200", await _iam.S3Async(Alice, "GET", "/"));
+    }
+
+    [Theory]
     [InlineData("'ldap:username':'alice'")]
     [InlineData("'aws:username':'ALICE'")]
     [InlineData("'aws:principaltype':'AssumedRole'")]

@@ -72,6 +72,46 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
     }
 
     [Fact]
+    public async Task What_was_removed_should_come_back_only_with_replace()
+    {
+        Fill("gone-");
+        await ImportAsync();
+        await door.AdminAsync("RemoveKey", ("AccessKeyId", "gone-root-key"));
+        await door.Door.McAsync("DELETE remove-user?accessKey=gone-alice");
+        await door.AdminAsync("RemoveGroup", ("GroupName", "gone-dev"));
+        await door.Door.McAsync("DELETE remove-canned-policy?name=gone-rw");
+
+        foreach (bool dryRun in new[] { true, false })
+        {
+            ImportResult[] others = [.. (await ImportAsync(dryRun)).Where(result => result.Outcome != ImportOutcome.Same)];
+            Assert.Equal(
+                ["group gone-dev", "key gone-alice", "key gone-reader", "key gone-root-key", "policy gone-rw", "user gone-alice"],
+                others.Select(result => $"{result.Kind} {result.Name}").Order(StringComparer.Ordinal));
+            Assert.All(others, result => Assert.Matches("^Lost .* was removed .*--replace", $"{result.Outcome} {result.Reason}"));
+        }
+
+        Assert.Equal("403 InvalidAccessKeyId", await S3Async("gone-root-key", "GET", "/gone-photos"));
+        await ImportAsync(replace: true);
+        Assert.Equal("200", await S3Async("gone-root-key", "GET", "/gone-photos"));
+        Assert.Equal("200", await S3Async("gone-alice", "GET", "/gone-photos"));
+    }
+
+    [Fact]
+    public async Task Import_should_record_nothing_before_the_upgrade_is_finished()
+    {
+        await using WireDoor older = await WireDoor.StartAsync();
+        older.Store.FeatureLevel = Feature.ImportRecords - 1;
+        var request = new ImportRequest { Items = [new ImportedUser { Name = "early" }] };
+
+        ImportAnswer answer =
+            await new IdentityAdmin(older.Gate, WireDoor.Main.Account.Id).Actions().AskAsync(IdentityActions.Import, request);
+
+        var records = new ListIdentities { Kind = IdentityType.IdentityImportRecord, AllAccounts = true };
+        Assert.Equal(ImportOutcome.Made, answer.Results.Single().Outcome);
+        Assert.Empty((await older.Store.QueryAsync(new Query { ListIdentities = records }, default)).Identities);
+    }
+
+    [Fact]
     public async Task What_cannot_be_taken_should_be_told_and_stop_nothing_else()
     {
         ImportedItem[] items =
