@@ -20,6 +20,7 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
     private const int ReportEntriesMax = 1000, KeysMax = 1000, RequestsAtOnce = 8;
 
     private readonly MigrationRecords _records = new(gate);
+    private readonly UnmigratedBuckets _unmigrated = new(gate);
 
     private long NowMs => gate.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -161,9 +162,7 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
                 .ListAsync(migration.Bucket, "", migration.Cursor, null, KeysMax, cancel)),
             "No bucket was cut over, because clients would get 503 for keys that cannot be listed. --force cuts over anyway.");
 
-        List<string> warnings = [];
-        if (await UnmigratedBucketsWarningAsync(new RemoteBuckets(store.Connection), remote, cancel) is { } warning)
-            warnings.Add(warning);
+        List<string> warnings = [.. await _unmigrated.WarningsAsync(migrations, cancel)];
         warnings.AddRange(await StaleKeyWarningsAsync(settings, buckets[0], cancel));
         foreach ((string name, Dictionary<string, string> state) in buckets.Zip(states))
         {
@@ -192,30 +191,12 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
         }
     }
 
-    private async Task<string?> UnmigratedBucketsWarningAsync(RemoteBuckets source, string remote, CancellationToken cancel)
-    {
-        try
-        {
-            IEnumerable<string> migrated =
-                (await _records.SelectAsync(remote, null, cancel)).Where(migration => !migration.Cancelled)
-                    .Select(migration => migration.Bucket);
-            string[] others = [.. (await source.ListAsync(cancel)).Keys.Except(migrated)];
-            return others.Length == 0 ? null
-                : $"The source has buckets that are not being migrated: {RemoteResponse.QuoteAll(others)}. "
-                    + "'s3d admin migrate start' adds them.";
-        }
-        catch (RemoteStoreException error)
-        {
-            return $"The source may have buckets that are not being migrated. {error.Message}";
-        }
-    }
-
     private async Task<MigrationStatus> FinishAsync(MigrationFinish request, CancellationToken cancel)
     {
         await RequireResumedAsync(cancel);
         RequireLevel(request.AcceptMismatches, "--accept-mismatches");
-        MigrationRow[] running = [.. (await SelectForChangeAsync(request.Remote, request.Buckets, cancel))
-            .Where(RemoteMetadataRows.IsRunning)];
+        MigrationRow[] migrations = await SelectForChangeAsync(request.Remote, request.Buckets, cancel);
+        MigrationRow[] running = [.. migrations.Where(RemoteMetadataRows.IsRunning)];
         string[] copying = [.. running.Where(migration => migration.Move.Phase == MigrationPhase.Copying)
             .Select(migration => migration.Bucket)];
         if (copying.Length > 0)
@@ -233,7 +214,7 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
             await _records.ChangeAsync(finish, action, cancel);
         }
 
-        return await StatusAsync(request.Remote, request.Buckets, [], cancel);
+        return await StatusAsync(request.Remote, request.Buckets, await _unmigrated.WarningsAsync(migrations, cancel), cancel);
     }
 
     private async Task<MigrationStatus> CancelAsync(MigrationCancel request, CancellationToken cancel)
@@ -283,20 +264,22 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
         MigrationRow[] migrations = await _records.SelectAsync(request.Remote, request.Buckets, cancel);
         MigratedBucket[] buckets =
             request.After is null ? [.. migrations.Select(migration => MigrationViews.BucketOf(migration, NowMs))] : [];
+        string[] warnings = await _unmigrated.WarningsAsync(
+            migrations.Where(migration => request.After is null && migration is { Finish: true, Cancelled: false }), cancel);
         List<ReportLine> entries = [];
         foreach (MigrationRow migration in migrations
             .Where(row => row.Notes > 0 && string.CompareOrdinal(row.Bucket, first) >= 0))
         {
             if (entries.Count == ReportEntriesMax)
-                return new MigrationReport(buckets, entries, $"{migration.Bucket}:");
+                return new MigrationReport(buckets, entries, $"{migration.Bucket}:", warnings);
             ByteString after = ByteString.CopyFrom(migration.Bucket == first ? Convert.FromHexString(hex) : []);
             QueryResult page = await _records.ReadReportAsync(migration.Bucket, after, ReportEntriesMax - entries.Count, cancel);
             entries.AddRange(page.Moves?.Notes.Select(note => MigrationViews.EntryOf(migration.Bucket, note)) ?? []);
             if (page.Truncated)
                 return new MigrationReport(
-                    buckets, entries, $"{migration.Bucket}:{Convert.ToHexStringLower(page.NextCursor.Span)}");
+                    buckets, entries, $"{migration.Bucket}:{Convert.ToHexStringLower(page.NextCursor.Span)}", warnings);
         }
 
-        return new MigrationReport(buckets, entries, null);
+        return new MigrationReport(buckets, entries, null, warnings);
     }
 }

@@ -26,10 +26,10 @@ internal sealed class VerificationListing(RemoteStore store, string bucket)
         RemoteListing page = await store.ParseListingAsync(response, bucket, "", allowsMarker: true, cancel);
         return PageOf(page, cursor, page.Next is null ? "" : $"{(page.IsByMarker ? ByMarker : ByToken)}{page.Next.Key}");
 
-        Task<RemoteResponse> RequestAsync(bool useV1) => store.Connection.SendAsync(
+        Task<RemoteResponse> RequestAsync(bool useV1) => store.Health.ListAsync(
             CallOf("").With("list-type", useV1 ? null : "2")
                 .With(useV1 ? "marker" : "continuation-token", cursor.Length > 0 ? cursor[1..] : null),
-            cancel);
+            bucket, cancel);
     }
 
     /// <summary>
@@ -42,7 +42,7 @@ internal sealed class VerificationListing(RemoteStore store, string bucket)
         stack.RemoveRange(stack.Count - 3, 3);
         RemoteCall call = CallOf(prefix).With("versions").With("key-marker", OrNull(key)).With("version-id-marker", OrNull(id));
         RemoteListing page = await store.ParseListingAsync(
-            await store.Connection.SendAsync(call, cancel), bucket, prefix, false, cancel);
+            await store.Health.ListAsync(call, bucket, cancel), bucket, prefix, false, cancel);
         if (page.Next is { } next)
             stack.AddRange([prefix, next.Key, next.Version ?? ""]);
         if (page is { Next: not null, Versions: [.., { Key: var last }] })
@@ -65,8 +65,8 @@ internal sealed class VerificationListing(RemoteStore store, string bucket)
     // If a page ends inside "logs/", its marker skips them. This returns the prefixes of such keys: "logs." and "logs-".
     private async Task<IEnumerable<string>> SkippedPrefixesAsync(string directory, CancellationToken cancel)
     {
-        RemoteResponse response = await store.Connection.SendAsync(
-            CallOf(directory).With("versions").With("delimiter", "/"), cancel);
+        RemoteResponse response = await store.Health.ListAsync(
+            CallOf(directory).With("versions").With("delimiter", "/"), bucket, cancel);
         if (response is not { IsOk: true, Document: { Name: RemoteListing.OfVersions } root })
             throw store.Connection.Refusal(response, $"list the bucket {bucket} with a delimiter");
         try

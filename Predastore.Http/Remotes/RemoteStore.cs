@@ -24,9 +24,12 @@ public sealed partial class RemoteStore : IDisposable
 
     private RemoteStore? _currentOnly;
 
-    internal RemoteStore(RemoteConnection connection) => Connection = connection;
+    internal RemoteStore(RemoteConnection connection) => (Connection, Health) = (connection, new RemoteHealth(connection));
 
     internal RemoteConnection Connection { get; }
+
+    /// <summary>Every listing from which a key may be taken to be absent goes through this.</summary>
+    internal RemoteHealth Health { get; }
 
     /// <summary>True for the source of a migration, whose verification finds the keys that an unsorted listing skips.</summary>
     internal bool AllowsUnsortedListings { get; init; }
@@ -220,8 +223,8 @@ public sealed partial class RemoteStore : IDisposable
         if (!IsCurrentOnly && _hasVersions.GetValueOrDefault(bucket, true))
         {
             RemoteCall all = call.With("versions").With("key-marker", position.Markers?.Key ?? start);
-            RemoteResponse response = await Connection.SendAsync(
-                all.With("version-id-marker", position.Markers?.Version), cancel);
+            RemoteResponse response = await Health.ListAsync(
+                all.With("version-id-marker", position.Markers?.Version), bucket, cancel);
             if (response.Document?.Name == RemoteListing.OfVersions)
                 _hasVersions[bucket] = true;
             if (!response.IsUnsupported && response.Document?.Name != RemoteListing.OfObjects)
@@ -242,7 +245,7 @@ public sealed partial class RemoteStore : IDisposable
         }
 
         call = position.Markers is null ? call.With("start-after", start) : call.With("continuation-token", position.Markers.Key);
-        return await Connection.SendAsync(call.With("list-type", "2"), cancel);
+        return await Health.ListAsync(call.With("list-type", "2"), bucket, cancel);
     }
 
     // Prefix is the one sent to the store, which may be shorter than the caller's.

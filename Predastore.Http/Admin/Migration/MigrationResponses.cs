@@ -138,7 +138,9 @@ public sealed record KeysFound(long Found, IReadOnlyList<string> Missing);
 /// <summary>A page of the migration report.</summary>
 /// <param name="Buckets">On the first page only.</param>
 /// <param name="Next">Null on the last page.</param>
-public sealed record MigrationReport(IReadOnlyList<MigratedBucket> Buckets, IReadOnlyList<ReportLine> Lines, string? Next);
+/// <param name="Warnings">Buckets of the source that no migration covers. On the first page, after <c>move/finish</c>.</param>
+public sealed record MigrationReport(
+    IReadOnlyList<MigratedBucket> Buckets, IReadOnlyList<ReportLine> Lines, string? Next, IReadOnlyList<string>? Warnings = null);
 
 /// <summary>Something that was not migrated, or was changed by the migration.</summary>
 /// <param name="Kind">

@@ -60,9 +60,10 @@ internal sealed class OtherStore : IDisposable
     /// <param name="kms">False for no KMS key, so that MinIO stores its users unencrypted.</param>
     /// <param name="name">The name of the release in <c>scripts/clients.sh</c>.</param>
     /// <param name="more">Further environment variables.</param>
+    /// <param name="secondPool">The drives of a second server pool.</param>
     public static Task<OtherStore> MinioAsync(
         string? data = null, bool tls = false, bool isolated = false, string domain = "", bool kms = true, string name = "minio",
-        Dictionary<string, string>? more = null)
+        Dictionary<string, string>? more = null, string? secondPool = null)
     {
         string program = Program(name);
         return new OtherStore().StartedAsync(isolated, async store =>
@@ -71,6 +72,7 @@ internal sealed class OtherStore : IDisposable
             if (tls)
                 store.WriteCertificate();
             string[] words = ["server", "--certs-dir", store["certs"], "--address", $"{store.Host}:9000", data ?? store["data"]];
+            words = secondPool is null ? words : [.. words, secondPool];
             Dictionary<string, string> variables = new(more ?? [])
             {
                 ["MINIO_ROOT_USER"] = store.KeyId,

@@ -38,7 +38,10 @@ internal sealed class ScriptedStore : IDisposable
 
     public string Address => $"http://{_listener.LocalEndpoint}";
 
-    /// <summary>Method and target of each.</summary>
+    /// <summary>Responds to the health checks around listings. By default the store is healthy.</summary>
+    public Func<string, string?> AnswerProbe { get; set; } = _ => Error(404, "NoSuchKey");
+
+    /// <summary>Method and target of each, except health checks.</summary>
     public ConcurrentQueue<string> Requests { get; } = [];
 
     public static string Answer(int status, string body = "", params string[] headers)
@@ -73,8 +76,11 @@ internal sealed class ScriptedStore : IDisposable
             List<string> head = [];
             while (await reader.ReadLineAsync(ending) is { Length: > 0 } line)
                 head.Add(line);
-            Requests.Enqueue(head[0].Replace(" HTTP/1.1", "", StringComparison.Ordinal));
-            if (_answer(string.Join('\n', head)) is not { } answer)
+            bool isProbe = head[0].Contains(RemoteHealth.ProbePrefix, StringComparison.Ordinal)
+                || head[0].Contains("/minio/health/", StringComparison.Ordinal);
+            if (!isProbe)
+                Requests.Enqueue(head[0].Replace(" HTTP/1.1", "", StringComparison.Ordinal));
+            if ((isProbe ? AnswerProbe : _answer)(string.Join('\n', head)) is not { } answer)
                 await Task.Delay(Timeout.Infinite, ending);
             else
                 await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(answer), ending);

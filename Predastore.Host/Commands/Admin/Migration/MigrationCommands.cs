@@ -59,7 +59,7 @@ internal static class MigrationCommands
         List<ReportLine> lines = [.. report.Lines];
         for (MigrationReport page = report; page.Next is not null; lines.AddRange(page.Lines))
             page = await ask(first with { After = page.Next });
-        return new MigrationReport(report.Buckets, lines, null);
+        return report with { Lines = lines, Next = null };
     }
 
     private static Command Verb<T>(

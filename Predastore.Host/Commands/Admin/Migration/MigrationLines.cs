@@ -124,7 +124,9 @@ internal static class MigrationLines
         if (report.Buckets.Count == 0)
             to.WriteLine(None);
         else if (report.Lines.Count == 0 && report.Buckets.All(one => one.Phase == MigrationPhases.Done))
-            to.WriteLine("Everything was migrated.");
+            to.WriteLine(report.Warnings is [_, ..] ? "These buckets were migrated completely." : "Everything was migrated.");
+        foreach (string warning in report.Warnings ?? [])
+            to.WriteLine($"! {SafeText.Line(warning)}");
     }
 
     private static string NextStep(MigratedBucket[] open)
