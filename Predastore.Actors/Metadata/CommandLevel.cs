@@ -22,7 +22,8 @@ public static class CommandLevel
     internal static uint OfStatus(IdentityRow? row) => Highest(
         From(Feature.DisabledUsers, row is { Inactive: true, Kind: IdentityType.IdentityUser or IdentityType.IdentityGroup }),
         From(Feature.Administrators, row is { AffectsAdministration: true }),
-        From(Feature.Ldap, row is { Directory: not null } or { Ldap: not null }));
+        From(Feature.Ldap, row is { Directory: not null } or { Ldap: not null }),
+        From(Feature.ImportRecords, row is { Kind: IdentityType.IdentityImportRecord }));
 
     private static uint OfOperation(Command command, IReadOnlyDictionary<string, uint>? settings) => command.OpCase switch
     {

@@ -52,13 +52,11 @@ public sealed partial class SiteControl
             throw new SiteException($"--proxy needs feature level {Feature.RemoteOptions} on the standby. Upgrade it first.");
 
         // An older standby would refuse all settings.
-        if (view.ReportedLevel > 0 && await HasLevel5IdentityAsync(cancel).ConfigureAwait(false)
-            && await ContactAsync(() => context.CallAsync(view, standby, new SiteCall(), cancel))
-                .ConfigureAwait(false) is { FeatureLevel: < Feature.Administrators })
-        {
-            throw new SiteException(
-                $"The users and policies need feature level {Feature.Administrators} on the standby. Upgrade it first.");
-        }
+        if (view.ReportedLevel > 0 && await LevelOfIdentitiesAsync(cancel).ConfigureAwait(false) is var level
+            && level >= Feature.Administrators
+            && (await ContactAsync(() => context.CallAsync(view, standby, new SiteCall(), cancel)).ConfigureAwait(false))
+                .FeatureLevel < level)
+            throw new SiteException($"The users and policies need feature level {level} on the standby. Upgrade it first.");
 
         ReplicationKeyRow key = await IssueKeyAsync(cancel).ConfigureAwait(false);
         var offer = new SiteOffer { AllowsDifferences = allowsDifferences };
@@ -93,10 +91,11 @@ public sealed partial class SiteControl
             await AcceptDifferencesAsync(cancel).ConfigureAwait(false);
     }
 
-    private ValueTask<bool> HasLevel5IdentityAsync(CancellationToken cancel) => Enum.GetValues<IdentityType>().ToAsyncEnumerable()
+    private ValueTask<uint> LevelOfIdentitiesAsync(CancellationToken cancel) => Enum.GetValues<IdentityType>().ToAsyncEnumerable()
         .Select(kind => new Query { ListIdentities = new() { Kind = kind, AllAccounts = true } })
         .SelectMany(query => query.PagesAsync(next => context.Store.QueryAsync(next, cancel)))
-        .AnyAsync(page => page.Identities.Any(row => CommandLevel.OfStatus(row) >= Feature.Administrators), cancel);
+        .SelectMany(page => page.Identities.Select(CommandLevel.OfStatus))
+        .AggregateAsync(Feature.Sites, Math.Max, cancel);
 
     private static byte[] Random(int count)
     {

@@ -34,7 +34,7 @@ public partial class MetadataReader
     internal bool IsEmptySite() => Counters() is { Versions: 0, OpenUploads: 0, Rewind: null or { Rows: 0 } }
         && Migrations().TrueForAll(row => row.Move.Phase >= MigrationPhase.Sweeping)
         && Page([KeySchema.IdentityTable], [], 2).TrueForAll(row => row.Key[1] == (byte)IdentityType.IdentitySiteKey
-            || (row.Key[1] == (byte)IdentityType.IdentityImportRecord && Cluster()!.FeatureLevel >= Feature.ImportRecords)
+            || row.Key[1] == (byte)IdentityType.IdentityImportRecord
             || row.Key.AsSpan().SequenceEqual(KeySchema.Identity(IdentityType.IdentitySettings, StoreSettings.Id)));
 
     /// <summary>A setting as it is now.</summary>

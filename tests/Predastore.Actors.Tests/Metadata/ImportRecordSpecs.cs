@@ -17,6 +17,7 @@ public sealed class ImportRecordSpecs
         var record = new IdentityRow { Kind = IdentityType.IdentityImportRecord, Id = "hash", Folded = "hash" };
         var change = new Command { ChangeIdentities = new() { Account = "1", Puts = { record } } };
         Assert.Equal(Feature.ImportRecords, change.FeatureLevel = CommandLevel.Of(change));
+        Assert.Equal(Feature.ImportRecords, Setting.Of(record).Level);
 
         Assert.Equal(ResultCode.ResultOk, bench.Execute(change).Code);
 

@@ -18,6 +18,20 @@ public sealed class SiteLevelSpecs
     }
 
     [Fact]
+    public async Task Join_should_refuse_a_standby_that_cannot_store_the_import_records()
+    {
+        using var pair = new SitePair();
+        pair.Upgrade();
+        pair.West.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
+        pair.East.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
+        pair.East.Must(new Command { RaiseLevel = new() { Level = Feature.ImportRecords } });
+        var record = new IdentityRow { Kind = IdentityType.IdentityImportRecord, Id = "hash", Folded = "hash" };
+        pair.East.Must(new Command { ChangeIdentities = new() { Account = "imported", Puts = { record } } });
+
+        Assert.Contains("level 6 on the standby", (await Assert.ThrowsAsync<SiteException>(() => pair.JoinAsync())).Message);
+    }
+
+    [Fact]
     public async Task Admin_permissions_should_reach_only_a_standby_that_guards_them()
     {
         using var pair = new SitePair();
