@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Predastore.Host.Config;
 using Predastore.Shards;
 using Predastore.Shards.Disk;
@@ -6,7 +7,7 @@ namespace Predastore.Host.Files;
 
 /// <summary>
 /// Refuses limits of virtual memory that a node would hit under load. It reserves far more than it uses: the runtime takes half
-/// of the address space for its heap, and every thread a whole stack. A process that cannot start a thread aborts. Pure.
+/// of the address space for its heap, and every thread a whole stack. A process that cannot start a thread aborts.
 /// </summary>
 internal static class VirtualMemory
 {
@@ -19,13 +20,20 @@ internal static class VirtualMemory
     private const long ArenaBytes = 64L << 20;
     private const int ArenasPerCore = 8;
 
+    /// <summary>Checks the limits of this process.</summary>
     /// <exception cref="StartupException">A limit is too low for so many disks.</exception>
-    public static void Require(ProcessLimits limits, int disks, int cores)
+    public static void Require(int disks)
+        => Require(ProcessLimits.Read(), disks, Environment.ProcessorCount, hasJit: RuntimeFeature.IsDynamicCodeCompiled);
+
+    /// <exception cref="StartupException">A limit is too low for so many disks.</exception>
+    public static void Require(ProcessLimits limits, int disks, int cores, bool hasJit)
     {
         int threads = BaseThreads + (ThreadsPerCore * cores) + (disks * (DiskThreads.CountMax(cores) + PoolThreadsPerDisk));
         double data = ProgramBytes + ((double)threads * Math.Max(StackBytesMin, limits.StackBytes ?? 0));
         double arenas = Math.Min(threads, ArenasPerCore * cores) * ArenaBytes;
-        Require(limits.AddressSpaceBytes, data + arenas, "address space", "-v", "LimitAS");
+
+        // The JIT reserves another part of the address space for its code.
+        Require(limits.AddressSpaceBytes, (data + arenas) * (hasJit ? 2 : 1), "address space", "-v", "LimitAS");
         Require(limits.DataBytes, data, "data segment", "-d", "LimitDATA");
     }
 

@@ -77,6 +77,17 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Metadata_and_disk_in_one_directory_should_be_refused_before_anything_is_written()
+    {
+        DirectoryInfo drive = Directory.CreateDirectory(_cluster.Files.StorageFolder(1));
+        Directory.CreateSymbolicLink(_cluster.Files.DbFolder(1), drive.FullName);
+
+        await RefusedAsync("are the same directory");
+
+        Assert.Empty(drive.GetFileSystemInfos());
+    }
+
+    [Fact]
     public async Task Harness_should_show_why_a_node_ended()
     {
         File.Delete(_cluster.Files.CaFile);

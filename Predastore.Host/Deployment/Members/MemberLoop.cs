@@ -4,7 +4,6 @@ using Predastore.Host.Files;
 using Predastore.Host.Nodes;
 using Predastore.Host.Terminal;
 using Predastore.Http.Server;
-using Predastore.Shards;
 
 namespace Predastore.Host.Deployment.Members;
 
@@ -21,7 +20,7 @@ internal static class MemberLoop
         CommandContext context, Func<StartAttempt, Task<StartPlan>> plan, CancellationToken cancel)
     {
         // Planning starts threads too, before the disks are known.
-        VirtualMemory.Require(ProcessLimits.Read(), disks: 0, Environment.ProcessorCount);
+        VirtualMemory.Require(disks: 0);
 
         // A terminal that is closed takes no more lines, and the stop goes on all the same.
         context = context with { Out = new LastingWriter(context.Out), Error = new LastingWriter(context.Error) };
@@ -60,7 +59,7 @@ internal static class MemberLoop
         NodeOptions[] nodes = [.. plan.Nodes.Select(node => node.Options)];
         if (OpenFiles.Check(nodes, OpenFiles.Limit()) is { } few)
             attempt.Warn([few]);
-        VirtualMemory.Require(ProcessLimits.Read(), nodes.Sum(node => node.Storages.Count), Environment.ProcessorCount);
+        VirtualMemory.Require(nodes.Sum(node => node.Storages.Count));
         DirectoryAliases.Refuse(nodes.SelectMany(
             node => node.Storages.Where(disk => !node.FencedDisks.ContainsKey(disk.Entry.Id)).Select(disk => disk.Folder)
                 .Append(node.Db?.Folder).OfType<string>()));

@@ -32,7 +32,7 @@ public sealed class PageSizeSpecs : IDisposable
         QueryResult[] whole = Pages(QueryOf(brief: false));
         QueryResult brief = Assert.Single(Pages(QueryOf(brief: true)));
 
-        Assert.All([.. whole, brief], page => Assert.InRange(page.CalculateSize(), 1, RowMemory.PageBytesMax / 2));
+        Assert.All([.. whole, brief], page => Assert.InRange(page.CalculateSize(), 1, 3 << 19));
         Assert.Equal(keys, whole.SelectMany(page => page.Entries).Select(entry => entry.Version?.Key ?? entry.Upload.Key));
         Assert.Equal(attributes, whole[0].Entries[0].Version?.Attributes ?? whole[0].Entries[0].Upload.Attributes);
         Assert.Equal(Rows, brief.Entries.Count);
@@ -57,7 +57,7 @@ public sealed class PageSizeSpecs : IDisposable
         QueryResult[] whole = Pages(new() { ListBuckets = new() });
         QueryResult brief = Assert.Single(Pages(new() { ListBuckets = new() { Brief = true } }));
 
-        Assert.All(whole, page => Assert.InRange(page.CalculateSize(), 1, RowMemory.PageBytesMax + (256 << 10)));
+        Assert.All(whole, page => Assert.InRange(page.CalculateSize(), 1, 13 << 18));
         Assert.Equal(names, whole.SelectMany(page => page.Buckets).Select(row => row.Name));
         Assert.Equal(whole.SelectMany(page => page.Buckets).Select(Shown), brief.Buckets.Select(Shown));
         Assert.InRange(brief.CalculateSize(), 1, names.Length * 100);

@@ -20,7 +20,7 @@ public sealed class VirtualMemorySpecs
     {
         var limits = new ProcessLimits(null, (long?)spaceGib << 30, (long?)dataGib << 30, stackMib << 20);
 
-        Exception? refusal = Record.Exception(() => VirtualMemory.Require(limits, disks, cores: 2));
+        Exception? refusal = Record.Exception(() => VirtualMemory.Require(limits, disks, cores: 2, hasJit: false));
 
         if (says is null)
             Assert.Null(refusal);
