@@ -80,6 +80,7 @@ test_kernels() {
 test_golden() {
   unpack
   S3D_PROGRAM=$WORK/s3d run_specs Predastore.Cluster.Tests ServerSpecs.Store_of_level_three normal
+  S3D_PROGRAM=$WORK/s3d run_specs Predastore.Cluster.Tests GoldenServerSpecs.Store_and_backups normal
 }
 
 # One cluster at a time. On a busy machine, emulated nodes exceed the timeout of their TLS handshakes.

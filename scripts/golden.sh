@@ -4,7 +4,9 @@
 # Makes tests/Predastore.Cluster.Tests/golden/COMMIT.tar.br, the folders of a small cluster that the program of COMMIT filled, and
 # tests/Predastore.Actors.Tests/golden/COMMIT/*.log.gz, committed metadata commands with the hash of the rows that this program made of them.
 # From 0.4.0 on, it also makes golden/formed/COMMIT.tar.br, a cluster without a cluster file, and its formed.log.gz.
-# If COMMIT is checked out, S3D_PROGRAM may name its executable, which saves the build of a second checkout.
+# From 0.5.0 on, it also makes golden/server/COMMIT.tar.br, a single server with its backups, and the lists of commands, status
+# fields and admin actions in tests/Predastore.Host.Tests/golden.
+# S3D_PROGRAM may name the executable of COMMIT, which saves its build.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -17,9 +19,9 @@ if [[ $# -ne 1 || $1 == -* ]]; then
 fi
 require_dotnet
 if [[ -n ${S3D_PROGRAM:-} ]]; then
-  git -C "$ROOT" diff --quiet "$1" -- Predastore.Actors ':!*.md' \
-    || die "Predastore.Actors differs from that of $1, so its logs would too; check that commit out, or unset S3D_PROGRAM"
-  OLD_SOURCE=$ROOT OLD_PROGRAM=$S3D_PROGRAM
+  check_out_old_state "$1"
+  OLD_PROGRAM=$S3D_PROGRAM
+  [[ $(s3d --version) == *"+$OLD_COMMIT" ]] || die "$S3D_PROGRAM is not the program of $1; name that one, or unset S3D_PROGRAM"
 else
   use_old_state "$1"
 fi
@@ -44,6 +46,14 @@ if [[ -d $OLD_SOURCE/tests/Predastore.Cluster.Tests/Formation ]]; then
   ROOT=$OLD_SOURCE GOLDEN_LOGS=$work/logs GOLDEN_REPLICA=$work/formed \
     run_specs Predastore.Actors.Tests GoldenLogWriter.Journal_of_a_replica normal
   mv "$work/logs/cluster.log.gz" "$work/logs/formed.log.gz"
+fi
+if [[ -e $OLD_SOURCE/tests/Predastore.Cluster.Tests/Upgrades/GoldenLevelFive.cs ]]; then
+  mkdir -p "${folders%/*}/server"
+  S3D_PROGRAM=$OLD_PROGRAM GOLDEN_CLUSTER=${folders%/*}/server/$1.tar.br \
+    run_specs Predastore.Cluster.Tests GoldenServerSpecs.Store_of_a_release normal
+  lists=tests/Predastore.Host.Tests/Commands/InterfaceLists.cs
+  [[ -e $OLD_SOURCE/$lists ]] || cp "$ROOT/$lists" "$OLD_SOURCE/$lists"
+  GOLDEN_LISTS=$ROOT/tests/Predastore.Host.Tests/golden ROOT=$OLD_SOURCE run_specs Predastore.Host.Tests InterfaceLists normal
 fi
 (
   ROOT=$OLD_SOURCE

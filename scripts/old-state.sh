@@ -1,14 +1,18 @@
 # shellcheck shell=bash
 # Builds the program of an older state of this repository. Sourced, never run.
 
-# Version 0.4.0. Every run of the cluster tests upgrades from it.
-LAST_RELEASE=ccff4c1797f9946de28a86ff094cf8ddceb60e1f
+# Version 0.5.0. Every run of the cluster tests upgrades from it.
+# shellcheck disable=SC2034 # used by the scripts that source this
+LAST_RELEASE=2b855c0bcd4b32a8e2fbfce64acbaabff7532141
+# Version 0.4.0. Users may skip versions, so long tests check what only an upgrade from below feature level 5 does.
+# shellcheck disable=SC2034 # used by the scripts that source this
+LEVEL_4_RELEASE=ccff4c1797f9946de28a86ff094cf8ddceb60e1f
 
-# True if this clone has the last release. A clone without history fetches that one commit, if it can.
-has_last_release() {
-  git -C "$ROOT" cat-file -e "$LAST_RELEASE^{commit}" 2> /dev/null && return
+# True if this clone has commit $1. A clone without history fetches that one commit, if it can.
+has_commit() {
+  git -C "$ROOT" cat-file -e "$1^{commit}" 2> /dev/null && return
   [[ $(git -C "$ROOT" rev-parse --is-shallow-repository 2> /dev/null) == true ]] \
-    && GIT_TERMINAL_PROMPT=0 timeout 120 git -C "$ROOT" fetch --quiet --depth 1 origin "$LAST_RELEASE" 2> /dev/null
+    && GIT_TERMINAL_PROMPT=0 timeout 120 git -C "$ROOT" fetch --quiet --depth 1 origin "$1" 2> /dev/null
 }
 
 # Sets the variables that use_old_state sets, and builds nothing.
@@ -23,11 +27,16 @@ name_old_state() {
 # Sets OLD_SOURCE and OLD_PROGRAM to the sources and the s3d.dll of commit $1. All clones share the program, so it is built once.
 # With "quick" as $2 the program is not compiled ahead of time: that halves the build, and nodes start more slowly.
 use_old_state() {
+  check_out_old_state "$@"
+  with_lock "${OLD_PROGRAM%/*}.lock" build_old_state "$@"
+}
+
+# As use_old_state, without the build.
+check_out_old_state() {
   name_old_state "$@"
   mkdir -p "$OLD_FOLDER"
   git -C "$ROOT" worktree prune
   [[ -e $OLD_SOURCE/.git ]] || git -C "$ROOT" worktree add --quiet --force --detach "$OLD_SOURCE" "$OLD_COMMIT"
-  with_lock "${OLD_PROGRAM%/*}.lock" build_old_state "$@"
 }
 
 build_old_state() {

@@ -7,6 +7,7 @@
 # With --ci, a skip that .ci/skips.txt does not list is a failure.
 # TEST_JOBS (default 2): test projects at the same time, beside the simulation; with --ci and --long the cluster tests run alone.
 # With --ci and --long the cluster tests run the native executable. S3D_PROGRAM names another executable, or an s3d.dll.
+# They also build older releases, and fail without their commits. UPGRADE_FROM and UPGRADE_FROM_LEVEL_4 name programs instead.
 # TEST_PART=2/8 runs the second of eight parts of the long tests.
 # TEST_CONFIGURATION: default Release.
 # TEST_ANALYZERS=true runs the analyzers as well, which makes the build half as long again.
@@ -176,20 +177,28 @@ judge() {
   esac
 }
 
+# Begins to build the release of commit $2, and names its program in the variable $1, unless that is set. $3 is for use_old_state.
+# If the build fails, so do the tests that need it.
+build_release() {
+  [[ -z ${!1:-} ]] || return 0
+  if ! has_commit "$2"; then
+    echo "This clone lacks the commit $2. Run 'git fetch --unshallow', or name its s3d in $1." \
+      | failure_row upgrade "the release ${2:0:7} is missing" > "$RESULTS/$1.rows"
+    return 0
+  fi
+  name_old_state "$2" "${3:-}"
+  export "$1=$OLD_PROGRAM"
+  (yield_cores && use_old_state "$2" "${3:-}") &
+}
+
 # Builds the programs that the cluster tests run, unless they are there, and names them.
 build_programs() {
   [[ $MODE != quick ]] || return 0
-  if [[ -z ${UPGRADE_FROM:-} ]] && { [[ $MODE != long ]] || grep -q 'older program' "$LISTED"; }; then
-    if has_last_release; then
-      local how=quick
-      [[ $MODE != long ]] || how=
-      name_old_state "$LAST_RELEASE" "$how"
-      export UPGRADE_FROM=$OLD_PROGRAM
-      # If it fails, so do the tests that need it.
-      (yield_cores && use_old_state "$LAST_RELEASE" "$how") &
-    else
-      echo "This clone lacks the last release, so no upgrade is tested. To get it, run: git fetch --unshallow"
-    fi
+  if [[ $MODE == ci ]]; then
+    build_release UPGRADE_FROM "$LAST_RELEASE" quick
+  elif grep -q 'an older program' "$LISTED"; then
+    build_release UPGRADE_FROM "$LAST_RELEASE"
+    build_release UPGRADE_FROM_LEVEL_4 "$LEVEL_4_RELEASE"
   fi
   # Akka.NET does not promise to work with Native AOT, so the cluster tests run the program that the packages ship.
   if [[ $CONFIGURATION == Release && ! -e $RESULTS/native.rows ]] && ! precompile_s3d 2> "$RESULTS/native.log"; then

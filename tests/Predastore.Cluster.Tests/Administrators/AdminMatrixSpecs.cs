@@ -1,5 +1,6 @@
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Cluster.Tests.Sites;
 using Predastore.Cluster.Tests.Upgrades;
@@ -70,7 +71,36 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
     [SkippableFact]
     public async Task Rolling_upgrade_should_change_no_decision()
     {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(OfLastRelease(ClusterShape.Three), output);
+        ClusterShape shape = ClusterShape.Three with { Program = OlderPrograms.Require(OlderPrograms.Last) };
+        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
+        await cluster.RunAsync(async () =>
+        {
+            await cluster.WaitLevelAsync();
+            var matrix = new AdminMatrix(Root);
+            await matrix.AddOrdinaryAsync(cluster.Http());
+            await matrix.AddAdministratorsAsync(cluster.Http());
+            foreach (int node in cluster.Nodes)
+            {
+                await UpgradeSpecs.StepAsync(cluster, new UpgradeStep(node, Stop.Orderly, IsNew: true));
+                await matrix.CheckAsync(cluster.Http(node));
+            }
+
+            await new ClusterAdmin(cluster).FinishUpgradeAsync();
+            await matrix.CheckAsync(cluster.Http(1));
+            Assert.Equal(Readers + ", ann, limited key", await matrix.ReadersAsync(cluster.Http(2)));
+
+            // Without a quorum, nobody can tell whether a key was revoked.
+            await cluster.KillAsync(1, 3);
+            Assert.Equal(503, (await matrix["ann"].SendAsync(cluster.Http(2), "GET", "/_/status")).Status);
+            Assert.Equal(200, (await Root.SendAsync(cluster.Http(2), "GET", "/_/status")).Status);
+        });
+    }
+
+    [SkippableFact]
+    public async Task Upgrade_from_level_4_should_make_nobody_an_administrator()
+    {
+        ClusterShape shape = ClusterShape.Three with { Program = OlderPrograms.RequireLong(OlderPrograms.LevelFour) };
+        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
         await cluster.RunAsync(async () =>
         {
             var matrix = new AdminMatrix(Root);
@@ -95,11 +125,6 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
             await Root.RunAsync(cluster.Http(1), "DisableAdminPolicy", "PolicyName=old");
             Assert.Equal(403, (await matrix["old"].SendAsync(cluster.Http(2), "GET", "/_/status")).Status);
 
-            // Without a quorum, nobody can tell whether a key was revoked.
-            await cluster.KillAsync(1, 3);
-            Assert.Equal(503, (await matrix["ann"].SendAsync(cluster.Http(2), "GET", "/_/status")).Status);
-            Assert.Equal(200, (await Root.SendAsync(cluster.Http(2), "GET", "/_/status")).Status);
-
             async Task CheckAsync(int node)
             {
                 await matrix.CheckAsync(cluster.Http(node));
@@ -109,8 +134,36 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    public Task Sites_of_this_program_and_the_last_release_should_follow_each_other()
+        => TwoSites.RunAsync(OneNodeOf(OlderPrograms.Require(OlderPrograms.Last)), output, async sites =>
+        {
+            (Site newer, Site older) = (sites.Here, sites.There);
+            await sites.JoinAsync();
+            await UpgradeAsync(newer.Cluster);
+            var matrix = new AdminMatrix(Root);
+            await matrix.AddOrdinaryAsync(newer.Cluster.Http());
+            await matrix.AddAdministratorsAsync(newer.Cluster.Http());
+            await newer.BucketAsync("mixed");
+            await ReplicateAsync(newer, older, "to the older standby");
+            await matrix.CheckAsync(older.Cluster.Http());
+
+            await newer.AdminAsync("site switchover");
+            await Root.RunAsync(older.Cluster.Http(), "SetPolicy", "PolicyName=late", "PolicyDocument=" + AdminMatrix.Allow("s3:*"));
+            await matrix.AddUserAsync(older.Cluster.Http(), "late", "late");
+            await ReplicateAsync(older, newer, "to the newer standby");
+
+            await older.KillAsync();
+            HttpClient standby = newer.Cluster.Http();
+            Assert.Equal(200, (await matrix["ann"].SendAsync(standby, "POST", "/_/admin/site/promote", "{}")).Status);
+            await matrix.CheckAsync(standby);
+            Assert.Contains("late", await matrix.ReadersAsync(standby));
+            await matrix.CheckGuardAsync(standby);
+            await matrix["ann"].RunAsync(standby, "GrantRights", Grant);
+        });
+
+    [SkippableFact]
     public Task Standby_should_get_administrators_only_once_it_enforces_their_permissions()
-        => TwoSites.RunAsync(OfLastRelease(new ClusterShape(1, 1, 0)), output, async sites =>
+        => TwoSites.RunAsync(OneNodeOf(OlderPrograms.RequireLong(OlderPrograms.LevelFour)), output, async sites =>
         {
             (HttpClient primary, HttpClient standby) = (sites.Here.Cluster.Http(), sites.There.Cluster.Http());
             await sites.JoinAsync();
@@ -129,18 +182,22 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
             await matrix.AddAdministratorsAsync(primary);
             await TwoSites.CaughtUpAsync(sites.There);
             await matrix.CheckAsync(standby);
-
-            await sites.Here.KillAsync();
-            Assert.Equal(200, (await matrix["ann"].SendAsync(standby, "POST", "/_/admin/site/promote", "{}")).Status);
-            await matrix.CheckAsync(standby);
-            await matrix.CheckGuardAsync(standby);
-            await matrix["ann"].RunAsync(standby, "GrantRights", Grant);
         });
 
-    private static ClusterShape OfLastRelease(ClusterShape shape)
+    private static ClusterShape OneNodeOf(string program) => new(1, 1, 0) { Program = program };
+
+    private static async Task ReplicateAsync(Site primary, Site standby, string key)
     {
-        Skip.If(string.IsNullOrEmpty(UpgradeSpecs.OldProgram), "no older program is there: scripts/test.sh builds one");
-        return shape with { Program = UpgradeSpecs.OldProgram };
+        await primary.S3.WriteAsync("mixed", key, new string('x', 200_000));
+        await primary.S3.WriteAsync("mixed", key, key);
+        await primary.S3.PutObjectTaggingAsync(
+            new() { BucketName = "mixed", Key = key, Tagging = new() { TagSet = [new() { Key = "sent", Value = "yes" }] } });
+        await primary.S3.DeleteObjectAsync("mixed", key);
+        await TwoSites.CaughtUpAsync(standby);
+        Assert.Equal(await PictureAsync(primary), await PictureAsync(standby));
+
+        static async Task<string[]> PictureAsync(Site site)
+            => [.. (await ClusterPicture.TakeAsync(site.S3)).Where(line => line.Contains(" mixed/"))];
     }
 
     private static async Task UpgradeAsync(S3Cluster cluster)

@@ -38,12 +38,13 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
     }
 
     [SkippableTheory]
-    [InlineData("formed")]
-    [InlineData("file")]
-    public async Task Cluster_of_the_last_release_should_outlive_its_hardware(string kind)
+    [InlineData("formed", OlderPrograms.Last)]
+    [InlineData("file", OlderPrograms.Last)]
+    [InlineData("formed", OlderPrograms.LevelFour)]
+    [InlineData("file", OlderPrograms.LevelFour)]
+    public async Task Cluster_of_an_older_release_should_outlive_its_hardware(string kind, string release)
     {
-        string? old = UpgradeSpecs.OldProgram;
-        Skip.If(!Chaos.ChaosOptions.IsLong || string.IsNullOrEmpty(old), "it takes minutes, and an older program");
+        string old = OlderPrograms.RequireLong(release);
         RequireDrives();
         (_rack.Disks[1], _rack.HasList) = ([1, 2], kind == "formed");
         if (kind == "file")

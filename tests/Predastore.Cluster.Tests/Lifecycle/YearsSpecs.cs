@@ -9,11 +9,10 @@ using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Lifecycle;
 
-/// <summary>All that happens to a cluster over the years, in one run under load. It begins with the oldest release and its data.</summary>
+/// <summary>All that happens to a cluster over the years, in one run under load. It begins with an older release and its data.</summary>
 [Collection(Alone.Name)]
 public sealed partial class YearsSpecs(ITestOutputHelper output)
 {
-    private static readonly string? OldProgram = Environment.GetEnvironmentVariable("UPGRADE_FROM");
     private static readonly int[] Founders = [1, 2, 3];
 
     private readonly ChaosOptions _options = new();
@@ -27,8 +26,8 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
     [SkippableFact]
     public async Task No_request_should_fail_while_everything_is_exchanged()
     {
-        Skip.If(!ChaosOptions.IsLong || string.IsNullOrEmpty(OldProgram), "it takes minutes, and an older program: scripts/chaos.sh years runs it");
-        var shape = new ClusterShape(5, 2, 1) { Program = OldProgram, Hocon = "predastore.maintenance.orphan-interval = 30s" };
+        string old = OlderPrograms.RequireLong(OlderPrograms.Last);
+        var shape = new ClusterShape(5, 2, 1) { Program = old, Hocon = "predastore.maintenance.orphan-interval = 30s" };
         await using S3Cluster cluster = _cluster = await S3Cluster.CreateAsync(shape, output);
         await cluster.RunAsync(async () =>
         {

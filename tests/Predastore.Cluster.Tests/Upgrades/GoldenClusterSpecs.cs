@@ -20,8 +20,8 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
     [MemberData(nameof(Releases))]
     public async Task Cluster_of_a_released_program_should_open_and_read_the_same(string release)
     {
-        // These states are no releases, and the folders of 8fa66ff and ccff4c1 have the same feature levels.
-        if (release is "626bc06.tar.br" or "f182e8f.tar.br" or "413ec85.tar.br")
+        // These states are no releases, and the folders of 8fa66ff, ccff4c1 and 2b855c0 have the same feature levels.
+        if (release is "626bc06.tar.br" or "f182e8f.tar.br" or "413ec85.tar.br" or "2bf8262.tar.br")
             ChaosOptions.RequireTime();
 
         // The open upload in these folders gets older every day.

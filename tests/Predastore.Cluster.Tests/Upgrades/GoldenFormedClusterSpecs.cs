@@ -21,9 +21,8 @@ public sealed class GoldenFormedClusterSpecs : IDisposable
     [MemberData(nameof(Releases))]
     public async Task Formed_cluster_should_keep_its_objects_and_their_history(string release)
     {
-        // These states are no releases, and ccff4c1 has the same feature level.
-        bool isUnreleased = release is "413ec85.tar.br" or "f182e8f.tar.br";
-        if (isUnreleased)
+        // These states are no releases, and ccff4c1 and 2b855c0 have the same feature levels.
+        if (release is "413ec85.tar.br" or "f182e8f.tar.br" or "2bf8262.tar.br")
             ChaosOptions.RequireTime();
         IReadOnlyList<string> expected = GoldenArchive.Unpack(Path.Combine(Archives, release), _hosts.PathOf(""));
         await StartAsync();
@@ -32,7 +31,7 @@ public sealed class GoldenFormedClusterSpecs : IDisposable
         using var level = new GoldenLevelFour(_hosts);
         await level.CheckAsync();
         using var five = new GoldenLevelFive(_hosts);
-        if (!isUnreleased && release != "ccff4c1.tar.br")
+        if ((await _hosts.StatusAsync(1, status => status.FeatureLevel > 0)).FeatureLevel >= 5)
             await five.CheckAsync();
     }
 

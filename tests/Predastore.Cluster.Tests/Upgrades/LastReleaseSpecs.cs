@@ -12,12 +12,16 @@ namespace Predastore.Cluster.Tests.Upgrades;
 public sealed class LastReleaseSpecs(ITestOutputHelper output)
 {
     [SkippableFact]
-    public async Task Loaded_cluster_of_the_last_release_should_move_to_this_program_without_loss()
-    {
-        string? old = UpgradeSpecs.OldProgram;
-        Skip.If(string.IsNullOrEmpty(old), "no older program is there: scripts/test.sh builds one if the clone has its commit");
-        Assert.True(File.Exists(old), $"{old} was not built; see build.log below artifacts/upgrade");
+    public Task Loaded_cluster_of_the_last_release_should_move_to_this_program_without_loss()
+        => UpgradeAsync(OlderPrograms.Require(OlderPrograms.Last), async cluster
+            => Assert.True((await new ClusterAdmin(cluster).CompressionAsync()).OnByDefault));
 
+    [SkippableFact]
+    public Task Loaded_cluster_of_level_4_should_move_to_this_program_and_not_compress()
+        => UpgradeAsync(OlderPrograms.RequireLong(OlderPrograms.LevelFour), CheckCompressionIsOffAsync);
+
+    private async Task UpgradeAsync(string old, Func<S3Cluster, Task> checkDefaults)
+    {
         var options = new ChaosOptions { Seed = 1, Writers = 2 };
         ClusterShape shape = ClusterShape.Three with { Program = old };
         await using ChaosCluster chaos = await ChaosCluster.StartAsync(shape, options, output);
@@ -32,16 +36,17 @@ public sealed class LastReleaseSpecs(ITestOutputHelper output)
             }
 
             await UpgradeSpecs.LoadAsync(chaos, "after the upgrade was finished", new ClusterAdmin(cluster).FinishUpgradeAsync);
+            Assert.Equal(Actors.Metadata.FeatureLevels.Max, (await cluster.StatusAsync()).FeatureLevel);
             await S3Cluster.WaitUntilAsync(
                 async () => (await cluster.StatusAsync()).Rewind is { DefaultKeepSeconds: 24 * 3600 },
                 TimeSpan.FromMinutes(1), "the rewind window from before the upgrade");
-            await CheckCompressionAsync(cluster);
+            await checkDefaults(cluster);
             await Holds.DivergedReplicaSpecs.RequireAgreementAsync(cluster);
             chaos.Say($"upgrade: {chaos.Workload.Acked} acknowledged, {chaos.Workload.Unknown} unknown, 0 lost, 0 wrong");
         });
     }
 
-    private static async Task CheckCompressionAsync(S3Cluster cluster)
+    private static async Task CheckCompressionIsOffAsync(S3Cluster cluster)
     {
         var admin = new ClusterAdmin(cluster);
         await cluster.Client().PutBucketAsync("texts");

@@ -17,10 +17,7 @@ public sealed class ManualReplacementSpecs(ITestOutputHelper output)
     [SkippableFact]
     public async Task Bad_replica_should_wait_for_the_operator_while_the_cluster_serves()
     {
-        string? old = UpgradeSpecs.OldProgram;
-        Skip.If(
-            !ChaosOptions.IsLong || string.IsNullOrEmpty(old),
-            "it takes minutes, and an older program: scripts/test.sh --long runs it");
+        string old = OlderPrograms.RequireLong(OlderPrograms.LevelFour);
         await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three with { Program = old }, output);
         cluster.Logs.ExpectDiskErrors();
         await cluster.RunAsync(async () =>

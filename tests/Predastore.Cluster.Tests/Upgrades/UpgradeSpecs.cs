@@ -14,7 +14,6 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
 {
     private const int WritesAroundStep = 10;
 
-    internal static readonly string? OldProgram = Environment.GetEnvironmentVariable("UPGRADE_FROM");
     private static readonly int Plans = TestVariables.Number("UPGRADE_PLANS", 1);
     private static readonly int FirstSeed = TestVariables.Number("UPGRADE_SEED", 1);
     private static readonly TimeSpan LoadLimit = TimeSpan.FromMinutes(3);
@@ -22,15 +21,13 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     [SkippableFact]
     public async Task Loaded_cluster_should_move_to_this_program_and_back_without_loss()
     {
-        Skip.If(
-            !ChaosOptions.IsLong || string.IsNullOrEmpty(OldProgram), "it takes minutes, and an older program: scripts/upgrade.sh runs it");
-        Assert.True(File.Exists(OldProgram), $"UPGRADE_FROM names {OldProgram}, which is not there");
+        string old = OlderPrograms.RequireLong(OlderPrograms.Last);
         List<string> failed = [];
         foreach (int seed in Enumerable.Range(FirstSeed, Plans))
         {
             try
             {
-                await RunAsync(new ChaosOptions { Seed = seed });
+                await RunAsync(old, new ChaosOptions { Seed = seed });
             }
             catch (Exception e)
             {
@@ -42,11 +39,11 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
         Assert.True(failed.Count == 0, $"{failed.Count} of {Plans} plans failed:\n{string.Join('\n', failed)}");
     }
 
-    private async Task RunAsync(ChaosOptions options)
+    private async Task RunAsync(string old, ChaosOptions options)
     {
         var plan = new UpgradePlan(options.Seed, options.Shape.Nodes);
         long started = Stopwatch.GetTimestamp();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(options.Shape with { Program = OldProgram }, options, output);
+        await using ChaosCluster chaos = await ChaosCluster.StartAsync(options.Shape with { Program = old }, options, output);
         S3Cluster cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
@@ -80,7 +77,7 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
             await cluster.KillAsync(step.Node);
         else
             Assert.Equal(0, await cluster.Process(step.Node).TerminateAsync());
-        cluster.UseProgram(step.Node, step.IsNew ? null : OldProgram);
+        cluster.UseProgram(step.Node, step.IsNew ? null : cluster.Shape.Program);
         cluster.StartNode(step.Node);
         await cluster.WaitReadyAsync(step.Node);
     }
@@ -92,7 +89,7 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
         CommandResult finished = await S3dProcess.RunAsync(["admin", "upgrade", "finish", "--config", cluster.Files.ConfigFile, "--tls-ca", cluster.Files.CaFile]);
         Assert.True(finished.ExitCode == 0, finished.Error + finished.Output);
         Assert.Equal(0, await cluster.Process(node).TerminateAsync());
-        cluster.UseProgram(node, OldProgram);
+        cluster.UseProgram(node, cluster.Shape.Program);
         cluster.StartNode(node);
         await cluster.Process(node).WaitForExitAsync();
         Assert.NotEqual(0, cluster.Process(node).ExitCode);

@@ -1,35 +1,42 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Text.Json.Serialization.Metadata;
 using Predastore.Host.Commands;
-using Predastore.Http.Admin;
 
 namespace Predastore.Host.Tests.Commands;
 
 /// <summary>Scripts that were written for a release keep working. The lists in <c>golden</c> come from that release.</summary>
 public sealed class CompatibilitySpecs
 {
-    [Fact]
-    public void Every_command_and_option_of_0_3_0_should_still_parse()
+    public static TheoryData<string> CommandLists => ListsOf("commands");
+
+    public static TheoryData<string> StatusLists => ListsOf("status-fields");
+
+    public static TheoryData<string> AdminLists => ListsOf("admin-fields");
+
+    private static string Folder => Path.Combine(Repository.Root, "tests", "Predastore.Host.Tests", "golden");
+
+    [Theory]
+    [MemberData(nameof(CommandLists))]
+    public void Every_command_and_option_of_a_release_should_still_parse(string list)
     {
         using var runner = new CommandRunner();
         RootCommand root = CommandLine.Create(runner.Context);
-        IGrouping<string, OldOption>[] commands =
-            [.. Golden("commands-0.3.0.txt").Select(OldOption.Parse).GroupBy(option => option.Command)];
+        IGrouping<string, OldOption>[] commands = [.. Golden(list).Select(OldOption.Parse).GroupBy(option => option.Command)];
         Assert.True(commands.Length > 100);
 
         Assert.All(commands.SelectMany(command => command, (command, option) => (command, option)), one =>
         {
             OldOption option = one.option;
-            IEnumerable<string> required = one.command.Where(other => other.IsRequired && other != option)
-                .SelectMany(other => other.Words(other.Names[0]));
+            int position = one.command.TakeWhile(other => other != option).Count(other => char.IsLetter(other.Names[0][0]));
             Assert.All(option.Names, name =>
             {
-                ParseResult result = root.Parse([.. option.Command.Split(' ').Skip(1), .. required, .. option.Words(name)]);
+                IEnumerable<string> words = one.command.Where(other => other.IsRequired || other == option)
+                    .SelectMany(other => other.Words(other == option ? name : other.Names[0]));
+                ParseResult result = root.Parse([.. option.Command.Split(' ').Skip(1), .. words]);
                 Assert.Empty(result.Errors);
                 Assert.Equal(option.Command.Split(' ').Length, Depth(result.CommandResult));
-                if (name != OldOption.None)
-                    Assert.Equal(option.Arity, ArityOf(result.CommandResult.Command, name));
+                if (name != InterfaceLists.None)
+                    Assert.Equal(option.Arity, ArityOf(result.CommandResult.Command, name, position));
             });
         });
     }
@@ -55,49 +62,37 @@ public sealed class CompatibilitySpecs
         static IEnumerable<Command> Tree(Command command) => command.Subcommands.SelectMany(Tree).Append(command);
     }
 
-    [Fact]
-    public void Status_json_should_keep_every_field_of_0_3_0()
+    [Theory]
+    [MemberData(nameof(StatusLists))]
+    public void Status_json_should_keep_every_field_of_a_release(string list)
     {
-        string[] old = Golden("status-fields-0.3.0.txt");
-        Assert.Contains("nodes[].jobs[].state string", old);
-
-        Assert.Empty(old.Except(Fields("", ClusterStatusJson.Default.ClusterStatus)));
+        Assert.Contains("nodes[].jobs[].state string", Golden(list));
+        Assert.Empty(Golden(list).Except(InterfaceLists.StatusFields));
     }
 
+    [Theory]
+    [MemberData(nameof(AdminLists))]
+    public void Admin_api_should_keep_every_action_and_field_of_a_release(string list)
+    {
+        Assert.Contains("quota/set Request bucket string", Golden(list));
+        Assert.Empty(Golden(list).Except(InterfaceLists.AdminFields));
+    }
+
+    private static TheoryData<string> ListsOf(string kind)
+        => [.. new DirectoryInfo(Folder).GetFiles($"{kind}-*.txt").Select(file => file.Name)];
+
     private static string[] Golden(string name)
-        => [.. File.ReadLines(Path.Combine(Repository.Root, "tests", "Predastore.Host.Tests", "golden", name))
-            .Where(line => !line.StartsWith('#'))];
+        => [.. File.ReadLines(Path.Combine(Folder, name)).Where(line => !line.StartsWith('#'))];
 
     private static int Depth(SymbolResult? result) => result is null ? 0 : 1 + Depth(result.Parent);
 
-    private static string ArityOf(Command command, string name)
-    {
-        ArgumentArity arity = name[0] is '-' or '/'
-            ? command.Options.Single(option => option.Name == name || option.Aliases.Contains(name)).Arity
-            : command.Arguments.Single().Arity;
-        return $"{arity.MinimumNumberOfValues}..{(arity.MaximumNumberOfValues > 1 ? "n" : $"{arity.MaximumNumberOfValues}")}";
-    }
-
-    private static IEnumerable<string> Fields(string path, JsonTypeInfo type) => type.Kind switch
-    {
-        JsonTypeInfoKind.Object => type.Properties.Where(property => property.Get is not null).SelectMany(
-            property => Fields($"{path}.{property.Name}".TrimStart('.'), type.Options.GetTypeInfo(property.PropertyType))),
-        JsonTypeInfoKind.Enumerable => Fields($"{path}[]", type.Options.GetTypeInfo(type.ElementType!)),
-        _ => [$"{path} {JsonTypeOf(Nullable.GetUnderlyingType(type.Type) ?? type.Type)}"],
-    };
-
-    private static string JsonTypeOf(Type type) => type switch
-    {
-        _ when type == typeof(bool) => "boolean",
-        { IsPrimitive: true } => "number",
-        _ => "string",
-    };
+    private static string ArityOf(Command command, string name, int position) => InterfaceLists.TextOf(name[0] is '-' or '/'
+        ? command.Options.Single(option => option.Name == name || option.Aliases.Contains(name)).Arity
+        : command.Arguments[position].Arity);
 
     /// <summary>A line of the list; its header describes the columns.</summary>
     private sealed record OldOption(string Command, string[] Names, string Arity, bool IsRequired, string Sample)
     {
-        public const string None = "-";
-
         public static OldOption Parse(string line)
         {
             string[] columns = line.Split(" | ");
@@ -105,6 +100,6 @@ public sealed class CompatibilitySpecs
         }
 
         public IEnumerable<string> Words(string name)
-            => Sample == None ? [] : Sample.Split(' ').Select(word => word == Names[0] ? name : word);
+            => Sample == InterfaceLists.None ? [] : Sample.Split(' ').Select(word => word == Names[0] ? name : word);
     }
 }
