@@ -220,6 +220,9 @@ internal enum PlantedBug
 
     /// <summary>A locked rewind history can be purged, evicted and shortened at once.</summary>
     RewindLockIgnored,
+
+    /// <summary>A replica that starts with less of the log than it has held is taken for current.</summary>
+    LogMarkIgnored,
 }
 
 /// <summary>

@@ -27,7 +27,8 @@ public static class CommandLevel
 
     private static uint OfOperation(Command command, IReadOnlyDictionary<string, uint>? settings) => command.OpCase switch
     {
-        Op.InitCluster or Op.SetRing or Op.RegisterReplica or Op.RemoveStorage => 1,
+        Op.InitCluster or Op.SetRing or Op.RemoveStorage => 1,
+        Op.RegisterReplica => From(Feature.LogMarks, command.RegisterReplica is not { Opened: 0, Held: 0 }),
         Op.RegisterStorage => From(Feature.DiskSpace, command.RegisterStorage.Space is not null),
         Op.ReportSession => From(Feature.Pins, command.ReportSession.Pins is not null),
         Op.OpenSession or Op.CloseSession or Op.DeleteBucket or Op.AbortUpload => 1,

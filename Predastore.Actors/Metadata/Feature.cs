@@ -307,4 +307,7 @@ public static class Feature
 
     /// <summary>Large Raft messages travel in pieces on the control connection while the data port does not work.</summary>
     public const uint MessagePieces = 6;
+
+    /// <summary>Replicas tell each other how much of the log they hold, so that one that starts with less is refused.</summary>
+    public const uint LogMarks = 6;
 }

@@ -114,6 +114,7 @@ internal sealed class NodeReplica : IDisposable
         };
         Raft.Group.HasDiskFault = () => _health.Fault is not null;
         Raft.Group.SharesDiskCondition = () => Machine.ClusterFeatureLevel >= Feature.VoterDisks;
+        Raft.Group.SharesLogMarks = () => Machine.ClusterFeatureLevel >= Feature.LogMarks;
         Machine.DiskFailed += _health.Fail;
         Machine.DiskFailed += _ => Scrub.BeginNow();
         Machine.Quarantined += _ => Scrub.BeginNow();

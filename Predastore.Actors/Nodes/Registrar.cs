@@ -5,6 +5,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Bootstrap;
+using Predastore.Actors.Raft.Core;
 using Predastore.Shards;
 using Predastore.Shards.Disk;
 
@@ -23,15 +24,21 @@ internal sealed class Registrar(
     private readonly byte[] _process = Entropy.NewGuid().ToByteArray();
     private readonly TimeProvider _time = objects.Maintenance.Time;
 
-    public Task RegisterAsync(RaftReplica replica, ReplicaIdentity identity, CancellationToken cancel) => RegisterAsync(
+    public Task RegisterAsync(RaftReplica replica, ReplicaIdentity identity, CancellationToken cancel)
+        => RegisterAsync(identity.Id, identity.Boots, replica.Nonce, replica.Group.Status.LogClaim, cancel);
+
+    public Task RegisterAsync(
+        ReplicaId replica, ulong boots, byte[] nonce, (ulong Opened, ulong Held) log, CancellationToken cancel) => RegisterAsync(
         new Command
         {
             RegisterReplica = new RegisterReplica
             {
-                Node = settings.System.Node,
-                Incarnation = identity.Id.Incarnation,
-                Boots = identity.Boots,
-                Nonce = ByteString.CopyFrom(replica.Nonce),
+                Node = replica.Node,
+                Incarnation = replica.Incarnation,
+                Boots = boots,
+                Nonce = ByteString.CopyFrom(nonce),
+                Opened = log.Opened,
+                Held = log.Held,
             },
         },
         $"the metadata replica in {settings.ReplicaFolder}",

@@ -2,11 +2,6 @@ using Predastore.Actors.Raft.Core;
 
 namespace Predastore.Actors.Raft;
 
-/// <summary>One start of a replica's program, or what it has become since.</summary>
-/// <param name="Boots">Count of its folder: grows with every start, and while the program runs.</param>
-/// <param name="Process">Of this start, random.</param>
-public readonly record struct ReplicaStart(ulong Boots, ulong Process);
-
 /// <summary>A committed entry.</summary>
 /// <param name="Position">Where it stands in the log; positions handed to a machine have no gaps.</param>
 /// <param name="IsCommand">False for entries of Raft itself: the machine only advances its position.</param>

@@ -37,6 +37,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <summary>True once the cluster has the feature level for <see cref="DiskCondition"/>.</summary>
     internal Func<bool> SharesDiskCondition { get; set; } = static () => true;
 
+    /// <summary>True once the cluster has the feature level for <see cref="LogMark"/>.</summary>
+    internal Func<bool> SharesLogMarks { get; set; } = static () => true;
+
     /// <summary>What the replica has found wrong with itself, if a new replica would repair it.</summary>
     internal ReplicaFault? Fault { get; private set; }
 

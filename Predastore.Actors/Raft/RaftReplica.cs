@@ -82,9 +82,6 @@ public sealed class RaftReplica : IAsyncDisposable
 
     internal ReplicaFolder Folder => _folder;
 
-    /// <summary>The number of a start that messages carry, from its nonce; 0 if it has none.</summary>
-    public static ulong ProcessOf(ReadOnlySpan<byte> nonce) => nonce.Length < 8 ? 0 : Math.Max(1, BinaryPrimitives.ReadUInt64BigEndian(nonce));
-
     /// <summary>Opens the replica's folder and counts this start.</summary>
     /// <exception cref="Predastore.Shards.Disk.IdentityException">The folder is another's, damaged, or has lost a part.</exception>
     /// <exception cref="IOException">The disk fails.</exception>
@@ -193,7 +190,7 @@ public sealed class RaftReplica : IAsyncDisposable
                 identity.Id,
                 ByteString.CopyFrom(identity.ClusterId.ToByteArray(bigEndian: true)),
                 identity.Initial,
-                () => new ReplicaStart(Identity!.Boots, ProcessOf(Nonce)),
+                () => new ReplicaStart(Identity!.Boots, ReplicaStart.ProcessOf(Nonce)),
                 Settings.Machine,
                 new ActorRaftPeers(system, Settings.ControlAddress, Bulk, line) { MaySplit = Settings.MaySplitMessages },
                 BinaryPrimitives.ReadUInt64BigEndian(RandomNumberGenerator.GetBytes(8)))

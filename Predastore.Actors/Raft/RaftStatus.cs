@@ -42,6 +42,9 @@ public sealed record RaftStatus
     /// <summary>Starts of this replica so far, this one included: behind what the group recorded, the disk is an old copy.</summary>
     public ulong Boots { get; init; }
 
+    /// <summary>Where its log ended at the start, and its <see cref="LogMark"/>; 0 for what it may not tell the group.</summary>
+    public (ulong Opened, ulong Held) LogClaim { get; init; }
+
     /// <summary>What it does.</summary>
     public RaftRole Role { get; init; }
 

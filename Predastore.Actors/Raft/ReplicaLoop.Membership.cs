@@ -76,7 +76,11 @@ internal sealed partial class ReplicaLoop
             Configuration = _node.Log.MembershipAt(_node.Commit).ToWire(),
         };
         if (_group.SharesDiskCondition() && _node.Log.Membership.Contains(to))
-            (reply.To, (reply.Boots, reply.Process)) = (to.ToWire(), NewestStartOf(to));
+        {
+            ReplicaStart known = _starts.NewestOf(to);
+            (reply.To, (reply.Boots, reply.Process), (reply.Held, reply.HeldBy)) = (to.ToWire(), known, known.Mark);
+        }
+
         _settings.Peers.Send(to.Node, reply);
     }
 

@@ -113,14 +113,14 @@ internal sealed partial class ReplicaLoop
         if (Now - _pingedAt < PingInterval() || !members.IsVoter(_settings.Self))
             return;
         _pingedAt = Now;
-        var ping = new ReachPing { From = _settings.Self.ToWire(), Sent = (ulong)_pingedAt.Ticks };
+        ReachPing ping = Stamped(new ReachPing { From = _settings.Self.ToWire(), Sent = (ulong)_pingedAt.Ticks });
         foreach (ReplicaId voter in members.Voters.Where(voter => voter != _settings.Self))
             _settings.Peers.Send(voter.Node, ping);
     }
 
     private void OnPing(ReachPing ping)
     {
-        if (ping.From is null)
+        if (ping.From is null || IsOfAnotherCopy(ping.From, ping.Boots, ping.Process, (ping.Opened, ping.Held)))
             return;
         TimeSpan? reach = _reach.Own(_settings.Self, _node.Log.Membership, Now);
         _settings.Peers.Send(ping.From.Node, new ReachPong

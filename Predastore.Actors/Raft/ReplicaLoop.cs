@@ -53,6 +53,8 @@ internal sealed partial class ReplicaLoop
         _node = new RaftNode(settings.Self, settings.ClusterId, recovered, Applied, core, settings.Seed);
         if (group.MayBeStale)
             _node.Abstain();
+        _opened = _node.Abstains ? 0 : entries.LastIndex;
+        _starts = new KnownStarts(_state.StartOf, replica => _node.Log.Membership.Contains(replica));
         _book = new RequestBook(_node, settings.Self, SendOfBook, settings.PendingMax, () => Applied, AllowsGrowth);
         group.Attach(host.Offer, settings.PendingMax);
         Publish();
@@ -299,6 +301,7 @@ internal sealed partial class ReplicaLoop
             ClusterId = new Guid(_settings.ClusterId.Span, bigEndian: true),
             Id = _settings.Self,
             Boots = _settings.Start().Boots,
+            LogClaim = LogClaim,
             Role = _node.Role,
             Leader = _node.Leader == ReplicaId.None ? null : _node.Leader.Node,
             Term = _node.Term,

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata.Storage;
+using Predastore.Actors.Raft;
 using Predastore.Shards;
 using static Predastore.Actors.Metadata.Apply.CommandResults;
 
@@ -202,6 +203,16 @@ internal sealed partial class CommandApplier
     private CommandResult Register(RegisterReplica register)
     {
         ReplicaRow? row = _rows.Replica(register.Node, register.Incarnation);
+        ulong process = ReplicaStart.ProcessOf(register.Nonce.Span);
+        var mark = new LogMark(row?.Held ?? 0, row?.HeldBy ?? 0);
+        if (mark.Exposes(process, register.Opened))
+        {
+            return Refuse(ResultCode.ResultRefused,
+                $"the replica of node {register.Node} started with a log that ends at entry {register.Opened}, and it has held "
+                + $"entry {mark.Index}: its directory is a copy or a restored backup");
+        }
+
+        mark = mark.Furthest(new LogMark(register.Held, process));
         if (row is not null)
         {
             bool retry = row.Boots == register.Boots && row.Nonce == register.Nonce && !register.Nonce.IsEmpty;
@@ -220,6 +231,8 @@ internal sealed partial class CommandApplier
             Incarnation = register.Incarnation,
             Boots = register.Boots,
             Nonce = register.Nonce,
+            Held = mark.Index,
+            HeldBy = mark.Process,
         });
         return Ok();
     }

@@ -175,7 +175,9 @@ public sealed class MetadataMachine : IStateMachine
             using IKvView view = lease.Store.View();
             return new Storage.MetadataReader(view).Replica(replica.Node, replica.Incarnation);
         });
-        return row is null ? default : new ReplicaStart(row.Boots, RaftReplica.ProcessOf(row.Nonce.Span));
+        return row is null
+            ? default
+            : new ReplicaStart(row.Boots, ReplicaStart.ProcessOf(row.Nonce.Span)) { Mark = new LogMark(row.Held, row.HeldBy) };
     }
 
     /// <inheritdoc/>

@@ -12,6 +12,13 @@ public sealed partial class RaftNode
     /// </summary>
     public bool Abstains { get; private set; }
 
+    /// <summary>
+    /// True if it is the only voter of every configuration that may be in force. It then votes for nobody else, so another leader
+    /// proves that its journal is an older copy from before the group grew.
+    /// </summary>
+    public bool IsSoleVoter => Members.Voters.Length == 1
+        && Log.MembershipsFrom(Commit).All(members => members.Voters is [var only] && only == Id);
+
     /// <summary>Call it before the first message or tick.</summary>
     public void Abstain() => Abstains = true;
 

@@ -267,6 +267,8 @@ public sealed partial class RaftNode
             return "message of another cluster";
         if (ReplicaId.From(message.To) != Id)
             return $"message for replica {ReplicaId.From(message.To)}, this is {Id}";
+        if (message.Type is MessageType.MessagePreVote or MessageType.MessageVote && IsSoleVoter)
+            return "the only voter elects itself";
         return Abstains && _floor is null ? "its journal may be an older copy" : null;
     }
 

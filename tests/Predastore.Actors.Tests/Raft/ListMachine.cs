@@ -1,5 +1,6 @@
 using System.Text;
 using Predastore.Actors.Raft;
+using Predastore.Actors.Raft.Core;
 
 namespace Predastore.Actors.Tests.Raft;
 
@@ -34,6 +35,9 @@ internal sealed class ListMachine(string root) : IStateMachine
     /// <summary>What opening throws; null for nothing.</summary>
     public Exception? OpenFailure { get; set; }
 
+    /// <summary>What the group has recorded of each replica.</summary>
+    public Dictionary<ReplicaId, ReplicaStart> Starts { get; } = [];
+
     public LogPosition Applied
     {
         get { lock (_gate) return _applied; }
@@ -57,6 +61,8 @@ internal sealed class ListMachine(string root) : IStateMachine
             (_applied, _lines) = File.Exists(StateFile) ? Parse(File.ReadAllText(StateFile)) : (default, []);
         }
     }
+
+    public ReplicaStart StartOf(ReplicaId replica) => Starts.GetValueOrDefault(replica);
 
     public bool IsBulk(ReadOnlyMemory<byte> command) => command.Span.SequenceEqual("bulk"u8);
 

@@ -19,22 +19,27 @@ internal sealed class LoopGroup : IDisposable
     private long _order;
 
     /// <summary>Makes the group, and runs it until it has a leader.</summary>
-    public LoopGroup(Func<RaftShellSettings, RaftShellSettings>? shell = null, int replicas = 3)
+    public LoopGroup(Func<RaftShellSettings, RaftShellSettings>? shell = null, int replicas = 3, int? founders = null)
     {
         _shell = shell ?? (settings => settings);
         ReplicaId[] ids = [.. Enumerable.Range(1, replicas).Select(node => new ReplicaId((uint)node, 1))];
-        Members = [.. ids.Select(id => new Member(this, id, new Membership([.. ids], [])))];
-        RunUntil(10_000, () => Members.All(member => member.Group.Status is { Leader: not null, Applied: > 0 }));
+        var first = new Membership(ids.Take(founders ?? replicas), []);
+        Members = [.. ids.Select(id => new Member(this, id, first.Contains(id) ? first : Membership.Empty, [], boots: 1))];
+        RunUntil(10_000, () => Members.Take(first.Voters.Length)
+            .All(member => member.Group.Status is { Leader: not null, Applied: > 0 }));
     }
 
     public Member[] Members { get; }
 
-    public Member? Leader => Members.SingleOrDefault(member => member.Group.Status.Role == RaftRole.Leader);
+    public Member? Leader => Members.SingleOrDefault(member => !member.IsDown && member.Group.Status.Role == RaftRole.Leader);
 
     public long NowMs { get; private set; }
 
     /// <summary>True for messages that never arrive.</summary>
     public Func<IMessage, bool> Loses { get; set; } = static _ => false;
+
+    /// <summary>False for a cluster below the feature level of <see cref="LogMark"/>.</summary>
+    public bool SharesLogMarks { get; set; } = true;
 
     public void RunUntil(int msMax, Func<bool> holds)
     {
@@ -71,14 +76,23 @@ internal sealed class LoopGroup : IDisposable
         private readonly LoopGroup _all;
         private readonly ReplicaLoop _loop;
         private readonly TickTimer _ticks;
+        private readonly Membership _initial;
         private long _applierBusyUntil;
 
-        public Member(LoopGroup all, ReplicaId id, Membership members)
+        public Member(LoopGroup all, ReplicaId id, Membership members, IEnumerable<JournalEvent> events, ulong boots)
         {
-            (_all, Group, Journal) = (all, new RaftGroup(all._time), new JournalFold(members));
-            Machine = new ListMachine(Path.Combine(all._root, $"{id.Node}"));
-            var settings = new RaftShellSettings(id, ByteString.CopyFrom(new byte[16]), members, static () => default, Machine, this, id.Node) { Time = all._time };
-            _loop = new ReplicaLoop(all._shell(settings), Group, new JournalFold(members), this, NoLogger.Instance);
+            (_all, _initial, Journal, Events) = (all, members, new JournalFold(members), [.. events]);
+            Group = new RaftGroup(all._time) { SharesLogMarks = () => all.SharesLogMarks };
+            Start = new ReplicaStart(boots, Process: (ulong)++all._order);
+            Machine = new ListMachine(Path.Combine(all._root, $"{Start.Process}"));
+            var settings = new RaftShellSettings(id, ByteString.CopyFrom(new byte[16]), members, () => Start, Machine, this, id.Node)
+            {
+                Time = all._time,
+            };
+            var recovered = new JournalFold(members);
+            Events.ForEach(recovered.Add);
+            Events.ForEach(Journal.Add);
+            _loop = new ReplicaLoop(all._shell(settings), Group, recovered, this, NoLogger.Instance);
             _ticks = new TickTimer(settings.TickInterval, all._time, delay =>
             {
                 var timer = new Cancelable((IActionScheduler)null!);
@@ -95,6 +109,14 @@ internal sealed class LoopGroup : IDisposable
 
         /// <summary>The journal as a restart would read it.</summary>
         public JournalFold Journal { get; }
+
+        /// <summary>The events of its journal.</summary>
+        public List<JournalEvent> Events { get; }
+
+        public ReplicaStart Start { get; set; }
+
+        /// <summary>While it is set, the replica receives neither messages nor ticks.</summary>
+        public bool IsDown { get; set; }
 
         /// <summary>How long a flush and other work beside the loop take.</summary>
         public int AsideMs { get; set; } = 1;
@@ -120,8 +142,16 @@ internal sealed class LoopGroup : IDisposable
 
         public void Stop() => _loop.Stop();
 
+        /// <summary>Kills this process, and starts another one on a journal.</summary>
+        public Member Restart(IEnumerable<JournalEvent> events, ulong boots)
+        {
+            IsDown = true;
+            return _all.Members[_loop.Node.Id.Node - 1] = new Member(_all, _loop.Node.Id, _initial, events, boots);
+        }
+
         void IReplicaHost.Persist(JournalEvent saved, Action durable) => _all.After(WriteMs, () =>
         {
+            Events.Add(saved.Clone());
             Journal.Add(saved);
             durable();
         });
@@ -141,13 +171,17 @@ internal sealed class LoopGroup : IDisposable
         void IRaftPeers.Send(uint node, IMessage message)
         {
             Member to = _all.Members[node - 1];
-            if (!_all.Loses(message))
+            if (!IsDown && !_all.Loses(message))
                 _all.After(Math.Max(LinkMs, to.LinkMs), () => to.Receive(message));
         }
 
         Task<bool> IRaftPeers.SendSnapshotAsync(uint node, RaftMessage message, ISnapshotSource snapshot, CancellationToken cancel) => throw new NotSupportedException();
 
-        private void Receive(object message) => _ticks.Deliver(_loop, message);
+        private void Receive(object message)
+        {
+            if (!IsDown)
+                _ticks.Deliver(_loop, message);
+        }
 
         private void TickAfter(TimeSpan delay, TimeSpan step, Cancelable timer) => _all.After((int)delay.TotalMilliseconds, () =>
         {

@@ -1,4 +1,5 @@
 using Predastore.Actors.Raft;
+using Predastore.Actors.Raft.Core;
 
 namespace Predastore.Simulation.Tests.Store;
 
@@ -22,6 +23,8 @@ internal sealed class ObservedMachine(IStateMachine inner, Action<CommittedEntry
     public void Open(string folder) => inner.Open(folder);
 
     public void Open(string folder, ulong needed) => inner.Open(folder, needed);
+
+    public ReplicaStart StartOf(ReplicaId replica) => inner.StartOf(replica);
 
     public void Flush() => inner.Flush();
 

@@ -59,6 +59,9 @@ internal sealed class SimHost
     /// <summary>Set while the state of the replica is damaged on purpose.</summary>
     public IStateCopy? RepairSource { get; set; }
 
+    /// <summary>True while its replica alone runs from an older copy.</summary>
+    public bool IsRolledBack { get; set; }
+
     /// <summary>Nothing starts here before this time.</summary>
     public long AwayUntil { get; set; }
 

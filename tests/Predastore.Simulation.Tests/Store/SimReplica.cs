@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Akka.Event;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
@@ -17,7 +18,7 @@ namespace Predastore.Simulation.Tests.Store;
 /// </summary>
 internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
 {
-    private const int TickMs = 100;
+    private const int TickMs = 100, BootsOfLife = 1_000_000;
 
     private readonly SimProcess _process;
     private readonly SimWorld _simulation;
@@ -35,6 +36,8 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
         (_process, _simulation) = (process, simulation);
         _hasSlowApplier = seed % 2 == 0;
         Id = new ReplicaId(process.Node, 1);
+        Boots = (ulong)process.Life * BootsOfLife;
+        BinaryPrimitives.WriteInt64BigEndian(Nonce, process.Life);
         SimHost host = process.Host;
         Machine = new MetadataMachine($"{SimHost.ReplicaPath}/state", host.ReplicaDisk, host.Databases);
         _journal = SyncIgnoringKv.IfPlanted(host.Databases.Open($"{SimHost.ReplicaPath}/{process.Node}/journal", new OrderedKvOptions(WriteAheadLog: true)));
@@ -61,8 +64,11 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
             start.Add(founding);
         }
 
+        // A restore begins a group of new replicas.
+        if (host.RestoredJournal is not null)
+            Id = start.State.Log.Membership.Voters.Single(voter => voter.Node == process.Node);
         var settings = new RaftShellSettings(
-            Id, simulation.ClusterId, simulation.Founding, static () => default,
+            Id, simulation.ClusterId, simulation.Founding, () => new ReplicaStart(Boots, ReplicaStart.ProcessOf(Nonce)),
             new ObservedMachine(Machine, OnApplied), this, seed)
         {
             Core = raft,
@@ -78,7 +84,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
             },
             KeepsMore = () => Machine.ClusterFeatureLevel >= Feature.RaftHistory,
         };
-        Door = new RaftGroup(process.Time);
+        Door = new RaftGroup(process.Time) { SharesLogMarks = () => Machine.ClusterFeatureLevel >= Feature.LogMarks };
         try
         {
             _loop = new ReplicaLoop(settings, Door, start, this, NoLogger.Instance);
@@ -98,6 +104,11 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
 
     public int Life => _process.Life;
 
+    /// <summary>Every start outcounts all earlier ones, as after many restarts. So only the log can expose an older copy.</summary>
+    public ulong Boots { get; set; }
+
+    public byte[] Nonce { get; } = new byte[16];
+
     public RaftNode Node => _loop.Node;
 
     RaftNode? IObservedReplica.Running => Node;
@@ -115,6 +126,8 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     {
         if (!_loop.Receive(message))
             throw new InvariantException($"a replica got {message.GetType().Name}");
+        if (Door.Fault is { } fault && !_process.Host.IsRolledBack)
+            throw new InvariantException($"false alarm of {Id}: {fault.Reason}");
         _simulation.Oracles?.Observe(this);
     }
 

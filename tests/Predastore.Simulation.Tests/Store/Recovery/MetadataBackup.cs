@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Bootstrap;
+using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Raft.Journal;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
@@ -39,7 +40,11 @@ internal sealed class MetadataBackup
         using IOrderedKv journal = databases.Open(ReplicaFolder.JournalOf(path), new OrderedKvOptions(WriteAheadLog: true));
         using IKvView view = journal.View();
         JournalEvent first = JournalEvent.Parser.ParseFrom(new JournalReader(view).Events(RaftActor.JournalId).Single().Payload);
-        first.Installed.Configuration = _store.Founding.ToWire();
+
+        // The restore has barred the replicas that the backup knows.
+        ulong incarnation = 1 + ReplicaSeed.RestoresBefore(first.Installed.Index);
+        first.Installed.Configuration
+            = new Membership(_store.Founding.Voters.Select(voter => new ReplicaId(voter.Node, incarnation)), []).ToWire();
         var state = new DirectoryImage(disk, databases, ReplicaFolder.StateOf(path));
         foreach (SimHost host in _store.Hosts.Where(host => host.HasReplica))
         {

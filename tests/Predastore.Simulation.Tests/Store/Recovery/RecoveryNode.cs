@@ -4,6 +4,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Raft;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Transport;
 
@@ -12,7 +13,7 @@ namespace Predastore.Simulation.Tests.Store.Recovery;
 /// <summary>Starts a process as <c>ClusterNode</c> does: it admits the disks, and then runs the production jobs.</summary>
 internal sealed class RecoveryNode(RecoverySimulation store, SimProcess process, bool acceptsOlderMetadata)
 {
-    private const int Partitions = 64, BootCountMs = 60_000;
+    private const int Partitions = 64, BootCountMs = 60_000, ReplicaCountMs = 5_000;
 
     private static readonly NullLogger Log = NullLogger.Instance;
 
@@ -55,6 +56,8 @@ internal sealed class RecoveryNode(RecoverySimulation store, SimProcess process,
         }
 
         _joined = true;
+        if (process.Replica is { } replica)
+            Repeat(ReplicaCountMs, () => RegisterAsync(replica));
         Run(new ClockRecorder(process.Maintenance, MakeClockGuard, Log).Job);
         Run(new LifecycleWork(process.Maintenance, LifecycleClock.Real, Log).JobOf(MakeClockGuard()));
         var work = new PartitionWork(process.Maintenance, process.Objects.MakeRewrite(Log), Log);
@@ -63,6 +66,20 @@ internal sealed class RecoveryNode(RecoverySimulation store, SimProcess process,
             for (int partition = (int)process.Node - 1; partition < Partitions; partition += store.Hosts.Count)
                 await work.RunAsync(partition, CancellationToken.None);
         });
+    }
+
+    private async Task RegisterAsync(SimReplica replica)
+    {
+        var guard = new RollbackGuard(_settings, process.Host.ReplicaDisk, process.Cluster, () => _joined, Log);
+        try
+        {
+            await new Registrar(_settings, process.Host.ReplicaDisk, process.Objects, process.Metadata, guard, Log)
+                .RegisterAsync(replica.Id, ++replica.Boots, replica.Nonce, replica.Door.Status.LogClaim, CancellationToken.None);
+        }
+        catch (NodeRefusedException refused)
+        {
+            replica.Door.Report(new ReplicaFault(ReplicaFaultKind.RolledBack, refused.Message));
+        }
     }
 
     private async Task AdmitAsync(uint id)

@@ -11,6 +11,9 @@ internal enum OperatorAction
     /// <summary>Starts with an older copy of the metadata directories, with or without --accept-older-metadata.</summary>
     RollBack,
 
+    /// <summary>One of three replicas starts with an older copy of its directory.</summary>
+    RollBackReplica,
+
     /// <summary>Puts back the metadata that the last restore or rollback has replaced.</summary>
     Undo,
 
@@ -53,6 +56,7 @@ internal sealed record RecoveryPlan(ClusterSettings Store, IReadOnlyList<Operato
         nameof(PlantedBug.OlderMetadataBelieved) => OperatorAction.RollBack,
         nameof(PlantedBug.UnknownShardsCollected) => OperatorAction.Restore,
         nameof(PlantedBug.JumpedClockBelieved) => OperatorAction.ClockAhead,
+        nameof(PlantedBug.LogMarkIgnored) => OperatorAction.RollBackReplica,
         _ => null,
     };
 
@@ -98,6 +102,7 @@ internal sealed record RecoveryPlan(ClusterSettings Store, IReadOnlyList<Operato
             {
                 OperatorAction.Undo or OperatorAction.Resume or OperatorAction.Release => wasReplaced,
                 OperatorAction.CloneDisk => m > 0,
+                OperatorAction.RollBackReplica => replicas > 1 || ActionFor(bug) == next,
                 _ => true,
             };
             if (isPossible)

@@ -58,6 +58,12 @@ internal sealed class RecoverySimulation : SimWorld
         RunUntil(Clock.Now + 5_000);
     }
 
+    public void SwitchOff(SimHost host)
+    {
+        host.AwayUntil = long.MaxValue;
+        Kill(host, reset: true, losePower: true);
+    }
+
     /// <summary>Starts all nodes, which must not refuse.</summary>
     public void Start(bool acceptOlderMetadata = false)
     {
@@ -208,12 +214,6 @@ internal sealed class RecoverySimulation : SimWorld
             Note($"{what} failed: {error.Message}");
         return attempt.IsCompletedSuccessfully;
     });
-
-    private void SwitchOff(SimHost host)
-    {
-        host.AwayUntil = long.MaxValue;
-        Kill(host, reset: true, losePower: true);
-    }
 
     private void CrashSoon(SimHost host) => host.Power.CrashAt(host.Power.Steps + 1 + _troubleRandom.Next(60));
 

@@ -45,6 +45,7 @@ internal sealed class SimOperator(RecoverySimulation store, SimRandom random)
         {
             case OperatorAction.Restore: Restore(); break;
             case OperatorAction.RollBack: RollBack(random.Pick(_copies)); break;
+            case OperatorAction.RollBackReplica when store.Settings.Replicas > 1: new ReplicaRollback(store, random).Run(); break;
             case OperatorAction.Undo when _replaced is not null: RollBack(_replaced); break;
             case OperatorAction.CloneDisk: UseDiskOfClone(); break;
             case OperatorAction.CloneMetadata: UseMetadataOfClone(); break;
