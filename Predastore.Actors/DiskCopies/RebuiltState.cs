@@ -22,6 +22,7 @@ public sealed class RebuiltState : ISnapshotSource
     private readonly IDisk _disk;
     private readonly string _scratch;
     private readonly MetadataMachine _machine;
+    private Action? _advanced;
     private string? _database;
     private ISnapshotSource? _rows;
 
@@ -48,16 +49,18 @@ public sealed class RebuiltState : ISnapshotSource
     /// <param name="databases">Opens the scratch database.</param>
     /// <param name="scratch">A directory that is emptied first, and deleted with this state.</param>
     /// <param name="cancel">Cancels the rebuild.</param>
+    /// <param name="advanced">Called after each chunk of rows and each batch of entries.</param>
     /// <exception cref="InvalidDataException">The snapshot is damaged, or its master key is missing.</exception>
     /// <exception cref="IOException">A disk fails.</exception>
     public static RebuiltState From(
-        StoredCopy copy, MasterKeys masters, IDisk disk, IOrderedKvFactory databases, string scratch, CancellationToken cancel)
+        StoredCopy copy, MasterKeys masters, IDisk disk, IOrderedKvFactory databases, string scratch, CancellationToken cancel,
+        Action? advanced = null)
     {
         RowsKey key = copy.KeyFrom(masters) ?? throw new InvalidDataException(
             $"it needs the master key {MasterKey.NameOf(copy.Manifest!.MasterKey)}: pass its file with --encryption-key-file");
         disk.DeleteDirectory(scratch);
         disk.CreateDirectory(scratch);
-        var state = new RebuiltState(disk, databases, scratch, copy);
+        var state = new RebuiltState(disk, databases, scratch, copy) { _advanced = advanced };
         try
         {
             state.LoadSnapshot(key, cancel);
@@ -120,6 +123,7 @@ public sealed class RebuiltState : ISnapshotSource
             _machine.Apply(Array.ConvertAll(batch, entry => new CommittedEntry(
                 new LogPosition(entry.Index, entry.Term), entry.Kind == EntryKind.EntryCommand, entry.Data.Memory)));
             End = End.After(batch);
+            _advanced?.Invoke();
         }
     }
 
@@ -167,6 +171,7 @@ public sealed class RebuiltState : ISnapshotSource
             SnapshotFile.WriteChunk(framed, chunk.WrittenSpan);
             sink.Write(framed.GetBuffer().AsSpan(0, (int)framed.Length));
             chunk.ResetWrittenCount();
+            _advanced?.Invoke();
         }
     }
 }

@@ -9,14 +9,14 @@ internal sealed class StateRepair(CopyServices services, IOrderedKvFactory datab
     private const string ScratchName = "scratch";
 
     /// <summary>The states that reach an index, the newest first. The caller disposes each before it takes the next.</summary>
-    public IEnumerable<RebuiltState> StatesFrom(IEnumerable<string> disks, ulong index)
+    public IEnumerable<RebuiltState> StatesFrom(IEnumerable<string> disks, ulong index, Action? advanced = null)
     {
         // Two restores of one backup use the same log positions, but not the same incarnation. After a rollback only the
         // history that began last belongs to the journal.
         StoredCopy[] copies = [.. disks.SelectMany(CopiesOn).Where(copy => copy.Manifest?.Replica == services.Replica())];
         uint? origin = copies.MaxBy(copy => copy.Manifest!.RestoredMs)?.Manifest!.Origin;
         return copies.Where(copy => copy.Manifest!.Origin == origin).OrderByDescending(copy => (copy.End.Index, copy.Start.Index))
-            .Select(copy => TryRebuild(copy, index)).OfType<RebuiltState>();
+            .Select(copy => TryRebuild(copy, index, advanced)).OfType<RebuiltState>();
     }
 
     private IReadOnlyList<StoredCopy> CopiesOn(string disk)
@@ -33,13 +33,13 @@ internal sealed class StateRepair(CopyServices services, IOrderedKvFactory datab
         }
     }
 
-    private RebuiltState? TryRebuild(StoredCopy copy, ulong index)
+    private RebuiltState? TryRebuild(StoredCopy copy, ulong index, Action? advanced)
     {
         RebuiltState? state = null;
         try
         {
             string scratch = Path.Combine(Path.GetDirectoryName(copy.Directory)!, ScratchName);
-            state = RebuiltState.From(copy, services.Masters, services.Disk, databases, scratch, CancellationToken.None);
+            state = RebuiltState.From(copy, services.Masters, services.Disk, databases, scratch, CancellationToken.None, advanced);
 
             // The journal may have been truncated before the disks were opened, so that only the buffer has these entries.
             while (state.End.Index < index && recent.Read(state.End.Request(all: true)).Entries is [_, ..] entries)

@@ -118,6 +118,9 @@ public sealed class ClusterNode : IAsyncDisposable
     /// <summary>True while the drive of its replica hangs. The node still serves, but a stop would never finish.</summary>
     public bool IsReplicaHung => _metadata.Replica is { IsHung: true };
 
+    /// <inheritdoc cref="NodeReplica.IsRebuilding"/>
+    public bool IsRebuilding => _metadata.Replica is { IsRebuilding: true };
+
     /// <summary>How bytes travel to each peer now.</summary>
     public IReadOnlyList<TransportStatus> Transports => _network.Transport.Status();
 

@@ -22,6 +22,7 @@ internal sealed class MetadataPhase
         Access = new NodeMetadata(Replica?.Local, IsLocalNearest, Others, TimeProvider.System)
         {
             HasFailed = () => Replica is { StopsRequests: true },
+            IsRebuilding = () => Replica is { IsRebuilding: true },
         };
     }
 

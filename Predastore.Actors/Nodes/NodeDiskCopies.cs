@@ -71,8 +71,8 @@ internal sealed class NodeDiskCopies : IStateCopy, IDisposable
 
     public void Applied(IReadOnlyList<Entry> entries) => _source.Add(entries);
 
-    public IEnumerable<ISnapshotSource> Rebuild(LogPosition first, LogPosition last)
-        => _repair.StatesFrom(_disks.Directories, first.Index);
+    public IEnumerable<ISnapshotSource> Rebuild(LogPosition first, LogPosition last, Action? advanced = null)
+        => _repair.StatesFrom(_disks.Directories, first.Index, advanced);
 
     public void Reach(ulong index, CancellationToken cancel)
     {

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Raft.Repair;
 using Predastore.Actors.Tracing;
 using Predastore.Shards;
 using Predastore.Shards.Protocol;
@@ -14,6 +15,12 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
 {
     private static readonly TimeSpan LookAfter = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan AskOthersAfterMax = TimeSpan.FromMilliseconds(400);
+
+    // Callers with a shorter timeout, such as the status, need a quick response more than a result.
+    private static readonly TimeSpan WaitsForRebuildFrom = TimeSpan.FromSeconds(10);
+
+    /// <inheritdoc cref="NodeReplica.IsRebuilding"/>
+    public Func<bool> IsRebuilding { get; init; } = static () => false;
 
     /// <summary>True while the only replica of the store is out of service.</summary>
     public Func<bool> HasFailed { get; init; } = static () => false;
@@ -40,15 +47,19 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
     /// <summary>
     /// As <see cref="IMetadata.QueryAsync"/>. If there is no leader, the read waits for the next one, so that the client does not have to retry. It
     /// checks the local replica often and asks the others less and less often, because many waiting reads would disturb their election.
+    /// While the only replica is being rebuilt, a long timeout grows to <see cref="RebuildProgress.WaitMax"/>.
     /// </summary>
     public async Task<QueryResult> QueryAsync(Query query, TimeSpan timeout, CancellationToken cancel)
     {
         using Phase? phase = RequestTrace.Begin("read row");
         long started = time.GetTimestamp();
         TimeSpan pause = LookAfter, othersAt = TimeSpan.Zero;
+        bool isRebuildingElsewhere = false;
         while (true)
         {
-            TimeSpan waited = time.GetElapsedTime(started), left = timeout - waited;
+            bool isExtended = timeout >= WaitsForRebuildFrom && timeout < RebuildProgress.WaitMax
+                && (isRebuildingElsewhere || IsRebuilding());
+            TimeSpan waited = time.GetElapsedTime(started), left = (isExtended ? RebuildProgress.WaitMax : timeout) - waited;
             bool isLast = left <= LookAfter, here = IsLocalNearest;
             if (here || isLast || waited >= othersAt)
             {
@@ -59,6 +70,7 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
                 }
                 catch (StoreException error) when (error.Failure == StoreFailure.Unavailable && !isLast)
                 {
+                    isRebuildingElsewhere = error.Message.Contains(RebuildProgress.Refusal, StringComparison.Ordinal);
                     if (!here)
                     {
                         othersAt = time.GetElapsedTime(started) + pause;

@@ -185,7 +185,11 @@ internal sealed class NodeReplica : IDisposable
         || (_health.Fault is not null && !Leads);
 
     /// <summary>True if it is out of service, and no other node has a replica.</summary>
-    public bool StopsRequests => IsOutOfService && ((Status.IsSoleVoter && !WasRolledBack) || Raft.Settings.DbNodes.Count == 1);
+    public bool StopsRequests => IsOutOfService && IsOnlyReplica;
+
+    /// <summary>True while it is getting its state back and makes progress, and no other node has a replica.</summary>
+    public bool IsRebuilding => Raft.Group.Rebuild.IsAdvancing && IsOnlyReplica && _health.Fault is null
+        && Status.Phase is RaftPhase.Recovering or RaftPhase.Running;
 
     /// <summary>What is wrong with it; empty if nothing is.</summary>
     public string Reason => _health.Fault is { } fault && Status.Phase is RaftPhase.Running or RaftPhase.Recovering
@@ -195,6 +199,8 @@ internal sealed class NodeReplica : IDisposable
 
     /// <summary>True if this replica helped to make the cluster in this run of the program.</summary>
     public bool MadeClusterNow => Raft.Identity is { Boots: 1 } identity && identity.Initial.IsVoter(identity.Id);
+
+    private bool IsOnlyReplica => (Status.IsSoleVoter && !WasRolledBack) || Raft.Settings.DbNodes.Count == 1;
 
     /// <summary>True if the drive of a data disk also holds this replica or one of its mirrors.</summary>
     public bool IsOn(string disk)
@@ -274,6 +280,8 @@ internal sealed class NodeReplica : IDisposable
 
     private string? Refusal()
     {
+        if (IsRebuilding && !Answers)
+            return RebuildProgress.Refusal;
         if (IsOutOfService)
             return $"the metadata replica of node {Raft.Self.Node} is out of service: {Reason}";
         return IsHeld || Status is { Phase: RaftPhase.Running, Readable: false, Outside: false, Leader: not null }

@@ -23,5 +23,6 @@ public interface IStateCopy
     /// </summary>
     /// <param name="first">The entry before the journal's first. An earlier state is of no use.</param>
     /// <param name="last">The journal's last entry. A later state shows that the journal is outdated.</param>
-    IEnumerable<ISnapshotSource> Rebuild(LogPosition first, LogPosition last);
+    /// <param name="advanced">Called after each step.</param>
+    IEnumerable<ISnapshotSource> Rebuild(LogPosition first, LogPosition last, Action? advanced = null);
 }

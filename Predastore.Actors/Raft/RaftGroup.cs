@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Google.Protobuf;
 using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Raft.Repair;
 using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Raft;
@@ -43,6 +44,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <summary>What the replica has found wrong with itself, if a new replica would repair it.</summary>
     internal ReplicaFault? Fault { get; private set; }
 
+    /// <inheritdoc cref="RebuildProgress"/>
+    internal RebuildProgress Rebuild { get; } = new(time ?? TimeProvider.System);
+
     /// <summary>Reads that wait for the next round.</summary>
     internal GatheredReads Reads { get; } = new();
 
@@ -57,6 +61,10 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     {
         lock (_lock)
         {
+            // Only a replica that has served: one that fails again and again makes no progress.
+            if (_status is { Phase: RaftPhase.Running, IsCaughtUpLeader: true }
+                && status is { Phase: RaftPhase.Recovering, Reason: "" })
+                Rebuild.Advance();
             if (_status.Phase != RaftPhase.Refused)
                 _status = status;
             if (status.Leader is not { } leader || leader == _leader)

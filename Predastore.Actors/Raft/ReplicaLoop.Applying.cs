@@ -6,6 +6,9 @@ namespace Predastore.Actors.Raft;
 /// <content>Applying what is committed, and stopping where this program cannot.</content>
 internal sealed partial class ReplicaLoop
 {
+    // The last entry of the journal at the start.
+    private readonly ulong _journalEnd;
+
     // Where the journal ended at the start, if there was much to apply again; else 0.
     private ulong _replayTo;
     private int _stallTicks;
@@ -67,6 +70,8 @@ internal sealed partial class ReplicaLoop
             return;
         }
 
+        if (Applied < _journalEnd)
+            _group.Rebuild.Advance();
         if (_node.IsInstalling)
             return;
         FlushIfDue();

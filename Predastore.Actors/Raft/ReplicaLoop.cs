@@ -45,6 +45,7 @@ internal sealed partial class ReplicaLoop
             settings.Copy?.Applied(entries.Slice(entries.BaseIndex + 1, Applied, long.MaxValue));
         if (entries.LastIndex > Applied + (ulong)settings.ReplayMax)
             _replayTo = entries.LastIndex;
+        _journalEnd = entries.LastIndex;
         _windowFrom = Now;
         var writer = new RaftMessage { ClusterId = settings.ClusterId, From = settings.Self.ToWire() };
         _history = settings.History is { } history ? new RaftHistory(history, writer, settings.Time, log) : null;
@@ -53,7 +54,7 @@ internal sealed partial class ReplicaLoop
         _node = new RaftNode(settings.Self, settings.ClusterId, recovered, Applied, core, settings.Seed);
         if (group.MayBeStale)
             _node.Abstain();
-        _opened = _node.Abstains ? 0 : entries.LastIndex;
+        _opened = _node.Abstains ? 0 : _journalEnd;
         _starts = new KnownStarts(_state.StartOf, replica => _node.Log.Membership.Contains(replica));
         _book = new RequestBook(_node, settings.Self, SendOfBook, settings.PendingMax, () => Applied, AllowsGrowth);
         group.Attach(host.Offer, settings.PendingMax);
@@ -147,7 +148,7 @@ internal sealed partial class ReplicaLoop
     private SnapshotMeta? RebuildState(RaftLog log)
     {
         List<string> failures = [_state.Damage ?? $"it ends at entry {Applied}, and the journal begins after {log.BaseIndex}"];
-        if (_settings.Copy is { } copy && StateRebuild.TryReceive(copy, _state, log, failures) is { } rebuilt)
+        if (_settings.Copy is { } copy && StateRebuild.TryReceive(copy, _state, log, failures, _group.Rebuild) is { } rebuilt)
         {
             _log.Warning("Rebuilt the state of replica {0} from the copy on the data disks: {1}", _settings.Self, failures[0]);
             return rebuilt;

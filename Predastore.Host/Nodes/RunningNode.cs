@@ -106,6 +106,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     public bool IsStarting => !_hasBeenReady && !_readiness.IsStopping && TimeProvider.System.GetElapsedTime(_startedAt) < StartMax;
 
+    public bool IsRebuilding => _node.IsRebuilding && !_readiness.IsStopping;
+
     public int ServingNodes => Options.Cluster.Nodes.Count(_node.Topology.IsUsable);
 
     public string WaitsFor => _node.IsReady && !HasJoined ? "a new cluster waits until all its hosts have started" : _node.WaitsFor();

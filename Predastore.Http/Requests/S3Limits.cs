@@ -41,6 +41,9 @@ public sealed record S3Limits
     /// <summary>The same for a node that was started a moment ago: shorter than clients wait for an answer.</summary>
     public TimeSpan StartWait { get; init; } = TimeSpan.FromSeconds(20);
 
+    /// <summary>The same while the only metadata replica is being rebuilt.</summary>
+    public TimeSpan RebuildWait { get; init; } = Actors.Raft.Repair.RebuildProgress.WaitMax;
+
     /// <summary>Time in which the rates are not looked at.</summary>
     public TimeSpan RateGrace { get; init; } = TimeSpan.FromSeconds(30);
 

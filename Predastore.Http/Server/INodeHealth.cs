@@ -16,6 +16,9 @@ public interface INodeHealth
     /// <summary>True while a node that was started a moment ago is not ready yet: requests wait longer for it.</summary>
     bool IsStarting => false;
 
+    /// <summary>True while the only metadata replica is being rebuilt and makes progress: requests wait longer for it.</summary>
+    bool IsRebuilding => false;
+
     /// <summary>Nodes that serve requests now, as far as this one knows: they share the limits of users and buckets.</summary>
     int ServingNodes => 1;
 

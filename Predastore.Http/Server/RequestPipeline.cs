@@ -200,14 +200,21 @@ internal sealed class RequestPipeline
         return request;
     }
 
-    // A node is not ready between two leaders, or just after its start. Wait briefly, so that clients need not retry.
+    // A node is not ready between two leaders, just after its start, or during a rebuild. Wait, so that clients need not retry.
     private async Task RequireReadyAsync(CancellationToken aborted)
     {
         long started = Stopwatch.GetTimestamp();
         while (!_options.Health.IsReady)
         {
-            if (Stopwatch.GetElapsedTime(started) >= (_options.Health.IsStarting ? _options.Limits.StartWait : _options.Limits.ReadyWait))
-                throw S3Error.SlowDown.Because("This node is starting, or has no connection to a leader. Retry in a second.");
+            const string NotReady = "This node is starting, or has no connection to a leader. Retry in a second.";
+            (TimeSpan limit, string reason) = _options.Health switch
+            {
+                { IsRebuilding: true } => (_options.Limits.RebuildWait, "This node is rebuilding its metadata. Retry later."),
+                { IsStarting: true } => (_options.Limits.StartWait, NotReady),
+                _ => (_options.Limits.ReadyWait, NotReady),
+            };
+            if (Stopwatch.GetElapsedTime(started) >= limit)
+                throw S3Error.SlowDown.Because(reason);
             using Phase? phase = RequestTrace.Begin("wait ready");
             await Task.Delay(S3Limits.ReadyInterval, aborted);
         }

@@ -13,11 +13,14 @@ internal static class StateRebuild
     /// <param name="machine">Receives the snapshot.</param>
     /// <param name="log">The journal.</param>
     /// <param name="failures">Gets the reason for each state that could not be used.</param>
+    /// <param name="progress">Is told of each step.</param>
     /// <exception cref="JournalDamagedException">The copy has entries that the journal of a sole voter has lost.</exception>
-    public static SnapshotMeta? TryReceive(IStateCopy copy, IStateMachine machine, RaftLog log, List<string> failures)
+    public static SnapshotMeta? TryReceive(
+        IStateCopy copy, IStateMachine machine, RaftLog log, List<string> failures, RebuildProgress progress)
     {
-        return Try(() => copy.Rebuild(new(log.BaseIndex, log.BaseTerm), new(log.LastIndex, log.LastTerm))
-            .Select(source => Try(() => Receive(source, machine, log))).FirstOrDefault(received => received is not null));
+        progress.Advance();
+        return Try(() => copy.Rebuild(new(log.BaseIndex, log.BaseTerm), new(log.LastIndex, log.LastTerm), progress.Advance)
+            .Select(source => Try(() => Receive(source, machine, log, progress))).FirstOrDefault(received => received is not null));
 
         SnapshotMeta? Try(Func<SnapshotMeta?> step)
         {
@@ -33,7 +36,7 @@ internal static class StateRebuild
         }
     }
 
-    private static SnapshotMeta Receive(ISnapshotSource source, IStateMachine machine, RaftLog log)
+    private static SnapshotMeta Receive(ISnapshotSource source, IStateMachine machine, RaftLog log, RebuildProgress progress)
     {
         using (source)
         {
@@ -45,7 +48,11 @@ internal static class StateRebuild
             using ISnapshotSink sink = machine.ReceiveSnapshot(source.Position);
             byte[] buffer = new byte[BufferBytes];
             while (source.Read(buffer) is > 0 and int count)
+            {
                 sink.Write(buffer.AsSpan(0, count));
+                progress.Advance();
+            }
+
             Configuration members = log.MembershipAt(index).ToWire();
             return new SnapshotMeta { Index = index, Term = term, Configuration = members, Folder = sink.Complete() };
         }

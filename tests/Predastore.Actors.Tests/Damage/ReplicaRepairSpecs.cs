@@ -1,4 +1,8 @@
+using System.Collections.Concurrent;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Raft;
+using Predastore.Testing.Disk;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Damage;
@@ -22,6 +26,30 @@ public sealed class ReplicaRepairSpecs
         await nodes.StopAsync();
         Directory.Delete(nodes["db-1/state"], recursive: true);
         await nodes.StartAsync();
+    }
+
+    [Fact]
+    public async Task Read_should_outlast_a_slow_rebuild_of_the_sole_replica()
+    {
+        await using var nodes = new ReplicaNodes(1);
+        await nodes.FillAsync();
+
+        // The two slow steps, on the data disk and on the replica's own, take longer than a read otherwise waits.
+        var slowSteps = new ConcurrentQueue<string>(["/scratch", "/db-1/state/"]);
+        nodes.Disk.Fault = call =>
+        {
+            if (nodes[1].Replica is { Phase: RaftPhase.Recovering } && call.Kind == DiskCallKind.CreateDirectory
+                && slowSteps.TryPeek(out string? path) && call.Path.Contains(path) && slowSteps.TryDequeue(out _))
+                Thread.Sleep(TimeSpan.FromSeconds(5.5));
+            return null;
+        };
+        nodes.FlipState("db-1");
+        await nodes[1].Scrubs.BeginAsync([], default);
+        await nodes.UntilAsync("the rebuild", () => slowSteps.Count < 2);
+
+        Assert.Equal((false, true), (nodes[1].IsReady, nodes[1].IsRebuilding));
+        Assert.Equal(45, (await nodes[1].Store.QueryAsync(new Query { ListBuckets = new() }, default)).Buckets.Count);
+        Assert.Empty(slowSteps);
     }
 
     [Fact]

@@ -26,6 +26,24 @@ public sealed class ReadinessSpecs
     }
 
     [Fact]
+    public async Task Request_should_wait_longer_while_the_metadata_is_rebuilt()
+    {
+        await using WireDoor door = await WireDoor.StartAsync(new S3Limits { ReadyWait = TimeSpan.Zero });
+        (door.NotReady, door.IsRebuilding) = (3, true);
+        await door.BucketAsync();
+    }
+
+    [Fact]
+    public async Task Request_should_be_refused_when_a_rebuild_takes_too_long()
+    {
+        await using WireDoor door = await WireDoor.StartAsync(new S3Limits { RebuildWait = TimeSpan.FromMilliseconds(100) });
+        AmazonS3Client s3 = door.AsMain();
+        (door.NotReady, door.IsRebuilding) = (int.MaxValue, true);
+        AmazonS3Exception refusal = await Assert.ThrowsAsync<AmazonS3Exception>(() => s3.ListBucketsAsync());
+        Assert.Equal(("SlowDown", true), (refusal.ErrorCode, refusal.Message.Contains("rebuilding its metadata")));
+    }
+
+    [Fact]
     public async Task Readiness_should_be_told_at_once()
     {
         await using WireDoor door = await WireDoor.StartAsync();

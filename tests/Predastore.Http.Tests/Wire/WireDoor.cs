@@ -56,6 +56,12 @@ public sealed partial class WireDoor : IAsyncDisposable
         set => ((Health)_options.Health).NotReady = value;
     }
 
+    /// <summary>Whether the gate is told that its node rebuilds the metadata.</summary>
+    public bool IsRebuilding
+    {
+        set => ((Health)_options.Health).IsRebuilding = value;
+    }
+
     /// <summary>What was logged as a warning or worse.</summary>
     public IEnumerable<string> Complaints => Records(level => level >= LogLevel.Warning);
 
@@ -154,6 +160,8 @@ public sealed partial class WireDoor : IAsyncDisposable
         {
             set => Volatile.Write(ref _notReady, value);
         }
+
+        public bool IsRebuilding { get; set; }
 
         public bool IsReady => Interlocked.Decrement(ref _notReady) < 0;
 

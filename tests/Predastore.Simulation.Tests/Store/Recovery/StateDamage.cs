@@ -45,7 +45,8 @@ internal sealed class StateDamage(RecoverySimulation store, SimHost host, Metada
         return canRepair;
     }
 
-    IEnumerable<ISnapshotSource> IStateCopy.Rebuild(LogPosition first, LogPosition last) => copy is null ? [] : [copy.Open()];
+    IEnumerable<ISnapshotSource> IStateCopy.Rebuild(LogPosition first, LogPosition last, Action? advanced)
+        => copy is null ? [] : [copy.Open()];
 
     void IStateCopy.Applied(IReadOnlyList<Entry> entries)
     {
