@@ -45,19 +45,25 @@ internal sealed class MinioPaths(Gate gate, Func<bool> isReady)
             return true;
         if (request.Headers.UserAgent.ToString().Contains("madmin", StringComparison.Ordinal))
             return true;
+
+        // A guess during an election would answer an admin call with NoSuchBucket. Only a probe cannot wait.
+        if (!isHealth)
+            return await HasNoBucketAsync(request.HttpContext.RequestAborted);
         if (!isReady())
             return false;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(request.HttpContext.RequestAborted);
         limit.CancelAfter(Patience);
         try
         {
-            QueryResult found = await gate.Store.QueryAsync(
-                new Query { GetBucket = new GetBucket { Name = Bucket } }, limit.Token);
-            return found.Code == ResultCode.ResultNoSuchBucket;
+            return await HasNoBucketAsync(limit.Token);
         }
         catch (Exception error) when (error is StoreException or OperationCanceledException)
         {
             return false;
         }
     }
+
+    private async Task<bool> HasNoBucketAsync(CancellationToken cancel)
+        => await gate.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = Bucket } }, cancel)
+            is { Code: ResultCode.ResultNoSuchBucket };
 }

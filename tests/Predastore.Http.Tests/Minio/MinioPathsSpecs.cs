@@ -1,3 +1,4 @@
+using Predastore.Actors.Metadata;
 using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
@@ -24,6 +25,21 @@ public sealed class MinioPathsSpecs : DoorSpecs
         Assert.Equal(200, (await (get with { Key = null, Method = "HEAD" }).SendAsync()).Status);
         Assert.Equal("mine", (await get.SendAsync()).Body);
         Assert.Equal("mine", (await (get with { Proof = Proof.Query }).SendAsync()).Body);
+    }
+
+    [Fact]
+    public async Task Admin_call_during_an_election_should_not_be_taken_for_a_request_to_a_missing_bucket()
+    {
+        S3Call call = _door.Call("GET", "/minio/admin/v3/list-canned-policies");
+        _door.NotReady = 1;
+        Assert.Equal(200, (await call.SendAsync()).Status);
+
+        _door.Store.Bend = (_, _) =>
+        {
+            _door.Store.Bend = (_, _) => { };
+            throw new StoreException(StoreFailure.Unavailable, "no leader is known");
+        };
+        Assert.Equal(503, (await call.SendAsync()).Status);
     }
 
     [Theory]
