@@ -39,7 +39,8 @@ internal sealed class StateRepair(CopyServices services, IOrderedKvFactory datab
         try
         {
             string scratch = Path.Combine(Path.GetDirectoryName(copy.Directory)!, ScratchName);
-            state = RebuiltState.From(copy, services.Masters, services.Disk, databases, scratch, CancellationToken.None, advanced);
+            state = RebuiltState.From(
+                copy, services.Masters, services.Disk, databases, scratch, CancellationToken.None, advanced);
 
             // The journal may have been truncated before the disks were opened, so that only the buffer has these entries.
             while (state.End.Index < index && recent.Read(state.End.Request(all: true)).Entries is [_, ..] entries)

@@ -6,8 +6,9 @@ namespace Predastore.Actors.Raft;
 
 /// <content>
 /// Copies and restored backups of a replica's folder have forgotten votes and acknowledgements. The group refuses them when they log their start, but
-/// they could have voted before that. So every message carries the boot count of its sender's folder, and its <see cref="LogMark"/>.
-/// This replica ignores a message that its <see cref="KnownStarts"/> do not admit, and tells the sender why.
+/// they could have voted before that. So every message carries the boot count of its sender's folder, and its
+/// <see cref="LogMark"/>. This replica ignores a message that its <see cref="KnownStarts"/> do not admit, and tells
+/// the sender why.
 /// </content>
 internal sealed partial class ReplicaLoop
 {

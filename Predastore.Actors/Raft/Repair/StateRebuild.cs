@@ -20,7 +20,8 @@ internal static class StateRebuild
     {
         progress.Advance();
         return Try(() => copy.Rebuild(new(log.BaseIndex, log.BaseTerm), new(log.LastIndex, log.LastTerm), progress.Advance)
-            .Select(source => Try(() => Receive(source, machine, log, progress))).FirstOrDefault(received => received is not null));
+            .Select(source => Try(() => Receive(source, machine, log, progress)))
+            .FirstOrDefault(received => received is not null));
 
         SnapshotMeta? Try(Func<SnapshotMeta?> step)
         {

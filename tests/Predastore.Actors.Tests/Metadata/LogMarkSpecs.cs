@@ -33,7 +33,12 @@ public sealed class LogMarkSpecs
         {
             RegisterReplica = new()
             {
-                Node = 1, Incarnation = 5, Boots = boots, Nonce = Bench.Bytes(process), Opened = opened, Held = held,
+                Node = 1,
+                Incarnation = 5,
+                Boots = boots,
+                Nonce = Bench.Bytes(process),
+                Opened = opened,
+                Held = held,
             },
         });
 

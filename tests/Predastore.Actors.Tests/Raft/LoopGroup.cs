@@ -85,10 +85,8 @@ internal sealed class LoopGroup : IDisposable
             Group = new RaftGroup(all._time) { SharesLogMarks = () => all.SharesLogMarks };
             Start = new ReplicaStart(boots, Process: (ulong)++all._order);
             Machine = new ListMachine(Path.Combine(all._root, $"{Start.Process}"));
-            var settings = new RaftShellSettings(id, ByteString.CopyFrom(new byte[16]), members, () => Start, Machine, this, id.Node)
-            {
-                Time = all._time,
-            };
+            var settings = new RaftShellSettings(
+                id, ByteString.CopyFrom(new byte[16]), members, () => Start, Machine, this, id.Node) { Time = all._time };
             var recovered = new JournalFold(members);
             Events.ForEach(recovered.Add);
             Events.ForEach(Journal.Add);

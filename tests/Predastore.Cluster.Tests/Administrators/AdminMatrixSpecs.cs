@@ -148,7 +148,8 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
             await matrix.CheckAsync(older.Cluster.Http());
 
             await newer.AdminAsync("site switchover");
-            await Root.RunAsync(older.Cluster.Http(), "SetPolicy", "PolicyName=late", "PolicyDocument=" + AdminMatrix.Allow("s3:*"));
+            await Root.RunAsync(
+                older.Cluster.Http(), "SetPolicy", "PolicyName=late", "PolicyDocument=" + AdminMatrix.Allow("s3:*"));
             await matrix.AddUserAsync(older.Cluster.Http(), "late", "late");
             await ReplicateAsync(older, newer, "to the newer standby");
 

@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Lifecycle;
 
-/// <summary>All that happens to a cluster over the years, in one run under load. It begins with an older release and its data.</summary>
+/// <summary>All that happens to a cluster over the years, in one run under load. It begins with an older release.</summary>
 [Collection(Alone.Name)]
 public sealed partial class YearsSpecs(ITestOutputHelper output)
 {

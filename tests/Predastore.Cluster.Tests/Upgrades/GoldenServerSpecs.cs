@@ -59,7 +59,8 @@ public sealed class GoldenServerSpecs : IDisposable
         await _server.StartAsync(_server[Disks]);
         using AmazonS3Client s3 = _server.Client();
         await s3.PutBucketAsync(Bucket);
-        await s3.PutBucketVersioningAsync(new() { BucketName = Bucket, VersioningConfig = new() { Status = VersionStatus.Enabled } });
+        await s3.PutBucketVersioningAsync(
+            new() { BucketName = Bucket, VersioningConfig = new() { Status = VersionStatus.Enabled } });
 
         // The second snapshot of the repository is a difference. The sizes are stored inline, as copies, and erasure-coded.
         foreach (char filling in "ab")

@@ -2,7 +2,7 @@ using Predastore.Cluster.Tests.Chaos;
 
 namespace Predastore.Cluster.Tests.Upgrades;
 
-/// <summary>The released programs that <c>scripts/test.sh</c> builds. That script fails if a test skips for lack of one.</summary>
+/// <summary>The released programs that <c>scripts/test.sh</c> builds. It fails if a test skips for lack of one.</summary>
 internal static class OlderPrograms
 {
     /// <summary>Names the last release, unless a script has chosen another commit.</summary>

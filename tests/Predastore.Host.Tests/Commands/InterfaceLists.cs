@@ -9,18 +9,19 @@ using FeatureLevels = Predastore.Actors.Metadata.FeatureLevels;
 
 namespace Predastore.Host.Tests.Commands;
 
-/// <summary>Lists what scripts can use of this program. <see cref="CompatibilitySpecs"/> checks the lists of each release.</summary>
+/// <summary>Lists what scripts can use of this program. <see cref="CompatibilitySpecs"/> checks those of releases.</summary>
 public sealed class InterfaceLists
 {
     public const string None = "-";
 
+    private static readonly string[] Parts = ["Request", "Answer"];
     private static readonly string[] Samples = ["1", "1s", "1d", "1GiB", "true", "Warning", "degraded", "2027-01-31T12:00Z"];
 
     /// <summary>The fields of <c>s3d status --json</c>, with their JSON types.</summary>
     public static IEnumerable<string> StatusFields => Fields("", ClusterStatusJson.Default.ClusterStatus);
 
     /// <summary>The admin actions, and the fields of their requests and responses.</summary>
-    public static IEnumerable<string> AdminFields => AdminReference.Contracts.SelectMany(action => ((string[])["Request", "Answer"])
+    public static IEnumerable<string> AdminFields => AdminReference.Contracts.SelectMany(action => Parts
         .SelectMany(part => action.GetType().GetProperty(part)?.GetValue(action) is JsonTypeInfo form
             ? Fields("", form).Select(name => $"{action.Name} {part} {name}")
             : [])
@@ -38,13 +39,14 @@ public sealed class InterfaceLists
         using var runner = new CommandRunner();
         RootCommand root = CommandLine.Create(runner.Context);
 
-        Write("commands", "Every command and option", Options(root, root, [])
-            .Prepend("# command | names of an option | number of values | required or optional | words that the release accepts"));
+        Write("commands", "Every command and option", Options(root, root, []).Prepend(
+            "# command | names of an option | number of values | required or optional | words that the release accepts"));
         Write("status-fields", "Every field of 's3d status --json'", StatusFields);
         Write("admin-fields", "Every admin action and its fields", AdminFields);
 
         void Write(string name, string what, IEnumerable<string> lines) => File.WriteAllLines(
-            Path.Combine(directory, $"{name}-{version}.txt"), [$"# {what} in release {version}. Never change this file.", .. lines]);
+            Path.Combine(directory, $"{name}-{version}.txt"),
+            [$"# {what} in release {version}. Never change this file.", .. lines]);
     }
 
     // The options of a command are listed once, and each alias only with those that it requires.

@@ -104,7 +104,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
 
     public int Life => _process.Life;
 
-    /// <summary>Every start outcounts all earlier ones, as after many restarts. So only the log can expose an older copy.</summary>
+    /// <summary>Each start outcounts all earlier ones, as after many restarts, so only the log exposes an older copy.</summary>
     public ulong Boots { get; set; }
 
     public byte[] Nonce { get; } = new byte[16];
