@@ -64,8 +64,8 @@ internal sealed class RemoteHealth(RemoteConnection connection)
             if (response.Status is not (408 or 429 or (>= 500 and not 501)))
                 return response;
             Volatile.Write(ref _healthyAt, 0);
-            throw connection.Unusable($"is unhealthy, so its listing of the bucket {bucket} could lack keys: {response.Summary}. "
-                + "Check its log, and bring its offline servers and drives back");
+            throw connection.Unusable($"failed to list the bucket {bucket}: {response.Summary}. "
+                + "While it is unhealthy, its listings could lack keys. Check its log, its servers and its drives");
         }
     }
 
