@@ -134,11 +134,10 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
         }
     }
 
-    // A request does not wait for its timeout if its link breaks meanwhile.
+    // Over a broken link, a request waits only for a second. Another replica may be able to respond by then.
     private async Task<T> WatchAsync<T>(uint node, Task<T> reply)
     {
-        bool wasLinked = IsLinked(node) && node != topology.View.Self;
-        while (wasLinked)
+        while (node != topology.View.Self)
         {
             await ((Task)reply).WaitAsync(LinkInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (reply.IsCompleted)

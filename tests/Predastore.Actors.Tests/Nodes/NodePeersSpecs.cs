@@ -1,9 +1,8 @@
-using Akka.Actor;
 using Google.Protobuf;
 using Predastore.Actors.Client;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Stores;
-using Predastore.Actors.Topology;
+using Predastore.Actors.Tests.Topology;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
 
@@ -21,7 +20,7 @@ public sealed class NodePeersSpecs
         using var hub = new InProcessHub();
         var service = new ShardService();
         await using ITransportListener listener = hub.Listen(Other.Host, Other.Port, 2, new ShardServer(service).HandleAsync);
-        var members = new Members();
+        var members = new OnePeerTopology();
         var transport = new LosesFirst(hub.Transport(1), () => members.IsUp = staysMember);
         var peers = new NodePeers(1, new Dictionary<uint, Peer> { [2] = Other }, members, new ShardClient(transport), service);
         peers.Serve(QuestionKinds.Report, () => new NodeReport { Node = 2 }.ToByteArray());
@@ -44,40 +43,5 @@ public sealed class NodePeersSpecs
         }
 
         public ValueTask DisposeAsync() => inner.DisposeAsync();
-    }
-
-    private sealed class Members : ITopology
-    {
-        public SlowSet Slow { get; set; } = SlowSet.Empty;
-
-        public DataLinks Links { get; } = new(TimeProvider.System);
-
-        public bool IsUp { get; set; } = true;
-
-        public TopologyView View => new(1, 1, [new NodeView(2, Other.Host, 6660, [], IsUp, Reachable: true, Uid: 1)], [], []);
-
-        public bool IsUsable(uint node) => throw new NotSupportedException();
-
-        public bool IsStorageUsable(uint storageId) => throw new NotSupportedException();
-
-        public bool MayStorageAnswer(uint storageId) => throw new NotSupportedException();
-
-        public bool IsStorageFull(uint storageId) => throw new NotSupportedException();
-
-        public bool TryNodeOf(uint storageId, out uint node) => throw new NotSupportedException();
-
-        public void AcquitNode(uint node) => throw new NotSupportedException();
-
-        public void SuspectNode(uint node) => throw new NotSupportedException();
-
-        public void SuspectStorage(uint storageId) => throw new NotSupportedException();
-
-        public void AcquitStorage(uint storageId) => throw new NotSupportedException();
-
-        public void NoteStorageFull(uint storageId) => throw new NotSupportedException();
-
-        public void PlaceStorage(IReadOnlyDictionary<uint, uint> storageNodes) => throw new NotSupportedException();
-
-        public IActorRef? Find(uint node, string path) => throw new NotSupportedException();
     }
 }

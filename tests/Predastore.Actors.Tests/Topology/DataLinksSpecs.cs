@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
+using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Topology;
 
 namespace Predastore.Actors.Tests.Topology;
@@ -24,6 +26,20 @@ public sealed class DataLinksSpecs
         Assert.Empty(Review());
         _links.EndProbe(Peer, works: true);
         Assert.Empty(Review());
+    }
+
+    [Fact]
+    public async Task Request_over_a_link_that_is_already_broken_should_not_wait_for_its_timeout()
+    {
+        _links.BeginProbe(Peer);
+        Pass(3);
+        var metadata = new RemoteMetadata(new OnePeerTopology { Links = _links }, (_, _, _, _)
+            => new TaskCompletionSource<byte[]>().Task);
+        var query = new Query { GetBucket = new() { Name = new string('x', MetadataEndpoint.ControlBytesMax) } };
+
+        Task asking = metadata.QueryAsync(query, TimeSpan.FromHours(1), default).WaitAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(StoreFailure.Unavailable, (await Assert.ThrowsAsync<StoreException>(() => asking)).Failure);
     }
 
     [Fact]
