@@ -148,8 +148,11 @@ internal sealed class UploadAttempt : IDisposable
         ShardTarget[] durable = [.. targets.Where(target => target.Committed)];
         row.Missing.AddRange(Enumerable.Range(0, Plan.Geometry.Total)
             .Except(durable.Select(target => target.Shard)).Select(shard => (uint)shard));
-        return new StagedShards(shards, _session, row, Plan.Narrow || Cluster.Spread.IsCrowded(_placed),
-            [.. durable.Select(target => target.Request)], time) { Bucket = _bucket };
+        bool narrow = Plan.Narrow || Cluster.Spread.IsCrowded(_placed);
+        return new StagedShards(shards, _session, row, narrow, [.. durable.Select(target => target.Request)], time)
+        {
+            Bucket = _bucket,
+        };
     }
 
     public void Dispose() => Key.Dispose();
