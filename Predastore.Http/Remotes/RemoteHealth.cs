@@ -46,8 +46,8 @@ internal sealed class RemoteHealth(RemoteConnection connection)
         RemoteResponse[] responses = await Task.WhenAll(ProbeAsync(emptyListing), ProbeKeyAsync());
         _failsIncompleteListings = responses[0]["Server"] is "AmazonS3" or "Predastore";
 
-        // The quorum check sees every set. It alone decides nothing, because a proxy may respond in MinIO's place.
-        if (responses.Any(one => one.IsOfMinio) && (await connection.SendAsync(MinioReadQuorum, cancel)).Status == 503)
+        // The quorum check sees every set. Its failure alone decides nothing, because a proxy may respond in MinIO's place.
+        if (responses.Any(one => one.IsOfMinio) && !(await connection.SendAsync(MinioReadQuorum, cancel)).IsOk)
         {
             for (int sent = 0; sent < SetProbes; sent += ProbesAtOnce)
                 await Task.WhenAll(Enumerable.Range(0, ProbesAtOnce).Select(_ => ProbeKeyAsync()));

@@ -108,7 +108,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
             throw IamError.Invalid($"Write its name in normalized form: {row.Name}");
 
         // A sign-in creates a row without policies, which must not keep a Deny of the source out.
-        bool isUnmapped = old is null or { Policies.Count: 0, Directory.HadPolicies: false };
+        bool isUnmapped = old is null || IsUnmapped(old);
         if (isUnmapped)
             RequireNotRemoved(kind, item.Name);
         try
@@ -132,6 +132,8 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
             : await TellAsync(IdentityType.IdentityPolicy, "policies", old.Policies, policies);
         return Settle(item, old, difference, () => row);
     }
+
+    private static bool IsUnmapped(IdentityRow row) => row is { Policies.Count: 0, Directory.HadPolicies: false };
 
     private string[] PolicyIds(IReadOnlyList<string> policies)
     {
@@ -175,12 +177,20 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
         if (old is not null && old.Account != call.Account)
             throw IamError.Exists($"The access key {item.Name} of account {old.Account}");
         string owner = item.User is null ? call.Account : Ids(IdentityType.IdentityUser, [item.User])[0];
+
+        // The user was removed and has signed in again, so the key would work without a Deny of the source.
+        if (old is null && item.User is not null && Find(IdentityType.IdentityUser, item.User) is { } known && IsUnmapped(known))
+            RequireNotRemoved(IdentityType.IdentityUser, item.User);
         long expires = item.Expires?.ToUnixTimeMilliseconds() ?? 0;
         string[] differences = old is null ? [] :
         [
             .. Differs(old.Owner != owner, "user"), .. Differs(!GivenUsers.HasSecret(call, old, item.Secret), "secret"), .. Differs(old.Inactive != item.Inactive, "status"),
             .. Differs(old.ExpiresMs != expires, "end"), .. Differs(!PolicyTexts.AreSame(old.Document.Span, policy.Span), "policy"),
         ];
+
+        // It is the credential of the source, even if it was deactivated or restricted here.
+        if (!dryRun && old is not null && !differences.Contains("secret"))
+            _records.Add(item);
 
         // A local user, group or policy of the source may share only its name with one that administers this store.
         bool isDelegated = (old is null || differences.Intersect(["user", "secret"]).Any()) && item.User is not null

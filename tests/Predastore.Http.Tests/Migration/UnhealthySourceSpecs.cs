@@ -71,16 +71,19 @@ public sealed class UnhealthySourceSpecs
     }
 
     // With one drive of a set left, MinIO lists without an error, and only the keys of that set get 503.
+    // A proxy may hide the quorum check.
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Lost_read_quorum_should_count_if_a_key_confirms_it(bool isSetOffline)
+    [InlineData(503, true)]
+    [InlineData(503, false)]
+    [InlineData(403, true)]
+    [InlineData(404, false)]
+    public async Task Lost_read_quorum_should_count_if_a_key_confirms_it(int quorumStatus, bool isSetOffline)
     {
         int heads = 0;
         using var store = new ScriptedStore(_ => Answer(200, Page("k")));
-        store.AnswerProbe = head => head.Contains("/minio/health/cluster/read", StringComparison.Ordinal)
-            || (isSetOffline && head.StartsWith("HEAD", StringComparison.Ordinal) && Interlocked.Increment(ref heads) > 20)
-            ? Offline
+        store.AnswerProbe = head =>
+            head.Contains("/minio/health/cluster/read", StringComparison.Ordinal) ? Answer(quorumStatus)
+            : isSetOffline && head.StartsWith("HEAD", StringComparison.Ordinal) && Interlocked.Increment(ref heads) > 20 ? Offline
             : Missing;
 
         Exception? error = await Record.ExceptionAsync(() => store.Client.ListAsync("b", "", "", null, 10, default));

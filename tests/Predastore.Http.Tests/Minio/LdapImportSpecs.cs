@@ -164,6 +164,10 @@ public sealed class LdapImportSpecs : IAsyncLifetime, IDisposable
 
         Assert.Matches("user ldap:\\S+ Lost .* was removed", await ImportAsync());
         Assert.Equal("403 InvalidAccessKeyId", await _iam.S3Async(Alice, "GET", "/"));
+
+        // It would work without the policies of the source, which may deny something.
+        var newer = new ImportedKey { Name = "newer-key", User = $"ldap:{Slapd.DnOf("alice")}", Secret = Alice.Secret };
+        Assert.Contains("was removed", (await SendAsync([newer])).Results.Single().Reason, StringComparison.Ordinal);
         await ImportAsync(replace: true);
         Assert.Equal("200", await _iam.S3Async(Alice, "GET", "/"));
     }

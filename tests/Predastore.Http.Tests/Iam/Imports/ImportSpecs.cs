@@ -96,6 +96,23 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
         Assert.Equal("200", await S3Async("gone-alice", "GET", "/gone-photos"));
     }
 
+    // A key with another secret shares only its name, and is removed to make way for the imported one.
+    [Theory]
+    [InlineData("revoked-key", "secret of revoked-key", ImportOutcome.Lost)]
+    [InlineData("namesake-key", "an unrelated secret", ImportOutcome.Made)]
+    public async Task Key_that_differed_should_stay_removed_if_it_had_the_same_secret(
+        string name, string secret, ImportOutcome outcome)
+    {
+        var request = new ImportRequest { Items = [new ImportedKey { Name = name, Secret = $"secret of {name}" }] };
+        await door.Door.McAsync("PUT add-service-account", $"{{'accessKey':'{name}','secretKey':'{secret}'}}");
+        await door.AdminAsync("SetKeyStatus", ("AccessKeyId", name), ("Status", "Inactive"));
+        Assert.Equal(ImportOutcome.Differs, (await ImportAsync(request)).Single().Outcome);
+
+        await door.AdminAsync("RemoveKey", ("AccessKeyId", name));
+
+        Assert.Equal(outcome, (await ImportAsync(request)).Single().Outcome);
+    }
+
     [Fact]
     public async Task Import_should_record_nothing_before_the_upgrade_is_finished()
     {
