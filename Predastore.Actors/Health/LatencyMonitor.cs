@@ -58,7 +58,7 @@ internal sealed partial class LatencyMonitor(
         LatencyReport report;
         SlowSet slow;
         (uint[] doubted, bool isWatching) = _links.Review(
-            better => _ = Eviction?.TransferAsync(better, "this node cannot reach the data ports of the others", Now));
+            Eviction?.Replica, better => _ = Eviction?.TransferAsync(better, "this node reaches too few other nodes", Now));
         lock (_lock)
         {
             if (waited == _clientsWaited && ReferenceEquals(view, _view) && disks.SequenceEqual(_disks) && _state.IsQuiet(Now)

@@ -18,6 +18,9 @@ internal sealed partial class LeaderEviction(IRaftGroup group, ILogger log)
     private TimeSpan? _triedAt;
     private TimeSpan _pause;
 
+    /// <summary>The replica of this node.</summary>
+    public RaftStatus Replica => group.Status;
+
     /// <summary>If this node leads, transfers the leadership to the voter among the candidates with the longest log.</summary>
     public async Task TransferAsync(uint[] candidates, string reason, TimeSpan now)
     {

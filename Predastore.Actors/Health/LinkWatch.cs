@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
+using Predastore.Actors.Raft;
 using Predastore.Actors.Topology;
 
 namespace Predastore.Actors.Health;
@@ -14,9 +15,10 @@ internal sealed partial class LinkWatch(ITopology topology, ClusterViewHolder cl
     private Task _asking = Task.CompletedTask;
 
     /// <summary>Runs one round.</summary>
+    /// <param name="replica">The metadata replica of this node, if it has one.</param>
     /// <param name="evict">Transfers the leadership to one of the given nodes, if this one leads.</param>
     /// <inheritdoc cref="DataLinks.Review"/>
-    public (uint[] Due, bool IsWatching) Review(Action<uint[]> evict)
+    public (uint[] Due, bool IsWatching) Review(RaftStatus? replica, Action<uint[]> evict)
     {
         DataLinks links = topology.Links;
         (uint[], bool) review = links.Review(topology.Responds);
@@ -31,12 +33,26 @@ internal sealed partial class LinkWatch(ITopology topology, ClusterViewHolder cl
         foreach (uint node in _logged.Except(broken))
             LogRepaired(log, node);
         _logged = broken;
-        links.IsCutOff = cluster.Current is { } view && IsCutOff(view);
+        uint[] majority = UnreachableMajority(replica);
+        links.IsCutOff = majority.Length > 0 || (cluster.Current is { } view && IsCutOff(view));
         if (!links.IsCutOff)
             links.IsOutdone = false;
+        else if (majority.Length > 0)
+            GiveWay(majority, evict);
         else if (_asking.IsCompleted)
             _asking = AskOthersAsync(evict);
         return review;
+    }
+
+    // Two nodes may have two connections, so Raft may still work on one while the membership fails on the other. A leader proves
+    // that a majority is running. This node cannot ask those nodes, and will soon leave the cluster to rejoin it.
+    private uint[] UnreachableMajority(RaftStatus? replica)
+    {
+        if (replica is not { Leader: not null, Members: var members })
+            return [];
+        uint[] unreachable = [.. members.Voters.Select(voter => voter.Node)
+            .Where(node => topology.View.Nodes.GetValueOrDefault(node) is { Up: true, Reachable: false })];
+        return unreachable.Length >= members.Quorum ? unreachable : [];
     }
 
     private bool IsCutOff(ClusterView view)
@@ -57,12 +73,19 @@ internal sealed partial class LinkWatch(ITopology topology, ClusterViewHolder cl
             .Where(node => node != topology.View.Self && topology.Responds(node))];
         bool?[] areCutOff = await Task.WhenAll(others.Select(topology.IsCutOffAsync)).ConfigureAwait(false);
         uint[] better = [.. others.Where((_, at) => areCutOff[at] == false)];
-        if (better.Length > 0 && !topology.Links.IsOutdone)
-            LogCutOff(log);
 
         // Silence proves nothing: the fault may also block the peer port now and then.
-        if (better.Length > 0 || areCutOff.Contains(true))
-            topology.Links.IsOutdone = better.Length > 0;
+        if (better.Length > 0)
+            GiveWay(better, evict);
+        else if (areCutOff.Contains(true))
+            topology.Links.IsOutdone = false;
+    }
+
+    private void GiveWay(uint[] better, Action<uint[]> evict)
+    {
+        if (!topology.Links.IsOutdone)
+            LogCutOff(log);
+        topology.Links.IsOutdone = true;
         evict(better);
     }
 

@@ -18,12 +18,14 @@ internal sealed class GatewayProbes : IAsyncDisposable
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Dictionary<string, Func<CancellationToken, Task>> _writes;
     private readonly ConcurrentDictionary<string, TimeSpan> _lastGoodStart = [];
+    private readonly ConcurrentQueue<TimeSpan> _failedWhileReady = [];
     private readonly AmazonS3Client _s3;
+    private readonly Func<Task<bool>> _isReady;
     private readonly Task _running;
 
-    public GatewayProbes(AmazonS3Client s3, int host)
+    public GatewayProbes(AmazonS3Client s3, int host, Func<Task<bool>> isReady)
     {
-        _s3 = s3;
+        (_s3, _isReady) = (s3, isReady);
         List<KeyVersion> keys = [.. Enumerable.Range(0, 1000).Select(key => new KeyVersion { Key = $"{host}/absent/{key:d40}" })];
         _writes = new()
         {
@@ -37,6 +39,9 @@ internal sealed class GatewayProbes : IAsyncDisposable
 
     /// <summary>The end of the last request that failed or took 2 seconds, since the start of the probes.</summary>
     public TimeSpan StalledUntil => _stalls.Select(stall => stall.End).DefaultIfEmpty().Max();
+
+    /// <summary>The start of the last request that failed although the host was ready before and after it.</summary>
+    public TimeSpan FailedWhileReadyAt => _failedWhileReady.DefaultIfEmpty().Max();
 
     public override string ToString() => string.Join("; ", _stalls.Select(stall => stall.Text).TakeLast(6));
 
@@ -58,6 +63,7 @@ internal sealed class GatewayProbes : IAsyncDisposable
     {
         while (!_stop.IsCancellationRequested)
         {
+            bool wasReady = await _isReady();
             (TimeSpan start, string outcome) = (_clock.Elapsed, "");
             try
             {
@@ -72,6 +78,8 @@ internal sealed class GatewayProbes : IAsyncDisposable
             if (outcome != "" || _clock.Elapsed - start >= StallMin)
                 _stalls.Enqueue(
                     (_clock.Elapsed, $"{kind} from {start.TotalSeconds:0.0} to {_clock.Elapsed.TotalSeconds:0.0} s{outcome}"));
+            if (outcome != "" && wasReady && await _isReady())
+                _failedWhileReady.Enqueue(start);
             await Task.Delay(Pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -109,7 +109,8 @@ public sealed class LinkFaultSpecs(ITestOutputHelper output)
     // The first host has the fault. Returns until when writes stalled on a host that a load balancer would use.
     private static async Task<(TimeSpan, string)> ObserveAsync(ServerHosts hosts, LinkFault fault, int[] roles, TimeSpan time)
     {
-        GatewayProbes[] probes = [.. roles.Select(host => new GatewayProbes(hosts.Client(host), host))];
+        GatewayProbes[] probes =
+            [.. roles.Select(host => new GatewayProbes(hosts.Client(host), host, () => hosts.IsReadyAsync(host)))];
         bool isReady = true;
         try
         {
@@ -128,9 +129,11 @@ public sealed class LinkFaultSpecs(ITestOutputHelper output)
         }
 
         TimeSpan stalled = probes.Skip(1).Max(other => other.StalledUntil);
-        return (stalled, $"the others stalled until {stalled.TotalSeconds:0.0} s, host {roles[0]} is "
+        TimeSpan misled = probes[0].FailedWhileReadyAt, worst = stalled > misled ? stalled : misled;
+        return (worst, $"the others stalled until {stalled.TotalSeconds:0.0} s, host {roles[0]} is "
             + (isReady ? $"ready and stalled until {probes[0].StalledUntil.TotalSeconds:0.0} s" : "not ready")
-            + (stalled > Goal ? Stalls() : ""));
+            + (misled > TimeSpan.Zero ? $", and was ready but failed at {misled.TotalSeconds:0.0} s" : "")
+            + (probes.Any(probe => probe.StalledUntil > Goal) ? Stalls() : ""));
 
         string Stalls() => string.Concat(roles.Zip(probes, (host, probe) => $"\n  host {host}: {probe}"));
     }
