@@ -37,7 +37,7 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
     /// local replica would keep forwarding requests that are lost.
     /// </summary>
     public bool HasBetterPathTo(uint leader) => leader != topology.View.Self
-        && (topology.Links.IsBroken(leader) || topology.View.Nodes.GetValueOrDefault(leader) is { Up: true, Reachable: false })
+        && (topology.Links.IsBroken(leader) || topology.View.Nodes.GetValueOrDefault(leader) is { IsUnreachable: true })
         && topology.View.DbNodes.Any(node => node != topology.View.Self && IsLinked(node));
 
     /// <inheritdoc/>

@@ -51,7 +51,7 @@ internal sealed partial class LinkWatch(ITopology topology, ClusterViewHolder cl
         if (replica is not { Leader: not null, Members: var members })
             return [];
         uint[] unreachable = [.. members.Voters.Select(voter => voter.Node)
-            .Where(node => topology.View.Nodes.GetValueOrDefault(node) is { Up: true, Reachable: false })];
+            .Where(node => topology.View.Nodes.GetValueOrDefault(node) is { IsUnreachable: true })];
         return unreachable.Length >= members.Quorum ? unreachable : [];
     }
 

@@ -144,7 +144,7 @@ internal sealed partial class NodeTopology : ITopology
             }
 
             // A large packet that is dropped also blocks the connection to the peer port.
-            if (node is { Up: true, Reachable: false } && node.Node != view.Self) Links.Doubt(node.Node);
+            if (node.IsUnreachable && node.Node != view.Self) Links.Doubt(node.Node);
             nodes[node.Node] = node;
             same = false;
         }

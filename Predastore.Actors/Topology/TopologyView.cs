@@ -16,6 +16,9 @@ public sealed record NodeView(
     /// <summary>Up and reachable: worth a request, unless this node suspects it.</summary>
     public bool Alive => Up && Reachable;
 
+    /// <summary>Still a member, but some node gets no response from it.</summary>
+    public bool IsUnreachable => Up && !Reachable;
+
     /// <summary>True if it does not respond to this node, but to another one.</summary>
     public bool IsHeardByOthers { get; init; }
 }

@@ -14,9 +14,6 @@ public sealed partial class SegmentStore
 {
     private const int CopyBufferBytes = 1 << 20;
 
-    // Even a full disk copies no more than about 30 bytes to free one.
-    private const int FullDiskLivePercent = 97;
-
     private readonly Lock _compactLock = new();
     private Segment? _source;
     private long _sourceOffset;
@@ -90,83 +87,41 @@ public sealed partial class SegmentStore
         lock (_lock)
         {
             // Close an active segment that is mostly dead, because nothing else would. Shards that are being written count as live.
-            if (_active is { Reservations: 0 } active && IsWorthIt(active)
+            if (_active is { Reservations: 0 } active && LastPolicy().IsWorthCompacting(active)
                 && (active.Tail >= _options.SegmentBytesMax / 4 || _space == SpaceState.Full))
                 SealActive();
-            var sources = _segments.Values
-                .Where(s => s.Sealed && s.Reservations == 0 && !s.Stuck && (s.Fence is null ? IsWorthIt(s) : fencedToo))
-                .ToList();
-            var room = sources.Count == 0 ? 0 : RoomForCopies();
-            var source = sources.Where(s => s.LiveBytes <= room)
-                .OrderBy(s => s.Fence is null ? 1 : 0)
-                .ThenBy(s => (double)s.LiveBytes / Math.Max(1, HeldBytes(s)))
-                .ThenBy(s => s.Number)
-                .FirstOrDefault();
-            noRoom = source is null && sources.Count > 0;
+            var candidates = LastPolicy().Candidates(_segments.Values, fencedToo);
+            var source = candidates.Count == 0 ? null : MeasuredPolicy().Choose(candidates);
+            noRoom = source is null && candidates.Count > 0;
             return source;
         }
     }
 
-    // The oldest segment that would be worth compacting if the file system had kept its holes. Earlier versions wrote the oldest.
     private Segment? PickTrial()
     {
         lock (_lock)
         {
             if ((_space == SpaceState.Normal && !_meter.IsLate) || !_meter.Holes.CountIdleStep())
                 return null;
-            var room = RoomForCopies();
-            var trial = _segments.Values
-                .Where(s => s is { Sealed: true, Reservations: 0, Stuck: false, Fence: null } && s.LiveBytes <= room
-                    && s.FreedBytes >= s.Tail / 10 && s.LiveBytes * 100 < HeldBytes(s, _meter.Holes.ShareMax) * LivePercentMax())
-                .MinBy(s => s.Number);
+            var trial = MeasuredPolicy().ChooseTrial(_segments.Values);
             if (trial is not null)
                 _meter.Holes.BeginTrial();
             return trial;
         }
     }
 
-    // What the extents of a segment take on the disk, live or dead.
-    private long HeldBytes(Segment segment, double? keptShare = null)
-        => segment.Tail - SegmentHeader.Bytes - (long)(segment.FreedBytes * (1 - (keptShare ?? _meter.Holes.Share)));
-
-    private long ReclaimableBytes(Segment segment)
-        => segment is { Sealed: true, Reservations: 0, Stuck: false } && IsWorthIt(segment)
-            && segment.LiveBytes <= LastRoomForCopies
-            ? HeldBytes(segment) - segment.LiveBytes
-            : segment.UnpunchedBytes;
-
     private bool Fits(Segment source)
     {
         lock (_lock)
-            return source.LiveBytes <= RoomForCopies();
+            return MeasuredPolicy().Fits(source);
     }
 
-    private long LastRoomForCopies => _meter.Holes.Share > 0 ? Budget.LastResortRoom : Budget.Room(SpaceUse.Maintenance);
+    private CompactionPolicy LastPolicy() => new(_options, _meter.Holes, _lastSpace, _segments.Count);
 
-    /// <summary>Bytes above the floor.</summary>
-    private long RoomForCopies()
+    private CompactionPolicy MeasuredPolicy()
     {
-        lock (_lock)
-        {
-            RefreshSpace();
-            return LastRoomForCopies;
-        }
-    }
-
-    // Copying around holes that take no space only saves a file.
-    private bool IsWorthIt(Segment segment)
-    {
-        var bytes = segment.Tail - SegmentHeader.Bytes;
-        return segment.LiveBytes * 100 < HeldBytes(segment) * LivePercentMax()
-            || (_segments.Count > _options.SparseSegmentsMax
-                && segment.LiveBytes * 100 < bytes * _options.CompactBelowLivePercent);
-    }
-
-    // The less room is left for shards, the less dead space is worth a copy.
-    private double LivePercentMax()
-    {
-        var roomPercent = 100.0 * new SpaceBudget(_lastSpace).Room(SpaceUse.Shards) / Math.Max(1, _lastSpace.TotalBytes);
-        return Math.Max(_options.CompactBelowLivePercent, FullDiskLivePercent - (2 * roomPercent));
+        RefreshSpace();
+        return LastPolicy();
     }
 
     private enum GatherEnd

@@ -129,7 +129,7 @@ public sealed partial class SegmentStore : IDisposable
                 _failure)
             {
                 KeptHoleBytes = kept,
-                ReclaimableBytes = all.Sum(ReclaimableBytes) + _meter.UnseenFreedBytes,
+                ReclaimableBytes = all.Sum(LastPolicy().ReclaimableBytes) + _meter.UnseenFreedBytes,
                 RefusedBytes = _refused.Largest == 0
                     ? default
                     : (_refused.Smallest + PromisedBytes, _refused.Largest + PromisedBytes),
