@@ -154,9 +154,8 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
         using DevelopmentCa ca = DevelopmentCa.Create("proxy");
         IssuedCertificate issued = ca.IssueNode(1, ["127.0.0.1"]);
         using var certificate = X509Certificate2.CreateFromPem(issued.CertificatePem, issued.KeyPem);
-        using var proxy = new ForwardProxy(
-            storeHasTls ? new IPEndPoint(IPAddress.Loopback, _gateway.Https.Port) : _gateway.Plain,
-            proxyHasTls ? certificate : null);
+        IPEndPoint store = storeHasTls ? new IPEndPoint(IPAddress.Loopback, _gateway.Https.Port) : _gateway.Plain;
+        using var proxy = new ForwardProxy(store, proxyHasTls ? certificate : null);
         ProxyChange via = Via(proxy) with { Ca = proxyHasTls ? ca.CertificatePem : null };
         RemoteChange remote = (storeHasTls ? Secure : Plain) with { Proxy = via };
 
@@ -170,15 +169,19 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
         Assert.NotEmpty(proxy.Requests);
         Assert.All(proxy.Requests, head => Assert.Equal(storeHasTls, head.StartsWith("CONNECT ", StringComparison.Ordinal)));
 
-        // The same for the key of another Predastore. A changed proxy must not be served by the connections of the old one.
+        // The same for the key of another Predastore, with its own proxy: a spare connection of the concurrent health probes may
+        // still reach the first one.
+        using var linkProxy = new ForwardProxy(store, proxyHasTls ? certificate : null);
+        via = via with { Address = linkProxy.Url };
         Accepted key = await Actions().AskAsync(RemoteActions.Accept, new Acceptance("main") { Buckets = ["*"] });
-        RemoteChange stream = remote with { Name = "link", KeyId = key.Key.KeyId, Secret = key.Secret };
+        RemoteChange stream = remote with { Name = "link", KeyId = key.Key.KeyId, Secret = key.Secret, Proxy = via };
         var peers = new ReplicationPeers(_gateway.Gate.Masters, TimeProvider.System);
         var test = new ReplicationRequest { Test = new ReplicationHeader() };
-        proxy.Requests.Clear();
         await SetAsync(stream);
         Assert.Null((await peers.Of(await RowAsync("link")).CallAsync(test, null, default)).Error);
-        Assert.Equal(2, proxy.Requests.Count);
+        Assert.Equal(2, linkProxy.Requests.Count);
+
+        // Changed proxy settings must not be served by the connections of the old ones.
         await SetAsync(new RemoteChange("link") { Proxy = via with { Credentials = null }, SkipTest = true });
         IReplicationPeer refused = peers.Of(await RowAsync("link"));
         ReplicationException error = await Assert.ThrowsAsync<ReplicationException>(() => refused.CallAsync(test, null, default));
