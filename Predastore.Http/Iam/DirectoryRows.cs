@@ -19,6 +19,9 @@ internal static class DirectoryRows
     public const string AfterReplacement = "An administrator must run 's3d admin user remove' if it is a new person, "
         + "or 's3d admin ldap sync --accept-new-ids' if it is the same one.";
 
+    /// <summary>Why a user's row cannot be written: it must fit into one log entry.</summary>
+    public const string TooManyGroups = "The user is in too many groups to store their DNs. Narrow the group filter of LDAP";
+
     /// <summary>The store itself, as it records what the directory says.</summary>
     public static IamCaller Writer(string account, string name)
         => new(PolicyPrincipal.Root(account), account, name, "", "", new RequestKeys()) { ManagesAdministrators = true };

@@ -45,6 +45,10 @@ internal sealed class LdapSignIn(Gate gate)
                 writer, Action, new Dictionary<string, string>(), async call => [await RecordAsync(call, entry)], cancel);
             return result[0] as IdentityRow ?? throw (IamError)result[0]!;
         }
+        catch (IamError error) when (error.Code == IamError.LimitExceeded)
+        {
+            throw IamError.Limit($"{DirectoryRows.TooManyGroups}.");
+        }
         catch (LdapStepException error)
         {
             RequestTrace.Current?.Denial = error.Message;

@@ -11,6 +11,8 @@ public sealed class IamError(string code, int status, string message) : Exceptio
     /// <summary>mc takes this code for a success, so that a job can run again.</summary>
     public const string AlreadyApplied = "XMinioAdminPolicyChangeAlreadyApplied";
 
+    public const string LimitExceeded = "LimitExceeded";
+
     public string Code { get; } = code;
 
     public int Status { get; } = status;
@@ -21,7 +23,7 @@ public sealed class IamError(string code, int status, string message) : Exceptio
 
     public static IamError DeleteConflict(string message) => new("DeleteConflict", 409, message);
 
-    public static IamError Limit(string message) => new("LimitExceeded", 409, message);
+    public static IamError Limit(string message) => new(LimitExceeded, 409, message);
 
     public static IamError Invalid(string message) => new("ValidationError", 400, message);
 

@@ -105,13 +105,35 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
             entry = new LdapEntry(user.Directory.Dn) { Revoked = DirectoryRows.Replaced };
         try
         {
-            object?[] result = await new IamApi(gate).RunAsync(
-                DirectoryRows.Writer(user.Account, who), "SyncLdapUser", new Dictionary<string, string>(), UpdateAsync, cancel);
-            _changed += result is [true] ? 1 : 0;
+            if (await TryWriteAsync(user, entry, cancel))
+                return;
+            _error ??= $"{DirectoryRows.TooManyGroups} (for {user.Name})";
+
+            // As after a failed group search: new groups must not keep a user in one that they have left.
+            IEnumerable<string> kept = user.Directory.Groups.IntersectBy(
+                entry.Groups.Select(DistinguishedName.Fold), DistinguishedName.Fold);
+            if (user.Directory.Revoked.Length == 0)
+                await TryWriteAsync(user, entry with { Groups = [.. kept] }, cancel);
         }
         catch (IamError error)
         {
             _error ??= $"{error.Message.TrimEnd('.')} (for {user.Name})";
+        }
+    }
+
+    // False if the row would be too large.
+    private async Task<bool> TryWriteAsync(IdentityRow user, LdapEntry entry, CancellationToken cancel)
+    {
+        try
+        {
+            object?[] result = await new IamApi(gate).RunAsync(
+                DirectoryRows.Writer(user.Account, who), "SyncLdapUser", new Dictionary<string, string>(), UpdateAsync, cancel);
+            _changed += result is [true] ? 1 : 0;
+            return true;
+        }
+        catch (IamError error) when (error.Code == IamError.LimitExceeded)
+        {
+            return false;
         }
 
         async Task<object?[]> UpdateAsync(IamCall call)
