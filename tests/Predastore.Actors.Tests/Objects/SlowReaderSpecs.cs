@@ -96,6 +96,34 @@ public sealed class SlowReaderSpecs
         Assert.True(AllFree(fixture));
     }
 
+    [Theory]
+    [InlineData(-1, true)]
+    [InlineData(0, false)]
+    public async Task Download_should_last_for_at_most_six_hours(int secondsOver, bool completes)
+    {
+        var time = new FakeTimeProvider();
+        await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(time) };
+        byte[] body = StreamFixture.Bytes(400_000, 5);
+        await using StagedShards staged = await fixture.UploadAsync(body);
+        staged.HandOver();
+        await using ObjectReader reader = fixture.Open(staged.Row);
+        await reader.StartAsync(0, body.Length, CancellationToken.None);
+        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 2, resumeWriterThreshold: 1));
+        Task copy = CopyAsync(reader, pipe.Writer);
+
+        time.Advance(TimeSpan.FromHours(6) + TimeSpan.FromSeconds(secondsOver));
+
+        if (!completes)
+        {
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => copy.WaitAsync(Patience));
+            return;
+        }
+
+        using var got = new MemoryStream();
+        await Task.WhenAll(copy, pipe.Reader.CopyToAsync(got)).WaitAsync(Patience);
+        Assert.Equal(body, got.ToArray());
+    }
+
     [Fact]
     public async Task Only_as_many_stalled_clients_as_there_are_permits_should_hold_a_large_slice()
     {

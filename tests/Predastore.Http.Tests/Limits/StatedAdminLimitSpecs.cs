@@ -7,7 +7,7 @@ using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Limits;
 
-/// <summary>The limits that the manual states for events and rewind: each is accepted, and one more is refused.</summary>
+/// <summary>The limits that the manual states for administration: each is accepted, and one more is refused.</summary>
 [Trait("Tier", "CI")]
 public sealed class StatedAdminLimitSpecs : IAsyncLifetime
 {
@@ -15,9 +15,21 @@ public sealed class StatedAdminLimitSpecs : IAsyncLifetime
 
     private IEnumerable<AdminAction> Rewind => new RewindAdmin(_door.Gate).Actions();
 
-    public async Task InitializeAsync() => _door = await WireDoor.StartAsync();
+    public async Task InitializeAsync() => _door = await WireDoor.StartAsync(
+        change: options => options with { Admin = gate => new AdminActions(new RewindAdmin(gate).Actions()) });
 
     public async Task DisposeAsync() => await _door.DisposeAsync();
+
+    [Theory]
+    [InlineData(256 << 10, 200, "{")]
+    [InlineData((256 << 10) + 1, 400, "at most 262144 bytes")]
+    public async Task Admin_api_should_take_a_body_of_256_KiB(int bytes, int status, string words)
+    {
+        byte[] body = Encoding.UTF8.GetBytes("{}".PadLeft(bytes));
+        RawAnswer answer = await _door.Call("POST", $"/_/admin/{RewindActions.Status.Name}", body).SendAsync();
+        Assert.True(answer.Status == status, answer.Body);
+        Assert.Contains(words, answer.Body, StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task Events_should_take_64_targets_and_100_rules()
