@@ -27,7 +27,7 @@ internal sealed class BucketModel
     public List<KeyTimeline> Record(Command command, CommandResult result, KvBatch batch)
     {
         if (command.ChangeRewind?.Purge is { } purge && result.Code == ResultCode.ResultOk)
-            Purge(purge, result.Index);
+            Purge(purge, command.Fence?.Ticket ?? result.Index);
         List<KeyTimeline> changed = [];
         foreach (var writes in batch.Operations.Where(write => write.Key[0] == KeySchema.VersionTable)
             .GroupBy(write => Key(write.Key)))

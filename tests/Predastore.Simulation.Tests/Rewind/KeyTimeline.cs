@@ -46,8 +46,8 @@ internal sealed class KeyTimeline(ulong bucketId, string key)
     public void Purge(ulong index)
     {
         PurgedAt = index;
-        foreach (VersionState version in Between(0, index))
-            version.IsPurged = version.End is not null;
+        foreach (VersionState version in Between(0, index).Except(At(index)).ToList())
+            version.IsPurged = true;
     }
 
     public void Add(ulong index, IEnumerable<VersionState> versions)

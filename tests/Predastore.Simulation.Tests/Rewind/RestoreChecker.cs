@@ -28,8 +28,7 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
     {
         if (entry.Result.Rewind?.Restores is not [var now] || now.Id != job.Id)
         {
-            _touched.UnionWith(entry.Keys);
-            _replaced.UnionWith(entry.Keys.Where(key => key.Live.FirstOrDefault() != key.At(world.Index - 1).FirstOrDefault()));
+            entry.Keys.ForEach(key => NoteChange(key, world.Index));
             return;
         }
 
@@ -41,6 +40,23 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             Check(entry.Command.ChangeRewind.Stop is not null || MayFail(now.Error), $"{Name} has failed: {now.Error}");
         else
             world.Reached.Add(now.Cursor.Open is null ? "restore of many keys" : "restore of a long history");
+    }
+
+    /// <summary>For a restore that was delayed: the changes that have overtaken it count as concurrent ones.</summary>
+    public void NoteChangesAfter(ulong ticket)
+    {
+        foreach (KeyTimeline key in world.Model.KeysOf(job.TargetId))
+        {
+            foreach (ulong change in key.Changes.Where(index => index > ticket && index <= Start))
+                NoteChange(key, change);
+        }
+    }
+
+    private void NoteChange(KeyTimeline key, ulong index)
+    {
+        _touched.Add(key);
+        if (key.At(index).FirstOrDefault() != key.At(index - 1).FirstOrDefault())
+            _replaced.Add(key);
     }
 
     private bool MayFail(string error) => world.Rows.Bucket(job.TargetId) is not { Dropped: false } target

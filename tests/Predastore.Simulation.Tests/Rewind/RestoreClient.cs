@@ -21,7 +21,12 @@ internal sealed class RestoreClient(RewindWorld world, PointChecker points)
     public void Observe(LogEntry entry)
     {
         if (entry is { Command.ChangeRewind.Restore: not null, Result.Code: ResultCode.ResultOk })
+        {
             _checkers.Add(new RestoreChecker(world, entry.Result.Rewind.Restores[0]));
+            if (entry.Command.Fence is { } fence)
+                _checkers[^1].NoteChangesAfter(fence.Ticket);
+        }
+
         _checkers.ForEach(checker => checker.Observe(entry));
         _checkers.RemoveAll(checker => checker.HasEnded);
         if (entry.Command.ChangeRewind is not null && entry.Keys.Find(HasChanged) is { } key)
@@ -80,9 +85,9 @@ internal sealed class RestoreClient(RewindWorld world, PointChecker points)
             => versions.Where((version, place) => place == 0 || !version.Row.DeleteMarker);
     }
 
-    private RestoreRow? Start(StartRestore request, ResolvedPoint at)
+    public RestoreRow? Start(StartRestore request, ResolvedPoint at, Fence? fence = null)
     {
-        CommandResult result = world.Apply(new ChangeRewind { Restore = request });
+        CommandResult result = world.Apply(new Command { ChangeRewind = new() { Restore = request }, Fence = fence });
         RestoreRow? job = result.Rewind?.Restores[0];
         bool isRight = result.Code switch
         {

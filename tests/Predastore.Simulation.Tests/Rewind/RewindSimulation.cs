@@ -23,6 +23,7 @@ internal sealed class RewindSimulation
     private readonly PointChecker _points;
     private readonly ReadChecker _reads;
     private readonly RestoreClient _restores;
+    private readonly DelayedClient _delayed;
     private readonly LeaderJobs _leader;
 
     private RewindSimulation(RewindWorld world)
@@ -30,6 +31,7 @@ internal sealed class RewindSimulation
         (_world, _random, _client, _leader) = (world, world.Random, new ObjectClient(world), new LeaderJobs(world));
         (_points, _reads) = (new PointChecker(world), new ReadChecker(world));
         _restores = new RestoreClient(world, _points);
+        _delayed = new DelayedClient(world, _client, _points, _restores);
         world.Observe += _points.Observe;
         world.Observe += new WindowChecker(world).Observe;
         world.Observe += _restores.Observe;
@@ -73,6 +75,7 @@ internal sealed class RewindSimulation
             (14, _leader.Expire), (5, () => _leader.Evict(AnyBucket)), (1, _leader.CollectGarbage), (2, _leader.RepeatOldCommand),
             (2, Kill), (_world.HasClockJumps ? 4 : 0, ChangeClocks), (4, _leader.Convert),
             (4, () => new IncidentClient(_world, _client, _restores).Run(LiveBucket)),
+            (4, () => _delayed.Restore(LiveBucket)), (1, () => _delayed.Purge(LiveBucket, AnyPurge())),
         ];
         Action[] choices = [.. actions.SelectMany(action => Enumerable.Repeat(action.Run, action.Weight))];
         int pauseMs = _random.Pick([200, 1_000, 3_000]);
@@ -189,10 +192,12 @@ internal sealed class RewindSimulation
         _world.Apply(new ChangeRewind { Set = set });
     }
 
+    private PurgeRewind AnyPurge() => _random.Pick<PurgeRewind>(
+        [new(), new() { Key = _client.AnyKey }, new() { Prefix = _random.Pick(ObjectClient.Prefixes) }]);
+
     private void Purge()
     {
-        PurgeRewind purge = _random.Pick<PurgeRewind>(
-            [new(), new() { Key = _client.AnyKey }, new() { Prefix = _random.Pick(ObjectClient.Prefixes) }]);
+        PurgeRewind purge = AnyPurge();
         purge.BucketId = AnyBucket.Id;
         while (_world.Apply(new ChangeRewind { Purge = purge }).Rewind?.Next is { IsEmpty: false } next)
             purge.After = next;

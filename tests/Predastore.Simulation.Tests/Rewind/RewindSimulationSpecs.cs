@@ -14,7 +14,7 @@ public sealed class RewindSimulationSpecs(ITestOutputHelper output)
     [
         "read of history", "read of a deleted bucket", "copy from history", "history expired", "history freed on request",
         "restore KeepNew", "restore Exact", "restore Undelete", "restore undone", "bucket undeleted", "incident undone",
-        "recreated key named", "data evicted", "row evicted", "limited restore",
+        "recreated key named", "data evicted", "row evicted", "limited restore", "delayed restore", "delayed purge",
     ];
 
     private static readonly string[] RareEvents =

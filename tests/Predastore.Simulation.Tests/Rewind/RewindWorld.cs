@@ -108,7 +108,8 @@ internal sealed class RewindWorld : IDisposable
         if (ReplicationWorld.Traces)
             Console.WriteLine($"#{Index} {Brief.Of(command)} => {Brief.Of(result)}");
         Check(
-            result.Code == ResultCode.ResultOk || _database.Last.Operations.All(write => write.Key[0] == KeySchema.MetaTable),
+            result.Code == ResultCode.ResultOk
+                || _database.Last.Operations.All(write => write.Key[0] is KeySchema.MetaTable or KeySchema.FenceTable),
             $"{Brief.Of(command)} was refused, and has written rows");
         List<KeyTimeline> keys = Model.Record(command, result, _database.Last);
         Model.RecordLosses(command, before, _database.Last);
