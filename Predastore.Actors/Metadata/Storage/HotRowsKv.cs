@@ -4,9 +4,9 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Metadata.Storage;
 
 /// <summary>
-/// Keeps in memory the few rows that nearly every command and query reads: position, cluster, counters, buckets, usage and sessions. A view sees
-/// exactly what a view of the database sees. It takes a kept row only if that row was already current when the view was made. One thread writes at a
-/// time, and any thread reads. Readers must not change the bytes that they get.
+/// Keeps in memory the few rows that nearly every command and query reads: position, cluster, counters, buckets, usage, sessions and fences. A view
+/// sees exactly what a view of the database sees. It takes a kept row only if that row was already current when the view was made. One thread writes at
+/// a time, and any thread reads. Readers must not change the bytes that they get.
 /// </summary>
 internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = HotRowsKv.FullBytes) : IOrderedKv
 {
@@ -63,7 +63,7 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = HotRowsKv.Fu
         KeySchema.MetaTable or KeySchema.BucketTable or KeySchema.BucketIdTable or KeySchema.BucketUsageTable or KeySchema.AccountUsageTable
             or KeySchema.SessionTable or KeySchema.RingTable or KeySchema.StorageTable or KeySchema.StorageUseTable or KeySchema.ReplicaTable
             or KeySchema.ShapeTable or KeySchema.StreamTable or KeySchema.ReplicationKeyTable or KeySchema.InboundStreamTable
-            or KeySchema.RewindTable,
+            or KeySchema.RewindTable or KeySchema.FenceTable,
         ..,
     ];
 

@@ -66,5 +66,18 @@ public sealed class HotRowsSpecs
         Assert.Equal([1], view.Get(KeySchema.Applied));
     }
 
+    // Every write of a client reads one. The database returns a new array each time.
+    [Fact]
+    public void Fence_should_be_read_from_memory()
+    {
+        using var hot = new HotRowsKv(Open());
+        byte[] fence = KeySchema.Fence(7), cold = [KeySchema.VersionTable];
+        hot.Write(new KvBatch().Put(fence, [1]).Put(cold, [1]), sync: false);
+
+        using IKvView view = hot.View();
+        Assert.NotSame(view.Get(cold), view.Get(cold));
+        Assert.Same(view.Get(fence), view.Get(fence));
+    }
+
     private IOrderedKv Open() => _databases.Open("rows", new OrderedKvOptions(WriteAheadLog: false));
 }
