@@ -95,6 +95,7 @@ internal sealed partial class LatencyMonitor(
     {
         using var limit = new CancellationTokenSource(ProbeTimeout, time);
         bool? works = false;
+        long started = time.GetTimestamp();
         topology.Links.BeginProbe(node);
         try
         {
@@ -110,7 +111,7 @@ internal sealed partial class LatencyMonitor(
         }
         finally
         {
-            topology.Links.EndProbe(node, works);
+            topology.Links.EndProbe(node, works, time.GetElapsedTime(started));
         }
     }
 

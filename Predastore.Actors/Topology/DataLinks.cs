@@ -5,8 +5,9 @@ namespace Predastore.Actors.Topology;
 
 /// <summary>
 /// Which peers this node cannot use on their data port, although they respond on their peer port. A firewall or a path that drops
-/// large packets causes that. A link is broken once its probes have failed for <see cref="BrokenAfter"/>, and stays so until a
-/// probe succeeds, so that no client has to find out again. Thread-safe.
+/// large packets causes that. A link is broken once its probes have failed for <see cref="BrokenAfter"/>, and stays so until
+/// several in a row succeed promptly, so that no client has to find out again. One success proves little, because retransmissions
+/// can carry a probe over a path that drops most packets. Thread-safe.
 /// </summary>
 public sealed class DataLinks(TimeProvider time)
 {
@@ -16,7 +17,9 @@ public sealed class DataLinks(TimeProvider time)
     /// <summary>Longer than a busy machine pauses a process, and short enough that writes resume within 10 seconds.</summary>
     public static readonly TimeSpan BrokenAfter = TimeSpan.FromSeconds(3);
 
-    private static readonly TimeSpan ReviewGapMax = TimeSpan.FromSeconds(2);
+    private const int ProbesToRepair = 4;
+
+    private static readonly TimeSpan ReviewGapMax = TimeSpan.FromSeconds(2), PromptMax = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<uint, Link> _links = [];
     private readonly Lock _lock = new();
@@ -56,7 +59,8 @@ public sealed class DataLinks(TimeProvider time)
 
     /// <param name="node">The peer.</param>
     /// <param name="works">Null if the probe says nothing about the link.</param>
-    internal void EndProbe(uint node, bool? works)
+    /// <param name="took">The duration of the probe.</param>
+    internal void EndProbe(uint node, bool? works, TimeSpan took)
     {
         lock (_lock)
         {
@@ -64,8 +68,10 @@ public sealed class DataLinks(TimeProvider time)
             link.Probes--;
             if (works != false)
                 link.FailingSince = null;
-            if (works == true)
-                Broken = Broken.Remove(node);
+            if (works is not null)
+                link.PromptProbes = works == true && took < PromptMax && IsBroken(node) ? link.PromptProbes + 1 : 0;
+            if (link.PromptProbes == ProbesToRepair)
+                (Broken, link.PromptProbes) = (Broken.Remove(node), 0);
         }
     }
 
@@ -113,6 +119,9 @@ public sealed class DataLinks(TimeProvider time)
         public bool IsDoubted { get; set; }
 
         public int Probes { get; set; }
+
+        /// <summary>The probes in a row that have succeeded promptly since the link broke.</summary>
+        public int PromptProbes { get; set; }
 
         /// <summary>When the first probe began that has not succeeded.</summary>
         public long? FailingSince { get; set; }

@@ -24,7 +24,7 @@ public sealed class DataLinksSpecs
         Assert.Equal([Peer], Review());
         _links.BeginProbe(Peer);
         Assert.Empty(Review());
-        _links.EndProbe(Peer, works: true);
+        _links.EndProbe(Peer, works: true, TimeSpan.Zero);
         Assert.Empty(Review());
     }
 
@@ -43,22 +43,40 @@ public sealed class DataLinksSpecs
     }
 
     [Fact]
-    public void Link_should_stay_broken_until_a_probe_succeeds()
+    public void Link_should_stay_broken_until_four_probes_succeed()
     {
         _links.BeginProbe(Peer);
         Pass(2);
         Assert.False(_links.IsBroken(Peer));
         Pass(1);
-        _links.EndProbe(Peer, works: false);
+        _links.EndProbe(Peer, works: false, TimeSpan.FromSeconds(3));
         _responds = false;
         Pass(100);
         _responds = true;
         Assert.True(_links.IsBroken(Peer));
         Assert.Equal([Peer], Review());
 
-        _links.BeginProbe(Peer);
-        _links.EndProbe(Peer, works: true);
+        Probe(times: 3);
+        Assert.True(_links.IsBroken(Peer));
+        Probe(times: 1);
         Assert.False(_links.IsBroken(Peer));
+    }
+
+    [Theory]
+    [InlineData(true, 2.5)]
+    [InlineData(false, 0.1)]
+    public void Link_that_only_some_probes_cross_promptly_should_stay_broken(bool works, double seconds)
+    {
+        Probe(times: 3);
+        _links.BeginProbe(Peer);
+        Pass(3);
+        for (int round = 0; round < 3; round++)
+        {
+            Probe(times: 3);
+            _links.BeginProbe(Peer);
+            _links.EndProbe(Peer, works, TimeSpan.FromSeconds(seconds));
+            Assert.True(_links.IsBroken(Peer));
+        }
     }
 
     [Theory]
@@ -109,6 +127,15 @@ public sealed class DataLinksSpecs
     }
 
     private uint[] Review() => _links.Review(_ => _responds).Due;
+
+    private void Probe(int times)
+    {
+        for (int probe = 0; probe < times; probe++)
+        {
+            _links.BeginProbe(Peer);
+            _links.EndProbe(Peer, works: true, TimeSpan.FromMilliseconds(10));
+        }
+    }
 
     private void Pass(int seconds)
     {
