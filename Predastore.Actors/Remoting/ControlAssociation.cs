@@ -267,9 +267,15 @@ internal sealed class ControlAssociation : AssociationHandle
                 break;
             ByteString payload = ByteString.CopyFrom(bytes.Slice(taken + HeaderBytes, length));
             if (ControlWire.IsStraight(header, _connection.Version))
+            {
                 _line.Deliver(Node, payload.Memory);
+            }
             else
+            {
+                _line.Adopt(this);
                 listener.Notify(new InboundPayload(payload));
+            }
+
             taken += HeaderBytes + length;
         }
 

@@ -52,6 +52,15 @@ internal sealed class StraightLine
         older?.Flush();
     }
 
+    /// <summary>
+    /// Uses an association that Akka.Remote was just heard on, if its node has no other. Two nodes may have two, and the newer may end first. The
+    /// older is not taken unheard, because Akka.Remote may have abandoned it.
+    /// </summary>
+    internal void Adopt(ControlAssociation association)
+    {
+        if (association.IsStraight && !_lines.ContainsKey(association.Node)) _lines.TryAdd(association.Node, association);
+    }
+
     /// <summary>Uses an association no longer.</summary>
     internal void Close(ControlAssociation association)
     {

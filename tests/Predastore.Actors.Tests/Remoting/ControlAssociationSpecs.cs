@@ -73,6 +73,30 @@ public sealed class ControlAssociationSpecs : IAsyncLifetime
         await EndAsync(near, far);
     }
 
+    // That is the state after a newer association with the same node has ended. Large messages then had no way around a broken data port.
+    [Fact]
+    public async Task Line_without_an_association_should_adopt_one_that_Akka_is_heard_on()
+    {
+        StraightLine line = new();
+        var straight = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        line.Receive((_, _) => straight.TrySetResult());
+        TlsConnection accepted = await _accepted.Task.WaitAsync(LoopbackCluster.Patience);
+        var near = new ControlAssociation(_dialled, Near, Far, FrameMax, line, (_, _) => { });
+        var far = new ControlAssociation(accepted, Far, Near, FrameMax, new StraightLine(), (_, _) => { });
+        var atNear = new Inbox(near);
+        _ = new Inbox(far);
+
+        Assert.True(far.WriteStraight(Message(10, 1)));
+        far.Flush();
+        await straight.Task.WaitAsync(LoopbackCluster.Patience);
+        Assert.False(line.TrySend(near.Node, Message(20, 2)));
+        Assert.True(far.Write(Message(10, 3)));
+        await atNear.UntilAsync(1);
+
+        Assert.True(line.TrySend(near.Node, Message(20, 2)));
+        await EndAsync(near, far);
+    }
+
     [Fact]
     public async Task Straight_messages_should_pass_by_Akka_with_the_name_of_their_node()
     {
