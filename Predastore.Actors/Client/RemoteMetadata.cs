@@ -154,7 +154,7 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
         return await reply.ConfigureAwait(false);
     }
 
-    private bool IsLinked(uint node) => topology.IsUsable(node) && !topology.Links.IsBroken(node);
+    private bool IsLinked(uint node) => topology.IsUsable(node) && !topology.Links.IsAvoided(node);
 
     // This node is last, because its replica was not used for a reason.
     private IOrderedEnumerable<uint> Candidates()

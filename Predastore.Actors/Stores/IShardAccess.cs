@@ -36,7 +36,7 @@ public interface IShardAccess
     void Suspect(uint storageId);
 
     /// <summary>
-    /// For a call that is late: has the link to the disk probed, and returns false if it is known to be broken.
+    /// For a call that is late: has the link to the disk probed, and returns false if the link is avoided or the node is away.
     /// </summary>
     bool CheckLink(uint storageId) => true;
 

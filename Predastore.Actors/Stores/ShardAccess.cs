@@ -53,7 +53,7 @@ public sealed class ShardAccess(
         if (!topology.TryNodeOf(storageId, out uint node) || node == self)
             return true;
         topology.Links.Doubt(node);
-        return !topology.Links.IsBroken(node);
+        return topology.View.IsAlive(node) && !topology.Links.IsAvoided(node);
     }
 
     /// <inheritdoc/>

@@ -35,8 +35,14 @@ public sealed class DataLinks(TimeProvider time)
     /// <summary>True while it <see cref="IsCutOff"/>, and another node is not. Clients should then go there.</summary>
     public bool IsOutdone { get => _isOutdone && _isCutOff; internal set => _isOutdone = value; }
 
-    /// <summary>True if requests should avoid the data port of a peer.</summary>
+    /// <summary>True if the data port of a peer has failed while its peer port worked.</summary>
     public bool IsBroken(uint node) => Broken.Contains(node);
+
+    /// <summary>
+    /// True if requests should avoid the data port of a peer: the link is broken, or it hung while the peer port was silent too,
+    /// and no probe has succeeded since. A fault of the path can stop both ports, and let only the peer port return.
+    /// </summary>
+    public bool IsAvoided(uint node) => IsBroken(node) || (_links.TryGetValue(node, out Link? link) && link.IsUnproven);
 
     /// <summary>Asks for a probe, because a request to the peer has failed or is late.</summary>
     public void Doubt(uint node) => Of(node).IsDoubted = true;
@@ -53,7 +59,9 @@ public sealed class DataLinks(TimeProvider time)
         lock (_lock)
         {
             Link link = Of(node);
-            (link.IsDoubted, link.Probes, link.FailingSince) = (false, link.Probes + 1, link.FailingSince ?? time.GetTimestamp());
+            if (link.Probes++ == 0)
+                link.ProbedAt = time.GetTimestamp();
+            (link.IsDoubted, link.FailingSince) = (false, link.FailingSince ?? time.GetTimestamp());
         }
     }
 
@@ -68,8 +76,10 @@ public sealed class DataLinks(TimeProvider time)
             link.Probes--;
             if (works != false)
                 link.FailingSince = null;
+            bool isPrompt = works != false && took < PromptMax;
+            link.IsUnproven &= !isPrompt;
             if (works is not null)
-                link.PromptProbes = works == true && took < PromptMax && IsBroken(node) ? link.PromptProbes + 1 : 0;
+                link.PromptProbes = isPrompt && IsBroken(node) ? link.PromptProbes + 1 : 0;
             if (link.PromptProbes == ProbesToRepair)
                 (Broken, link.PromptProbes) = (Broken.Remove(node), 0);
         }
@@ -89,24 +99,28 @@ public sealed class DataLinks(TimeProvider time)
             (List<uint> due, bool isWatching) = ([], false);
             foreach ((uint node, Link link) in _links)
             {
-                if (!responds(node))
+                bool isSilent = !responds(node);
+                if (wasPaused || isSilent)
+                    Volatile.Write(ref link.ExcusedAt, now);
+                if (isSilent)
                 {
-                    (link.IsDoubted, link.FailingSince) = (link.IsDoubted || link.FailingSince is not null, null);
+                    // A peer that has merely stopped refuses the probe at once, and is used as soon as it is back.
+                    link.IsUnproven |= !wasPaused && link.Probes > 0 && time.GetElapsedTime(link.ProbedAt, now) >= PromptMax;
+                    if (link is { IsDoubted: true, Probes: 0 })
+                        due.Add(node);
                     continue;
                 }
 
-                if (wasPaused)
-                    Volatile.Write(ref link.ExcusedAt, now);
                 if (link.FailingSince is { } since && !IsBroken(node)
                     && time.GetElapsedTime(Math.Max(since, Volatile.Read(ref link.ExcusedAt)), now) >= BrokenAfter)
                     Broken = Broken.Add(node).Sort();
-                bool isInQuestion = link.IsDoubted || link.FailingSince is not null || IsBroken(node);
+                bool isInQuestion = link.IsDoubted || link.FailingSince is not null || IsAvoided(node);
                 isWatching |= isInQuestion;
                 if (isInQuestion && link.Probes == 0)
                     due.Add(node);
             }
 
-            return ([.. due.Order()], isWatching);
+            return ([.. due.Order()], isWatching || due.Count > 0);
         }
     }
 
@@ -115,10 +129,14 @@ public sealed class DataLinks(TimeProvider time)
     private sealed class Link
     {
         public long ExcusedAt = long.MinValue;
+        public volatile bool IsUnproven;
 
         public bool IsDoubted { get; set; }
 
         public int Probes { get; set; }
+
+        /// <summary>Since when there have been <see cref="Probes"/>.</summary>
+        public long ProbedAt { get; set; }
 
         /// <summary>The probes in a row that have succeeded promptly since the link broke.</summary>
         public int PromptProbes { get; set; }

@@ -51,7 +51,7 @@ internal sealed partial class NodeTopology : ITopology
     public bool IsStarting(uint node) => IsSuspect(_startingNodes, node);
 
     public bool IsStorageUsable(uint storageId) =>
-        TryNodeOf(storageId, out uint node) && IsUsable(node) && !Links.IsBroken(node) && !IsSuspect(_suspectStorage, storageId);
+        TryNodeOf(storageId, out uint node) && IsUsable(node) && !Links.IsAvoided(node) && !IsSuspect(_suspectStorage, storageId);
 
     public bool MayStorageAnswer(uint storageId) =>
         TryNodeOf(storageId, out uint node) && _view.IsAlive(node) && !Links.IsBroken(node)

@@ -113,6 +113,42 @@ public sealed class DataLinksSpecs
         Assert.False(_links.IsBroken(Peer));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void Link_that_hung_while_its_peer_was_silent_should_be_avoided_until_a_probe_succeeds(int secondsBeforeSilence)
+    {
+        _links.Doubt(Peer);
+        _responds = secondsBeforeSilence > 0;
+        Assert.Equal([Peer], Review());
+        _links.BeginProbe(Peer);
+        Pass(secondsBeforeSilence);
+        _responds = false;
+        Pass(5 - secondsBeforeSilence);
+        _links.EndProbe(Peer, works: false, TimeSpan.FromSeconds(5));
+        Pass(10);
+        Assert.Empty(Review());
+
+        _responds = true;
+        Assert.Equal([Peer], Review());
+        Assert.True(_links.IsAvoided(Peer));
+        Assert.False(_links.IsBroken(Peer));
+        Probe(times: 1);
+        Assert.False(_links.IsAvoided(Peer));
+    }
+
+    [Fact]
+    public void Peer_that_refused_its_probe_while_it_was_stopped_should_be_used_as_soon_as_it_is_back()
+    {
+        _responds = false;
+        _links.BeginProbe(Peer);
+        _links.EndProbe(Peer, works: false, TimeSpan.Zero);
+        Pass(10);
+        _responds = true;
+        Assert.Equal([Peer], Review());
+        Assert.False(_links.IsAvoided(Peer));
+    }
+
     [Fact]
     public void Disk_behind_a_broken_link_should_never_count_as_lost()
     {
