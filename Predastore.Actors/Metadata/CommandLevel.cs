@@ -46,6 +46,7 @@ public static class CommandLevel
             Feature.Links, From(Feature.CarriedTokens, command.MergeOffer.Token is not null),
             Highest([.. command.MergeOffer.Items.Select(item => Highest(Of(item.Version), Of(item.Removed)))])),
         Op.ChangeRewind when command.ChangeRewind.Restore?.KeptDocuments.Count > 0 => Feature.KeptDocuments,
+        Op.ChangeRewind when command.ChangeRewind.Restore?.Starter is not null => Feature.RestoreStarters,
         Op.ChangeRewind when command.ChangeRewind.Restore?.Limits is not null => Feature.LimitedRestores,
         Op.ChangeRewind when command.ChangeRewind.Restore is { Incident: not null } or { KeepSettings: true }
             => Feature.UndoableRestores,

@@ -305,6 +305,9 @@ public static class Feature
     /// <summary>A restore names the documents that a bucket keeps, instead of carrying them.</summary>
     public const uint KeptDocuments = 6;
 
+    /// <summary>A restore records who started it, so that it stops when they lose the permission.</summary>
+    public const uint RestoreStarters = 6;
+
     /// <summary>Large Raft messages travel in pieces on the control connection while the data port does not work.</summary>
     public const uint MessagePieces = 6;
 

@@ -52,7 +52,7 @@ internal sealed class NodeRewind
             Place = JobPlace.Leader,
             Tolerates = error => error is StoreException,
         };
-        return [RestoreJob.Of(rows, node.Store.ExecuteAsync), new ExpiryJob(parts, _evictor).Job, collection];
+        return [new ExpiryJob(parts, _evictor).Job, collection];
     }
 
     // The keepers of the partitions would take ten seconds longer. Two rounds over one partition do no harm.

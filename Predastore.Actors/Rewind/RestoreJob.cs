@@ -17,17 +17,21 @@ public static class RestoreJob
     /// <summary>Proposes a command until its outcome is definite.</summary>
     public delegate Task<CommandResult> Execute(Command command, CancellationToken cancel);
 
+    /// <summary>Returns why the user who started a restore may no longer run it, or null.</summary>
+    public delegate Task<string?> FindDenial(RestoreRow restore, CancellationToken cancel);
+
     /// <summary>The job for a node with a metadata replica.</summary>
     /// <param name="rows">The local replica.</param>
     /// <param name="execute">Runs a step, and writes the restored versions to the audit log.</param>
-    public static Job Of(ILeaderRows rows, Execute execute)
-        => new("rewind restores", JobEffects.None, TimeSpan.FromSeconds(1), round => RunAsync(rows, execute, round))
+    /// <param name="findDenial">Asked before each step.</param>
+    public static Job Of(ILeaderRows rows, Execute execute, FindDenial findDenial)
+        => new("rewind restores", JobEffects.None, TimeSpan.FromSeconds(1), round => RunAsync(rows, execute, findDenial, round))
         {
             Place = JobPlace.Leader,
             Tolerates = error => error is StoreException,
         };
 
-    private static async Task RunAsync(ILeaderRows rows, Execute execute, JobRound round)
+    private static async Task RunAsync(ILeaderRows rows, Execute execute, FindDenial findDenial, JobRound round)
     {
         round.Progress = null;
         Counters? counters = rows.Counters();
@@ -41,7 +45,9 @@ public static class RestoreJob
         bool hasAdvanced = false;
         foreach (RestoreRow restore in running)
         {
-            CommandResult result = await AdvanceAsync(execute, restore.Id, round.Cancel).ConfigureAwait(false);
+            CommandResult result = await findDenial(restore, round.Cancel).ConfigureAwait(false) is { } denial
+                ? await StopAsync(execute, restore.Id, denial, round.Cancel).ConfigureAwait(false)
+                : await AdvanceAsync(execute, restore.Id, round.Cancel).ConfigureAwait(false);
             if (result.Code == ResultCode.ResultOk)
                 hasAdvanced = true;
             else
@@ -60,8 +66,10 @@ public static class RestoreJob
         catch (StoreException error) when (error.Failure == StoreFailure.Full)
         {
             // A restore that waited for space would keep its history from expiring, so the space might never come.
-            var stop = new ChangeRewind { Stop = new StopRestore { Id = id, Error = DiskFull } };
-            return await execute(new Command { ChangeRewind = stop }, cancel).ConfigureAwait(false);
+            return await StopAsync(execute, id, DiskFull, cancel).ConfigureAwait(false);
         }
     }
+
+    private static Task<CommandResult> StopAsync(Execute execute, ulong id, string error, CancellationToken cancel)
+        => execute(new Command { ChangeRewind = new() { Stop = new StopRestore { Id = id, Error = error } } }, cancel);
 }

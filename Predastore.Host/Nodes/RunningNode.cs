@@ -5,6 +5,7 @@ using Predastore.Actors.Events;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Migration;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Rewind;
 using Predastore.Host.Backups;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
@@ -14,6 +15,7 @@ using Predastore.Host.Operate;
 using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Ldap;
+using Predastore.Http.Admin.Rewind;
 using Predastore.Http.Console;
 using Predastore.Http.Identity;
 using Predastore.Http.Identity.Vault;
@@ -224,8 +226,12 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         foreach (Job job in _compression.Jobs.Concat(
             _import.Jobs(door.Gate, root.AccountId, root.AccessKeyId, () => _node.IsReady && HasTriedLdap && HasDefaults)))
             yield return job;
-        if (_node.LeaderRows is not null)
+        if (_node.LeaderRows is { } rows)
+        {
             yield return new LdapSyncJob(door.Gate).Job;
+            yield return RestoreJob.Of(rows, _node.Store.ExecuteAsync, new RestoreStarters(door.Gate).FindDenialAsync);
+        }
+
         if (Options.Ldap is { } ldap)
         {
             _ldapStart = new LdapStartJob(door.Gate, root.AccountId, ldap, () => HasJoined);

@@ -94,6 +94,12 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
     public Task<AccessKey?> ReadAgainAsync(AccessKey key, CancellationToken cancel)
         => key.Session is { } session ? ReadAsync(session, cancel) : ReadAsync(key.Id, cancel);
 
+    /// <summary>The credentials that started a job, as they are now; null if revoked. A session may have expired.</summary>
+    public async Task<AccessKey?> ReadStarterAsync(string id, string token, CancellationToken cancel)
+        => token.Length == 0 ? await ReadAsync(id, cancel)
+            : await OpenAsync(token, cancel) is { } session ? await ReadAsync(session, cancel)
+            : null;
+
     /// <summary>The key as it is now.</summary>
     /// <exception cref="StoreException">The metadata group does not answer.</exception>
     public Task<AccessKey?> ReadAsync(string id, CancellationToken cancel)
@@ -144,13 +150,17 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
         => headers["x-amz-security-token"].ToString() is { Length: > 0 } token ? token
             : target["X-Amz-Security-Token"] ?? target["x-amz-security-token"];
 
-    private async Task<AccessKey?> ReadSessionAsync(string token, string id, CancellationToken cancel)
+    private async Task<Session?> OpenAsync(string token, CancellationToken cancel)
     {
         Session? session = SessionTokens.Open(masters, token);
         using (KeyWrap? ofSites = session is null ? await SessionKeys.ForOpeningAsync(store, masters, cancel) : null)
             session = ofSites is null ? session : SessionTokens.Open(masters, token, ofSites);
+        return session;
+    }
 
-        if (session is null || session.Id != id)
+    private async Task<AccessKey?> ReadSessionAsync(string token, string id, CancellationToken cancel)
+    {
+        if (await OpenAsync(token, cancel) is not { } session || session.Id != id)
             throw new S3Exception(S3Error.InvalidToken);
         return IsOver(session.ExpiresMs) ? throw new S3Exception(S3Error.ExpiredToken) : await ReadAsync(session, cancel);
     }

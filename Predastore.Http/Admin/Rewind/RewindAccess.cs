@@ -73,7 +73,8 @@ internal sealed class RewindAccess(Gate gate, AdminCaller caller, CancellationTo
     private async Task<TeamRights?> RightsAsync(RewindBucket bucket)
         => bucket.Owner == caller.Key!.Principal.Account ? await RightsAsync(bucket.Row.Name, bucket.Row.BucketId) : null;
 
-    private async Task<TeamRights?> RightsAsync(string name, ulong id)
+    /// <summary>Null unless the bucket exists, and the caller has <c>rewind:Restore</c> on it.</summary>
+    public async Task<TeamRights?> RightsAsync(string name, ulong id)
     {
         QueryResult found = await gate.Store.QueryAsync(new Query { GetBucket = new() { Name = name } }, cancel);
         return found.Bucket is { } row && row.Id == id

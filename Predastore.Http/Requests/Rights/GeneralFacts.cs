@@ -8,6 +8,9 @@ namespace Predastore.Http.Requests.Rights;
 /// <summary>The condition keys that requests to every service have.</summary>
 internal static class GeneralFacts
 {
+    /// <summary>The keys that describe the client and its connection.</summary>
+    public static readonly string[] OfClient = ["aws:sourceip", "aws:securetransport", "aws:referer", "aws:useragent"];
+
     public static KeyValues Find(ConditionKey key, HttpContext http, TimeProvider time, string region) => key.Name switch
     {
         "aws:sourceip" => AddressOf(http),

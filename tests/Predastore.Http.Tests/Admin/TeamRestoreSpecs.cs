@@ -194,6 +194,43 @@ public sealed class TeamRestoreSpecs : IAsyncLifetime
         Assert.StartsWith("400", await ReplyAsync(RewindActions.Plan, new(Undelete with { Prefix = "team/sub/" }, first.Next)));
     }
 
+    [Theory]
+    [InlineData("rewind:Restore", "")]
+    [InlineData("s3:PutObject", "")]
+    [InlineData("s3:PutObjectTagging", "")]
+    [InlineData("s3:GetObject", """ "IpAddress": {"aws:SourceIp": "127.0.0.0/8"} """)]
+    public async Task Running_restore_should_be_denied_once_its_user_loses_a_permission(string action, string condition)
+    {
+        RestoreRow running = await StartLongRestoreAsync();
+        await PolicyAsync("Deny", "s3:*", "*", """ "NotIpAddress": {"aws:SourceIp": "127.0.0.0/8"} """);
+        Assert.Null(await DenialAsync(running));
+
+        await PolicyAsync("Deny", action, "*", condition);
+        Assert.Contains("no longer has", await DenialAsync(running));
+    }
+
+    [Fact]
+    public async Task Running_restore_of_an_administrator_should_be_denied_once_the_key_is_removed()
+    {
+        await PolicyAsync("Allow", "admin:RewindRestore", "*");
+        RestoreRow running = await StartLongRestoreAsync();
+        Assert.Equal((null, null), (running.Request.Limits, await DenialAsync(running)));
+
+        await ChangeAsync("DeleteAccessKey", "ann", ("AccessKeyId", _key.Id));
+        Assert.Contains("revoked", await DenialAsync(running));
+    }
+
+    [Fact]
+    public async Task Restore_should_record_its_user_only_from_its_feature_level_on_and_while_it_runs()
+    {
+        RestoreRow running = await StartLongRestoreAsync();
+        await AskAsync(RewindActions.Cancel, new(running.Id));
+        Assert.Equal((_key.Id, null), (running.Request.Starter.KeyId, (await NewestRestoreAsync()).Request.Starter));
+
+        _door.Store.FeatureLevel = Feature.RestoreStarters - 1;
+        Assert.Null((await StartLongRestoreAsync()).Request.Starter);
+    }
+
     [Fact]
     public async Task Standby_should_show_the_log_and_refuse_a_restore()
     {
@@ -221,6 +258,18 @@ public sealed class TeamRestoreSpecs : IAsyncLifetime
 
     private Task<IdentityAnswer> ChangeAsync(string action, string user, params (string, string)[] more) => Admin.AskAsync(
         IdentityActions.Change, new() { Action = action, Parameters = more.Append(("UserName", user)).ToDictionary() });
+
+    private async Task<RestoreRow> StartLongRestoreAsync()
+    {
+        await PutAndDeleteAsync([.. Enumerable.Range(0, 600).Select(number => $"team/{number}")]);
+        Assert.Equal(RewindRestore.Running, (await AskAsync(RewindActions.Restore, Undelete)).State);
+        return await NewestRestoreAsync();
+    }
+
+    private async Task<RestoreRow> NewestRestoreAsync()
+        => (await _door.Store.QueryAsync(new Query { Rewind = new() { Restores = true } }, default)).Rewind.Restores[^1];
+
+    private Task<string?> DenialAsync(RestoreRow restore) => new RestoreStarters(_door.Gate).FindDenialAsync(restore, default);
 
     private async Task DeniedAsync(RewindRestoreRequest request, string words)
     {

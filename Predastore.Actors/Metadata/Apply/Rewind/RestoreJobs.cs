@@ -85,7 +85,7 @@ internal sealed class RestoreJobs(ApplyContext context, ReplicationApplier repli
     {
         if (job.State != RestoreState.Running)
         {
-            (job.EndedMs, job.Cursor.Open) = (nowMs, null);
+            (job.EndedMs, job.Cursor.Open, job.Request.Starter) = (nowMs, null, null);
             rows.Counters().Rewind.RunningRestores--;
         }
 
