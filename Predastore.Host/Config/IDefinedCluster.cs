@@ -5,6 +5,9 @@ namespace Predastore.Host.Config;
 /// <summary>The cluster definition, as the reconciler and its commands read and change it.</summary>
 public interface IDefinedCluster
 {
+    /// <summary>The highest number that a node has ever had, as of the last read.</summary>
+    uint HighestNode { get; }
+
     /// <summary>Reads the definition from the metadata.</summary>
     /// <param name="listed">The nodes of the cluster file that this node has made of the definition.</param>
     /// <param name="cancel">Ends the wait.</param>

@@ -147,6 +147,12 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
     {
         uint number = target.Node;
         ClusterState state = await new NodeSteps(_steps, number).ObserveAsync(cancel);
+
+        // A node that was removed is no error, because the command repeats its request until the node is gone.
+        bool isKnown = state.Wanted.Find(number) is not null || state.Observed.IsInGroup(number)
+            || state.Observed.Disks.Any(disk => disk.Node == number);
+        if (!isKnown && (number == 0 || number > current.Membership.Defined?.HighestNode))
+            throw new AdminException(AdminFault.NotFound, $"The cluster has no node {number}: 's3d status' lists the nodes.");
         WantedCluster wanted = Listing(state, number);
         if (wanted.Find(number) is { IsLeaving: false }
             && Reconciler.WhyNotRemove(wanted, state.Observed, number, target.AcceptFewer) is { } refusal)

@@ -61,6 +61,8 @@ internal sealed partial class ReplicaAdmin
         await RestoreAsync(target.Node, cancel);
         ReplicaList list = await ListWithNodeAsync(target.Node, cancel);
         Replica[] own = [.. list.Replicas.Where(replica => replica.Node == target.Node)];
+        if (target.Incarnation is { } id && !own.Any(replica => IsSelected(replica, target)))
+            throw new AdminException(AdminFault.NotFound, $"node {target.Node} has no replica {id}");
         Replica? old = own.FirstOrDefault(replica => replica.Member == ReplicaMembers.Voter);
         if (old is { Role: not ReplicaRoles.Unreachable } && !_steps.IsAutomatic)
             throw Refused($"the replica of node {target.Node} is healthy, so there is nothing to replace");

@@ -45,6 +45,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
 
     private async Task<StorageList> DrainAsync(StorageIds ids, CancellationToken cancel)
     {
+        await RequireKnownAsync(ids, cancel);
         foreach (uint id in ids.Ids)
             await node.Maintenance.Storages.DrainAsync(id, cancel);
         return await ListAsync(cancel);
@@ -52,6 +53,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
 
     private async Task<StorageList> RemoveAsync(StorageIds ids, CancellationToken cancel)
     {
+        await RequireKnownAsync(ids, cancel);
         try
         {
             foreach (uint id in ids.Ids)
@@ -114,11 +116,29 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
         return await ListAsync(cancel);
     }
 
-    private async Task<StorageIds> ScrubAsync(StorageIds ids, CancellationToken cancel)
+    private async Task<ScrubStart> ScrubAsync(StorageIds ids, CancellationToken cancel)
     {
-        var begun = new StorageIds { Ids = await node.Scrubs.BeginAsync([.. ids.Ids], cancel) };
-        await AdminAudit.WriteAsync(node.Store, $"began on {string.Join(',', begun.Ids)}");
-        return begun;
+        IEnumerable<uint> inService = (await RequireKnownAsync(ids, cancel))
+            .Where(disk => disk.State is not (DiskStates.Removed or DiskStates.Unregistered)).Select(disk => disk.Id);
+        IReadOnlyList<uint> begun = await node.Scrubs.BeginAsync([.. ids.Ids], cancel);
+        uint[] missed = [.. (ids.Ids.Count > 0 ? ids.Ids : inService).Except(begun)];
+        if (begun.Count > 0)
+            await AdminAudit.WriteAsync(node.Store, $"began on {string.Join(',', begun)}");
+        return missed.Length > 0 && (ids.Ids.Count > 0 || begun.Count == 0)
+            ? throw new AdminException(AdminFault.Refused, $"The scrub did not start on disk {string.Join(", ", missed)}. "
+                + (begun.Count > 0 ? $"It runs on disk {string.Join(", ", begun)}. " : "")
+                + "A disk must be in service, and its node must respond: see 's3d status'.")
+            : new ScrubStart(begun, missed);
+    }
+
+    // All IDs are checked first, so that a mistyped one does not leave the change half done. Returns all disks.
+    private async Task<IReadOnlyList<StorageEntry>> RequireKnownAsync(StorageIds ids, CancellationToken cancel)
+    {
+        IReadOnlyList<StorageEntry> disks = Show(await node.Maintenance.Storages.RowsAsync(cancel), []).Storages;
+        return ids.Ids.Except(disks.Select(disk => disk.Id)).ToArray() is [_, ..] unknown
+            ? throw new AdminException(
+                AdminFault.NotFound, $"There is no disk {string.Join(", ", unknown)}. 's3d admin disk list' shows the disk IDs.")
+            : disks;
     }
 
     private RingMember Member(uint id)

@@ -82,6 +82,12 @@ public sealed class AuditSpecs(ITestOutputHelper output)
             (string Action, string Row, Func<Task> Run)[] steps = [.. Settings(cluster, admin), .. Members(cluster, admin)];
             Assert.Empty((await ChangingActionsAsync(cluster)).Except(steps.Select(step => step.Action)).Except(Elsewhere));
 
+            foreach (string unknown in (string[])["disk scrub --id 1 99", "disk drain --id 1 99", "node remove --node 99"])
+            {
+                CommandResult refused = await admin.TryAsync(["admin", .. unknown.Split(' '), .. admin.Target]);
+                Assert.Matches("no (disk|node) 99", refused.Error);
+            }
+
             List<string> missing = [];
             foreach ((string action, string row, Func<Task> run) in steps)
             {

@@ -58,15 +58,22 @@ internal static class StorageCommands
         };
     }
 
-    private static AdminVerb<StorageIds, StorageIds> Scrub()
+    private static AdminVerb<StorageIds, ScrubStart> Scrub()
     {
         Option<uint[]> ids = Ids(required: false);
         return new(StorageActions.Scrub)
         {
             Options = [ids],
             Read = result => new StorageIds { Ids = result.GetValue(ids) ?? [] },
-            Show = (console, begun) => console.MarkupLineInterpolated($"Scrub started on disks {string.Join(", ", begun.Ids)}"),
+            Show = ShowScrub,
         };
+    }
+
+    private static void ShowScrub(IAnsiConsole console, ScrubStart scrub)
+    {
+        console.MarkupLineInterpolated($"Scrub started on disks {string.Join(", ", scrub.Ids)}");
+        if (scrub.NotStarted is [_, ..] missed)
+            console.MarkupLineInterpolated($"[yellow]! Not started on disks {string.Join(", ", missed)}: see 's3d status'.[/]");
     }
 
     private static Option<uint[]> Ids(bool required) => new("--id")

@@ -8,6 +8,8 @@ namespace Predastore.Host.Deployment.Members;
 internal sealed class DefinedCluster(LocalMember member, DefinitionStore store, MemberGossip gossip, bool storesRemovals)
     : IDefinedCluster
 {
+    public uint HighestNode => member.Definition.HighestNode;
+
     public async Task<WantedCluster> ReadAsync(Func<WantedCluster> listed, CancellationToken cancel)
     {
         await store.RefreshAsync(cancel);

@@ -16,7 +16,8 @@ public static class CompressionActions
 
     public static readonly AdminContract<ConversionRequest, ConversionEstimate> Estimate = new(
         "compression/estimate", AdminEffect.Reads, Json.ConversionRequest, Json.ConversionEstimate,
-        "Estimate from a sample how much space a conversion would save.");
+        "Estimate from a sample how much space a conversion would save.")
+    { IsStrict = true };
 
     public static readonly AdminContract<ConversionRequest, CompressionStatus> Convert = new(
         "compression/convert", AdminEffect.Converges, Json.ConversionRequest, Json.CompressionStatus,
@@ -32,12 +33,10 @@ public static class CompressionActions
 /// <summary>A new compression setting.</summary>
 /// <param name="Mode"><c>on</c>, <c>off</c>, or for a bucket also <c>default</c>.</param>
 /// <param name="Bucket">Null for the store's default.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record CompressionChange([property: JsonRequired] string Mode, string? Bucket = null);
 
 /// <summary>The data to convert.</summary>
 /// <param name="Bucket">Null for all buckets that have compression on.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ConversionRequest(string? Bucket = null);
 
 /// <summary>The compression settings.</summary>

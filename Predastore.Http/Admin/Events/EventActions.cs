@@ -40,7 +40,6 @@ public static class EventActions
 
 /// <summary>The settings of an event target. Responses omit its secrets. A number that is 0 takes its default.</summary>
 /// <param name="Kind"><c>webhook</c>, <c>nats</c>, <c>kafka</c> or <c>amqp</c>.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record EventTarget(string? Name = null, string? Kind = null, string? Address = null)
 {
     /// <summary>The NATS subject, Kafka topic or AMQP routing key.</summary>

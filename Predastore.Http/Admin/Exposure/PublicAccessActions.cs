@@ -7,7 +7,8 @@ public static class PublicAccessActions
 {
     public static readonly AdminContract<ExposureRequest, ExposureReport> List = new(
         "public-access/list", AdminEffect.Reads, ExposureJson.Default.ExposureRequest, ExposureJson.Default.ExposureReport,
-        "Show what anonymous callers and all authenticated users can access, and why.");
+        "Show what anonymous callers and all authenticated users can access, and why.")
+    { IsStrict = true };
 
     public static readonly AdminContract<PublicAclChange, PublicAclState> Set = new(
         "public-access/set", AdminEffect.Converges, ExposureJson.Default.PublicAclChange, ExposureJson.Default.PublicAclState,
@@ -23,7 +24,6 @@ public static class PublicAccessActions
 /// <param name="Bucket">Only this bucket; null for all.</param>
 /// <param name="Scan">The maximum number of versions per bucket whose ACLs are read.</param>
 /// <param name="After"><see cref="ExposureReport.Next"/> of the previous page.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ExposureRequest(string? Bucket = null, long Scan = ExposureRequest.DefaultScan, ScanCursor? After = null)
 {
     public const long DefaultScan = 1_000_000;
@@ -90,7 +90,6 @@ public sealed record PublicObject(string Key, string VersionId, bool Current, st
 /// <summary>The new setting.</summary>
 /// <param name="Acls"><c>ignore</c> or <c>honour</c>.</param>
 /// <param name="Bucket">Sets IgnorePublicAcls of this bucket; null for the store-wide setting.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record PublicAclChange(string? Acls = null, string? Bucket = null);
 
 /// <summary>What is in effect after the change.</summary>
@@ -105,7 +104,6 @@ public sealed record PublicAclState(string? Bucket, string? IgnoredBy);
 /// <param name="Replicas">Buckets in which all replicas lose their public ACLs.</param>
 /// <param name="Policies">Policies and access keys that came from MinIO; * for all.</param>
 /// <param name="After"><see cref="AccessRepairReport.Next"/> of the previous page.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record AccessRepairRequest(
     bool Apply = false, IReadOnlyList<string>? Buckets = null, IReadOnlyList<string>? Remotes = null,
     IReadOnlyList<string>? Replicas = null, IReadOnlyList<string>? Policies = null, ScanCursor? After = null);

@@ -12,7 +12,8 @@ public static class MigrationActions
 
     public static readonly AdminContract<MigrationChoice, MigrationStatus> Status = new(
         "move/status", AdminEffect.Reads, MigrationJson.Default.MigrationChoice, MigrationJson.Default.MigrationStatus,
-        "Show the progress of migrations.");
+        "Show the progress of migrations.")
+    { IsStrict = true };
 
     public static readonly AdminContract<MigrationLimit, MigrationStatus> Limit = new(
         "move/limit", AdminEffect.Converges, MigrationJson.Default.MigrationLimit, MigrationJson.Default.MigrationStatus,
@@ -20,7 +21,8 @@ public static class MigrationActions
 
     public static readonly AdminContract<MigrationKeys, KeysFound> Keys = new(
         "move/keys", AdminEffect.Reads, MigrationJson.Default.MigrationKeys, MigrationJson.Default.KeysFound,
-        "Add keys to a migration that the source hides from its listings, by reading them.");
+        "Add keys to a migration that the source hides from its listings, by reading them.")
+    { IsStrict = true };
 
     public static readonly AdminContract<MigrationCutover, MigrationStatus> Cut = new(
         "move/cut", AdminEffect.Converges, MigrationJson.Default.MigrationCutover, MigrationJson.Default.MigrationStatus,
@@ -40,7 +42,8 @@ public static class MigrationActions
 
     public static readonly AdminContract<ReportRequest, MigrationReport> Report = new(
         "move/report", AdminEffect.Reads, MigrationJson.Default.ReportRequest, MigrationJson.Default.MigrationReport,
-        "Show what was migrated, and everything that could not be.");
+        "Show what was migrated, and everything that could not be.")
+    { IsStrict = true };
 }
 
 /// <summary>Source-generated JSON serialization for the remote and migration actions.</summary>

@@ -2,11 +2,8 @@ using System.Text.Json.Serialization;
 
 namespace Predastore.Http.Admin.Migration;
 
-// Unknown fields are rejected, because a request with a misspelled "buckets" would select all buckets.
-
 /// <summary>Starts a migration.</summary>
 /// <param name="Buckets">Default: all buckets of the source.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record MigrationStart(string? Remote = null, IReadOnlyList<string>? Buckets = null)
 {
     /// <summary>The account that gets the buckets and users. Default: the first account in the cluster file.</summary>
@@ -32,28 +29,23 @@ public sealed record MigrationStart(string? Remote = null, IReadOnlyList<string>
 /// <summary>Selects migrations.</summary>
 /// <param name="Remote">Default: all remotes.</param>
 /// <param name="Buckets">Default: all buckets.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record MigrationChoice(string? Remote = null, IReadOnlyList<string>? Buckets = null);
 
 /// <summary>The bandwidth limit for all migrations from a remote together.</summary>
 /// <param name="BytesPerSecond">The limit; 0 means no limit.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record MigrationLimit(string? Remote = null, long? BytesPerSecond = null);
 
 /// <summary>Up to 1,000 keys of a bucket that is being migrated.</summary>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record MigrationKeys(string? Bucket = null, IReadOnlyList<string>? Keys = null);
 
 /// <summary>Selects the migrations to cut over.</summary>
 /// <param name="Buckets">Default: all buckets of the remote.</param>
 /// <param name="Force">True to cut over without checking the source's listing, versioning and Object Lock.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record MigrationCutover(string? Remote = null, IReadOnlyList<string>? Buckets = null, bool Force = false);
 
 /// <summary>Selects the migrations to finish.</summary>
 /// <param name="Buckets">Default: all buckets of the remote.</param>
 /// <param name="DropUnreadable">True to drop the versions that cannot be read from the source.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record MigrationFinish(string? Remote = null, IReadOnlyList<string>? Buckets = null, bool DropUnreadable = false)
 {
     /// <summary>True to finish even if the verification reports mismatches.</summary>
@@ -64,17 +56,14 @@ public sealed record MigrationFinish(string? Remote = null, IReadOnlyList<string
 /// <summary>Selects the migrations to cancel.</summary>
 /// <param name="Buckets">Default: all buckets of the remote.</param>
 /// <param name="Force">True to cancel even after the cutover, when clients rely on the versions that are removed.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record MigrationCancel(string? Remote = null, IReadOnlyList<string>? Buckets = null, bool Force = false);
 
 /// <summary>Requests a page of the migration report.</summary>
 /// <param name="Remote">Default: all remotes.</param>
 /// <param name="Buckets">Default: all buckets.</param>
 /// <param name="After"><see cref="MigrationReport.Next"/> of the previous page.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ReportRequest(string? Remote = null, IReadOnlyList<string>? Buckets = null, string? After = null);
 
 /// <summary>Selects how a bucket treats the leading slashes of keys.</summary>
 /// <param name="Drop">True to drop them, false to keep them. Default: unchanged.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record SlashChange(string? Bucket = null, bool? Drop = null);

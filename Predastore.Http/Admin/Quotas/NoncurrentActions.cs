@@ -7,12 +7,12 @@ public static class NoncurrentActions
 {
     public static readonly AdminContract<NoncurrentRequest, NoncurrentPage> Count = new(
         "usage/noncurrent", AdminEffect.Reads, NoncurrentJson.Default.NoncurrentRequest, NoncurrentJson.Default.NoncurrentPage,
-        "Count the noncurrent versions among the next 10,000 versions of a bucket. Add up the pages for the total.");
+        "Count the noncurrent versions among the next 10,000 versions of a bucket. Add up the pages for the total.")
+    { IsStrict = true };
 }
 
 /// <summary>Requests one page of the count of noncurrent versions.</summary>
 /// <param name="After"><see cref="NoncurrentPage.Next"/> of the previous page.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record NoncurrentRequest(string Bucket, VersionMarker? After = null);
 
 /// <summary>The last version that a page has scanned.</summary>

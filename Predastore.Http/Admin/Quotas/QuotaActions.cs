@@ -18,11 +18,7 @@ public static class QuotaActions
 /// <param name="After"><see cref="UsageList.Next"/> of the previous page.</param>
 public sealed record UsageRequest(string? Bucket = null, string? Account = null, string? After = null);
 
-/// <summary>
-/// The new quota of a bucket or account. 0 means no limit. Unknown fields are rejected, because a misspelt one would remove a
-/// limit.
-/// </summary>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+/// <summary>The new quota of a bucket or account. 0 means no limit.</summary>
 public sealed record QuotaChange(string? Bucket = null, string? Account = null, long Bytes = 0, long Objects = 0);
 
 /// <summary>A page of buckets, sorted by name.</summary>

@@ -1,12 +1,9 @@
-using System.Text.Json.Serialization;
-
 namespace Predastore.Http.Admin.Remotes;
 
 /// <summary>
 /// What another Predastore cluster may replicate to this one. A name that already has a replication key keeps it.
 /// </summary>
 /// <param name="Name">A name of your choice for the other cluster.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record Acceptance(string? Name = null)
 {
     /// <summary>Patterns of the buckets that it may write to; <c>*</c> matches any text. Replaces the previous list.</summary>

@@ -33,7 +33,6 @@ public static class RemoteActions
 /// the access key, its secret and its session token.
 /// </summary>
 /// <param name="Address">Scheme, host and port of its S3 API.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RemoteChange(string? Name = null, string? Address = null, string? KeyId = null, string? Secret = null)
 {
     /// <summary>Default: us-east-1.</summary>
@@ -88,7 +87,6 @@ public sealed record RemoteChange(string? Name = null, string? Address = null, s
 /// <param name="Address">Scheme, host and port, or <c>none</c> to connect directly.</param>
 /// <param name="Credentials"><c>USER:PASSWORD</c>, for Basic authentication.</param>
 /// <param name="Ca">The CA of an HTTPS proxy, in PEM format. Default: the system's trusted CAs.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ProxyChange(string? Address = null, string? Credentials = null, string? Ca = null)
 {
     /// <summary>Omits the credentials, so that they cannot reach a log.</summary>
@@ -98,7 +96,6 @@ public sealed record ProxyChange(string? Address = null, string? Credentials = n
 /// <summary>Allows the buckets of an account to replicate to matching buckets of a remote.</summary>
 /// <param name="Account">The ID of an account of this cluster.</param>
 /// <param name="Pattern">A pattern for bucket names in the remote; <c>*</c> matches any text.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record Allowance(string? Account = null, string? Pattern = null);
 
 /// <summary>The name of a remote, or of a replication key.</summary>

@@ -7,7 +7,8 @@ public static class ReplicationActions
 {
     public static readonly AdminContract<ReplicationChoice, ReplicationReport> Status = new(
         "replication/status", AdminEffect.Reads, ReplicationJson.Default.ReplicationChoice,
-        ReplicationJson.Default.ReplicationReport, "Show the recovery point, the backlog and the failed versions.");
+        ReplicationJson.Default.ReplicationReport, "Show the recovery point, the backlog and the failed versions.")
+    { IsStrict = true };
 
     public static readonly AdminContract<ReplicationCheck, ReplicationReport> Verify = new(
         "replication/verify", AdminEffect.Converges, ReplicationJson.Default.ReplicationCheck,
@@ -15,7 +16,8 @@ public static class ReplicationActions
 
     public static readonly AdminContract<FindingsRequest, FindingList> Findings = new(
         "replication/findings", AdminEffect.Reads, ReplicationJson.Default.FindingsRequest,
-        ReplicationJson.Default.FindingList, "Show the differences that the running or the last comparison has found.");
+        ReplicationJson.Default.FindingList, "Show the differences that the running or the last comparison has found.")
+    { IsStrict = true };
 
     public static readonly AdminContract<ReplicationChoice, ReplicationReport> Pause = new(
         "replication/pause", AdminEffect.Converges, ReplicationJson.Default.ReplicationChoice,
@@ -41,16 +43,12 @@ public static class ReplicationActions
         "Let a bucket replicate to a target bucket that has or had another source. Each can overwrite the other's replicas.");
 }
 
-// A misspelt field is refused, because a request without "bucket" means all buckets.
-
 /// <summary>Selects buckets and remotes. An omitted field means all.</summary>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ReplicationChoice(string? Bucket = null, string? Remote = null);
 
 /// <summary>Starts a comparison.</summary>
 /// <param name="Deep">True to also read and compare the data at both ends.</param>
 /// <param name="Repair">True to repair changed replicas, and with <c>deep</c> those whose data differs.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ReplicationCheck(
     string? Bucket = null, string? Remote = null, bool Deep = false,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Repair = false);
@@ -59,12 +57,10 @@ public sealed record ReplicationCheck(
 /// <param name="Bucket">The source.</param>
 /// <param name="Target">The bucket of the remote.</param>
 /// <param name="Revoke">True to revoke the permission. The bucket must no longer replicate to the target.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ReplicationShare(string Bucket, string Remote, string Target, bool Revoke = false);
 
 /// <summary>Requests a page of findings.</summary>
 /// <param name="After"><c>next</c> of the previous page.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record FindingsRequest(string? Bucket = null, string? Remote = null, string? After = null);
 
 /// <summary>Source-generated JSON serialization for the replication actions.</summary>

@@ -1,5 +1,3 @@
-using System.Text.Json.Serialization;
-
 namespace Predastore.Http.Admin.Rewind;
 
 /// <summary>Requests a page of the incidents in a bucket.</summary>
@@ -7,7 +5,6 @@ namespace Predastore.Http.Admin.Rewind;
 /// <param name="Prefix">Selects the incidents that changed a key with this prefix. Each is still counted whole.</param>
 /// <param name="Id">Instead of the prefix: selects one incident. Follow <c>next</c> to the end to count all of it.</param>
 /// <param name="After"><see cref="IncidentList.Next"/> of the previous page.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record IncidentsRequest(
     string? Bucket = null, string? BucketId = null, string? Prefix = null, string? Id = null, string? After = null);
 

@@ -7,7 +7,8 @@ public static class RewindActions
 {
     public static readonly AdminContract<RewindStatusRequest, RewindStatus> Status = new(
         "rewind/status", AdminEffect.Reads, RewindJson.Default.RewindStatusRequest, RewindJson.Default.RewindStatus,
-        "Show the rewind window, the size of the history and the bucket alias of each bucket, including deleted buckets.");
+        "Show the rewind window, the size of the history and the bucket alias of each bucket, including deleted buckets.")
+    { IsStrict = true };
 
     public static readonly AdminContract<RewindChange, RewindStatus> Set = new(
         "rewind/set", AdminEffect.Converges, RewindJson.Default.RewindChange, RewindJson.Default.RewindStatus,
@@ -19,15 +20,18 @@ public static class RewindActions
 
     public static readonly AdminContract<RewindLogRequest, RewindLog> Log = new(
         "rewind/log", AdminEffect.Reads, RewindJson.Default.RewindLogRequest, RewindJson.Default.RewindLog,
-        "Show what was deleted or overwritten in a bucket, when and by whom, newest first.");
+        "Show what was deleted or overwritten in a bucket, when and by whom, newest first.")
+    { IsStrict = true };
 
     public static readonly AdminContract<IncidentsRequest, IncidentList> Incidents = new(
         "rewind/incidents", AdminEffect.Reads, RewindJson.Default.IncidentsRequest, RewindJson.Default.IncidentList,
-        "Group the log of a bucket into bursts of changes, each with the request that undoes it.");
+        "Group the log of a bucket into bursts of changes, each with the request that undoes it.")
+    { IsStrict = true };
 
     public static readonly AdminContract<RewindPlanRequest, RewindPlan> Plan = new(
         "rewind/plan", AdminEffect.Reads, RewindJson.Default.RewindPlanRequest, RewindJson.Default.RewindPlan,
-        "Count what a restore would change. It returns an error if the restore would fail, such as for a quota.");
+        "Count what a restore would change. It returns an error if the restore would fail, such as for a quota.")
+    { IsStrict = true };
 
     public static readonly AdminContract<RewindRestoreRequest, RewindRestore> Restore = new(
         "rewind/restore", AdminEffect.Changes, RewindJson.Default.RewindRestoreRequest, RewindJson.Default.RewindRestore,

@@ -7,23 +7,20 @@ namespace Predastore.Http.Admin.Rewind;
 /// <param name="BucketId">Selects one bucket, which may be deleted.</param>
 /// <param name="At">The time that the bucket aliases show: an age like <c>10m</c>, or a timestamp.</param>
 /// <param name="After"><see cref="RewindStatus.Next"/> of the previous page.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RewindStatusRequest(string? Bucket = null, string? BucketId = null, string? At = null, string? After = null);
 
-/// <summary>The new rewind setting of one bucket, or the new default. Unknown fields are rejected.</summary>
+/// <summary>The new rewind setting of one bucket, or the new default.</summary>
 /// <param name="Default">Changes the default, and so every bucket without its own setting.</param>
 /// <param name="KeepSeconds">The window. 0 turns rewind off, and null leaves the window as it is.</param>
 /// <param name="Locked">Null leaves the lock as it is.</param>
 /// <param name="Inherit">Makes the bucket follow the default again.</param>
 /// <param name="OverrideLock">Weakens a locked setting at once. The node must run with <c>--allow-rewind-override</c>.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RewindChange(
     string? Bucket = null, string? BucketId = null, bool Default = false, long? KeepSeconds = null, bool? Locked = null,
     bool Inherit = false, bool OverrideLock = false);
 
 /// <summary>The size limit of the unlocked history of all buckets.</summary>
 /// <param name="Bytes">Before erasure coding, with 600 bytes added for each version. 0 removes the limit.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RewindLimit(long? Bytes = null);
 
 /// <summary>Requests a page of the changes in a bucket.</summary>
@@ -31,12 +28,11 @@ public sealed record RewindLimit(long? Bytes = null);
 /// <param name="Deleted">Lists only the last change of each key that has no current object.</param>
 /// <param name="Limit">From 1 to 1,000.</param>
 /// <param name="After"><see cref="RewindLog.Next"/> of the previous page.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RewindLogRequest(
     string? Bucket = null, string? BucketId = null, string? Prefix = null, bool Deleted = false, int Limit = 100,
     string? After = null);
 
-/// <summary>What to restore. Unknown fields are rejected, because a misspelt filter would restore the whole bucket.</summary>
+/// <summary>What to restore.</summary>
 /// <param name="Bucket">The bucket that had this name at the given time.</param>
 /// <param name="BucketId">Instead of the name. If both are given, they must match.</param>
 /// <param name="At">An age by the server's clock like <c>10m</c>, or a timestamp. <c>0s</c> is the current state.</param>
@@ -49,7 +45,6 @@ public sealed record RewindLogRequest(
 /// <param name="PlannedChange">Set by a dry run. Objects written after this change are skipped, not replaced or deleted.</param>
 /// <param name="Incident">Instead of a time: undoes these changes, except for keys that were changed afterwards.</param>
 /// <param name="KeepSettings">A deleted bucket comes back with its policy, CORS rules and other settings.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RewindRestoreRequest(
     string? Bucket = null, string? BucketId = null, string? At = null, ulong? BeforeChange = null, bool Deleted = false,
     bool Exact = false, string? Prefix = null, IReadOnlyList<string>? Keys = null, string? To = null,
@@ -60,12 +55,10 @@ public sealed record RewindRestoreRequest(
 /// <summary>The changes of one principal in a range of change numbers, including both ends.</summary>
 /// <param name="Principal">As in the log, where it may be empty.</param>
 /// <param name="Kind">Only one kind of change: deleted, overwritten, updated or renamed.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RewindIncidentScope(ulong FirstChange, ulong LastChange, string Principal, string? Kind = null);
 
 /// <summary>Requests a dry run. To continue one, send the <c>request</c> and <c>next</c> of the previous response.</summary>
 /// <param name="ListKeys">Also lists the keys that would change.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RewindPlanRequest(
     RewindRestoreRequest? Request = null, string? After = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool ListKeys = false);
@@ -77,9 +70,8 @@ public sealed record RewindProgressRequest(ulong Id, string? After = null);
 /// <summary>Names a restore.</summary>
 public sealed record RewindRestoreId(ulong Id);
 
-/// <summary>The history to erase. Without a key or prefix it is the whole history. Unknown fields are rejected.</summary>
+/// <summary>The history to erase. Without a key or prefix it is the whole history.</summary>
 /// <param name="Bucket">Refused without the ID if several buckets had this name.</param>
 /// <param name="After"><see cref="RewindPurged.Next"/> of the previous response.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RewindPurgeRequest(
     string? Bucket = null, string? BucketId = null, string? Key = null, string? Prefix = null, string? After = null);

@@ -46,7 +46,6 @@ public static class SiteActions
 /// True if the cluster files may differ in region, domains, root keys and Vault. For sites that are already joined, this accepts
 /// their current differences.
 /// </param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record SiteJoin(
     string? Remote = null, string? Address = null, string? Ca = null, bool PlainHttp = false, bool AllowDifferences = false)
 {
@@ -62,12 +61,10 @@ public sealed record SiteJoin(
 /// </param>
 /// <param name="DrainSeconds">If the standby has not caught up within this time, the primary accepts writes again.</param>
 /// <param name="Cancel">True to cancel the running switchover.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record SiteSwitchRequest(bool Force = false, uint DrainSeconds = 60, bool Cancel = false);
 
 /// <summary>Starts a rejoin.</summary>
 /// <param name="GiveUp">True to skip versions that cannot be transferred. They are listed in the report, and are lost.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record SiteRejoin(bool GiveUp = false);
 
 /// <summary>Requests a page of the rejoin report.</summary>

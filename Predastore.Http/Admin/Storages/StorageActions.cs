@@ -31,8 +31,8 @@ public static class StorageActions
         "Reinitialize the empty directories of lost disks as new disks, even if nothing is mounted on them. "
             + "The cluster then rebuilds their shards.");
 
-    public static readonly AdminContract<StorageIds, StorageIds> Scrub = new(
-        "storage/scrub", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageIds,
+    public static readonly AdminContract<StorageIds, ScrubStart> Scrub = new(
+        "storage/scrub", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.ScrubStart,
         "Scrub disks now: verify all their data at full speed. 's3d status' shows the progress.");
 }
 
@@ -41,6 +41,11 @@ public sealed record StorageIds
 {
     public IReadOnlyList<uint> Ids { get; set; } = [];
 }
+
+/// <summary>The response of <c>storage/scrub</c>. If a disk that the request names does not start, the action fails.</summary>
+/// <param name="Ids">The disks on which the scrub has started.</param>
+/// <param name="NotStarted">The other disks: they have failed, or their nodes do not respond.</param>
+public sealed record ScrubStart(IReadOnlyList<uint> Ids, IReadOnlyList<uint>? NotStarted = null);
 
 /// <summary>The request of <c>storage/replace</c>.</summary>
 public sealed record StorageReplacement
@@ -91,4 +96,5 @@ public sealed record StorageEntry(
 [JsonSerializable(typeof(StorageIds))]
 [JsonSerializable(typeof(StorageReplacement))]
 [JsonSerializable(typeof(StorageList))]
+[JsonSerializable(typeof(ScrubStart))]
 public sealed partial class StorageJson : JsonSerializerContext;

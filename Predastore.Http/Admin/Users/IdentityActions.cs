@@ -12,7 +12,8 @@ public static class IdentityActions
 
     public static readonly AdminContract<IdentityCall, IdentityAnswer> Change = new(
         "identity/change", AdminEffect.Changes, IdentityAdminJson.Default.IdentityCall, IdentityAdminJson.Default.IdentityAnswer,
-        "Call any IAM action or admin-only identity action as the root of an account.");
+        "Call any IAM action or admin-only identity action as the root of an account.")
+    { Check = IdentityParameters.Check };
 
     public static readonly AdminContract<ImportRequest, ImportAnswer> Import = new(
         "identity/import", AdminEffect.Converges, IdentityAdminJson.Default.ImportRequest, IdentityAdminJson.Default.ImportAnswer,

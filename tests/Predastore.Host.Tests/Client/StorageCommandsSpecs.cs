@@ -32,6 +32,7 @@ public sealed class StorageCommandsSpecs : IDisposable
         Assert.Equal(["list", "add 6,7", "drain 5", "remove 5", "replace 4 by 8", "scrub "], _storages.Calls);
         foreach (string expected in new[] { "ring epoch 3, 1 disk, 5 shards per object", "draining", "1,234", "zone [a]", "Scrub started on disks 1, 2" })
             Assert.Contains(expected, _runner.Out.ToString());
+        Assert.Contains("Not started on disks 3", _runner.Out.ToString());
     }
 
     [Fact]
@@ -83,10 +84,10 @@ public sealed class StorageCommandsSpecs : IDisposable
 
         public Task<StorageList> ReplaceAsync(StorageReplacement ids, CancellationToken cancel) => Note($"replace {ids.Old} by {ids.By}");
 
-        public Task<StorageIds> ScrubAsync(StorageIds ids, CancellationToken cancel)
+        public Task<ScrubStart> ScrubAsync(StorageIds ids, CancellationToken cancel)
         {
             Calls.Add("scrub " + string.Join(',', ids.Ids));
-            return Task.FromResult(new StorageIds { Ids = [1, 2] });
+            return Task.FromResult(new ScrubStart([1, 2], [3]));
         }
 
         private Task<StorageList> Note(string call)

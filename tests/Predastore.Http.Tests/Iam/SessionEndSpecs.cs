@@ -1,4 +1,5 @@
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Requests;
@@ -21,16 +22,19 @@ public sealed class SessionEndSpecs(IamDoor door) : IClassFixture<IamDoor>
         AccessKey[] sessions = await ChainAsync(key);
         AccessKey stranger = await door.SessionAsync(WireDoor.Main, "GetSessionToken");
 
-        await door.AdminInAsync(MainAccount, action, $"AccessKeyId={key.Id}", $"UserName={user}", "Status=Inactive");
+        await CallAsync(action, $"AccessKeyId={key.Id}", $"UserName={user}", "Status=Inactive");
         await AllAsync(Ended, sessions);
         Assert.Equal("InvalidClientTokenId", await door.TryAsync(sessions[0], "AssumeRole"));
         await AllAsync("200", stranger);
 
         // The key comes back, and its old sessions do not.
-        await door.AdminInAsync(MainAccount, action == "RemoveKey" ? "ImportAccessKey" : "SetKeyStatus",
+        await CallAsync(action == "RemoveKey" ? "ImportAccessKey" : "SetKeyStatus",
             $"AccessKeyId={key.Id}", $"SecretAccessKey={key.Secret}", $"UserName={user}", "Status=Active");
         await AllAsync(Ended, sessions);
         await AllAsync("200", await door.SessionAsync(key, "GetSessionToken"));
+
+        Task CallAsync(string name, params string[] pairs) => door.AdminInAsync(
+            MainAccount, name, [.. pairs.Where(pair => IdentityParameters.All[name].Contains(pair.Split('=')[0]))]);
     }
 
     [Fact]
