@@ -17,6 +17,10 @@ public static partial class TimeText
         "yyyy-MM-dd HH:mmK", "yyyy-MM-dd HH:mm:ss.FFFFFFFK", ToSecond, ToMinute,
     ];
 
+    /// <summary>The nearest time that can be printed. A stored time may come from a sender who has made it up.</summary>
+    public static DateTimeOffset Clamp(long unixMs) => DateTimeOffset.FromUnixTimeMilliseconds(
+        Math.Clamp(unixMs, DateTimeOffset.MinValue.ToUnixTimeMilliseconds(), DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
+
     /// <summary>Like <c>2027-01-31 12:00:05 UTC</c>. It rounds down, so that a recovery point is never overstated.</summary>
     public static string Format(DateTimeOffset time) => time.UtcDateTime.ToString(ToSecond, CultureInfo.InvariantCulture);
 

@@ -7,12 +7,13 @@ namespace Predastore.Actors.Backups;
 
 /// <summary>
 /// Verifies a version that the bucket still has, and replaces unreadable data with the data from the backup. Only the data record
-/// changes and never the version, so a repair works under Object Lock and on a standby, and needs no SSE key.
+/// changes and never the version, so a repair works under Object Lock and on a standby, and needs no SSE key. The records
+/// of the backup come from the caller and prove nothing, so the new bytes are checked against those of the cluster.
 /// </summary>
 internal sealed class VersionRepair(
     IReplicationStore store, KeyCache keys, RestoreHead head, RestoreStream stream, BucketRow bucket)
 {
-    private const int PartsPerPage = 64;
+    private const int PartsPerPage = 64, Md5Digits = 32;
 
     // The stream and the store have their own timeouts, and the work outlives the request that started it.
     private static CancellationToken Cancel => CancellationToken.None;
@@ -29,23 +30,46 @@ internal sealed class VersionRepair(
         {
             RestoreBody body = await SkipToAsync(damaged.Row?.Number).ConfigureAwait(false);
             if (!IsSameContent(version, damaged, body))
-                throw new InvalidDataException("it is unreadable, and the backup has different data for its id; use --to");
-            await ReplaceAsync(version, damaged.Data, body.Data).ConfigureAwait(false);
+                throw Different();
+            await ReplaceAsync(version, damaged.Data, damaged.Row?.Etag ?? version.Etag, body.Data).ConfigureAwait(false);
             repaired = true;
         }
 
         return repaired;
     }
 
+    private static InvalidDataException Different()
+        => new("it is unreadable, and the backup has different data for its id; use --to");
+
     private bool IsSameContent(VersionRow version, Part damaged, RestoreBody saved)
         => saved.Data?.Size == damaged.Data.Size && version.Etag == head.Version.Etag
             && version.InnerSeal?.Salt == head.Version.InnerSeal?.Salt
             && (saved.Part?.Etag, saved.Part?.InnerSalt) == (damaged.Row?.Etag, damaged.Row?.InnerSalt);
 
-    private async Task ReplaceAsync(VersionRow version, DataRow damaged, DataRow saved)
+    // Returns the item with which the backup's pieces are decrypted, and the ETag that the bytes must then have, if any.
+    private (BackupItem Item, string? Etag) ProofOf(VersionRow version, DataRow damaged, string etag, DataRow saved)
     {
-        using DataKey key = keys.Unwrap(head.Bucket, saved.Keys);
-        using Stream bytes = PlaintextStream.OfLogicalBytes(new BackupItem(saved, head.Bucket), key, stream);
+        (BackupItem stored, BackupItem claimed) = (new(damaged, bucket), new(saved, head.Bucket));
+
+        // The key in the cluster's own record authenticates every byte of the same write.
+        if (stored.Mark == claimed.Mark)
+            return (stored, null);
+
+        // The bytes of the first write are bound to its object hash, which stays the data id. That has to do where the ETag is no
+        // MD5 of the stored bytes, or may be none because another store has issued it.
+        bool hasMd5 = version is { InnerSeal: null, OldKmsKey: "" } && etag.Length == Md5Digits;
+        if (saved.ObjectHash == damaged.DataId && (!hasMd5 || Stamp.IsImported(version.Position)))
+            return (claimed, null);
+        return hasMd5 ? (claimed, etag) : throw new InvalidDataException(
+            "it is unreadable, and the data of the backup cannot be verified, because its ETag is no MD5; use --to");
+    }
+
+    private async Task ReplaceAsync(VersionRow version, DataRow damaged, string etag, DataRow saved)
+    {
+        (BackupItem item, string? md5) = ProofOf(version, damaged, etag, saved);
+        using DataKey key = keys.Unwrap(item.Bucket, item.Row.Keys);
+        using Stream decrypted = PlaintextStream.OfLogicalBytes(item, key, stream);
+        using var bytes = new EtagCheckedStream(decrypted, (long)damaged.Size, md5, Different);
         CommandResult result = await store.ReplaceDataAsync(bucket, damaged, bytes, Cancel).ConfigureAwait(false);
         await store.Audit.NoteAsync(null, VersionAction.VersionRepaired, bucket, version, result).ConfigureAwait(false);
 

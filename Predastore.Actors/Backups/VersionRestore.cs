@@ -26,7 +26,16 @@ internal sealed class VersionRestore(
     public async Task<RestoreResponse> RunAsync()
     {
         QueryResult found = await FindAsync(CurrentVersion).ConfigureAwait(false);
-        BucketRow bucket = await RequireTargetAsync(found).ConfigureAwait(false);
+        QueryResult cluster = await store.QueryAsync(new Query { GetCluster = new GetCluster() }, CancellationToken.None)
+            .ConfigureAwait(false);
+        BucketRow bucket = RequireTarget(found, cluster.Cluster);
+
+        // A migration may have brought a retention that ended before 1970.
+        if (_version.Retention is { Mode: LockMode.LockNone } or { UntilMs: < 0 })
+            _version.Retention = null;
+        if ((VersionRules.DefectOfRestored(_version, time.GetUtcNow().ToUnixTimeMilliseconds(), cluster.Counters)
+            ?? VersionRules.DefectOf(head.ChecksumAlgorithm)) is { } defect)
+            return Failed($"it {defect}");
         if (bucket.RefusalOfKey(_version.Key) is { } reason)
             return Failed(reason);
         VersionRow? current = found.Version;
@@ -159,12 +168,10 @@ internal sealed class VersionRestore(
         return store.QueryAsync(new Query { GetVersion = query }, CancellationToken.None);
     }
 
-    private async Task<BucketRow> RequireTargetAsync(QueryResult found)
+    private BucketRow RequireTarget(QueryResult found, ClusterRow cluster)
     {
         if (store.FeatureLevel < Feature.Stamps)
             throw new RestoreRefusedException("Objects cannot be restored during an upgrade. Run 's3d admin upgrade finish'.");
-        ClusterRow cluster = (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, CancellationToken.None)
-            .ConfigureAwait(false)).Cluster;
         if (Convert.ToHexStringLower(cluster.ClusterId.Span) != head.ClusterId)
         {
             throw new RestoreRefusedException("The snapshot belongs to another cluster, so its version IDs are not valid in "

@@ -35,6 +35,8 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
     /// <summary>Creates a new version that shares the data of a version in the bucket.</summary>
     public Task<CommandResult> CopyAsync(VersionRow row, Position original)
     {
+        // The copy gets the ETag of the original, because a repair of the shared data trusts it.
+        row.Etag = "";
         row.ClearData();
         var source = new CopySource { BucketId = bucket.Id, Key = row.Key, Position = original };
         var put = new PutVersion { Bucket = bucket.Name, BucketId = bucket.Id, Version = row, Source = source };
@@ -83,6 +85,8 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
             RestoreBody body = await stream.ReadAsync(RestoreBody.Parser, Cancel).ConfigureAwait(false);
             PartRow part = body.Part is { } given && given.Number > (parts.Count == 0 ? 0 : parts[^1].Number)
                 ? given : throw new InvalidDataException("its parts are not in order");
+            if (VersionRules.DefectOf(part.Checksum?.Algorithm) is { } defect)
+                throw new InvalidDataException($"its part {part.Number} {defect}");
             IStagedObject staged = await StageAsync(body.Data, part.Inline).ConfigureAwait(false);
             size += part.Size;
             part.ClearData();

@@ -313,4 +313,13 @@ public static class Feature
 
     /// <summary>Replicas tell each other how much of the log they hold, so that one that starts with less is refused.</summary>
     public const uint LogMarks = 6;
+
+    /// <summary>The state machine applies all <see cref="Metadata.VersionRules"/> to versions from outside.</summary>
+    public const uint VersionRules = 6;
+
+    /// <summary>A hybrid clock that is far ahead can be reset.</summary>
+    public const uint StampReset = 6;
+
+    /// <summary>A remote records the uses for which its author lacked the permission.</summary>
+    public const uint RemoteUses = 6;
 }

@@ -27,6 +27,16 @@ public sealed partial class RemoteRow
     /// <summary>The bucket for which MinIO's admin API has registered this remote; null for any other remote.</summary>
     public string? MinioSourceBucket => MinioSettings.GetValueOrDefault("sourcebucket");
 
+    /// <summary>Why it must not be the other site, which receives all access keys; null if it may.</summary>
+    public string? RefusalAsSite => NotForSite ? Untrusted("join sites") : null;
+
+    /// <summary>Why it must not be the source of a migration, which supplies users and policies; null if it may.</summary>
+    public string? RefusalAsSource => NotForMigration ? Untrusted("start migrations") : null;
+
+    private string Untrusted(string use)
+        => $"The connection of the remote {Name} was set by someone who may not {use}. "
+            + "Set it again with 's3d admin remote set', with its address and key, and with --proxy if it has one.";
+
     /// <summary>Everything in it that the master key wraps.</summary>
     public IEnumerable<ByteString> Wrapped
         => Proxy is { Credentials.IsEmpty: false } ? [Secret, .. SessionToken, Proxy.Credentials] : [Secret, .. SessionToken];

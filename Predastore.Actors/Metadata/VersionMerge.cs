@@ -9,26 +9,8 @@ namespace Predastore.Actors.Metadata;
 /// </summary>
 internal static class VersionMerge
 {
-    /// <summary>A timestamp that is further ahead would win every race until its time comes.</summary>
-    public const long AheadMaxMs = 15 * 60_000;
-
     // A lock that lasts longer is the target's own, and not one that only its clock keeps alive.
     private const long ClocksApartMaxMs = 86_400_000;
-    private const long TimeMaxMs = 253_402_300_799_999;
-
-    public static bool IsWellFormed(VersionRow row)
-        => row is { Position.Index: > 0, ModifiedMs: >= 0 and <= TimeMaxMs, Remote: null }
-            && row.Retention?.UntilMs is null or (>= 0 and <= TimeMaxMs)
-            && row.Retention?.Mode is null or LockMode.LockGovernance or LockMode.LockCompliance
-            && (!row.DeleteMarker || row is { Size: 0, Inline: null })
-            && row is { Size: <= 5UL << 40, Parts: <= 10_000 };
-
-    /// <summary>The time of the row's newest stamp, if that is beyond a limit and beyond the clock of this cluster.</summary>
-    public static long? AheadMs(VersionRow row, long limitMs, Counters own)
-    {
-        ulong newest = StampsOf(row).Max(stamp => stamp.Index);
-        return newest > Stamp.Written(Math.Max(Stamp.TicksOf(limitMs), own.Stamp), 0).Index ? Stamp.MsOf(newest) : null;
-    }
 
     public static IEnumerable<Position> StampsOf(VersionRow row) => new[]
     {

@@ -67,12 +67,15 @@ public sealed class NodeBackups
 
     /// <summary>Writes one piece of data. It is verified, and computed from parity where a shard is missing.</summary>
     /// <exception cref="StoreException">Fewer than K shards can be read. Nothing was written.</exception>
-    public async Task WritePieceAsync(BackupItem item, int piece, Stream output, CancellationToken cancel)
+    /// <remarks>A disk is blamed for a mismatch only if <paramref name="isOwnRow"/>: a client can make up a row.</remarks>
+    public async Task WritePieceAsync(BackupItem item, int piece, bool isOwnRow, Stream output, CancellationToken cancel)
     {
+        Action<ShardFault> onFault = isOwnRow ? _objects.Reads.OnFault : _ => { };
+
         // The rows come from the caller, so their keys stay out of the node's cache.
         using var keys = new KeyCache(_masters);
         DataKey key = keys.Unwrap(item.Bucket, item.Row.Keys);
-        using var reader = new DataReader(_objects.Reads.Shards, item.Row, key, _objects.Reads.Hedge, _objects.Reads.OnFault, async token
+        using var reader = new DataReader(_objects.Reads.Shards, item.Row, key, _objects.Reads.Hedge, onFault, async token
             => (await _objects.Maintenance.QueryAsync(new Query { GetData = new GetData { DataId = item.Row.DataId } }, token).ConfigureAwait(false)).Data);
         reader.DistrustsRow = true;
         using var sealer = new FragmentSealer(key, item.Hash, item.Row.WriteId);

@@ -62,7 +62,9 @@ internal static class ReplicaRepair
 
         // The disks may just be offline, and locked versions in other buckets may share the data. So a sender with a replication
         // key for buckets must always match the ETag.
-        using var bytes = new CheckedReplicationBody(body, (long)data.Size, key.Site && !differs ? null : etag);
+        using var received = new CheckedReplicationBody(body, (long)data.Size);
+        using var bytes = new EtagCheckedStream(
+            received, (long)data.Size, key.Site && !differs ? null : etag, CheckedReplicationBody.Damaged);
         CommandResult result = await store.ReplaceDataAsync(bucket, data, bytes, cancel).ConfigureAwait(false);
         await store.Audit.NoteAsync(key, VersionAction.VersionRepaired, bucket, row, result).ConfigureAwait(false);
         return new ReplicationResponse { Same = result.Code == ResultCode.ResultOk };

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Predastore.Shards;
 using Predastore.Shards.Codec;
 
@@ -43,10 +42,8 @@ internal sealed class ReplicationBody(Stream bytes, Func<long, CancellationToken
 /// </summary>
 /// <param name="body">The caller disposes it.</param>
 /// <param name="size">Without the checksum.</param>
-/// <param name="etag">If given, it must also match the MD5 of the data.</param>
-internal sealed class CheckedReplicationBody(Stream body, long size, string? etag = null) : ForwardStream
+internal sealed class CheckedReplicationBody(Stream body, long size) : ForwardStream
 {
-    private readonly IncrementalHash? _md5 = etag is null ? null : IncrementalHash.CreateHash(HashAlgorithmName.MD5);
     private Crc _crc = Crc.Start(CrcKind.Crc64Nvme);
     private long _remaining = size;
 
@@ -57,11 +54,10 @@ internal sealed class CheckedReplicationBody(Stream body, long size, string? eta
         int read = await body.ReadAsync(buffer[..(int)Math.Min(buffer.Length, _remaining)], cancellationToken)
             .ConfigureAwait(false);
         _crc.Append(buffer.Span[..read]);
-        _md5?.AppendData(buffer.Span[..read]);
         if (read > 0 && (_remaining -= read) > 0)
             return read;
         byte[] trailer = new byte[ReplicationBody.TrailerBytes];
-        bool isComplete = read > 0 && (_md5 is null || Convert.ToHexStringLower(_md5.GetCurrentHash()) == etag)
+        bool isComplete = read > 0
             && await body.ReadAtLeastAsync(trailer, trailer.Length, throwOnEndOfStream: false, cancellationToken)
                 .ConfigureAwait(false)
                 == trailer.Length;
@@ -71,11 +67,4 @@ internal sealed class CheckedReplicationBody(Stream body, long size, string? eta
     public static ReplicationException Damaged() => new(
         Metadata.ReplicationFaultKind.Unreachable,
         "Data was corrupted or truncated in transit to the target. Check the network.");
-
-    protected override void Dispose(bool disposing)
-    {
-        if (disposing)
-            _md5?.Dispose();
-        base.Dispose(disposing);
-    }
 }

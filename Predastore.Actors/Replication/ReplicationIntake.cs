@@ -22,7 +22,7 @@ internal sealed class ReplicationIntake(
         for (int index = 0; index < outcomes.Length; index++)
         {
             bodies[index] = DetachBody(offer.Items[index]);
-            outcomes[index] = await PrepareAsync(offer.Items[index].Version).ConfigureAwait(false);
+            outcomes[index] = await PrepareAsync(offer.Items[index]).ConfigureAwait(false);
             if (bodies[index] is { } body && store.TrySeal(bucket, body.Span) is { } inline)
                 offer.Items[index].Version.Inline = inline;
         }
@@ -54,7 +54,7 @@ internal sealed class ReplicationIntake(
         MergeOutcome outcome;
         if (bytes is { UploadId.IsEmpty: false, Part: not null })
             outcome = await PutPartAsync(bytes, checkedBody, size).ConfigureAwait(false);
-        else if (await PrepareAsync(row).ConfigureAwait(false) is { } refusal)
+        else if (await PrepareAsync(bytes.Item!).ConfigureAwait(false) is { } refusal)
             outcome = refusal;
         else if (completes)
             outcome = await CompleteAsync(row, bytes.UploadId).ConfigureAwait(false);
@@ -62,6 +62,12 @@ internal sealed class ReplicationIntake(
             outcome = await PutAsync(row, checkedBody).ConfigureAwait(false);
         return new ReplicationResponse { Outcomes = { outcome } };
     }
+
+    private static MergeOutcome Invalid(string defect) => new()
+    {
+        Merged = Merged.Refused,
+        Error = ReplicationError.Of(ReplicationFaultKind.Unsupported, $"The version {defect}."),
+    };
 
     private static ByteString? DetachBody(OfferedVersion item)
     {
@@ -79,10 +85,13 @@ internal sealed class ReplicationIntake(
     }
 
     // Clears references to stored data, so that a sender cannot name data of this cluster. Returns the refusal, or null.
-    private async Task<MergeOutcome?> PrepareAsync(VersionRow? row)
+    private async Task<MergeOutcome?> PrepareAsync(OfferedVersion item)
     {
+        VersionRow? row = item.Version;
         row?.ClearData();
         row?.Since = 0;
+        if (row is not null && (VersionRules.DefectOf(row) ?? VersionRules.DefectOf(item.ChecksumAlgorithm)) is { } defect)
+            return Invalid(defect);
         try
         {
             if (row?.InnerSeal is { Kind: InnerSealKind.InnerSealKms } && !head.Site)
@@ -144,6 +153,8 @@ internal sealed class ReplicationIntake(
 
     private async Task<MergeOutcome> PutPartAsync(ReplicationBytes bytes, Stream body, long size)
     {
+        if (VersionRules.DefectOf(bytes.Part.Checksum?.Algorithm) is { } defect)
+            return Invalid(defect);
         bytes.Part.ClearData();
         IStagedObject staged = await store.StageAsync(bucket, bytes.Item.Version, body, size, cancel).ConfigureAwait(false);
         await using (staged.ConfigureAwait(false))

@@ -121,6 +121,7 @@ public sealed partial class SiteControl
             null => throw new SiteException($"There is no remote {name}. Register it with 's3d admin remote set'."),
             { Merges: false } => throw new SiteException(
                 $"The key of {name} was not issued by 's3d admin remote accept --site'."),
+            { RefusalAsSite: { } untrusted } => throw new SiteException(untrusted),
             var found => found,
         };
     }

@@ -48,7 +48,7 @@ internal sealed class LocalBackupSource(ClusterFile file, ClusterNode node, Acti
         => _pieces.FetchAsync(item, piece, async () =>
     {
         using var bytes = new MemoryStream(item.BytesOf(piece));
-        await node.Backups.WritePieceAsync(item, piece, bytes, cancel);
+        await node.Backups.WritePieceAsync(item, piece, isOwnRow: true, bytes, cancel);
         return bytes.Length == bytes.Capacity ? bytes.GetBuffer() : bytes.ToArray();
     }, time, cancel);
 

@@ -25,7 +25,7 @@ internal sealed class BackupAdmin(Func<BackupTable?> schedule, ClusterNode node)
     [
         BackupActions.Metadata.By((_, output, cancel) => node.Backups.WriteRowsAsync(output, cancel)),
         BackupActions.Data.By((piece, output, cancel)
-            => node.Backups.WritePieceAsync(ItemOf(piece), piece.Piece, output, cancel)),
+            => node.Backups.WritePieceAsync(ItemOf(piece), piece.Piece, isOwnRow: false, output, cancel)),
         BackupActions.Hold.By((hold, _, _) =>
         {
             node.Backups.Hold(hold.Id, hold.Release, hold.SnapshotIndex);

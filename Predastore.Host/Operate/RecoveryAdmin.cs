@@ -5,6 +5,7 @@ using Predastore.Host.Backups;
 using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Recovery;
+using Predastore.Shards;
 
 namespace Predastore.Host.Operate;
 
@@ -22,7 +23,7 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
         RecoveryActions.Status.By(StatusAsync),
         RecoveryActions.Resume.By(ResumeAsync),
         RecoveryActions.ReleaseShards.By(cancel => ChangeAsync(SafetyHolds.Release(SafetyHolds.ShardsName), cancel)),
-        RecoveryActions.AcceptClock.By(cancel => ChangeAsync(new() { RecordClock = new() { Accept = true } }, cancel)),
+        RecoveryActions.AcceptClock.By(AcceptClockAsync),
     ];
 
     private async Task<RecoveryStatus> StatusAsync(CancellationToken cancel)
@@ -77,6 +78,31 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
             await resume(cancel);
         await ScheduleState.ResumeAsync(store, cancel);
         return await ChangeAsync(release, cancel);
+    }
+
+    private async Task<RecoveryStatus> AcceptClockAsync(ClockAcceptance request, CancellationToken cancel)
+    {
+        var accept = new Command { RecordClock = new RecordClock { Accept = true, ResetStamps = request.ResetTimestamps } };
+        RequireLevel(accept);
+        if (request.ResetTimestamps && await RefusalOfResetAsync(cancel) is { } refusal)
+            throw new AdminException(AdminFault.Refused, $"Nothing was changed. {refusal}");
+        return await ChangeAsync(accept, cancel);
+    }
+
+    private async Task<string?> RefusalOfResetAsync(CancellationToken cancel)
+    {
+        Counters counters = (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel)).Counters;
+        if (counters.StampsReset && RecoveryWarnings.AreStampsAhead(counters, time.GetUtcNow()))
+        {
+            return "The timestamps were reset before, and that works only once. Admit them with 's3d admin remote accept --name "
+                + $"NAME --ahead-until {TimeText.Clamp(StampClock.LastMs(counters)).AddDays(1):s}Z' at each replication target.";
+        }
+
+        // An older site would refuse every later upload.
+        QueryResult site = await store.QueryAsync(new Query { GetSite = new GetSite() }, cancel);
+        return site.Site?.Row is { Role: not SiteRole.SiteNone, PeerLevel: < Feature.StampReset }
+            ? $"The other site has not reported feature level {Feature.StampReset}. Finish its upgrade first."
+            : null;
     }
 
     private async Task<RecoveryStatus> ChangeAsync(Command command, CancellationToken cancel)

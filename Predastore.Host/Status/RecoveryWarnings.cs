@@ -27,8 +27,20 @@ internal static class RecoveryWarnings
         }
 
         if (OfClock(rows?.Counters?.Clock, now) is { } clock)
+        {
             yield return clock;
+        }
+        else if (rows?.Counters is { StampsReset: false } counters && AreStampsAhead(counters, now))
+        {
+            yield return $"New versions get timestamps of {TimeText.FormatMinute(StampClock.LastMs(counters))} or later, so a "
+                + "standby or another Predastore refuses them. A wrong clock or a forged backup record has caused this. Finish "
+                + $"any upgrade, and run {StampClock.ResetCommand} on this cluster and on each that it replicates to or from.";
+        }
     }
+
+    /// <summary>True if the hybrid clock is so far ahead that waiting is no remedy.</summary>
+    public static bool AreStampsAhead(Counters counters, DateTimeOffset now)
+        => StampClock.LastMs(counters) > now.ToUnixTimeMilliseconds() + ClockRecord.GapMsMax;
 
     /// <summary>Null while the clock is believed.</summary>
     public static string? OfClock(ClockRecord? record, DateTimeOffset now)

@@ -28,11 +28,14 @@ public sealed record AdminCaller(string KeyId, string From, string RequestId)
 
     public bool Allows(string action) => IsRoot || AdminRights.Allows(Key, action, Facts);
 
+    /// <summary>True if the caller may also call this route of <see cref="AdminRoutes"/>.</summary>
+    public bool MayCall(string route) => IsRoot || AdminRights.AllowsRoute(Key, route, Facts);
+
     /// <summary>Denies unless the caller may also call this route of <see cref="AdminRoutes"/>.</summary>
     /// <exception cref="AdminException">The caller lacks one of its actions.</exception>
     public void Require(string route)
     {
-        if (!IsRoot && !AdminRights.AllowsRoute(Key, route, Facts))
+        if (!MayCall(route))
             throw new AdminException(AdminFault.Denied, AdminRights.DenialOf(Key!, route, Facts));
     }
 }

@@ -54,6 +54,8 @@ internal sealed class MigrationRecords(Gate gate)
                 + "an S3 access key.");
         }
 
+        if (row.RefusalAsSource is { } untrusted)
+            throw new AdminException(AdminFault.Refused, untrusted);
         return await RemoteMetadataRows.CallRemoteAsync(
             () => Task.FromResult(RemoteStore.Open(row, gate.Masters, gate.Time)), "Nothing was changed.");
     }

@@ -85,14 +85,14 @@ internal sealed class Listing
     /// <summary>Algorithm and type of a version's checksum, if it has one; its value is no matter of listings.</summary>
     public static void WriteChecksumKind(S3XmlWriter xml, VersionRow version)
     {
-        if (version.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } checksum)
+        if (version.Checksum is { } checksum && ChecksumHash.BytesOf(checksum.Algorithm) > 0)
             WriteChecksumKind(xml, checksum.Algorithm, checksum.Type);
     }
 
     /// <summary>Algorithm and type of an upload's checksum, if it was begun with one.</summary>
     public static void WriteChecksumKind(S3XmlWriter xml, UploadRow upload)
     {
-        if (upload.ChecksumAlgorithm != ChecksumAlgorithm.ChecksumNone)
+        if (ChecksumHash.BytesOf(upload.ChecksumAlgorithm) > 0)
             WriteChecksumKind(xml, upload.ChecksumAlgorithm, upload.ChecksumType);
     }
 

@@ -175,7 +175,7 @@ internal static class ObjectHeaders
     /// <summary>The checksum of a version.</summary>
     public static void WriteChecksum(S3Request request, Checksum? checksum, uint parts)
     {
-        if (checksum is null || checksum.Algorithm == ChecksumAlgorithm.ChecksumNone)
+        if (checksum is null || ChecksumHash.BytesOf(checksum.Algorithm) == 0)
             return;
         request.Response.Headers[ChecksumNames.Header(checksum.Algorithm)] = ChecksumNames.Text(checksum, parts);
         request.Response.Headers["x-amz-checksum-type"] = ChecksumNames.Name(checksum.Type);

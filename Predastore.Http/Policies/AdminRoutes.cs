@@ -34,7 +34,7 @@ public static class AdminRoutes
         new("ServerUpdate", Tier.Operator, Api: "upgrade/finish"),
         new("ManageBackups", Tier.Operator, Api: "backup/accept, backup/resume"),
 
-        // The metadata has all identities. And backup/data trusts the caller's record, which can make it reveal plaintext.
+        // The metadata has all identities, and the names, tags and user metadata of all objects.
         new("ExportBackup", Api: "backup/cluster-file, backup/data, backup/hold, backup/key, backup/metadata"),
         new("RestoreBackup", Api: "backup/restore, backup/restore-data"),
         new("Recover", Api: "recovery/accept-clock, recovery/release-shards, recovery/resume"),

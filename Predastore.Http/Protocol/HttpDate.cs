@@ -1,4 +1,5 @@
 using System.Globalization;
+using Predastore.Shards;
 
 namespace Predastore.Http.Protocol;
 
@@ -17,15 +18,15 @@ public static class HttpDate
     ];
 
     /// <summary><c>Tue, 24 Nov 2026 04:00:00 GMT</c>; fractions of a second are cut.</summary>
-    public static string Format(long unixMs) => DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString("R", CultureInfo.InvariantCulture);
+    public static string Format(long unixMs) => TimeText.Clamp(unixMs).ToString("R", CultureInfo.InvariantCulture);
 
     /// <summary><c>2026-11-24T04:00:00.000Z</c>: whole seconds, the same as headers say, so that clients may compare them.</summary>
     public static string FormatIso(long unixMs)
-        => DateTimeOffset.FromUnixTimeMilliseconds(unixMs).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'.000Z'", CultureInfo.InvariantCulture);
+        => TimeText.Clamp(unixMs).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'.000Z'", CultureInfo.InvariantCulture);
 
     /// <summary><c>2026-11-24T04:00:00.123Z</c>, for retention dates, which clients set to the millisecond.</summary>
     public static string FormatIsoExact(long unixMs)
-        => DateTimeOffset.FromUnixTimeMilliseconds(unixMs).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+        => TimeText.Clamp(unixMs).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     /// <summary>Reads any HTTP date. False for everything else: a condition with a broken date is ignored.</summary>
     public static bool TryParse(string? text, out long unixMs)

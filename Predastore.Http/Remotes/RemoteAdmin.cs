@@ -112,6 +112,11 @@ public sealed class RemoteAdmin(Gate gate, Func<RemoteRow, CancellationToken, Ta
             RemoteRows.SetKey(row, request, gate.Masters);
         RemoteRows.SetOptions(row, request, existing ?? row, gate.Masters);
         await RequireLevelAsync(gate, row, cancel);
+        if (change != Change.Policy)
+        {
+            bool isWhole = change == Change.Address && (request.Proxy is not null || existing?.Proxy is null);
+            RestrictUses(row, isWhole ? null : existing, caller);
+        }
 
         // The master key may be changing, so no secret is written back as it was read.
         row.Rewrap(blob => ByteString.CopyFrom(gate.Masters.WrapAnew(blob.Span)));
@@ -144,6 +149,25 @@ public sealed class RemoteAdmin(Gate gate, Func<RemoteRow, CancellationToken, Ta
 
         await _metadata.Rows.ChangeAsync(new Command { PutRemote = row }, "SetRemote", AuditTextOf(row), cancel);
         return await ListAsync(cancel);
+    }
+
+    // A join or a migration trusts the remote of its name, so the row records who had no permission to choose it. `kept` is the
+    // row from which a part of the connection remains.
+    private void RestrictUses(RemoteRow row, RemoteRow? kept, AdminCaller caller)
+    {
+        row.NotForSite = kept?.NotForSite == true || !caller.MayCall(SiteActions.Join.Name);
+        row.NotForMigration = kept?.NotForMigration == true || !caller.MayCall(MigrationActions.Start.Name);
+        if (gate.Store.FeatureLevel >= Feature.RemoteUses)
+            return;
+        if (row.Merges ? row.NotForSite : row.NotForMigration)
+        {
+            throw new AdminException(
+                AdminFault.Refused,
+                $"During an upgrade, only someone who may {(row.Merges ? "join sites" : "start migrations")} can set the "
+                + "address, key or options of this remote. Run 's3d admin upgrade finish'.");
+        }
+
+        (row.NotForSite, row.NotForMigration) = (false, false);
     }
 
     // S3 keys and replication keys identify versions differently, so everything sent with one kind would be sent again with the

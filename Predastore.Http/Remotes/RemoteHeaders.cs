@@ -37,7 +37,7 @@ internal static class RemoteHeaders
         if (hasKmsKey)
         {
             string key = find("x-amz-server-side-encryption-aws-kms-key-id") ?? "";
-            row.OldKmsKey = key.Length > 0 && RemoteListing.IsPlain(key, KeyNameBytesMax) ? key : "unknown";
+            row.OldKmsKey = key.Length > 0 && VersionRules.IsPlain(key, KeyNameBytesMax) ? key : "unknown";
             losses.Add($"It was encrypted with the KMS key {row.OldKmsKey}. This cluster encrypts it with its own keys.");
         }
 

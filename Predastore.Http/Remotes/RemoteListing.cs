@@ -20,7 +20,7 @@ internal sealed record RemoteListing(IReadOnlyList<ListedVersion> Versions, Page
 {
     public const string OfVersions = "ListVersionsResult", OfObjects = "ListBucketResult";
 
-    private const int IdBytesMax = 1024, TokenBytesMax = 128, MarkerBytesMax = 8 << 10;
+    private const int MarkerBytesMax = 8 << 10;
 
     /// <summary>True if the store returned the keys unsorted.</summary>
     public bool WasUnsorted { get; private init; }
@@ -82,15 +82,6 @@ internal sealed record RemoteListing(IReadOnlyList<ListedVersion> Versions, Page
             .Select(name => KeyOf(name, IsEncoded(root))),
     ];
 
-    /// <summary>True for short, printable ASCII, which can be returned to clients in headers and XML.</summary>
-    public static bool IsPlain(string text, int bytesMax)
-        => text.Length <= bytesMax && !text.AsSpan().ContainsAnyExceptInRange(' ', '~');
-
-    /// <summary>False if the version ID, ETag or storage class could not be stored and returned by this cluster.</summary>
-    public static bool HasPlainNames(ListedVersion version)
-        => IsPlain(version.Id, IdBytesMax) && IsPlain(version.Etag, TokenBytesMax)
-            && IsPlain(version.StorageClass, TokenBytesMax);
-
     private static bool IsEncoded(XmlNode root) => root.TextOf("EncodingType") == "url";
 
     private static ListedVersion EntryOf(XmlNode entry, string key)
@@ -112,7 +103,8 @@ internal sealed record RemoteListing(IReadOnlyList<ListedVersion> Versions, Page
             version.StorageClass = entry.TextOf("StorageClass") is { } name and not "STANDARD" ? name : "";
         }
 
-        Require(HasPlainNames(version), key, "has a version ID, ETag or storage class that is too long or not ASCII");
+        string? defect = VersionRules.DefectOf(version);
+        Require(defect is null, key, defect!);
         return version;
     }
 

@@ -129,9 +129,7 @@ public sealed partial class RemoteStore : IDisposable
             ModifiedMs = HttpDate.TryParse(response["Last-Modified"], out long ms) ? Math.Max(0, ms)
                 : Connection.Time.GetUtcNow().ToUnixTimeMilliseconds(),
         };
-        return RemoteListing.HasPlainNames(found)
-            ? found
-            : throw Unreadable("The version ID, ETag or storage class of this version is too long or not ASCII.");
+        return VersionRules.DefectOf(found) is { } defect ? throw Unreadable($"This version {defect}.") : found;
     }
 
     /// <inheritdoc/>
@@ -201,7 +199,7 @@ public sealed partial class RemoteStore : IDisposable
         if (response.Status is 408 or 429 or >= 500)
             throw Connection.Refusal(response, $"read an object of the bucket {bucket}");
         if (response.IsOk && ETags.Bare(response["ETag"] ?? "") is var etag
-            && RemoteListing.HasPlainNames(new ListedVersion { Etag = etag }))
+            && VersionRules.DefectOf(new ListedVersion { Etag = etag }) is null)
             listed.Etag = etag;
     }
 

@@ -104,6 +104,8 @@ internal sealed partial class CommandApplier
     {
         Counters counters = _rows.Counters();
         counters.Clock = record.Accept || counters.Clock is null ? ClockRecord.At(TimeMs) : counters.Clock.After(TimeMs);
+        if (record.ResetStamps)
+            StampClock.Reset(counters);
         return Ok();
     }
 }

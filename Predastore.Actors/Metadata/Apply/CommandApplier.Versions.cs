@@ -142,7 +142,11 @@ internal sealed partial class CommandApplier
         (row.ForeignId, row.Headers, row.Unlisted, row.Stamps) = ("", HeadersRead.HeadersFinal, false, null);
         (row.Replica, row.Local, row.Expired) = (false, null, _context.IsLifecycleExpiry && bucket.Links.Count > 0);
         row.IsNull = bucket.Versioning != Versioning.Enabled;
-        row.ModifiedMs = Planted.Has(PlantedBug.ModifiedGoesBack) ? TimeMs : Math.Max(_context.CreationTimeMs, newest?.ModifiedMs ?? 0);
+
+        // With an impossible time from a version that an older release admitted, the new one could not be replicated or restored.
+        bool isImpossible = newest?.ModifiedMs > VersionRules.TimeMaxMs && _context.HasFeature(Feature.VersionRules);
+        long previousMs = isImpossible ? 0 : newest?.ModifiedMs ?? 0;
+        row.ModifiedMs = Planted.Has(PlantedBug.ModifiedGoesBack) ? TimeMs : Math.Max(_context.CreationTimeMs, previousMs);
         if (row.Retention is { Mode: LockMode.LockNone }) row.Retention = null;
         _context.Intake.Admit(bucket, row);
 

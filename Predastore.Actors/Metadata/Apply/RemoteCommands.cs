@@ -17,6 +17,13 @@ internal static class RemoteCommands
         RemoteRow? previous = rows.Remote(remote.Name);
         if (previous is null && rows.Remotes().Count >= RemotesMax)
             return InvalidState($"A cluster has at most {RemotesMax} remotes. Remove one first.");
+
+        // The gateway has checked this, but the remote can delay its connection test until the join or the start is over.
+        if (remote.NotForSite && rows.Site() is { Role: not SiteRole.SiteNone } site && site.Remote == remote.Name)
+            return InvalidState($"The remote {remote.Name} is the other site. Only who may join sites can change it.");
+        if (remote.NotForMigration
+            && rows.Migrations().Exists(row => row.Move.Remote == remote.Name && row.Move.Phase < MigrationPhase.Sweeping))
+            return InvalidState($"The remote {remote.Name} is being migrated. Only who may start migrations can change it.");
         if (context.Core.AdmitSecrets(remote.Wrapped) is { } refusal)
             return refusal;
         rows.Put(KeySchema.Remote(remote.Name), remote);

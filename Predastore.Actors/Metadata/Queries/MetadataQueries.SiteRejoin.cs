@@ -58,6 +58,8 @@ public sealed partial class MetadataQueries
             return (Lost, "It was locked at the former primary, and has been deleted at the primary since.");
         if (!hasChanged && write.HasWrittenMs && write.WrittenMs < _rows.Site()!.UntilMs)
             return (Lost, "The primary has deleted or replaced it, and a restore or rollback has brought it back.");
+        if (write.Slot is not null && !hasChanged && WouldHideLaterWrite(bucket, write))
+            return (Lost, "Its timestamp is far ahead, so it would hide a later write at the primary.");
         if (write.Slot is not null)
             return hasChanged ? (SiteNoteKind.SiteNoteDeletedSince, "") : (SiteNoteKind.SiteNoteMerged, "");
 
@@ -65,6 +67,12 @@ public sealed partial class MetadataQueries
             ? (Lost, "Its key has been written or deleted at the primary since.")
             : (SiteNoteKind.SiteNoteMerged, "");
     }
+
+    // The timestamps of a hybrid clock that is far ahead, or that only one site has reset, do not order writes of two sites.
+    private bool WouldHideLaterWrite(BucketRow bucket, RejoinedWrite write)
+        => _rows.Newest(bucket, write.Key) is { } newest && Stamp.TicksOf(newest.Position) is > 0 and var ticks
+            && Stamp.TicksOf(write.Position) > ticks + Stamp.TicksOf(ClockRecord.GapMsMax)
+            && _rows.IsInSiteBacklog(bucket, write.Key, newest.Slot);
 
     private void Compare(Setting theirs, SitePage page)
     {

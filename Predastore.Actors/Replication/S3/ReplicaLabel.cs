@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Replication.S3;
 
@@ -63,7 +64,7 @@ internal sealed record ReplicaLabel(Position Stamp, bool IsNull, string Source, 
         string stamp = VersionId.Format(version.Position) + (version.IsNull ? NullSuffix : "");
         string path = string.Join(
             '.', EntriesOf(version).Path.Where(one => one != source).Append(source).TakeLast(PathLengthMax));
-        DateTime time = DateTimeOffset.FromUnixTimeMilliseconds(version.ModifiedMs).UtcDateTime;
+        DateTime time = TimeText.Clamp(version.ModifiedMs).UtcDateTime;
         Pair[] all =
         [
             new() { Name = StampName, Value = stamp },

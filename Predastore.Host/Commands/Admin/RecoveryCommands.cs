@@ -16,7 +16,7 @@ internal static class RecoveryCommands
             Verb(RecoveryActions.Status).Create(context),
             Resume().Create(context),
             ReleaseShards(context).Create(context),
-            Verb(RecoveryActions.AcceptClock).Create(context),
+            AcceptClock().Create(context),
         };
 
     private static AdminVerb<NoArguments, RecoveryStatus> Verb(AdminContract<NoArguments, RecoveryStatus> action)
@@ -32,6 +32,21 @@ internal static class RecoveryCommands
         {
             Options = [migrations],
             Read = result => new RecoveryResume(result.GetValue(migrations)),
+            Show = Show,
+        };
+    }
+
+    private static AdminVerb<ClockAcceptance, RecoveryStatus> AcceptClock()
+    {
+        Option<bool> reset = new("--reset-timestamps")
+        {
+            Description = "Also reset version timestamps that are far ahead. This works once. Run it at both ends of every "
+                + "replication.",
+        };
+        return new(RecoveryActions.AcceptClock)
+        {
+            Options = [reset],
+            Read = result => new ClockAcceptance(result.GetValue(reset)),
             Show = Show,
         };
     }

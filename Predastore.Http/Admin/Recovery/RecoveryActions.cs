@@ -17,14 +17,18 @@ public static class RecoveryActions
         "recovery/release-shards", AdminEffect.Changes, NoArguments.Form, RecoveryJson.Default.RecoveryStatus,
         "Permanently delete the shards and metadata copies that the restored metadata does not refer to.");
 
-    public static readonly AdminContract<NoArguments, RecoveryStatus> AcceptClock = new(
-        "recovery/accept-clock", AdminEffect.Changes, NoArguments.Form, RecoveryJson.Default.RecoveryStatus,
+    public static readonly AdminContract<ClockAcceptance, RecoveryStatus> AcceptClock = new(
+        "recovery/accept-clock", AdminEffect.Changes, RecoveryJson.Default.ClockAcceptance, RecoveryJson.Default.RecoveryStatus,
         "Confirm that the clock is correct after a jump. Lifecycle rules and retention periods then follow it.");
 }
 
 /// <summary>Selects what to resume.</summary>
 /// <param name="Migrations">True to resume unfinished migrations too. They delete what their source no longer has.</param>
 public sealed record RecoveryResume(bool Migrations = false);
+
+/// <summary>Selects what follows the clock.</summary>
+/// <param name="ResetTimestamps">True to also reset version timestamps that are far ahead. This works once per cluster.</param>
+public sealed record ClockAcceptance(bool ResetTimestamps = false);
 
 /// <summary>What is paused until an administrator acts.</summary>
 public sealed record RecoveryStatus
@@ -50,6 +54,7 @@ public sealed record RecoveryStatus
 
 /// <summary>The JSON form of what the recovery actions take and give, made without reflection.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSerializable(typeof(ClockAcceptance))]
 [JsonSerializable(typeof(RecoveryResume))]
 [JsonSerializable(typeof(RecoveryStatus))]
 public sealed partial class RecoveryJson : JsonSerializerContext;

@@ -176,7 +176,7 @@ public sealed partial class S3TargetStore : IS3TargetStore
     }
 
     // The target's ids and ETags are stored in the metadata and sent in requests, so they are validated.
-    private string Plain(string text) => RemoteListing.IsPlain(text, 1024)
+    private string Plain(string text) => VersionRules.IsPlain(text, 1024)
         ? text
         : throw new ReplicationException(
             ReplicationFaultKind.Unsupported, Connection.Unusable("returns an id or ETag that is too long or not ASCII").Message);

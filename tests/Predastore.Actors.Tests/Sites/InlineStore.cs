@@ -34,7 +34,7 @@ internal class InlineStore(Bench bench, TimeProvider time) : IReplicationStore, 
 
     public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel) => Task.FromResult(Run(command));
 
-    public Task<bool> IsReadableAsync(BucketRow bucket, DataRow data, CancellationToken cancel) => Task.FromResult(true);
+    public virtual Task<bool> IsReadableAsync(BucketRow bucket, DataRow data, CancellationToken cancel) => Task.FromResult(true);
 
     public virtual Task<CommandResult> ReplaceDataAsync(
         BucketRow bucket, DataRow damaged, Stream storedBytes, CancellationToken cancel)

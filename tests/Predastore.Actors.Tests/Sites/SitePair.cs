@@ -98,6 +98,13 @@ internal sealed class SitePair : IDisposable
             site.Must(new Command { RaiseLevel = new RaiseLevel { Level = 4 } });
     }
 
+    /// <summary>Raises both sites from feature level 3.</summary>
+    public void Upgrade(uint to)
+    {
+        for (uint level = 4; level <= to; level++)
+            _all.ForEach(site => site.Must(new Command { RaiseLevel = new RaiseLevel { Level = level } }));
+    }
+
     /// <summary>A copy of the disks of a site. It can call the other site, but nobody calls it.</summary>
     public TestSite Copy(TestSite site)
     {

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 using Predastore.Actors.Replication;
 using Predastore.Actors.Sites;
 
@@ -302,7 +303,8 @@ public sealed class SiteRollbackSpecs : IDisposable
     {
         using var bytes = new MemoryStream([1, 2, 3]);
         using var sent = new ReplicationBody(bytes, (_, _) => Task.CompletedTask);
-        using var received = new CheckedReplicationBody(sent, 3, etag: new string('0', 32));
+        using var body = new CheckedReplicationBody(sent, 3);
+        using var received = new EtagCheckedStream(body, 3, new string('0', 32), CheckedReplicationBody.Damaged);
 
         await Assert.ThrowsAsync<ReplicationException>(() => received.CopyToAsync(Stream.Null));
     }

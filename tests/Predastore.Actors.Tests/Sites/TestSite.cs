@@ -132,16 +132,16 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
         }
     }
 
-    /// <summary>Does what the sender of links does, once, for the links of the site.</summary>
-    public async Task SendObjectsAsync()
+    /// <summary>Does what the sender of links does, once, for the links of the site. It can retry what has failed.</summary>
+    public async Task SendObjectsAsync(bool failing = false)
     {
         foreach (
             ReplicationStreamRow link in Links()
                 .Where(one => one is { Site: true, Paused: false } and ({ Backlog: > 0 } or { Scanning: true })))
         {
             Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Take = true, ScanLimit = 1000 } });
-            QueryResult page =
-                Bench.Ask(new Query { ListBacklog = new ListBacklog { Link = link.Id, Limit = ReplicationLimits.ItemsMax } });
+            var list = new ListBacklog { Link = link.Id, Limit = ReplicationLimits.ItemsMax, Failing = failing };
+            QueryResult page = Bench.Ask(new Query { ListBacklog = list });
             ReplicationView view = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, _pair.NowMs);
             try
             {

@@ -343,7 +343,8 @@ public sealed class S3Cluster : IAsyncDisposable
 
     private HttpClient HealthClient() => new(new TrustedHttp(Files.CaFile).CreateHandler()) { Timeout = TimeSpan.FromSeconds(2) };
 
-    private StatusTarget Target(int node) => StatusTarget.Resolve(ClusterFile.Load(Files.ConfigFile), Endpoint(node).ToString(), Files.CaFile, _ => null);
+    internal StatusTarget Target(int node)
+        => StatusTarget.Resolve(ClusterFile.Load(Files.ConfigFile), Endpoint(node).ToString(), Files.CaFile, _ => null);
 
     private LinkRelay Relay(LinkTable links)
     {

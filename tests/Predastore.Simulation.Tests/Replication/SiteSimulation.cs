@@ -69,7 +69,10 @@ internal sealed class SiteSimulation : TwoClusters
         Every(ReplicationTrouble.Lifecycle, 2 * World.Settings.ClientMs, () => WithBucket(AnyCluster, client => client.Expire));
         Every(ReplicationTrouble.Buckets, 4_000, () => WithBucket(AnyCluster, client => client.Remove));
         if (World.Settings.ReplacesSiteKeys)
+        {
             World.Repeat(8_000, () => ReplaceKey(AnyCluster));
+            World.Clock.After(15_000, () => ResetStamps(East));
+        }
     }
 
     protected override void Restored(SimCluster cluster) => _judge.Restored(Other(cluster));
@@ -149,6 +152,12 @@ internal sealed class SiteSimulation : TwoClusters
         target.Must(new Command { PutLinkKey = new ReplicationKeyRow(old) { Id = id, Secret = Wrapped(target, id) } });
         var remote = new RemoteRow(source.Rows.Remotes().Single()) { KeyId = id, Secret = Wrapped(source, id) };
         source.Must(new Command { PutRemote = remote });
+    }
+
+    private void ResetStamps(SimCluster site)
+    {
+        World.Note($"{site.Name} resets its timestamps");
+        site.Must(new Command { RecordClock = new RecordClock { ResetStamps = true } });
     }
 
     private void Observe(Applied applied)
@@ -236,6 +245,8 @@ internal sealed class SiteSimulation : TwoClusters
             SiteView view = SiteJudge.ViewOf(site);
             if (Other(site).Rows.ReplicationKey(view.Page.Remote.KeyId) is null)
                 ReplaceKey(site);
+            if (Other(site).Rows.Counters().StampsReset && !site.Rows.Counters().StampsReset)
+                ResetStamps(site);
             if (view.IsRestored && Array.Find(Both, other => other.Rows.Site()!.Follows) is { } standby)
                 Promote(standby);
             if (view.IsIsolated && World.Random.Chance(500))

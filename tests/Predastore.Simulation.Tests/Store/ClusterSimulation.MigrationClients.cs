@@ -133,15 +133,17 @@ internal sealed partial class ClusterSimulation
             History.AddListing($"{bucket}/", start, Clock.Now, seen);
     }
 
-    // A version comes from a cluster whose clock is hours ahead. What is written here afterwards must still lie above it.
+    // A version comes from a cluster whose clock is ahead. What is written here afterwards must still lie above it.
     private async Task MergeAsync(SimProcess gate)
     {
-        Position stamp = Stamp.Written(
-            Stamp.TicksOf(gate.Time.GetUtcNow().AddHours(++_merges).ToUnixTimeMilliseconds()), origin: 7);
+        bool hasRules = gate.Store.FeatureLevel >= Feature.VersionRules, isForged = ++_merges % 3 == 0 && hasRules;
+        TimeSpan ahead = hasRules ? TimeSpan.FromMinutes(isForged ? 1e7 : 10) : TimeSpan.FromHours(_merges);
+        Position stamp = Stamp.Written(Stamp.TicksOf((gate.Time.GetUtcNow() + ahead).ToUnixTimeMilliseconds()), origin: 7);
         var merged = new VersionRow { Key = "merged", Position = stamp, IsNull = true, ModifiedMs = 1 };
         var merge = new Command { PutVersion = new PutVersion { Bucket = Buckets[1], Version = merged, Merge = true } };
         if ((await gate.Store.ExecuteAsync(merge, CancellationToken.None)).Code != ResultCode.ResultOk)
             return;
+        InvariantException.Check(!isForged, $"the version {stamp} was merged, although it is years ahead");
         var put = new Command { PutVersion = new PutVersion { Bucket = Buckets[1], Version = Version("merged", "") } };
         if (await gate.Store.ExecuteAsync(put, CancellationToken.None) is { Code: ResultCode.ResultOk, Version: var written })
             InvariantException.Check(

@@ -21,6 +21,9 @@ internal sealed class ListingMerger(ApplyContext context, MigrationRecord record
             return Refuse(ResultCode.ResultConflict, "the move is in another phase by now");
         if (!merge.Found.All(IsValid))
             return Refuse(ResultCode.ResultInvalidArgument, "a listed version needs a key, an id and an imported stamp");
+        if (context.HasFeature(Feature.VersionRules)
+            && merge.Found.FirstOrDefault(listed => VersionRules.DefectOf(listed) is not null) is { } invalid)
+            return Refuse(ResultCode.ResultInvalidArgument, $"the key {invalid.Key} {VersionRules.DefectOf(invalid)}");
 
         // The range of a version that could not be imported stays unreconciled, so that it is listed again.
         if (!TryMergeVersions(bucket, merge))

@@ -72,8 +72,10 @@ internal sealed class MigrationControl(
 
     private CommandResult? Start(BucketRow bucket, string remote, bool currentOnly)
     {
-        if (_rows.Remote(remote) is null)
+        if (_rows.Remote(remote) is not { } source)
             return NoRemote(remote);
+        if (source.RefusalAsSource is { } untrusted)
+            return InvalidState(untrusted);
         if (record.Find(bucket) is { } previous)
         {
             bool isRunning = previous.Move.Phase < MigrationPhase.Done;

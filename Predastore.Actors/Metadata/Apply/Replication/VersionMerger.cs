@@ -16,6 +16,8 @@ internal sealed class VersionMerger(ApplyContext context, InboundStreamTracker i
 {
     private readonly MetadataWriter _rows = context.Rows;
 
+    private bool HasAllRules => context.HasFeature(Feature.VersionRules);
+
     /// <summary>Applies a <see cref="PutVersion"/> that brings a replica or a restored version with its data.</summary>
     public CommandResult Put(BucketRow bucket, PutVersion put)
     {
@@ -36,7 +38,12 @@ internal sealed class VersionMerger(ApplyContext context, InboundStreamTracker i
     public CommandResult? Check(BucketRow bucket, ReplicationHeader? header, string key, VersionRow row)
     {
         if (header is null)
-            return CheckBucket(bucket, key, row);
+        {
+            return HasAllRules && VersionRules.DefectOfRestored(row, context.TimeMs, _rows.Counters()) is { } defect
+                ? Refuse(ResultCode.ResultInvalidArgument, $"it {defect}")
+                : CheckBucket(bucket, key, row);
+        }
+
         if (inbound.Admit(bucket, header) is { } refusal)
             return refusal;
         return CheckUploadedReplica(bucket, header, key, row) is { } outcome
@@ -49,11 +56,19 @@ internal sealed class VersionMerger(ApplyContext context, InboundStreamTracker i
     {
         if (row is null)
             return null;
-        if (!ValidKey(key) || row.Key != key || !VersionMerge.IsWellFormed(row) || !ValidForeignId(row.ForeignId))
+        if (!ValidKey(key) || row.Key != key || !VersionRules.IsWellFormedReplica(row) || !ValidForeignId(row.ForeignId)
+            || (HasAllRules && VersionRules.DefectOf(row) is not null))
             return Refused(ReplicationFaultKind.Unsupported, "The row of the version is not valid.");
-        long limitMs = Math.Max(context.TimeMs + VersionMerge.AheadMaxMs, replicationKey.AcceptsUntilMs);
-        if (VersionMerge.AheadMs(row, limitMs, _rows.Counters()) is not { } aheadMs)
+        long limitMs = Math.Max(context.TimeMs + VersionRules.AheadMaxMs, replicationKey.AcceptsUntilMs);
+        if (VersionRules.AheadMs(row, limitMs, _rows.Counters()) is not { } aheadMs)
             return null;
+        if (aheadMs == Stamp.MsMax && context.HasFeature(Feature.StampReset))
+        {
+            return Refused(ReplicationFaultKind.Clock, _rows.Counters().StampsReset
+                ? "No clock has issued the timestamp of the version. Delete the version at the source."
+                : $"The source's timestamps are far ahead, or were reset. Run {StampClock.ResetCommand} at both ends.");
+        }
+
         return Refused(ReplicationFaultKind.Clock, string.Create(
             CultureInfo.InvariantCulture,
             $"The version was written more than 15 minutes ahead of the target's clock. Set both clocks. It goes when "
@@ -150,7 +165,8 @@ internal sealed class VersionMerger(ApplyContext context, InboundStreamTracker i
         if ((row.LegalHold || row.Retention is not null) && !bucket.ObjectLock)
             return NoLock();
         if (_rows.Version(bucket.Id, key, row.Position) is not null
-            || _rows.ForeignPosition(bucket, key, row.ForeignId) is not null)
+            || _rows.ForeignPosition(bucket, key, row.ForeignId) is not null
+            || (HasAllRules && row.ForeignId.Length > 0 && _rows.VersionById(bucket, key, row.ForeignId, out _) is not null))
             return Refuse(ResultCode.ResultTaken, "The bucket has this version already.");
         if (!row.IsNull || _rows.NullVersion(bucket.Id, key) is not { } replaced)
             return null;

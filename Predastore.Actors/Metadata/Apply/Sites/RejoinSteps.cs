@@ -46,7 +46,7 @@ internal sealed class RejoinSteps(ApplyContext context, ReplicationApplier repli
 
         // A clock that is far ahead must not pull this one along. Its versions wait, as those of any stream do.
         Counters counters = _rows.Counters();
-        ulong limit = Stamp.TicksOf(context.TimeMs + VersionMerge.AheadMaxMs);
+        ulong limit = StampClock.TicksAt(counters, context.TimeMs + VersionRules.AheadMaxMs);
         counters.Stamp = Math.Max(counters.Stamp, Math.Min(notes.Stamp, limit));
         foreach (string bucketName in notes.Scans)
             replication.Streams.SiteStreamOf(_rows.Bucket(bucketName))?.RestartScan();

@@ -70,7 +70,7 @@ internal sealed class RejoinedWrites(
             Name = target.Name,
             Uid = target.Uid,
             Owner = target.Owner,
-            Id = Stamp.TicksOf(context.NextStamp()!),
+            Id = StampClock.TicksOf(context.Rows.Counters(), context.NextStamp()!),
             CreatedMs = source.CreatedMs,
             Region = source.Region,
             Compression = context.HasFeature(Feature.Compression) ? source.Compression : default,

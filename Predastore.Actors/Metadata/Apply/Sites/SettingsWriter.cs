@@ -68,7 +68,7 @@ internal sealed class SettingsWriter(ApplyContext context, DroppedBuckets droppe
             return;
 
         // One command may create many buckets, so its log index cannot be their id. Timestamps lie far above any index.
-        row.Id = old?.Id ?? Stamp.TicksOf(context.NextStamp()!);
+        row.Id = old?.Id ?? StampClock.TicksOf(context.Rows.Counters(), context.NextStamp()!);
         (row.Generation, row.Move, row.Dropped) = ((old?.Generation ?? 0) + 1, null, false);
         (row.HasAliases, row.HasInboundStreams) = (old is { HasAliases: true }, old is { HasInboundStreams: true });
         if (old is null)

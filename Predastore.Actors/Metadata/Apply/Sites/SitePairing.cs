@@ -20,8 +20,10 @@ internal sealed class SitePairing(
             return null;
         if (site.Role != SiteRole.SiteNone || join.Peer is not { Role: SiteRole.SiteStandby } || join.SessionKey.IsEmpty)
             return InvalidState("This cluster has a second site already, or the other one is no standby.");
-        if (_rows.Remote(join.Remote) is null)
+        if (_rows.Remote(join.Remote) is not { } remote)
             return NoRemote(join.Remote);
+        if (remote.RefusalAsSite is { } untrusted)
+            return InvalidState(untrusted);
         if (context.Core.AdmitSecrets([join.SessionKey]) is { } refusal)
             return refusal;
 
@@ -41,9 +43,9 @@ internal sealed class SitePairing(
 
     public CommandResult? JoinAsStandby(JoinSite join)
     {
-        if (join.Peer is null || _rows.Remote(join.Remote) is null)
+        if (join.Peer is null || _rows.Remote(join.Remote) is not { } remote)
             return NoRemote(join.Remote);
-        if (site.JoinRefusal(join.Peer, _rows.IsEmptySite()) is { } why)
+        if ((site.JoinRefusal(join.Peer, _rows.IsEmptySite()) ?? remote.RefusalAsSite) is { } why)
             return InvalidState(why);
         SetPeer(join, ownsOddEpochs: false);
         effects.BecomeStandby(site, SiteRole.SiteStandby, epoch: 1);
@@ -62,7 +64,12 @@ internal sealed class SitePairing(
 
         // The standby accepts only a series above its own.
         if (standby.Staged?.Series is { } series)
+        {
+            if (context.HasFeature(Feature.StampReset) && Stamp.TicksOf(series) >= Stamp.ResetTicks)
+                StampClock.Reset(_rows.Counters());
             StampClock.Meet(_rows.Counters(), series);
+        }
+
         (site.PeerOrigin, site.Rejoin, site.ScansAfterRejoin) = (standby.Origin, RejoinPhase.RejoinNone, false);
         effects.RemoveInboundSiteStreams();
         changeLog.BeginSeries(site);
