@@ -296,6 +296,9 @@ public static class Feature
     /// <summary>The state machine refuses a delayed change of something that has changed since.</summary>
     public const uint Fencing = 6;
 
+    /// <summary>The state machine refuses a command if identities have changed since its caller was authorized.</summary>
+    public const uint AuthorizedCommands = 6;
+
     /// <summary>The keys of data that many buckets share are replaced in several commands, and copies drop dead ones.</summary>
     public const uint StagedKeys = 6;
 

@@ -42,7 +42,7 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
     public Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
         => ChangeScope.Current is { } change
             ? ProposeAsync(change, command, timeout, cancel)
-            : Nearest.ProposeAsync(command, timeout, cancel);
+            : SendAsync(command, timeout, cancel);
 
     /// <summary>
     /// As <see cref="IMetadata.QueryAsync"/>. If there is no leader, the read waits for the next one, so that the client does not have to retry. It
@@ -102,6 +102,15 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
             command.FeatureLevel = Math.Max(command.FeatureLevel, Feature.Audit);
         }
 
-        return await change.WatchAsync(Nearest.ProposeAsync(command, timeout, cancel)).ConfigureAwait(false);
+        return await change.WatchAsync(SendAsync(command, timeout, cancel)).ConfigureAwait(false);
     }
+
+    private Task<CommandResult> SendAsync(Command command, TimeSpan timeout, CancellationToken cancel)
+        => CallerScope.Current is { } caller
+            ? SendAsync(caller, command, timeout, cancel)
+            : Nearest.ProposeAsync(command, timeout, cancel);
+
+    // A method of its own, so that other commands allocate no closure.
+    private Task<CommandResult> SendAsync(CallerScope caller, Command command, TimeSpan timeout, CancellationToken cancel)
+        => caller.ProposeAsync(command, attempt => Nearest.ProposeAsync(attempt, timeout, cancel));
 }

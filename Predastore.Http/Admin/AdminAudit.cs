@@ -20,6 +20,7 @@ public static class AdminAudit
         if (ChangeScope.Current is not { } change)
             return;
         change.NoteChange();
+        CallerScope.Leave();
 
         // This command collects nothing. It only carries the row, and every replica that knows the audit can apply it.
         var command = new Command { CollectGarbage = new CollectGarbage() };

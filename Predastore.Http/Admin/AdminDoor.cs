@@ -1,7 +1,8 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
@@ -13,14 +14,10 @@ namespace Predastore.Http.Admin;
 /// The HTTP door to cluster management: <c>POST /_/admin/AREA/VERB</c>, or GET for an action that changes nothing and takes nothing. Both
 /// are signed in the Authorization header, the body included. <see cref="AdminRoutes"/> has their permissions.
 /// </summary>
-internal sealed class AdminDoor(
-    AdminActions actions, Gate gate, RequestAdmission admission, Func<CancellationToken, Task> started)
+internal sealed class AdminDoor(AdminActions actions, Gate gate, CallDispatcher dispatcher)
 {
     /// <summary>Everything below it is this door's.</summary>
     public const string Prefix = "/_/admin/";
-
-    /// <summary>Largest request body, in bytes.</summary>
-    public const int BodyBytesMax = 256 << 10;
 
     /// <summary>Answers a request.</summary>
     /// <exception cref="S3Exception">
@@ -29,33 +26,38 @@ internal sealed class AdminDoor(
     public async Task HandleAsync(HttpContext http, string raw)
     {
         RequestRecord.Of(http)?.Call = AuditedCall.OfAdmin(raw.Split('?')[0][Prefix.Length..], changes: false, body: default);
-        AuthResult caller = await AuthenticateActionAsync(http, raw);
         string route = RawTarget.Parse(raw).Path[Prefix.Length..];
-        AdminCaller admin = Authorize(http, caller.Key, route);
-        using RequestMemory? memory = await admission.EnterCallAsync(
-            actions.Find(route)?.Contract.Effect == AdminEffect.Reads, RequestAdmission.BodyBytesOf(http), http.RequestAborted);
+        AdminAction? action = actions.Find(route);
         try
         {
-            AdminAction action = actions.Find(route)
-                ?? throw new AdminException(AdminFault.NotFound, $"There is no such action; there are: {string.Join(", ", actions.Names)}.");
-            byte[] body = await ReadAsync(http.Request, caller, action.Contract);
-            RequestRecord.Of(http)?.Call = AuditedCall.OfAdmin(action.Contract.Name, action.Contract.Effect != AdminEffect.Reads, body);
-            if (await action.RunAsync(body, admin, Open, http.RequestAborted) is { } answer)
-                await WriteAsync(http.Response, StatusCodes.Status200OK, answer);
+            bool lists = action?.Contract.Effect == AdminEffect.Reads;
+            await dispatcher.ServeAsync(http, new ApiCall(lists, () => AuthenticateActionAsync(http, raw), Admit, RunAsync));
         }
-        catch (AdminException error)
+        catch (Exception error) when (error is AdminException or IamError)
         {
-            var document = new AdminError(error.Fault.ToString().ToLowerInvariant(), error.Message);
-            await WriteAsync(
-                http.Response, (int)error.Fault, JsonSerializer.SerializeToUtf8Bytes(document, AdminErrorJson.Default.AdminError));
+            AdminFault fault = (error as AdminException)?.Fault ?? (AdminFault)((IamError)error).Status;
+            var document = new AdminError(fault.ToString().ToLowerInvariant(), error.Message);
+            await CallBodies.WriteAsync(
+                http, new((int)fault, JsonSerializer.SerializeToUtf8Bytes(document, AdminErrorJson.Default.AdminError)));
         }
 
-        Stream Open()
+        void Admit(AccessKey? key)
         {
-            // A stream may last for hours, and holds no page.
-            memory?.Dispose();
-            http.Response.ContentType = "application/octet-stream";
-            return http.Response.Body;
+            Authorize(http, key, route);
+            AdminContract contract = action?.Contract ?? throw new AdminException(
+                AdminFault.NotFound, $"There is no such action; there are: {string.Join(", ", actions.Names)}.");
+            if (!HttpMethods.IsPost(http.Request.Method) && (!HttpMethods.IsGet(http.Request.Method) || contract.Changes))
+            {
+                throw new AdminException(
+                    AdminFault.Invalid, $"{route} must be sent with POST{(contract.Changes ? "" : " or GET")}.");
+            }
+        }
+
+        async Task<ApiResponse?> RunAsync(AdmittedCall call)
+        {
+            RequestRecord.Of(http)?.Call = AuditedCall.OfAdmin(route, action!.Contract.Effect != AdminEffect.Reads, call.Body);
+            byte[]? json = await action!.RunAsync(call.Body, Authorize(http, call.Key, route), call.Open, http.RequestAborted);
+            return json is null ? null : new ApiResponse(StatusCodes.Status200OK, json);
         }
     }
 
@@ -72,20 +74,13 @@ internal sealed class AdminDoor(
             Facts = new CallFacts(http, gate),
         };
 
-    // A root key must work while the metadata is unavailable. Any other key is read for each request, to see a revocation.
-    private async Task<AuthResult> AuthenticateAsync(HttpContext http, string raw)
+    private Task<AuthResult> AuthenticateAsync(HttpContext http, string raw)
     {
         RawTarget target = RawTarget.Parse(raw);
-        AccessKey? stored = null;
-        if (Authenticator.KeyNamed(target, http.Request.Headers) is { } id && gate.Identities.File.FindKey(id) is null)
-        {
-            await started(http.RequestAborted);
-            stored = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, http.RequestAborted);
-        }
+        return dispatcher.AuthenticateAsync(http, target, Verify, ignoresToken: true);
 
-        AuthResult auth = gate.Authenticator.Authenticate(http.Request.Method, target, http.Request.Headers, caller: stored);
-        RequestRecord.Of(http)?.Caller = auth.Key;
-        return auth;
+        AuthResult Verify(AccessKey? stored)
+            => gate.Authenticator.Authenticate(http.Request.Method, target, http.Request.Headers, caller: stored);
     }
 
     private async Task<AuthResult> AuthenticateActionAsync(HttpContext http, string raw)
@@ -117,45 +112,5 @@ internal sealed class AdminDoor(
         return AdminRoutes.OfTeams.Contains(route) && AdminRights.MayRestoreSome(key)
             ? caller with { IsTeam = true }
             : throw S3Error.AccessDenied.Because(AdminRights.DenialOf(key, route, caller.Facts));
-    }
-
-    private static async Task<byte[]> ReadAsync(HttpRequest request, AuthResult caller, AdminContract action)
-    {
-        bool reads = HttpMethods.IsGet(request.Method);
-        if (!HttpMethods.IsPost(request.Method) && (!reads || action.Changes))
-            throw new AdminException(AdminFault.Invalid, $"{action.Name} must be sent with POST{(action.Changes ? "" : " or GET")}.");
-        return await ReadBodyAsync(request, caller);
-    }
-
-    /// <summary>Reads a small body, and verifies it against its signature.</summary>
-    /// <exception cref="AdminException">It is too large.</exception>
-    public static async Task<byte[]> ReadBodyAsync(HttpRequest request, AuthResult caller)
-    {
-        if (HttpMethods.IsGet(request.Method) || request.ContentLength == 0 || (HttpMethods.IsDelete(request.Method) && request.ContentLength is null))
-        {
-            BodyHeaders.RequireEmpty(caller);
-            return [];
-        }
-
-        // mc sends a PUT without a body in chunked encoding.
-        if (request.ContentLength is null && Convert.ToHexStringLower(caller.PayloadSha256 ?? []) == SigV4.EmptySha256
-            && await request.Body.ReadAsync(new byte[1], request.HttpContext.RequestAborted) == 0)
-            return [];
-        if (request.ContentLength is null or > BodyBytesMax)
-            throw new AdminException(AdminFault.Invalid, $"The body must have a Content-Length of at most {BodyBytesMax} bytes.");
-        BodyExpectations expected = BodyHeaders.Read(
-            request, caller, ChecksumAlgorithm.ChecksumNone, BodyBytesMax);
-        await using VerifiedBody body = BodyHeaders.Open(request, caller, expected);
-        using var document = new MemoryStream();
-        await body.CopyToAsync(document, request.HttpContext.RequestAborted);
-        return document.ToArray();
-    }
-
-    private static async Task WriteAsync(HttpResponse response, int status, byte[] json)
-    {
-        response.StatusCode = status;
-        response.ContentType = "application/json";
-        response.ContentLength = json.Length;
-        await response.Body.WriteAsync(json, response.HttpContext.RequestAborted);
     }
 }

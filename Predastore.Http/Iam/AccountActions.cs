@@ -30,7 +30,6 @@ internal static class AccountActions
 
     private static async Task<object?[]> CreateAsync(IamCall call)
     {
-        call.RequireNothing();
         string name = call.NeededName("AccountName");
         await Named.RequireFreeAsync(call, IdentityType.IdentityAccount, name);
         IdentityRow account = call.New(IdentityType.IdentityAccount, "", name);
@@ -44,7 +43,6 @@ internal static class AccountActions
 
     private static async Task<object?[]> ListAsync(IamCall call)
     {
-        call.RequireNothing();
         IEnumerable<object?[]> ofFile = call.Gate.Identities.File.Accounts.Select(account => new object?[]
         {
             new XElement("AccountId", account.Id), new XElement("AccountName", account.DisplayName), IamXml.Text("Email", account.Email),
@@ -55,7 +53,6 @@ internal static class AccountActions
 
     private static async Task<object?[]> DeleteAsync(IamCall call)
     {
-        call.RequireNothing();
         string id = call.Needed("AccountId");
         IdentityRow account = (await call.FindAsync(IdentityType.IdentityAccount, [id])).FirstOrDefault() ?? throw IamError.NoSuchEntity($"The account {id}");
         foreach (IdentityType kind in (IdentityType[])[IdentityType.IdentityUser, IdentityType.IdentityRole, IdentityType.IdentityGroup, IdentityType.IdentityPolicy])
@@ -77,7 +74,7 @@ internal static class AccountActions
 
         await IamApi.ChangeAsync(call, id, async inside =>
         {
-            inside.RequireNothing($"keys and providers of account {id}");
+            (inside.Target, inside.RouteAllowsEffects) = ($"keys and providers of account {id}", true);
             foreach (IdentityType kind in (IdentityType[])[IdentityType.IdentityKey, IdentityType.IdentityProvider])
                 (await inside.ReferringAsync(kind, "")).ForEach(inside.Delete);
         });
@@ -88,7 +85,6 @@ internal static class AccountActions
 
     private static async Task<object?[]> SetPublicAccessAsync(IamCall call)
     {
-        call.RequireNothing();
         string id = call.Needed("AccountId");
         PublicAccess blocked = call.Needed("Block") switch
         {
@@ -115,11 +111,8 @@ internal static class AccountActions
     // For programs that cannot get another key, and for keys of another store.
     private static async Task<object?[]> ImportKeyAsync(IamCall call)
     {
-        call.RequireNothing();
         (string id, string secret) = GivenKey(call);
         IdentityRow owner = await OwnerAsync(call);
-        if ((await call.KeysOfAsync(owner.Id)).Count(other => other.Id != id) >= KeyActions.KeysMax)
-            throw IamError.Limit($"A user can have at most {KeyActions.KeysMax} access keys. Remove one first.");
         (IdentityRow key, _) = KeyActions.New(call, owner, id, secret);
         key.Inactive = call["Status"] == "Inactive";
         key.Description = call.Description();
@@ -128,7 +121,7 @@ internal static class AccountActions
             : throw IamError.Invalid("Expires must be a time such as 2027-01-31T00:00:00Z.");
         if (call["PolicyDocument"] is { } policy)
             key.Document = PolicyActions.Checked(policy, Policies.PolicyKind.Identity);
-        call.Put(key);
+        await KeyActions.PutAsync(call, key);
         return [];
     }
 
@@ -143,7 +136,6 @@ internal static class AccountActions
 
     private static async Task<object?[]> FindKeyAsync(IamCall call)
     {
-        call.RequireNothing();
         string id = call.Needed("AccessKeyId");
         IdentityRow key = (await call.FindAsync(IdentityType.IdentityKey, [id])).FirstOrDefault() ?? throw IamError.NoSuchEntity($"The access key {id}");
         IdentityRow? user = (await call.FindAsync(IdentityType.IdentityUser, [key.Owner])).FirstOrDefault();
@@ -168,7 +160,7 @@ internal static class AccountActions
         call.RequireLevel(Feature.SessionFacts, "Revoking the sessions of an account root");
         await IamApi.ChangeAsync(call, "", async accounts =>
         {
-            accounts.RequireNothing(root);
+            accounts.Target = root;
             End(accounts, await SettingsAsync(accounts, call.Account));
         });
         return [];

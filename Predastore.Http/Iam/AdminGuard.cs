@@ -2,13 +2,15 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Iam;
 
 /// <summary>
 /// Managing an account's users must never lead to admin permissions. So only a caller with <c>admin:ManageAdministrators</c> may
 /// change a row on which such permissions depend. The guard checks the rows of every change instead of each action, and it reads
-/// through the call, so the change fails if the account has changed since.
+/// through the call, so the change fails if the account has changed since. It also applies <see cref="KeyLimits"/>,
+/// and <see cref="EffectRights"/> for the admin API and mc.
 /// </summary>
 internal sealed class AdminGuard(IamCall call)
 {
@@ -40,9 +42,15 @@ internal sealed class AdminGuard(IamCall call)
         ];
         foreach (IGrouping<IdentityType, string> ids in changes.GroupBy(one => one.Kind, one => one.Id))
             await _stored.FindAsync(ids.Key, ids);
+        List<(IdentityRow? Old, IdentityRow? Row)> pairs = [];
         foreach ((IdentityType kind, string id, IdentityRow? row) in changes)
+            pairs.Add(((await _stored.FindAsync(kind, id)).FirstOrDefault(), row));
+        if (call.Caller is { IsAuthorized: true, Key: { } signer } && !AdminRights.IsRootKey(signer))
+            await new EffectRights(call, signer, _stored).RequireAsync(pairs);
+        foreach ((IdentityRow? old, IdentityRow? row) in pairs)
         {
-            IdentityRow? old = (await _stored.FindAsync(kind, id)).FirstOrDefault();
+            if (row is { Kind: IdentityType.IdentityKey })
+                await KeyLimits.ApplyAsync(call, row, old);
             bool isTrusted = call.Caller.ManagesAdministrators || (IsOwnKey(old) && IsOwnKey(row) && !Reactivates(old, row));
             if (!isTrusted && !Equals(old, row) && await FindProtectionAsync(old, row) is { } reason)
             {
@@ -67,15 +75,14 @@ internal sealed class AdminGuard(IamCall call)
 
     // Administrators may rotate their own keys, with credentials that have all of their permissions.
     private bool IsOwnKey(IdentityRow? row) => row is null || (row.Kind == IdentityType.IdentityKey
-        && call.Caller.Signer is { SessionPolicies: null, AdminBar: null } signer && signer.UniqueId == row.Owner);
+        && call.Caller.Key?.Principal is { SessionPolicies: null, AdminBar: null } signer && signer.UniqueId == row.Owner);
 
     // Whoever creates a key knows its secret, and could wait until its user becomes an administrator.
     private async Task MarkKeyAsync(IdentityRow key, IdentityRow? old, bool isTrusted)
     {
         bool isNew = old is null || old.Secret != key.Secret;
-        bool mayDoMore = isNew || (old!.Owner, old.Document, old.ExpiresMs) != (key.Owner, key.Document, key.ExpiresMs)
-            || Reactivates(old, key);
-        if (!isTrusted && mayDoMore && await call.LevelOfSitesAsync() >= Feature.Administrators)
+        if (!isTrusted && (old is null || KeyLimits.MayDoMore(old, key))
+            && await call.LevelOfSitesAsync() >= Feature.Administrators)
             key.Delegated = true;
         else if (old is { Delegated: true })
             key.Delegated = !(isTrusted && isNew) || call.Caller.CopiesPolicies;
@@ -94,7 +101,8 @@ internal sealed class AdminGuard(IamCall call)
             return "it would have admin permissions";
 
         // MinIO lets no directory user create a key of the root, so an imported policy must not either.
-        if (old is null && row is { Kind: IdentityType.IdentityKey } && row.Owner == call.Account && call.Caller.IsDirectoryUser)
+        if (old is null && row is { Kind: IdentityType.IdentityKey } && row.Owner == call.Account
+            && call.Caller.Key?.Principal.Directory is not null)
             return "it would be a key of the account's root";
 
         // A group of the LDAP directory has members before it has a row.

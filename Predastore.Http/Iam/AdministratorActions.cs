@@ -57,7 +57,6 @@ internal static class AdministratorActions
 
     private static async Task<object?[]> ListAsync(IamCall call)
     {
-        call.RequireNothing();
         List<IdentityRow> holders = [];
         IdentityType[] kinds = [IdentityType.IdentityUser, IdentityType.IdentityGroup, IdentityType.IdentityRole];
         foreach (IdentityType kind in call.Gate.Store.FeatureLevel < Feature.Administrators ? [] : kinds)

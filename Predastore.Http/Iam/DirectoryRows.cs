@@ -2,7 +2,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Sites;
 using Predastore.Http.Identity;
 using Predastore.Http.Identity.Ldap;
-using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 using Predastore.Http.Requests;
 
@@ -21,10 +20,6 @@ internal static class DirectoryRows
 
     /// <summary>Why a user's row cannot be written: it must fit into one log entry.</summary>
     public const string TooManyGroups = "The user is in too many groups to store their DNs. Narrow the group filter of LDAP";
-
-    /// <summary>The store itself, as it records what the directory says.</summary>
-    public static IamCaller Writer(string account, string name)
-        => new(PolicyPrincipal.Root(account), account, name, "", "", new RequestKeys()) { ManagesAdministrators = true };
 
     public static async Task<bool> IsReadOnlySiteAsync(Gate gate, CancellationToken cancel)
         => new SiteView(await gate.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel), 0).WhyReadOnly is not null;

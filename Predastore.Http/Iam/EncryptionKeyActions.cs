@@ -28,7 +28,7 @@ internal static class EncryptionKeyActions
     private static async Task<object?[]> CreateAsync(IamCall call)
     {
         string name = call.Needed(Name);
-        call.RequireNothing(name);
+        call.Target = name;
         if (!KeyName.IsValid(name))
             throw IamError.Invalid($"{Name} must have 1 to 128 letters, digits or characters of -_/. and must not begin with key/ or alias/.");
         await Named.RequireFreeAsync(call, IdentityType.IdentityEncryptionKey, name);
@@ -43,7 +43,6 @@ internal static class EncryptionKeyActions
 
     private static async Task<object?[]> ListAsync(IamCall call)
     {
-        call.RequireNothing();
         return [IamXml.List("Keys", await call.ReferringAsync(IdentityType.IdentityEncryptionKey, ""), key => new object?[]
         {
             new XElement(Name, key.Name), new XElement("Status", key.Inactive ? "Disabled" : "Enabled"),
@@ -54,7 +53,7 @@ internal static class EncryptionKeyActions
     private static async Task<object?[]> SetStatusAsync(IamCall call)
     {
         string name = call.Needed(Name);
-        call.RequireNothing(name);
+        call.Target = name;
         IdentityRow key = (await call.FindAsync(IdentityType.IdentityEncryptionKey, [name])).FirstOrDefault()
             ?? throw IamError.NoSuchEntity($"The encryption key {name}");
         key.Inactive = call.Needed("Status") switch

@@ -30,9 +30,7 @@ internal static class GivenUsers
         IdentityRow fresh = KeyActions.New(call, user, id, secret).Key;
         if ((await call.FindAsync(IdentityType.IdentityKey, [id])).FirstOrDefault() is not { } known)
         {
-            call.Put((await call.KeysOfAsync(user.Id)).Count < KeyActions.KeysMax
-                ? fresh
-                : throw IamError.Limit($"A user can have at most {KeyActions.KeysMax} access keys. Remove one first."));
+            await KeyActions.PutAsync(call, fresh);
             return;
         }
 

@@ -49,6 +49,10 @@ internal sealed class IamApi(Gate gate)
                 {
                     continue;
                 }
+                catch (IamError) when (caller.RouteDenial is not null)
+                {
+                    throw IamError.Denied(caller.RouteDenial());
+                }
                 catch (IamError error) when (error.Code == IamError.AlreadyApplied)
                 {
                     if (await TryConfirmAsync(call))
@@ -118,7 +122,11 @@ internal sealed class IamApi(Gate gate)
     private static async Task<bool> TryCommitAsync(IamCall call)
     {
         if (call.Change is not { } change)
+        {
+            call.Caller.RequireRoute();
             return await TryConfirmAsync(call);
+        }
+
         try
         {
             await new AdminGuard(call).CheckAsync(change);
@@ -138,7 +146,8 @@ internal sealed class IamApi(Gate gate)
                 + "Delete policies or versions first, or change fewer identities at once.");
         }
 
-        CommandResult result = await call.Gate.Store.ExecuteAsync(new Command { ChangeIdentities = change }, call.Cancel);
+        // The guard has completed the rows, and the audit row describes them as they are now.
+        CommandResult result = await call.Gate.Store.ExecuteAsync(new Command { ChangeIdentities = call.Change }, call.Cancel);
         switch (result.Code)
         {
             case ResultCode.ResultOk:

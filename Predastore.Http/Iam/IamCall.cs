@@ -22,28 +22,46 @@ namespace Predastore.Http.Iam;
 internal sealed record IamCaller(
     PolicyPrincipal Principal, string Account, string Name, string From, string RequestId, IRequestKeys Keys)
 {
-    /// <summary>The key or session that signed the call; null for an administrator, and for a call without a signature.</summary>
+    /// <summary>The key or session that signed the call; null for the store itself, and for a call without a signature.</summary>
     public AccessKey? Key { get; init; }
 
-    /// <summary>Who signed, also if an administrator acts as the root of an account.</summary>
-    public PolicyPrincipal? Signer { get => field ?? Key?.Principal; init; }
+    /// <summary>
+    /// True if an admin route has admitted the caller, and the effects of a change decide the rest; also for the store itself.
+    /// For any other caller, an action that asks no policy fails.
+    /// </summary>
+    public bool IsAuthorized { get; init; }
+
+    /// <summary>Why the caller lacks the actions of the admin route; null if they have them.</summary>
+    public Func<string>? RouteDenial { get; init; }
 
     /// <summary>True if <see cref="AdminGuard"/> lets the caller change identities that have admin permissions.</summary>
     public bool ManagesAdministrators { get; init; }
-
-    /// <summary>True if an administrator from the LDAP directory acts as the root, with any key or session.</summary>
-    public bool IsDirectoryUser { get; init; }
 
     /// <summary>True for an import or a repair. The caller has not written the policies, so they grant no admin action.</summary>
     public bool CopiesPolicies { get; init; }
 
     /// <summary>True if a client has asked for a change, and will take a success to mean that it is in force.</summary>
     public bool ExpectsChange { get; init; }
+
+    /// <summary>The store itself. Its changes get no audit row if the name is empty.</summary>
+    public static IamCaller OfStore(string account, string name)
+        => new(PolicyPrincipal.Root(account), account, name, "", "", new RequestKeys())
+        {
+            IsAuthorized = true,
+            ManagesAdministrators = true,
+        };
+
+    /// <summary>Denies a caller without the actions of the route, for a call that has no effect to judge.</summary>
+    public void RequireRoute()
+    {
+        if (RouteDenial is not null)
+            throw IamError.Denied(RouteDenial());
+    }
 }
 
 /// <summary>
 /// One try of one call: it reads rows of one account, says what is to change, and is tried again if the account has changed meanwhile. An action
-/// must ask <see cref="Require(string)"/> before it answers.
+/// must ask <see cref="Require(string)"/> before it answers, unless <see cref="IamCaller.IsAuthorized"/>.
 /// </summary>
 internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadOnlyDictionary<string, string> parameters, CancellationToken cancel)
 {
@@ -55,9 +73,9 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     private const string UniqueCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
     private readonly ChangeIdentities _change = new() { Account = caller.Account };
+    private readonly HashSet<string> _implicit = [];
     private ulong? _readAt;
     private uint? _levelOfSites;
-    private string _target = "";
 
     public Gate Gate => gate;
 
@@ -72,7 +90,13 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     public long NowMs => gate.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>True once the caller's rights were asked for.</summary>
-    public bool IsDecided { get; private set; }
+    public bool IsDecided { get; private set; } = caller.IsAuthorized;
+
+    /// <summary>What the audit calls the thing that is changed. By default it is the first resource that was checked.</summary>
+    public string Target { get; set; } = "";
+
+    /// <summary>True if the action of the route allows all effects that no policy denies, as that of an import does.</summary>
+    public bool RouteAllowsEffects { get; set; } = caller.CopiesPolicies;
 
     /// <summary>True if the account changed between two reads.</summary>
     public bool IsTorn { get; private set; }
@@ -93,7 +117,7 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
             _change.Audit = caller.Name.Length == 0 ? null : new AuditRow
             {
                 Account = Account, Who = caller.Name, From = caller.From, RequestId = caller.RequestId, Action = action,
-                Target = IamAudit.TargetOf(_target, _change, this),
+                Target = IamAudit.TargetOf(Target, _change, this),
             };
             return _change;
         }
@@ -240,9 +264,10 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     /// <summary>The same call about the rows of another account, with a change of its own. "" is the list of accounts.</summary>
     public IamCall In(string account) => new(gate, caller with { Account = account }, action, parameters, cancel);
 
-    /// <summary>The action needs no right, because only administrators of the cluster or the store itself can call it.</summary>
-    /// <param name="target">What the audit calls the thing that is changed.</param>
-    public void RequireNothing(string target = "") => (IsDecided, _target) = (true, target);
+    /// <summary>Marks a new row that only stores what is built in, so that it needs no permission.</summary>
+    public void MarkImplicit(IdentityRow row) => _implicit.Add(row.Id);
+
+    public bool IsImplicit(IdentityRow? row) => row is not null && _implicit.Contains(row.Id);
 
     /// <summary>An identity by name, if the caller may do this action to it.</summary>
     /// <exception cref="IamError">NoSuchEntity, AccessDenied.</exception>
@@ -327,8 +352,8 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     private Decision Decide(AccessRequest request, AccessTarget target)
     {
         IsDecided = true;
-        if (_target.Length == 0)
-            _target = request.Resource;
+        if (Target.Length == 0)
+            Target = request.Resource;
         return PolicyEngine.Decide(request, target);
     }
 

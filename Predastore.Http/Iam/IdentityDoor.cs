@@ -17,13 +17,10 @@ namespace Predastore.Http.Iam;
 
 /// <summary>The query APIs of IAM and STS, on the port of S3: <c>POST /</c> with a form that names an action.</summary>
 /// <param name="gate">The services of the node.</param>
-/// <param name="unsigned">Admits a large form, which must be read before its signature can be checked.</param>
-/// <param name="signed">Admits a listing.</param>
+/// <param name="dispatcher">Reads the form, and authenticates.</param>
 /// <param name="log">Gets the failures.</param>
-internal sealed partial class IdentityDoor(Gate gate, RequestAdmission unsigned, RequestAdmission signed, ILogger log)
+internal sealed partial class IdentityDoor(Gate gate, CallDispatcher dispatcher, ILogger log)
 {
-    /// <summary>Largest form, in bytes.</summary>
-    private const int BodyBytesMax = 256 << 10;
     private const string FormType = "application/x-www-form-urlencoded";
 
     private static readonly XNamespace Iam = "https://iam.amazonaws.com/doc/2010-05-08/";
@@ -43,42 +40,7 @@ internal sealed partial class IdentityDoor(Gate gate, RequestAdmission unsigned,
         XNamespace ns = Iam;
         try
         {
-            using RequestMemory? document =
-                await unsigned.EnterCallAsync(lists: false, RequestAdmission.BodyBytesOf(http), http.RequestAborted);
-            byte[] body = await ReadAsync(http);
-            FrozenDictionary<string, string> form = Parse(target, body);
-            string action = form.GetValueOrDefault("Action", "");
-            RequestRecord.Of(http)?.Call = AuditedCall.OfIam(action, form);
-            bool isSts = StsActions.Names.Contains(action)
-                || (form.GetValueOrDefault("Version") == StsActions.Version && !IamActions.All.ContainsKey(action));
-            ns = isSts ? Sts : Iam;
-            if (isSts && !StsActions.Names.Contains(action))
-                throw new IamError("InvalidAction", 400,
-                    $"The STS action {action} is not supported. Supported actions: "
-                        + $"{string.Join(", ", StsActions.Names.Order())}.");
-            AccessKey? key = StsActions.IsUnsigned(action) ? null : await AuthenticateAsync(http, target, body, isSts ? "sts" : "iam");
-            RequestRecord.Of(http)?.Caller = key;
-            bool lists = action.StartsWith("List", StringComparison.Ordinal);
-            using RequestMemory? page = await signed.EnterCallAsync(lists, length: 0, http.RequestAborted);
-            IamCaller caller = CallerOf(http, key, id);
-            object?[] content = isSts
-                ? await _sts.RunAsync(_api, caller, action, form, http.RequestAborted)
-                : await _api.RunAsync(caller, action, form, http.RequestAborted);
-
-            // The logs name the person who has signed in, however the login name was spelled.
-            if (action == LdapSignIn.Action && content is [XElement issued])
-            {
-                RequestRecord.Of(http)?.Caller = await gate.Identities.FindCallerAsync(
-                    issued.Element("AccessKeyId")?.Value, issued.Element("SessionToken")?.Value, http.RequestAborted);
-            }
-
-            var answer = new XElement(action + "Response");
-
-            // Programs look for the result of an action by its name, where the API has one.
-            if (content.Length > 0 || action == "UpdateRole")
-                answer.Add(new XElement(action + "Result", content));
-            answer.Add(new XElement("ResponseMetadata", new XElement("RequestId", id)));
-            await WriteAsync(http, StatusCodes.Status200OK, answer, ns);
+            await dispatcher.ServeFormAsync(http, Parse);
         }
         catch (Exception error) when (Translate(error) is { } refusal)
         {
@@ -88,35 +50,76 @@ internal sealed partial class IdentityDoor(Gate gate, RequestAdmission unsigned,
             var answer = new XElement("ErrorResponse",
                 new XElement("Error", new XElement("Type", refusal.Status < 500 ? "Sender" : "Receiver"), new XElement("Code", refusal.Code), new XElement("Message", refusal.Message)),
                 new XElement("RequestId", id));
-            await WriteAsync(http, refusal.Status, answer, ns);
+            await CallBodies.WriteAsync(http, ResponseOf(refusal.Status, answer, ns));
+        }
+
+        // Each action asks the policies itself, with the ARN of its resource.
+        ApiCall Parse(byte[] body)
+        {
+            FrozenDictionary<string, string> form = FormOf(target, body);
+            string action = form.GetValueOrDefault("Action", "");
+            RequestRecord.Of(http)?.Call = AuditedCall.OfIam(action, form);
+            bool isSts = StsActions.Names.Contains(action)
+                || (form.GetValueOrDefault("Version") == StsActions.Version && !IamActions.All.ContainsKey(action));
+            ns = isSts ? Sts : Iam;
+            if (isSts && !StsActions.Names.Contains(action))
+                throw new IamError("InvalidAction", 400,
+                    $"The STS action {action} is not supported. Supported actions: "
+                        + $"{string.Join(", ", StsActions.Names.Order())}.");
+            return new ApiCall(
+                action.StartsWith("List", StringComparison.Ordinal),
+                () => StsActions.IsUnsigned(action)
+                    ? Task.FromResult(AuthResult.Anonymous)
+                    : dispatcher.AuthenticateAsync(http, target, Verify),
+                Authorize: _ => { },
+                async call => ResponseOf(StatusCodes.Status200OK, await RunAsync(http, call.Key, id, form, isSts), ns));
+
+            AuthResult Verify(AccessKey? stored) => new()
+            {
+                Mode = AuthMode.Header,
+                Key = gate.Authenticator.AuthenticateApi(
+                    isSts ? "sts" : "iam", http.Request.Method, target, http.Request.Headers, body, stored),
+            };
         }
     }
 
     [LoggerMessage(1, LogLevel.Warning, "Request {Id} to the IAM API failed ({Code}): {Reason}")]
     private static partial void LogFailed(ILogger log, string id, string code, string reason);
 
-    private static async Task<byte[]> ReadAsync(HttpContext http)
+    private async Task<XElement> RunAsync(
+        HttpContext http, AccessKey? key, string id, FrozenDictionary<string, string> form, bool isSts)
     {
-        if (http.Request.ContentLength > BodyBytesMax)
-            throw IamError.Invalid($"The form must have at most {BodyBytesMax} bytes.");
-        using var body = new MemoryStream();
-        byte[] buffer = new byte[16 << 10];
-        for (int read; (read = await http.Request.Body.ReadAsync(buffer, http.RequestAborted)) > 0;)
+        string action = form.GetValueOrDefault("Action", "");
+        IamCaller caller = CallerOf(http, key, id);
+        object?[] content = isSts
+            ? await _sts.RunAsync(_api, caller, action, form, http.RequestAborted)
+            : await _api.RunAsync(caller, action, form, http.RequestAborted);
+
+        // The logs name the person who has signed in, however the login name was spelled.
+        if (action == LdapSignIn.Action && content is [XElement issued])
         {
-            body.Write(buffer, 0, read);
-            if (body.Length > BodyBytesMax)
-                throw IamError.Invalid($"The form must have at most {BodyBytesMax} bytes.");
+            RequestRecord.Of(http)?.Caller = await gate.Identities.FindCallerAsync(
+                issued.Element("AccessKeyId")?.Value, issued.Element("SessionToken")?.Value, http.RequestAborted);
         }
 
-        return body.ToArray();
+        var answer = new XElement(action + "Response");
+
+        // Programs look for the result of an action by its name, where the API has one.
+        if (content.Length > 0 || action == "UpdateRole")
+            answer.Add(new XElement(action + "Result", content));
+        answer.Add(new XElement("ResponseMetadata", new XElement("RequestId", id)));
+        return answer;
     }
 
-    private static FrozenDictionary<string, string> Parse(RawTarget target, byte[] body)
+    private static FrozenDictionary<string, string> FormOf(RawTarget target, byte[] body)
     {
         var form = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (QueryParameter parameter in target.Parameters)
             form[parameter.Name] = parameter.Value;
-        using var reader = new FormReader(Encoding.UTF8.GetString(body)) { ValueCountLimit = 4096, KeyLengthLimit = 1024, ValueLengthLimit = BodyBytesMax };
+        using var reader = new FormReader(Encoding.UTF8.GetString(body))
+        {
+            ValueCountLimit = 4096, KeyLengthLimit = 1024, ValueLengthLimit = CallBodies.BytesMax,
+        };
         try
         {
             foreach ((string name, Microsoft.Extensions.Primitives.StringValues value) in reader.ReadForm())
@@ -146,27 +149,17 @@ internal sealed partial class IdentityDoor(Gate gate, RequestAdmission unsigned,
         _ => null,
     };
 
-    private static async Task WriteAsync(HttpContext http, int status, XElement answer, XNamespace ns)
+    private static ApiResponse ResponseOf(int status, XElement answer, XNamespace ns)
     {
         foreach (XElement element in answer.DescendantsAndSelf())
             element.Name = ns + element.Name.LocalName;
         foreach (XText part in answer.DescendantNodes().OfType<XText>())
             part.Value = IamText.ForXml(part.Value);
         using var text = new MemoryStream();
-        await using (XmlWriter writer = XmlWriter.Create(
-            text, new XmlWriterSettings { Async = true, OmitXmlDeclaration = true, Encoding = new UTF8Encoding(false) }))
+        using (XmlWriter writer = XmlWriter.Create(
+            text, new XmlWriterSettings { OmitXmlDeclaration = true, Encoding = new UTF8Encoding(false) }))
             answer.Save(writer);
-        http.Response.StatusCode = status;
-        http.Response.ContentType = "text/xml";
-        http.Response.ContentLength = text.Length;
-        await http.Response.Body.WriteAsync(text.ToArray(), http.RequestAborted);
-    }
-
-    private async Task<AccessKey> AuthenticateAsync(HttpContext http, RawTarget target, byte[] body, string service)
-    {
-        // Nothing else would tell that the key was revoked.
-        AccessKey? known = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, http.RequestAborted);
-        return gate.Authenticator.AuthenticateApi(service, http.Request.Method, target, http.Request.Headers, body, known);
+        return new ApiResponse(status, text.ToArray(), "text/xml");
     }
 
     private IamCaller CallerOf(HttpContext http, AccessKey? key, string id)

@@ -3,7 +3,6 @@ using System.Text;
 using System.Xml.Linq;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.PolicyRows;
 
@@ -101,54 +100,13 @@ internal static class KeyActions
             throw IamError.Exists($"The access key {id} of the cluster file");
     }
 
-    /// <summary>Why a key or session may make no key although its policies allow that; null if it may.</summary>
-    /// <param name="maker">The key or session that signs the call.</param>
-    /// <param name="isForOwner">True if the new key is for the owner of that key.</param>
-    public static string? FindBar(AccessKey maker, bool isForOwner) => maker switch
+    /// <summary>Adds a key from <see cref="New"/>, or replaces the one with its ID.</summary>
+    /// <exception cref="IamError">LimitExceeded.</exception>
+    public static async Task PutAsync(IamCall call, IdentityRow key)
     {
-        // A session from a directory password takes the place of the long-term key, which such a user does not have at first.
-        { Session.Key: null, Principal: { Directory: not null, SessionPolicies: null } } => null,
-        { Session.Kind: not IdentityType.IdentityRole }
-            => "Temporary credentials of a user or root cannot create a long-term access key. Sign with a long-term access key.",
-        { Principal.SessionPolicies: not null } when !isForOwner
-            => "The key or session that signed this call is restricted by a policy. It cannot create a key for another identity.",
-        _ => null,
-    };
-
-    /// <summary>A key passes its policy and expiry on to a new key of its owner. A key of another owner could do more.</summary>
-    /// <param name="key">The new key, with the limits that the caller asks for.</param>
-    /// <param name="maker">The key or session that signs the call.</param>
-    /// <param name="sibling">The row of that key, if both have the same owner.</param>
-    /// <exception cref="IamError">AccessDenied.</exception>
-    public static void KeepInside(IdentityRow key, AccessKey maker, IdentityRow? sibling)
-    {
-        if (FindBar(maker, isForOwner: sibling is not null) is { } bar)
-            throw IamError.Denied(bar);
-        if (sibling is { Document.IsEmpty: false })
-        {
-            key.Document = key.Document.IsEmpty || PolicyTexts.AreSame(key.Document.Span, sibling.Document.Span)
-                ? sibling.Document
-                : throw IamError.Denied("A new key inherits the policy of the key that signed this call. Omit the policy.");
-        }
-
-        if (sibling is not { ExpiresMs: > 0 })
-            return;
-        if (key.ExpiresMs > sibling.ExpiresMs)
-            throw IamError.Denied("A new key cannot outlast the key that signed this call. Omit the expiry to inherit it.");
-        if (key.ExpiresMs == 0)
-            key.ExpiresMs = sibling.ExpiresMs;
-    }
-
-    /// <summary>Refuses a caller who could escape their own limits by changing a key's secret, policy or expiry.</summary>
-    /// <exception cref="IamError">AccessDenied.</exception>
-    public static void RequireUnlimited(AccessKey editor, string? owner)
-    {
-        if (FindBar(editor, isForOwner: false) is not null
-            || (editor is { Session: null, ExpiresMs: > 0 } && editor.Principal.UniqueId == owner))
-        {
-            throw IamError.Denied("The key or session that signed this call has a policy or an expiry, so it cannot enable this "
-                + "key or change its secret, policy or expiry. Sign with an unrestricted key.");
-        }
+        if ((await call.KeysOfAsync(key.Owner)).Count(other => other.Id != key.Id) >= KeysMax)
+            throw IamError.Limit($"Cannot exceed quota for AccessKeysPerUser: {KeysMax}. Remove a key first.");
+        call.Put(key);
     }
 
     private static object?[] Content(IdentityRow key, IdentityRow owner) =>
@@ -161,13 +119,8 @@ internal static class KeyActions
     private static async Task<object?[]> CreateAsync(IamCall call)
     {
         IdentityRow owner = await OwnKeys.OwnerAsync(call);
-        List<IdentityRow> keys = await call.KeysOfAsync(owner.Id);
         (IdentityRow key, string secret) = New(call, owner);
-        if (call.Caller.Key is { } maker)
-            KeepInside(key, maker, keys.Find(own => own.Id == maker.Id));
-        if (keys.Count >= KeysMax)
-            throw IamError.Limit($"Cannot exceed quota for AccessKeysPerUser: {KeysMax}");
-        call.Put(key);
+        await PutAsync(call, key);
         return [new XElement("AccessKey", Content(key, owner), new XElement("SecretAccessKey", secret))];
     }
 

@@ -19,7 +19,6 @@ internal static class KeyReview
 
     public static async Task<object?[]> ListAsync(IamCall call)
     {
-        call.RequireNothing();
         HashSet<string> accounts = [.. call.Gate.Identities.File.Accounts.Select(account => account.Id)];
         await foreach (IdentityRow account in List(new ListIdentities { Kind = IdentityType.IdentityAccount }))
             accounts.Add(account.Id);

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
-using Predastore.Http.Policies;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Iam;
@@ -37,10 +36,7 @@ internal sealed class KeyUse(Gate gate)
         KeyValuePair<string, (string Account, long UsedMs)>[] used = [.. _used];
         foreach (IGrouping<string, KeyValuePair<string, (string Account, long UsedMs)>> account in used.GroupBy(key => key.Value.Account))
         {
-            var caller = new IamCaller(PolicyPrincipal.Root(account.Key), account.Key, "", "", "", new RequestKeys())
-            {
-                ManagesAdministrators = true,
-            };
+            IamCaller caller = IamCaller.OfStore(account.Key, name: "");
             var api = new IamApi(gate);
             foreach (KeyValuePair<string, (string Account, long UsedMs)>[] some in account.Chunk(KeysAtOnce))
                 await api.RunAsync(caller, "NoteUse", new Dictionary<string, string>(), call => NoteAsync(call, some), cancel);
@@ -51,7 +47,6 @@ internal sealed class KeyUse(Gate gate)
 
     private static async Task<object?[]> NoteAsync(IamCall call, IEnumerable<KeyValuePair<string, (string Account, long UsedMs)>> used)
     {
-        call.RequireNothing();
         Dictionary<string, long> times = used.ToDictionary(key => key.Key, key => key.Value.UsedMs);
         foreach (IdentityRow row in await call.FindAsync(IdentityType.IdentityKey, times.Keys))
         {

@@ -39,7 +39,7 @@ internal sealed class LdapSignIn(Gate gate)
             // A client that disconnects must not cancel the count of its failure.
             LdapEntry entry = await LdapWorkers.SignIns.RunAsync(
                 provider, gate.Masters, directory => Authenticate(directory, login, password, address), gate.Closing);
-            IamCaller writer = DirectoryRows.Writer(provider.Ldap.Account, DirectoryNames.Of(entry.Dn));
+            IamCaller writer = IamCaller.OfStore(provider.Ldap.Account, DirectoryNames.Of(entry.Dn));
             writer = writer with { From = caller.From, RequestId = caller.RequestId };
             object?[] result = await new IamApi(gate).RunAsync(
                 writer, Action, new Dictionary<string, string>(), async call => [await RecordAsync(call, entry)], cancel);
@@ -63,7 +63,7 @@ internal sealed class LdapSignIn(Gate gate)
     private static async Task<object> RecordAsync(IamCall call, LdapEntry entry)
     {
         IdentityRow user = await DirectoryRows.FindOrAddAsync(call, IdentityType.IdentityUser, entry);
-        call.RequireNothing(Arns.Of(user));
+        call.Target = Arns.Of(user);
         List<IdentityRow> groups = await call.FindAsync(IdentityType.IdentityGroup, user.Groups);
         IamError? refusal = null;
         if (user.Directory.Revoked == DirectoryRows.Replaced)

@@ -143,8 +143,6 @@ internal static class ShortActions
             : new IdentityRow { Kind = IdentityType.IdentityAccount, Id = call.Account, Name = "root" };
         if (owner.Kind == IdentityType.IdentityAccount)
             call.Require(Arns.Of(owner));
-        if ((await call.KeysOfAsync(owner.Id)).Count >= KeyActions.KeysMax)
-            throw IamError.Limit($"A user can have at most {KeyActions.KeysMax} access keys. Remove one first.");
         (string? id, string? given) = call["AccessKeyId"] is null ? default((string?, string?)) : AccountActions.GivenKey(call);
         if (id is not null && (await call.FindAsync(IdentityType.IdentityKey, [id])).Count > 0)
             throw IamError.Exists($"The access key {id}");
@@ -152,7 +150,7 @@ internal static class ShortActions
         key.Description = call.Description();
         if (Buckets(call) is { } policy)
             key.Document = policy;
-        call.Put(key);
+        await KeyActions.PutAsync(call, key);
         return Secret(owner.Name, key, secret);
     }
 
@@ -162,7 +160,7 @@ internal static class ShortActions
     private static async Task<IdentityRow> KeyAsync(IamCall call)
     {
         string id = call.Needed("AccessKeyId");
-        call.RequireNothing($"access key {id}");
+        call.Target = $"access key {id}";
         return (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(key => key.Account == call.Account)
             ?? throw IamError.NoSuchEntity($"The access key {id} in account {call.Account}");
     }

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
-using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Settings;
@@ -84,7 +83,7 @@ internal sealed class StoredKeyring(Gate gate) : IKeyring
 
     private async Task MakeDefaultAsync(CancellationToken cancel)
     {
-        var caller = new IamCaller(PolicyPrincipal.Anonymous, "", "the first upload with the default key", "", "", new RequestKeys());
+        IamCaller caller = IamCaller.OfStore("", "the first upload with the default key");
         var parameters = new Dictionary<string, string> { [EncryptionKeyActions.Name] = KeyName.Default };
         try
         {

@@ -105,9 +105,9 @@ internal sealed class StsActions(WebIdentities providers, LdapSignIn ldap)
         IamApi api, IamCaller caller, IReadOnlyDictionary<string, string> form, CancellationToken cancel)
     {
         IdentityRow user = await ldap.RunAsync(caller, form, cancel);
-        return await api.RunAsync(caller with { Account = user.Account }, LdapSignIn.Action, form, async call =>
+        caller = caller with { Account = user.Account, IsAuthorized = true };
+        return await api.RunAsync(caller, LdapSignIn.Action, form, async call =>
         {
-            call.RequireNothing();
             if (!SessionLabels.Of(call).IsEmpty || (call["RoleArn"] ?? call["TokenRevokeType"]) is not null)
                 throw IamError.Invalid($"{call.Action} takes no RoleArn, Tags, SourceIdentity or TokenRevokeType.");
             int seconds = call.Number("DurationSeconds", SecondsDefault, SecondsMin, SessionTimes.SecondsMax);

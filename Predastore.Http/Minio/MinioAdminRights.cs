@@ -61,6 +61,8 @@ internal static class MinioAdminRights
         bool coversAllKeys = named.Resources.Count == 0 || named.Resources.Any(resource => NameIn(resource) == "*");
         if (patterns.Any(IsKms) && (named.HasNotResources || !coversAllKeys))
             throw new FormatException("Predastore cannot limit kms: actions to some keys");
+        if (!allowsAll && Matches(patterns, AddMember) && !Matches(patterns, RemoveMember))
+            patterns = [.. patterns, RemoveMember];
         return Create(allows: true, allowsAll ? patterns : patterns.Union(KmsActionsOf(action => Matches(patterns, action))));
     }
 

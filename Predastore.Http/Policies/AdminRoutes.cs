@@ -143,12 +143,18 @@ public static class AdminRoutes
     public static IReadOnlyList<string> OfTeams { get; } =
         ["rewind/cancel", "rewind/incidents", "rewind/log", "rewind/plan", "rewind/progress", "rewind/restore", "rewind/status"];
 
-    /// <summary>Routes that directory users may call for their own keys, unless denied. The handlers check the owner.</summary>
+    /// <summary>Routes that users may call for their own keys, unless denied. The handlers check the owner.</summary>
     public static IReadOnlyList<string> OfOwnKeys { get; } = [.. new Row("", Mc: """
         PUT add-service-account, GET list-service-accounts, GET info-service-account, GET list-access-keys-bulk,
         GET info-access-key, DELETE delete-service-account, PUT idp/ldap/add-service-account, GET idp/ldap/list-access-keys,
         GET idp/ldap/list-access-keys-bulk
         """).Routes];
+
+    /// <summary>The actions that change users, groups, roles, policies and keys. The changed rows decide among them.</summary>
+    public static IReadOnlyList<string> OfEffects { get; } = [.. """
+        CreateUser DeleteUser EnableUser AddUserToGroup RemoveUserFromGroup EnableGroup CreatePolicy DeletePolicy ManageRoles
+        UpdatePolicyAssociation AttachUserOrGroupPolicy CreateServiceAccount UpdateServiceAccount RemoveServiceAccount
+        """.Split([' ', '\n']).Select(name => ScopedActions.Admin + name)];
 
     /// <summary>Routes whose request names an identity action, which then decides.</summary>
     public static IReadOnlyList<string> OfIdentityCalls { get; } = ["identity/change", "identity/read"];

@@ -36,6 +36,9 @@ public sealed class Policy
     {
         (Name, Scope) = (name, scope);
         Kind = document.Kind;
+        var hash = default(HashCode);
+        hash.AddBytes(document.Text.Bytes);
+        TextHash = hash.ToHashCode();
         IsPublic = Kind == PolicyKind.Bucket && PublicPolicy.Find(document) is not null;
         AsksFor = (document.MayAskFor("s3:existingobjecttag") ? CostlyFacts.StoredTags : CostlyFacts.None)
             | (Array.Exists(OfWritten, document.MayAskFor) ? CostlyFacts.Written : CostlyFacts.None);
@@ -54,6 +57,9 @@ public sealed class Policy
     public PolicyKind Kind { get; }
 
     public ActionScope Scope { get; }
+
+    /// <summary>Tells two texts of a policy apart within this process.</summary>
+    internal int TextHash { get; }
 
     /// <summary>True if it lets in everybody, or a set of callers that nobody fixed. Only of bucket policies.</summary>
     public bool IsPublic { get; }

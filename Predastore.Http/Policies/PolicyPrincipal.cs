@@ -152,6 +152,20 @@ public sealed record PolicyPrincipal
     /// <param name="name">Such as <c>logging.s3.amazonaws.com</c>.</param>
     public static PolicyPrincipal Service(string name) => new(PrincipalKind.Service, "", name, "");
 
+    /// <summary>True if a later reading of the same key or session gets the same decisions as this one.</summary>
+    internal bool HasSameRightsAs(PolicyPrincipal other)
+    {
+        return PartsOf(this).SequenceEqual(PartsOf(other));
+
+        static IEnumerable<object?> PartsOf(PolicyPrincipal one) =>
+        [
+            one.Arn, one.UserId, one.AdminBar, one.Policies.Count, one.Boundary is null,
+            one.Directory?.Login, one.Directory?.IsLoginTaken, .. one.Directory?.Groups ?? [],
+            .. one.Tags.OrderBy(tag => tag.Key, StringComparer.Ordinal).Select(tag => (tag.Key, tag.Value)),
+            .. one.AllPolicies.Select(policy => (policy.Scope, policy.TextHash)),
+        ];
+    }
+
     /// <summary>The value of a key that describes the principal; false if the key is none of these.</summary>
     internal bool TryFind(ConditionKey key, out KeyValues values)
     {

@@ -68,12 +68,13 @@ internal sealed class RequestPipeline
         var calls = new RequestAdmission(options.Limits.Machine, divisor: 1);
 
         // A starting node does not know yet that there are stored keys. Later, administrators must also reach an unready node.
-        _admin = new AdminDoor(
-            actions, gate, calls, cancel => options.Health.IsStarting ? RequireReadyAsync(cancel) : Task.CompletedTask);
+        var dispatcher = new CallDispatcher(
+            gate, _unsigned, calls, cancel => options.Health.IsStarting ? RequireReadyAsync(cancel) : Task.CompletedTask);
+        _admin = new AdminDoor(actions, gate, dispatcher);
         _minio = new MinioPaths(gate, () => options.Health.IsReady);
-        _mc = new McDoor(gate, actions, calls, options.Health.StatusAsync);
+        _mc = new McDoor(gate, actions, dispatcher, options.Health.StatusAsync);
         _stopCheck = new StopCheck(options.Health, gate.Time);
-        _identity = new IdentityDoor(gate, _unsigned, calls, options.Loggers.CreateLogger<IdentityDoor>());
+        _identity = new IdentityDoor(gate, dispatcher, options.Loggers.CreateLogger<IdentityDoor>());
         _websites = new WebsiteDoor((http, name, instead) => Open(http, RawTarget.Parse("/"), name, AuthResult.Anonymous, instead));
     }
 

@@ -101,7 +101,8 @@ internal sealed partial class CommandApplier
         if (Sessions.Refusal(_command.WriteId) is { } refusal) return refusal;
         CommandResult result = Dispatch();
         result.Index = _index;
-        if (result.Code != ResultCode.ResultFenced && !Planted.Has(PlantedBug.ResultsForgotten))
+        if (result.Code is not (ResultCode.ResultFenced or ResultCode.ResultIdentitiesChanged)
+            && !Planted.Has(PlantedBug.ResultsForgotten))
             _rows.Put(KeySchema.Result(_command.WriteId), result);
         return result;
     }
@@ -114,6 +115,8 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultRefused, "the cluster is not initialised");
         if (cluster is not null && LevelRefusal(cluster) is { } refusal) return refusal;
         if (_sites.CheckRole() is { } readOnly) return readOnly;
+        if (_command.AuthorizedAt != 0 && new IdentityTables(_rows.Now).Newest().Index > _command.AuthorizedAt)
+            return Refuse(ResultCode.ResultIdentitiesChanged);
         if (_command.Fence is not null && new WriteFencing(_rows, _command, _index).Admit() is { } fenced) return fenced;
         CommandResult result = _command.OpCase switch
         {

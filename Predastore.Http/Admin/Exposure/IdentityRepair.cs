@@ -73,7 +73,7 @@ internal sealed class IdentityRepair(Gate gate, AccessRepairRequest asked, IMini
 
         async Task<object?[]> ChangeAsync(IamCall call)
         {
-            call.RequireNothing($"{finding.Kind} {finding.Name}");
+            call.Target = $"{finding.Kind} {finding.Name}";
             if (await call.FindAsync(seen.Kind, [seen.Id]) is not [var row] || TextOf(row) != TextOf(seen))
                 throw IamError.Invalid(AccessRepair.ChangedMeanwhile);
             ByteString text = PolicyActions.Checked(finding.After!, PolicyKind.Identity);

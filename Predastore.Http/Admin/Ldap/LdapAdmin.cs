@@ -39,7 +39,7 @@ public sealed class LdapAdmin(Gate gate, string account)
         caller with { Account = "" }, provider is null ? "RemoveLdap" : "SetLdap", new Dictionary<string, string>(), async call =>
         {
             IdentityRow? old = await call.PeekAsync(IdentityType.IdentityProvider, LdapProvider.Id);
-            call.RequireNothing((provider ?? old)?.Url ?? "");
+            call.Target = (provider ?? old)?.Url ?? "";
             if (provider is not null)
             {
                 await call.RequireLevelOfSitesAsync(Feature.Ldap, "LDAP");

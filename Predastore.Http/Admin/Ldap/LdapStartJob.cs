@@ -68,7 +68,7 @@ public sealed class LdapStartJob(Gate gate, string account, LdapEnvironment envi
             if (await DirectoryRows.IsReadOnlySiteAsync(gate, cancel))
                 throw new ExpectedFault(
                     $"A standby uses the primary's LDAP configuration. {Variables} applies after a failover.");
-            await admin.StoreAsync(wanted, DirectoryRows.Writer(account, Variables), cancel);
+            await admin.StoreAsync(wanted, IamCaller.OfStore(account, Variables), cancel);
         }
 
         _wasStored = true;

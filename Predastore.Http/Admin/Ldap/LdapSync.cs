@@ -127,7 +127,7 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
         try
         {
             object?[] result = await new IamApi(gate).RunAsync(
-                DirectoryRows.Writer(user.Account, who), "SyncLdapUser", new Dictionary<string, string>(), UpdateAsync, cancel);
+                IamCaller.OfStore(user.Account, who), "SyncLdapUser", new Dictionary<string, string>(), UpdateAsync, cancel);
             _changed += result is [true] ? 1 : 0;
             return true;
         }
@@ -138,7 +138,7 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
 
         async Task<object?[]> UpdateAsync(IamCall call)
         {
-            call.RequireNothing($"{Arns.Of(user)} {entry.Revoked}".TrimEnd());
+            call.Target = $"{Arns.Of(user)} {entry.Revoked}".TrimEnd();
 
             // A sign-in may have recorded a newer state meanwhile.
             if (await call.FindAsync(IdentityType.IdentityUser, [user.Id]) is [var now]

@@ -8,7 +8,7 @@ namespace Predastore.Http.Admin.Rewind;
 /// <summary>Where a scan for incidents continues. It has the open bursts, so that any node can serve the next page.</summary>
 internal sealed record IncidentCursor(ulong BucketId, byte[] After, IReadOnlyList<BurstSplitter> Open)
 {
-    private const int JsonBytesMax = 4 << 20, PackedBytesMax = AdminDoor.BodyBytesMax / 2;
+    private const int JsonBytesMax = 4 << 20, PackedBytesMax = Iam.CallBodies.BytesMax / 2;
 
     /// <exception cref="AdminException">The text is not a cursor.</exception>
     public static IncidentCursor Parse(string text)

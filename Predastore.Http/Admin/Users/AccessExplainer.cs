@@ -59,7 +59,7 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
         if (key is null || !asked.Action.Equals("iam:CreateAccessKey", StringComparison.OrdinalIgnoreCase))
             return null;
         bool isOwn = asked.Resource is "" or "*" || asked.Resource.Equals(key.Principal.Arn, StringComparison.OrdinalIgnoreCase);
-        return KeyActions.FindBar(key, isForOwner: key.Session is null && isOwn);
+        return KeyLimits.FindBar(key, isForOwner: key.Session is null && isOwn);
     }
 
     // A slip in the question gives a true answer to a question that nobody meant.

@@ -46,47 +46,24 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
 
     private async Task<IdentityAnswer> CallAsync(IdentityCall asked, AdminCaller admin, CancellationToken cancel)
     {
-        if (AdminOnly.ContainsKey(asked.Action) || IamActions.All.ContainsKey(asked.Action))
-        {
-            foreach (string action in StepsOf(asked))
-                admin.Require(AdminRoutes.OfIdentity(action));
-        }
-
-        if (asked.Action is "AddKey" or "CreateAccessKey" or "ImportAccessKey" && !admin.Allows(AdminRoutes.ManageAdministrators)
-            && KeyActions.FindBar(admin.Key!, isForOwner: false) is { } bar)
-            throw new AdminException(AdminFault.Denied, bar);
-        try
-        {
-            return await RunAsync(asked, admin, cancel);
-        }
-        catch (IamError error) when (error.Status == (int)AdminFault.Denied && !admin.IsRoot)
-        {
-            throw new AdminException(AdminFault.Denied, error.Message);
-        }
-    }
-
-    // A shortcut needs the permissions of the actions that it stands for.
-    private static IEnumerable<string> StepsOf(IdentityCall asked)
-        => asked.Parameters.Keys.Select(name => name.Split('.')[0] switch
-        {
-            "Groups" => "AddUserToGroup",
-            "Policies" => "AttachUserPolicy",
-            ['M', 'a', 'y', ..] when asked.Action != "AddKey" => "PutUserPolicy",
-            _ => asked.Action,
-        }).Prepend(asked.Action).Distinct();
-
-    private async Task<IdentityAnswer> RunAsync(IdentityCall asked, AdminCaller admin, CancellationToken cancel)
-    {
+        string route = AdminRoutes.OfIdentity(asked.Action);
+        RouteAccess access = admin.IsRoot ? RouteAccess.Full : AdminRights.AccessTo(admin.Key, route, admin.Facts);
+        if (access == RouteAccess.None && (AdminOnly.ContainsKey(asked.Action) || IamActions.All.ContainsKey(asked.Action)))
+            admin.Require(route);
         string account = asked.Account ?? firstAccount;
         bool isOfAccounts = asked.Action is "CreateAccount" or "ListAccounts" or "DeleteAccount" or "SetPublicAccess"
             || EncryptionKeyActions.All.ContainsKey(asked.Action) || LimitActions.OfCluster.ContainsKey(asked.Action);
-        IamCaller caller = CallerOf(admin, account) with { Account = isOfAccounts ? "" : account };
+        IamCaller caller = CallerOf(admin, account) with
+        {
+            Account = isOfAccounts ? "" : account,
+            RouteDenial = access == RouteAccess.Full ? null : () => AdminRights.DenialOf(admin.Key!, route, admin.Facts),
+        };
 
         // What a removed account has left must be removable.
         if (!isOfAccounts && asked.Action is not ("RemoveKey" or "RemoveUser"))
             await _rows.RequireAccountAsync(account, cancel);
         bool isChange = AuditedCall.IsIamChange(asked.Action);
-        object?[] content = await (AdminOnly.TryGetValue(asked.Action, out IamAction? own)
+        object?[] content = await DenyingAsync(admin, AdminOnly.TryGetValue(asked.Action, out IamAction? own)
             ? _api.RunAsync(caller with { ExpectsChange = isChange }, asked.Action, asked.Parameters, own, cancel)
             : _api.RunAsync(caller, asked.Action, asked.Parameters, cancel));
         return new IdentityAnswer(IamXml.ToJson(new XElement("Result", content)) as JsonObject ?? []);
@@ -111,7 +88,8 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
             asked.Replace || RestoresRemoved);
         var buckets = new BucketImport(gate, account, asked.DryRun, asked.Replace);
         await _api.RequireLevelAsync(cancel);
-        List<ImportResult> results = [.. await import.RunAsync([.. asked.Items.Where(item => item is not ImportedBucket)], cancel)];
+        List<ImportResult> results =
+            [.. await DenyingAsync(admin, import.RunAsync([.. asked.Items.Where(item => item is not ImportedBucket)], cancel))];
         foreach (ImportedBucket bucket in asked.Items.OfType<ImportedBucket>())
             results.AddRange(await buckets.RunAsync(bucket, cancel));
         return new ImportAnswer(results);
@@ -120,11 +98,22 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
     internal static IamCaller CallerOf(AdminCaller admin, string account)
         => new(PolicyPrincipal.Root(account), account, admin.Name, admin.From, admin.RequestId, admin.Facts)
         {
-            // These actions pass no expiry on, so temporary credentials do not count as the owner of a key.
-            Signer = admin.Key is { ExpiresMs: 0 } key ? key.Principal : null,
-            IsDirectoryUser = admin.Key?.Principal.Directory is not null,
+            Key = admin.Key,
+            IsAuthorized = true,
             ManagesAdministrators = admin.Allows(AdminRoutes.ManageAdministrators),
         };
+
+    private static async Task<T> DenyingAsync<T>(AdminCaller admin, Task<T> work)
+    {
+        try
+        {
+            return await work;
+        }
+        catch (IamError error) when (error.Status == (int)AdminFault.Denied && !admin.IsRoot)
+        {
+            throw new AdminException(AdminFault.Denied, error.Message);
+        }
+    }
 
     private async Task<AuditAnswer> AuditAsync(AuditQuestion asked, CancellationToken cancel)
     {

@@ -24,7 +24,7 @@ internal static class LimitActions
         ["SetAccountLimits"] = async call =>
         {
             string id = call.Needed("AccountId");
-            call.RequireNothing($"account {id}");
+            call.Target = $"account {id}";
             IdentityRow settings = await AccountActions.SettingsAsync(call, id);
             Set(settings.Documents, Read(call));
             call.Put(settings);
@@ -48,7 +48,7 @@ internal static class LimitActions
     private static async Task<object?[]> SetBucketAsync(IamCall call)
     {
         string name = call.Needed("BucketName");
-        call.RequireNothing($"bucket {name}");
+        call.Target = $"bucket {name}";
         RequestLimits limits = Read(call);
         QueryResult found = await call.Gate.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = name } }, call.Cancel);
         if (found.Bucket is not { } bucket)
@@ -65,7 +65,6 @@ internal static class LimitActions
 
     private static async Task<object?[]> ListAsync(IamCall call)
     {
-        call.RequireNothing();
         var found = new List<object?[]>();
         HashSet<string> accounts = [.. call.Gate.Identities.File.Accounts.Select(account => account.Id)];
         await foreach (IdentityRow account in List("", IdentityType.IdentityAccount))

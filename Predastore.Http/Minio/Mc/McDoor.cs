@@ -19,7 +19,7 @@ namespace Predastore.Http.Minio.Mc;
 /// <see cref="AdminRoutes"/> has their permissions.
 /// </summary>
 internal sealed class McDoor(
-    Gate gate, AdminActions adminActions, RequestAdmission admission, Func<CancellationToken, Task<ClusterStatus>> status)
+    Gate gate, AdminActions adminActions, CallDispatcher dispatcher, Func<CancellationToken, Task<ClusterStatus>> status)
 {
     private static readonly Dictionary<string, string> NoParameters = [];
 
@@ -45,34 +45,64 @@ internal sealed class McDoor(
         };
         string id = http.Response.Headers["x-amz-request-id"].ToString();
         CancellationToken cancel = http.RequestAborted;
-        List<(string Name, string Value)> named = [];
-        Audit(target.Parameters.Select(one => (one.Name, one.Value)));
+        string route = $"{http.Request.Method} {name}", row = AdminRoutes.OfMc(route);
+        var facts = new CallFacts(http, gate);
+        Audit([]);
         try
         {
             if (MinioPaths.IsMetrics(target.Path))
                 throw McRefusals.Refuse(http, "prometheus");
             await ready(cancel);
-            string route = $"{http.Request.Method} {name}";
-            (AuthResult auth, bool isSelfService) = await AuthoriseAsync(http, target, route);
-            McAction action = Actions.GetValueOrDefault(route) ?? throw McRefusals.Refuse(http, name);
-            using RequestMemory? memory = await admission.EnterCallAsync(
-                HttpMethods.IsGet(http.Request.Method), RequestAdmission.BodyBytesOf(http), cancel);
-            byte[] body = await AdminDoor.ReadBodyAsync(http.Request, auth);
-            AccessKey key = auth.Key!;
-            if (action.IsBodySealed)
-                body = await McCipher.OpenAsync(key.Secret, body, cancel);
+            bool lists = HttpMethods.IsGet(http.Request.Method);
+            await dispatcher.ServeAsync(
+                http, new ApiCall(lists, () => dispatcher.AuthenticateAsync(http, target, Verify), Admit, RunAsync));
+        }
+        catch (Exception error) when (Translate(error) is { } refusal)
+        {
+            // mc ends the message with a full stop of its own.
+            string message = refusal.Message == McKeyOwners.Denied ? refusal.Message : refusal.Message.TrimEnd('.');
+            var document = new JsonObject { ["Code"] = refusal.Code, ["Message"] = message, ["RequestId"] = id };
+            await CallBodies.WriteAsync(http, new(refusal.Status, Encoding.UTF8.GetBytes(document.ToJsonString())));
+        }
+
+        AuthResult Verify(AccessKey? stored)
+        {
+            AuthResult auth = gate.Authenticator.Authenticate(
+                http.Request.Method, target, http.Request.Headers, anyRegion: true, caller: stored);
+            RequestRecord.Of(http)?.Caller = auth.Key;
+            return auth is { Key: not null, Mode: AuthMode.Header, Payload: PayloadMode.Signed }
+                ? auth
+                : throw IamError.Denied("Access Denied. Sign the request and its body in the Authorization header.");
+        }
+
+        void Admit(AccessKey? key)
+        {
+            // Any administrator gets the advice for an unsupported call.
+            if (!Actions.ContainsKey(route) && AdminRights.AllowsAny(key, facts))
+                throw McRefusals.Refuse(http, name);
+            if (AccessOf(key!, row, facts) == RouteAccess.None)
+                throw IamError.Denied(DenialOf(key!));
+        }
+
+        string DenialOf(AccessKey key) => $"Access Denied. {AdminRights.DenialOf(key, row, facts)}";
+
+        async Task<ApiResponse?> RunAsync(AdmittedCall admitted)
+        {
+            (McAction action, AccessKey key) = (Actions[route], admitted.Key!);
+            RouteAccess access = AccessOf(key, row, facts);
+            byte[] body = action.IsBodySealed ? await McCipher.OpenAsync(key.Secret, admitted.Body, cancel) : admitted.Body;
             McCall asked = action.IsBodyRaw ? McCall.Of(target, []) with { Raw = body } : McCall.Of(target, body);
-            asked = asked with { IsSelfService = isSelfService };
+            asked = asked with { IsSelfService = access == RouteAccess.OwnKeys };
             Audit(asked.Names());
             IamCaller caller = IdentityAdmin.CallerOf(AdminDoor.CallerOf(http, gate, key), key.Account.Id) with
             {
-                Key = key,
                 ExpectsChange = !HttpMethods.IsGet(http.Request.Method) && AuditedCall.IsIamChange(action.Action),
+                RouteDenial = access == RouteAccess.ByEffects ? () => DenialOf(key) : null,
             };
             object?[] result = await _api.RunAsync(
                 caller, action.Action, NoParameters, async call => [await action.Run(call, asked)], cancel);
             if (action.Action == "CreateAccessKey" && result is [JsonNode made])
-                Audit([("accessKey", $"{made["credentials"]?["accessKey"]}")]);
+                Audit([.. asked.Names(), ("accessKey", $"{made["credentials"]?["accessKey"]}")]);
             if (action.AppliesConfig)
                 http.Response.Headers["x-minio-config-applied"] = "true";
             byte[] response = result is [JsonNode answer]
@@ -80,42 +110,20 @@ internal sealed class McDoor(
                 : [];
             if (action.IsAnswerSealed)
                 response = await McCipher.SealForAsync(http.Request.Headers.UserAgent.ToString(), key.Secret, response, cancel);
-            await WriteAsync(http, action.Status, response);
-        }
-        catch (Exception error) when (Translate(error) is { } refusal)
-        {
-            // mc ends the message with a full stop of its own.
-            string message = refusal.Message == McKeyOwners.Denied ? refusal.Message : refusal.Message.TrimEnd('.');
-            var document = new JsonObject { ["Code"] = refusal.Code, ["Message"] = message, ["RequestId"] = id };
-            await WriteAsync(http, refusal.Status, Encoding.UTF8.GetBytes(document.ToJsonString()));
+            return new ApiResponse(action.Status, response);
         }
 
-        void Audit(IEnumerable<(string Name, string Value)> more)
-        {
-            named.AddRange(more);
-            RequestRecord.Of(http)?.Call = AuditedCall.OfMc(name, changes: !HttpMethods.IsGet(http.Request.Method), named);
-        }
+        void Audit(IEnumerable<(string Name, string Value)> more) => RequestRecord.Of(http)?.Call = AuditedCall.OfMc(
+            name, !HttpMethods.IsGet(http.Request.Method), [.. target.Parameters.Select(one => (one.Name, one.Value)), .. more]);
     }
 
-    private async Task<(AuthResult Auth, bool IsSelfService)> AuthoriseAsync(HttpContext http, RawTarget target, string route)
+    private static RouteAccess AccessOf(AccessKey key, string route, IRequestKeys facts)
     {
-        AccessKey? stored = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, http.RequestAborted);
-        AuthResult auth = gate.Authenticator.Authenticate(
-            http.Request.Method, target, http.Request.Headers, anyRegion: true, caller: stored);
-        RequestRecord.Of(http)?.Caller = auth.Key;
-        if (auth is not { Key: { } key, Mode: AuthMode.Header, Payload: PayloadMode.Signed })
-            throw IamError.Denied("Access Denied. Sign the request and its body in the Authorization header.");
-
-        // Any administrator gets the advice for an unsupported call.
-        var facts = new CallFacts(http, gate);
-        string row = AdminRoutes.OfMc(route);
-        bool isAllowed = Actions.ContainsKey(route)
-            ? AdminRights.AllowsRoute(key, row, facts)
-                || AdminRoutes.AlternativesTo(row).Any(action => AdminRights.Allows(key, action, facts))
-            : AdminRights.AllowsAny(key, facts);
-        return isAllowed || (AdminRoutes.OfOwnKeys.Contains(row) && OwnKeys.Allows(key, AdminRoutes.All[row].Single(), facts))
-            ? (auth, !isAllowed)
-            : throw IamError.Denied($"Access Denied. {AdminRights.DenialOf(key, row, facts)}");
+        RouteAccess access = AdminRights.AccessTo(key, route, facts);
+        return access != RouteAccess.Full && AdminRoutes.OfOwnKeys.Contains(route)
+            && OwnKeys.Allows(key.Principal, AdminRoutes.All[route].Single(), facts)
+            ? RouteAccess.OwnKeys
+            : access;
     }
 
     private static IamError? Translate(Exception error) => error switch
@@ -127,13 +135,4 @@ internal sealed class McDoor(
         AdminException or MinioArchiveException => IamError.Invalid(error.Message),
         _ => IdentityDoor.Translate(error),
     };
-
-    private static async Task WriteAsync(HttpContext http, int status, byte[] body)
-    {
-        http.Response.StatusCode = status;
-        if (body.Length == 0)
-            return;
-        (http.Response.ContentType, http.Response.ContentLength) = ("application/json", body.Length);
-        await http.Response.Body.WriteAsync(body, http.RequestAborted);
-    }
 }

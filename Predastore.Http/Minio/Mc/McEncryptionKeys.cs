@@ -59,7 +59,6 @@ internal static class McEncryptionKeys
 
     private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)
     {
-        call.RequireNothing();
         string prefix = (asked.Target["pattern"] ?? "").TrimEnd('*');
         List<IdentityRow> keys = await call.In("").ReferringAsync(IdentityType.IdentityEncryptionKey, "");
         return new JsonArray([.. keys.Where(key => key.Name.StartsWith(prefix, StringComparison.Ordinal))
@@ -68,7 +67,6 @@ internal static class McEncryptionKeys
 
     private static async Task<IdentityRow?> FindAsync(IamCall call, string name)
     {
-        call.RequireNothing();
         return name.StartsWith(VaultKeyring.Prefix, StringComparison.Ordinal)
             ? throw IamError.Invalid($"A name that begins with {VaultKeyring.Prefix} means a key in Vault. Manage it in Vault.")
             : (await call.In("").FindAsync(IdentityType.IdentityEncryptionKey, [name])).FirstOrDefault();

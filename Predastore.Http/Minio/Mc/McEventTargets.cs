@@ -84,7 +84,6 @@ internal sealed class McEventTargets(AdminActions admin)
 
     private static async Task<List<TargetRow>> ListAsync(IamCall call)
     {
-        call.RequireNothing();
         QueryResult found = await call.Gate.Store.QueryAsync(new Query { ListOutboxes = new ListOutboxes() }, call.Cancel);
         return [.. found.Outboxes.Select(state => state.Target).OfType<TargetRow>()];
     }

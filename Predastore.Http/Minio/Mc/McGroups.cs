@@ -22,7 +22,7 @@ internal static class McGroups
     /// <exception cref="IamError">There is no such group.</exception>
     public static async Task<IdentityRow> FindAsync(IamCall call, string name)
     {
-        call.RequireNothing($"group {name}");
+        call.Target = $"group {name}";
         IdentityRow? group = await call.PeekAsync(IdentityType.IdentityGroup, name)
             ?? await McDirectory.PeekAsync(call, IdentityType.IdentityGroup, name);
         return group ?? throw new IamError(
@@ -31,7 +31,6 @@ internal static class McGroups
 
     private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)
     {
-        call.RequireNothing();
         return McCall.List((await call.ReferringAsync(IdentityType.IdentityGroup, "")).Select(McDirectory.NameOf));
     }
 
@@ -71,7 +70,7 @@ internal static class McGroups
         }
 
         string verb = removes ? "remove" : "add";
-        call.RequireNothing(string.Join(", ", members.Select(member => $"{verb} user {member}").Prepend($"group {name}")));
+        call.Target = string.Join(", ", members.Select(member => $"{verb} user {member}").Prepend($"group {name}"));
         return null;
     }
 
@@ -80,7 +79,7 @@ internal static class McGroups
         IdentityRow group = await FindAsync(call, asked.Parameter("group"));
         string status = asked.Parameter("status");
         await UserStatus.SetAsync(call, group, McCall.MeansDisabled(status));
-        call.RequireNothing($"group {group.Name}, {status}");
+        call.Target = $"group {group.Name}, {status}";
         return null;
     }
 
@@ -102,7 +101,7 @@ internal static class McGroups
     {
         if ((await call.ReferringAsync(IdentityType.IdentityUser, group.Id)).Count > 0)
             throw new IamError("XMinioAdminGroupNotEmpty", 400, $"The group {group.Name} has members. Remove them first.");
-        call.RequireNothing($"group {group.Name}, deleted");
+        call.Target = $"group {group.Name}, deleted";
         call.Delete(group);
     }
 

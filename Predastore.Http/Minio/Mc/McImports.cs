@@ -23,10 +23,6 @@ internal sealed class McImports(AdminActions admin)
     private async Task<JsonNode?> IdentitiesAsync(IamCall call, McCall asked)
     {
         MinioImport import = Read(call, ArchiveKind.Iam, asked);
-
-        // An archive can replace any key, including the caller's.
-        if (import.Items.OfType<ImportedKey>().Any())
-            KeyActions.RequireUnlimited(call.Caller.Key!, call.Caller.Key!.Principal.UniqueId);
         List<ImportResult> results = [.. import.Losses, .. await ImportAsync(call, import.Items)];
 
         // To MinIO, the key with a user's name is the user.
@@ -72,7 +68,6 @@ internal sealed class McImports(AdminActions admin)
 
     private static MinioImport Read(IamCall call, ArchiveKind kind, McCall asked)
     {
-        call.RequireNothing();
         return MinioImport.Read(kind, asked.Raw, McKeyOwners.RootNameOf(call), call.Gate.Time.GetUtcNow());
     }
 

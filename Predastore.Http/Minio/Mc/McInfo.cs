@@ -96,7 +96,6 @@ internal sealed class McInfo(Func<CancellationToken, Task<ClusterStatus>> status
 
     private static async Task<List<(string Bucket, Usage Used)>> BucketsAsync(IamCall call)
     {
-        call.RequireNothing();
         List<(string, Usage)> all = [];
         await foreach (QueryResult page in call.Gate.Store.PagesAsync(new Query { ListUsage = new ListUsage() }, call.Cancel))
             all.AddRange(page.Usage?.Buckets.Select(row => (row.Bucket, row.Used)) ?? []);

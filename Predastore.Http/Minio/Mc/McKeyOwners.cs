@@ -16,7 +16,6 @@ internal static class McKeyOwners
     public static async Task<IdentityRow> FindAsync(IamCall call, McCall asked, string? name, bool isForNewKey = false)
     {
         const IdentityType User = IdentityType.IdentityUser;
-        call.RequireNothing();
         if (string.IsNullOrEmpty(name) || name == call.Caller.Key!.Id || asked.IsSelfService)
             return await CallerAsync(call, asked, name == call.Caller.Key!.Id ? null : name);
         if (!asked.IsOfLdap && call.Gate.Identities.File.FindKey(name)?.Account.Id == call.Account)

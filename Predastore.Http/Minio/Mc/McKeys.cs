@@ -34,9 +34,6 @@ internal static class McKeys
     private static async Task<JsonNode?> AddAsync(IamCall call, McCall asked)
     {
         IdentityRow owner = await McKeyOwners.FindAsync(call, asked, asked.Text("targetUser"), isForNewKey: true);
-        List<IdentityRow> keys = await call.KeysOfAsync(owner.Id);
-        if (keys.Count >= KeyActions.KeysMax)
-            throw IamError.Limit($"A user can have at most {KeyActions.KeysMax} access keys. Remove one first.");
         (IdentityRow key, string secret) = KeyActions.New(call, owner, asked.Text("accessKey"), asked.Text("secretKey"));
         KeyActions.CheckImported(call, key.Id, secret);
         if ((await call.FindAsync(IdentityType.IdentityKey, [key.Id])).Count > 0)
@@ -45,9 +42,11 @@ internal static class McKeys
         key.ExpiresMs = EndOf(asked.Text("expiration"), call.NowMs);
         if (asked.Member("policy") is { } policy)
             McPolicies.Write(call, key, policy);
-        KeyActions.KeepInside(key, call.Caller.Key!, keys.Find(own => own.Id == call.Caller.Key!.Id));
-        call.RequireNothing($"access key {key.Id} of {owner.Name}");
-        call.Put(key);
+
+        // The response names the expiry that the key inherits.
+        await KeyLimits.ApplyAsync(call, key, old: null);
+        call.Target = $"access key {key.Id} of {owner.Name}";
+        await KeyActions.PutAsync(call, key);
         return new JsonObject
         {
             ["credentials"] =
@@ -66,7 +65,6 @@ internal static class McKeys
 
     private static async Task<JsonNode?> ListByUserAsync(IamCall call, McCall asked)
     {
-        call.RequireNothing();
         string type = asked.Parameter("listType");
         List<IdentityRow> owners = await McKeyOwners.ListAsync(call, asked);
         List<IdentityRow> keys = type switch
@@ -96,7 +94,6 @@ internal static class McKeys
     private static async Task<JsonNode?> EditAsync(IamCall call, McCall asked)
     {
         (IdentityRow key, IdentityRow owner) = await FindAsync(call, asked);
-        IdentityRow old = key.Clone();
         if (asked.Text("newSecretKey") is { } secret)
         {
             KeyActions.CheckImported(call, key.Id, secret);
@@ -110,11 +107,8 @@ internal static class McKeys
         string? status = asked.Text("newStatus");
         if (status is not null)
             KeyActions.SetStatus(call, key, McCall.MeansDisabled(status));
-        if ((old.Secret, old.Document, old.ExpiresMs) != (key.Secret, key.Document, key.ExpiresMs)
-            || (old.Inactive && !key.Inactive))
-            KeyActions.RequireUnlimited(call.Caller.Key!, owner.Id);
         SetTexts(key, asked.Text("newName"), asked.Text("newDescription"));
-        call.RequireNothing($"access key {key.Id} of {owner.Name}{(status is null ? "" : $", {status}")}");
+        call.Target = $"access key {key.Id} of {owner.Name}{(status is null ? "" : $", {status}")}";
         call.Put(key);
         return null;
     }
@@ -148,7 +142,7 @@ internal static class McKeys
     private static async Task<JsonNode?> RemoveAsync(IamCall call, McCall asked)
     {
         (IdentityRow key, IdentityRow owner) = await FindAsync(call, asked);
-        call.RequireNothing($"access key {key.Id} of {owner.Name}");
+        call.Target = $"access key {key.Id} of {owner.Name}";
         call.Delete(key);
         return null;
     }
@@ -175,7 +169,7 @@ internal static class McKeys
     private static async Task<(IdentityRow Key, IdentityRow Owner)> FindAsync(IamCall call, McCall asked)
     {
         string id = asked.Parameter("accessKey");
-        call.RequireNothing($"access key {id}");
+        call.Target = $"access key {id}";
         return await call.FindAsync(IdentityType.IdentityKey, [id]) is [var key]
             && await McKeyOwners.OfKeyAsync(call, asked, key) is { } owner && owner.Name != id
             ? (key, owner)

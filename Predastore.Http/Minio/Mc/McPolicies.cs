@@ -77,7 +77,7 @@ internal static class McPolicies
     private static async Task<JsonNode?> AddAsync(IamCall call, McCall asked)
     {
         string name = asked.Parameter("name");
-        call.RequireNothing($"policy {name}");
+        call.Target = $"policy {name}";
         if (!IamCall.IsName(name, NameMax))
             throw IamError.Invalid($"A policy name must have 1 to {NameMax} letters, digits or characters of _+=,.@-");
         IdentityRow policy = await call.PeekAsync(IdentityType.IdentityPolicy, name) ?? New(call, name);
@@ -91,7 +91,7 @@ internal static class McPolicies
     private static async Task<JsonNode?> RemoveAsync(IamCall call, McCall asked)
     {
         (IdentityRow policy, bool isNew) = await FindAsync(call, asked.Parameter("name"));
-        call.RequireNothing($"policy {policy.Name}");
+        call.Target = $"policy {policy.Name}";
         if (isNew || BuiltInPolicies.Find(policy.Id) is not null)
             throw IamError.Invalid($"The policy {policy.Name} is built in, so it cannot be removed.");
         if ((await PolicyActions.UsersAsync(call, policy.Id)).Count > 0)
@@ -102,7 +102,6 @@ internal static class McPolicies
 
     private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)
     {
-        call.RequireNothing();
         IEnumerable<IdentityRow> all = (await call.ReferringAsync(IdentityType.IdentityPolicy, ""))
             .Concat(StockPolicies.All.Keys.Select(name => OfStock(call, name)));
         return new JsonObject(
@@ -111,7 +110,6 @@ internal static class McPolicies
 
     private static async Task<JsonNode?> InfoAsync(IamCall call, McCall asked)
     {
-        call.RequireNothing();
         (IdentityRow policy, _) = await FindAsync(call, asked.Parameter("name"));
         return asked.Target["v"] != "2" ? TextOf(policy) : new JsonObject
         {
@@ -177,8 +175,8 @@ internal static class McPolicies
     private static void Put(IamCall call, IdentityRow holder, IEnumerable<string> policies)
     {
         string kind = holder.Kind == IdentityType.IdentityGroup ? "group" : "user";
-        call.RequireNothing(
-            $"{kind} {holder.Name}, {string.Join(", ", policies.Select(name => $"policy {name}").DefaultIfEmpty("no policy"))}");
+        call.Target =
+            $"{kind} {holder.Name}, {string.Join(", ", policies.Select(name => $"policy {name}").DefaultIfEmpty("no policy"))}";
         call.Put(holder);
     }
 
@@ -191,7 +189,11 @@ internal static class McPolicies
         if (holder.Policies.Count >= Attachments.AttachedMax)
             throw IamError.Limit($"{holder.Name} can have at most {Attachments.AttachedMax} policies. Merge some of them.");
         if (isNew)
+        {
             await PutPolicyAsync(call, policy);
+            call.MarkImplicit(policy);
+        }
+
         holder.Policies.Add(policy.Id);
         return true;
     }

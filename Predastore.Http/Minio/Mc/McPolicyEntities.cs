@@ -28,7 +28,6 @@ internal static class McPolicyEntities
     // The names in the query are filters, so an unknown one matches nothing.
     private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)
     {
-        call.RequireNothing();
         string[] userNames = asked.Parameters("user"), groupNames = asked.Parameters("group"), names = asked.Parameters("policy");
         List<IdentityRow> users = await HoldersAsync(IdentityType.IdentityUser);
         List<IdentityRow> groups = await HoldersAsync(IdentityType.IdentityGroup);

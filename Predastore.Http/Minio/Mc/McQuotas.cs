@@ -54,7 +54,6 @@ internal static class McQuotas
 
     private static async Task<Quota> ReadAsync(IamCall call, string bucket)
     {
-        call.RequireNothing();
         var query = new Query { ListUsage = new ListUsage { Bucket = bucket } };
         return (await call.Gate.Store.QueryAsync(query, call.Cancel)).Usage is { Buckets: [var usage] }
             ? usage.Quota ?? new Quota()

@@ -30,7 +30,6 @@ internal static class McRefusals
 
     private static Task<JsonNode?> TraceAsync(IamCall call, McCall asked)
     {
-        call.RequireNothing();
         return Task.FromResult<JsonNode?>(
             new JsonObject { ["type"] = MessageRecord, ["time"] = McCall.Time(call.NowMs), ["msg"] = MessageFor("trace") });
     }

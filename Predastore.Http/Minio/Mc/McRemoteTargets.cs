@@ -157,7 +157,6 @@ internal sealed class McRemoteTargets(AdminActions admin)
 
     private static async Task<(BucketRow Bucket, List<RemoteRow> Remotes)> ReadAsync(IamCall call, McCall asked)
     {
-        call.RequireNothing();
         string name = asked.Parameter("bucket");
         QueryResult found = await call.Gate.Store.QueryAsync(new Query { GetBucket = new() { Name = name } }, call.Cancel);
         StoreResults.Require(found.Code, found.Message);

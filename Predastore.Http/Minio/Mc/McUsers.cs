@@ -22,7 +22,7 @@ internal static class McUsers
     /// <exception cref="IamError">There is no such user.</exception>
     public static async Task<IdentityRow> FindAsync(IamCall call, string name)
     {
-        call.RequireNothing($"user {name}");
+        call.Target = $"user {name}";
         return await call.PeekAsync(IdentityType.IdentityUser, name) is { } user && user.Name == name
             ? user
             : await McDirectory.PeekAsync(call, IdentityType.IdentityUser, name)
@@ -33,20 +33,17 @@ internal static class McUsers
     private static async Task<JsonNode?> AddAsync(IamCall call, McCall asked)
     {
         string name = asked.Parameter("accessKey");
-        call.RequireNothing($"user {name}");
+        call.Target = $"user {name}";
         if (asked.Text("policy") is not null)
             throw IamError.Invalid("A new user has no policy. Attach one with 'mc admin policy attach'.");
         if (!IamCall.IsName(name, NameMax))
             throw IamError.Invalid($"A user name must have 1 to {NameMax} letters, digits or characters of _+.@-");
         IdentityRow user = await GivenUsers.FindOrAddAsync(call, name);
-        bool isNew = call.Change is not null;
         await GivenUsers.SetKeyAsync(call, user, name, asked.Text("secretKey") ?? "");
-        if (!isNew && call.Change is not null)
-            KeyActions.RequireUnlimited(call.Caller.Key!, user.Id);
         if (McCall.MeansDisabled(asked.Text("status") ?? "enabled"))
         {
             await UserStatus.SetAsync(call, user, isDisabled: true);
-            call.RequireNothing($"user {name}, disabled");
+            call.Target = $"user {name}, disabled";
         }
 
         return null;
@@ -60,7 +57,6 @@ internal static class McUsers
 
     private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)
     {
-        call.RequireNothing();
         return await DescribeAsync(call, await call.ReferringAsync(IdentityType.IdentityUser, ""));
     }
 
@@ -89,7 +85,7 @@ internal static class McUsers
             KeyActions.SetStatus(call, key, isInactive: false);
         }
 
-        call.RequireNothing($"user {user.Name}, {status}");
+        call.Target = $"user {user.Name}, {status}";
         return null;
     }
 

@@ -20,6 +20,17 @@ internal static class AdminRights
     public static bool AllowsRoute(AccessKey? key, string route, IRequestKeys facts)
         => IsRootKey(key) || (AdminRoutes.All.Contains(route) && AdminRoutes.All[route].All(one => Allows(key, one, facts)));
 
+    /// <summary>The same for a route that may change identities. The route must not decide what the effects decide.</summary>
+    public static RouteAccess AccessTo(AccessKey? key, string route, IRequestKeys facts)
+    {
+        if (AllowsRoute(key, route, facts) || AdminRoutes.AlternativesTo(route).Any(one => Allows(key, one, facts)))
+            return RouteAccess.Full;
+        return AdminRoutes.All[route].Intersect(AdminRoutes.OfEffects).Any()
+            && AdminRoutes.OfEffects.Any(one => Allows(key, one, facts))
+            ? RouteAccess.ByEffects
+            : RouteAccess.None;
+    }
+
     /// <summary>True for a caller with at least one admin action.</summary>
     public static bool AllowsAny(AccessKey? key, IRequestKeys facts) => AdminRoutes.Actions.Any(one => Allows(key, one, facts));
 
@@ -41,10 +52,13 @@ internal static class AdminRights
 
     /// <summary>What a caller is told about a denied route. Only the trace gets the deciding statement.</summary>
     public static string DenialOf(AccessKey key, string route, IRequestKeys facts)
+        => AdminRoutes.All[route].FirstOrDefault(one => !Allows(key, one, facts)) is { } action
+            ? DenialOfAction(key, action, facts)
+            : $"{key.Principal.Title} has no admin permission for this request.";
+
+    /// <inheritdoc cref="DenialOf"/>
+    public static string DenialOfAction(AccessKey key, string action, IRequestKeys facts)
     {
-        string action = AdminRoutes.All[route].FirstOrDefault(one => !Allows(key, one, facts)) ?? "";
-        if (action.Length == 0)
-            return $"{key.Principal.Title} has no admin permission for this request.";
         Decision decision = Decide(key.Principal, action, facts, out AccessRequest request);
         RequestTrace.Current?.Denial = decision.Explain(request);
         return decision.Reason is DecisionReason.OutOfScope or DecisionReason.NoAdminCredential

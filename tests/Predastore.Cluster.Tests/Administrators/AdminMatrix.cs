@@ -29,6 +29,9 @@ internal sealed class AdminMatrix(Person root)
         ["anonymous"] = (new Person(), []),
     };
 
+    // The callers who are users, and whose key or session has no policy.
+    private readonly HashSet<string> _users = ["plain", "session"];
+
     public Person this[string name] => _rows[name].Caller;
 
     public static string Allow(string actions)
@@ -63,14 +66,20 @@ internal sealed class AdminMatrix(Person root)
     }
 
     public async Task AddUserAsync(HttpClient node, string name, string policy, params string[] open)
-        => Set(name, await root.RunAsync(node, "AddUser", $"UserName={name}", $"Policies.member.1={policy}"), open);
+    {
+        _users.Add(name);
+        Set(name, await root.RunAsync(node, "AddUser", $"UserName={name}", $"Policies.member.1={policy}"), open);
+    }
 
     public async Task CheckAsync(HttpClient node)
     {
         IEnumerable<string>[] wrong = await Task.WhenAll(_rows.Select(async row =>
         {
             string[] open = await row.Value.Caller.OpenRoutesAsync(node);
-            return open.Except(row.Value.Open).Select(route => $"{row.Key} may call {route}")
+
+            // From version 0.6.0, a user needs no Allow for their own keys. Older nodes of the same cluster refuse those routes.
+            IEnumerable<string> own = _users.Contains(row.Key) ? AdminRoutes.OfOwnKeys : [];
+            return open.Except(row.Value.Open).Except(own).Select(route => $"{row.Key} may call {route}")
                 .Concat(row.Value.Open.Except(open).Select(route => $"{row.Key} is denied {route}"));
         }));
         Assert.True(wrong.All(lines => !lines.Any()), string.Join('\n', wrong.SelectMany(lines => lines.Take(10))));

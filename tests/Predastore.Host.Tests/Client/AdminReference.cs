@@ -102,7 +102,7 @@ internal sealed class AdminReference
         ## Permissions
 
         [Administrators](../guides/administrators.md) explains how to grant these. A route in several rows needs all of them.
-        `AddUser` and similar actions also need the permissions for the groups and policies that they assign. Each built-in policy
+        For a change of identities, [its effects](access.md#permissions-for-a-change-of-identities) decide. Each built-in policy
         includes those before it.
 
         | Permission | Built-in policy | Actions, identity actions and calls of `mc admin` |

@@ -100,7 +100,9 @@ public sealed class ModelStore : IObjectStore, IDisposable
         Assert.InRange(CommandLevel.Of(command, BucketSettings.Levels), FeatureLevels.Min, FeatureLevel);
         if (command.CreateBucket is { Key: null } create)
             create.Key = new WrappedKey { KeyVersion = 1, Blob = Hash(create.Name) };
-        return CommandSize.Refusal(command) ?? Apply(command);
+        return CommandSize.Refusal(command) ?? (CallerScope.Current is { } caller
+            ? await caller.ProposeAsync(command, attempt => Task.FromResult(Apply(attempt)))
+            : Apply(command));
     }
 
     public async Task<IStagedObject> StageAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)

@@ -139,9 +139,12 @@ public sealed class AdminGuardSpecs(IamDoor door) : IClassFixture<IamDoor>
     public async Task Shortcut_should_need_the_permissions_of_its_steps(string parameter, string missing)
     {
         (_, AccessKey key) = await door.UserWithAsync(Statement("Allow", "admin:CreateUser"));
+        string data = NewName();
+        await door.AdminInAsync(MainAccount, "AddGroup", $"GroupName={data}");
+        await door.AdminInAsync(MainAccount, "SetPolicy", $"PolicyName={data}", $"PolicyDocument={PolicyOf(Manage)}");
 
         AdminException error = await Assert.ThrowsAsync<AdminException>(
-            () => ChangeAsync(key, "AddUser", $"UserName={NewName()}", $"{parameter}=data"));
+            () => ChangeAsync(key, "AddUser", $"UserName={NewName()}", $"{parameter}={data}"));
 
         Assert.Contains(missing, error.Message);
     }
@@ -168,7 +171,8 @@ public sealed class AdminGuardSpecs(IamDoor door) : IClassFixture<IamDoor>
         AccessKey expiring = await door.KeyAsync($"UserName={name}", "Expires=2999-01-01T00:00:00Z");
 
         await ChangeAsync(key, "AddKey", $"UserName={name}");
-        await Assert.ThrowsAsync<AdminException>(() => ChangeAsync(expiring, "AddKey", $"UserName={name}"));
+        await ChangeAsync(expiring, "AddKey", $"UserName={name}", $"AccessKeyId={name}-child", "SecretAccessKey=a-long-secret");
+        Assert.Equal(32_472_144_000_000, (await door.Door.Gate.Identities.ReadAsync($"{name}-child", default))!.ExpiresMs);
         AccessKey limited = await door.KeyAsync($"UserName={name}", $"PolicyDocument={PolicyOf(Statement("Allow", "admin:*"))}");
         await Assert.ThrowsAsync<AdminException>(() => ChangeAsync(limited, "AddKey"));
     }

@@ -1,8 +1,10 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
+using Predastore.Http.Requests;
 using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Wire;
 
@@ -19,6 +21,9 @@ public sealed class IamDoor : IAsyncLifetime
     /// <summary>The clock of the door.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>The actions of its admin API; null for none.</summary>
+    public Func<Gate, IEnumerable<AdminAction>>? Actions { get; init; }
+
     public WireDoor Door => _door!;
 
     /// <summary>The door of another node of the same cluster.</summary>
@@ -26,7 +31,8 @@ public sealed class IamDoor : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _door = await WireDoor.StartAsync(time: Time);
+        _door = await WireDoor.StartAsync(
+            time: Time, change: options => Actions is null ? options : options with { Admin = gate => new(Actions(gate)) });
         _other = await WireDoor.StartAsync(beside: _door);
     }
 
@@ -95,7 +101,8 @@ public sealed class IamDoor : IAsyncLifetime
         return answer.Status < 300 ? $"{answer.Status}" : $"{answer.Status} {answer.Code}";
     }
 
-    private (string Name, string Value)[] Token(AccessKey caller)
+    /// <summary>The header with the token of a session; none for another key.</summary>
+    public (string Name, string Value)[] Token(AccessKey caller)
         => _tokens.TryGetValue(caller.Id, out string? token) ? [("x-amz-security-token", token)] : [];
 
     /// <summary>A policy of one statement.</summary>

@@ -45,16 +45,6 @@ public sealed class McCallerSpecs(IamDoor iam) : IClassFixture<IamDoor>
     }
 
     [Fact]
-    public async Task Local_user_should_not_manage_their_own_keys()
-    {
-        AccessKey eve = await iam.UserAsync("eve");
-        await iam.Door.McAsync("PUT set-user-or-group-policy?userOrGroup=eve&policyName=readwrite");
-
-        await RequireAsync(403, eve, Add, "{}");
-        await RequireAsync(403, eve, "GET list-service-accounts", "");
-    }
-
-    [Fact]
     public async Task Admin_actions_that_would_have_no_effect_should_be_refused_with_advice()
     {
         const string Create = "PUT add-canned-policy?name=team";

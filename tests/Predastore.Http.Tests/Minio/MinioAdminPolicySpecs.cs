@@ -16,6 +16,7 @@ public sealed class MinioAdminPolicySpecs
     [InlineData("'Action':'admin:ListUsers','Resource':'@b/*'", "ListUsers")]
     [InlineData("'Action':'admin:ListUsers','Condition':{'StringEquals':{'aws:userid':'eve'}}", "")]
     [InlineData("'Action':'admin:RemoveUserFromGroup'", "")]
+    [InlineData("'Action':'admin:AddUserToGroup'", "AddUserToGroup RemoveUserFromGroup")]
     [InlineData("'Action':'*','Resource':'@*'", "")]
     [InlineData("'NotAction':'admin:ListUsers','Resource':'@*'", "")]
     [InlineData("'Action':'kms:*'", "KMSCreateKey KMSKeyStatus KMSListKeys")]

@@ -11,6 +11,7 @@ internal sealed partial class ClusterSimulation
     // In the order of the log.
     private readonly List<string> _cursors = [""];
     private readonly DefinitionClients _definitions = new();
+    private readonly RevokedCallers _callers = new();
     private string _cursorAcknowledged = "";
 
     private async Task WalkerAsync()
@@ -24,6 +25,8 @@ internal sealed partial class ClusterSimulation
             SimProcess gate = _workRandom.Pick(gates);
             if (gate.Store.FeatureLevel >= Feature.ClusterDefinition)
                 _ = GuardAsync(Task.WhenAll(_definitions.JoinAsync(gate), _definitions.JoinAsync(gates[0])));
+            if (gate.Store.FeatureLevel >= Feature.AuthorizedCommands)
+                _ = GuardAsync(Task.WhenAll(RevokedCallers.ToggleAsync(gates[0]), RevokedCallers.WorkAsync(gate)));
             await Task.WhenAny(GuardAsync(MoveCursorAsync(gate, $"step {step}")), gate.Died.Task, Clock.DelayAsync(ClientMsMax));
         }
     }

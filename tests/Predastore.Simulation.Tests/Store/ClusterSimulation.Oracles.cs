@@ -73,6 +73,7 @@ internal sealed partial class ClusterSimulation
         if ((command.PutVersion?.Data ?? command.PutPart?.Data) is { } uploaded)
             HostDurability.Check(uploaded, command.Fence is not null, RingOf(replica)!);
         Compression.Observe(command, answer);
+        _callers.CheckApplied(command);
         if (command.UpdateBucket is { HasCompression: true } update && update.Name == Buckets[0])
             _bucketGeneration++;
         if (Settings.HasRewind)

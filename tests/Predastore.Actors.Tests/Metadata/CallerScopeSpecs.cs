@@ -1,0 +1,79 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Tests.Golden;
+
+namespace Predastore.Actors.Tests.Metadata;
+
+public sealed class CallerScopeSpecs : IDisposable
+{
+    private readonly Bench _bench = new();
+    private int _changes;
+
+    public CallerScopeSpecs()
+    {
+        for (uint level = 2; level <= Feature.AuthorizedCommands; level++)
+            _bench.Execute(new Command { RaiseLevel = new() { Level = level, Origin = 7 }, FeatureLevel = level });
+    }
+
+    private ulong Now => _bench.Store.AppliedIndex;
+
+    public void Dispose() => _bench.Dispose();
+
+    /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of authorized commands.</summary>
+    [Fact]
+    public async Task Command_should_be_repeated_under_its_write_id_once_its_caller_is_confirmed()
+    {
+        int confirmations = 0;
+        using CallerScope scope = CallerScope.Begin(Now, () =>
+        {
+            confirmations++;
+            return Task.FromResult<ulong?>(Now);
+        });
+        _bench.Execute(IdentityChange());
+
+        Assert.Equal(ResultCode.ResultOk, await ProposeAsync(scope, Cursor()));
+
+        Assert.Equal((1, "set", true, false), (confirmations, StoredCursor(), scope.HasCommitted, scope.IsOutdated));
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "authorized-commands.log.gz"));
+    }
+
+    [Fact]
+    public async Task Command_should_be_refused_if_its_caller_has_changed()
+    {
+        using CallerScope scope = CallerScope.Begin(Now, () => Task.FromResult<ulong?>(null));
+        _bench.Execute(IdentityChange());
+
+        Assert.Equal(ResultCode.ResultIdentitiesChanged, await ProposeAsync(scope, Cursor()));
+
+        Assert.Equal(("", false, true), (StoredCursor(), scope.HasCommitted, scope.IsOutdated));
+    }
+
+    [Fact]
+    public async Task Own_identity_change_should_not_stop_the_next_command()
+    {
+        using CallerScope scope = CallerScope.Begin(Now, () => Task.FromResult<ulong?>(null));
+
+        Assert.Equal(ResultCode.ResultOk, await ProposeAsync(scope, IdentityChange()));
+        Assert.Equal(ResultCode.ResultOk, await ProposeAsync(scope, Cursor()));
+    }
+
+    [Fact]
+    public async Task Applied_command_should_keep_its_result_after_a_revocation()
+    {
+        using CallerScope scope = CallerScope.Begin(Now, () => Task.FromResult<ulong?>(null));
+        Command command = Cursor();
+        await ProposeAsync(scope, command);
+        _bench.Execute(IdentityChange());
+
+        Assert.Equal(ResultCode.ResultOk, await ProposeAsync(scope, command));
+    }
+
+    private Command IdentityChange() => new() { ChangeIdentities = new() { Account = $"{++_changes}" } };
+
+    private Command Cursor() => new() { WriteId = _bench.NextWriteId(), SetJobCursor = new() { Name = "job", Cursor = "set" } };
+
+    private string StoredCursor() => _bench.Ask(new Query { GetJobCursor = new() { Name = "job" } }).NextAfter;
+
+    private async Task<ResultCode> ProposeAsync(CallerScope scope, Command command)
+        => (await scope.ProposeAsync(command, attempt => Task.FromResult(_bench.Execute(attempt)))).Code;
+}
