@@ -23,6 +23,8 @@ public static class CommandLevel
         From(Feature.DisabledUsers, row is { Inactive: true, Kind: IdentityType.IdentityUser or IdentityType.IdentityGroup }),
         From(Feature.Administrators, row is { AffectsAdministration: true }),
         From(Feature.Ldap, row is { Directory: not null } or { Ldap: not null }),
+        From(Feature.LdapGroupIds,
+            row is { Kind: IdentityType.IdentityGroup, Directory: { EntryId: not "" } or { Revoked: not "" } }),
         From(Feature.ImportRecords, row is { Kind: IdentityType.IdentityImportRecord }));
 
     private static uint OfOperation(Command command, IReadOnlyDictionary<string, uint>? settings) => command.OpCase switch

@@ -293,6 +293,12 @@ public static class Feature
     /// <summary>Imports record the identities that they create, so that a repeated import restores no removed one.</summary>
     public const uint ImportRecords = 6;
 
+    /// <summary>Session tokens have a wrapping key of their own, and those under the key of stored secrets are refused.</summary>
+    public const uint SessionTokenKey = 6;
+
+    /// <summary>LDAP groups record their UUID, and whether the directory still has them.</summary>
+    public const uint LdapGroupIds = 6;
+
     /// <summary>The state machine refuses a delayed change of something that has changed since.</summary>
     public const uint Fencing = 6;
 

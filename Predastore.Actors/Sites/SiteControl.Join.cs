@@ -2,6 +2,7 @@ using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Shards;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Sites;
 
@@ -152,5 +153,5 @@ public sealed partial class SiteControl
     private Task<CommandResult> RevokeAsync(ReplicationKeyRow key, CancellationToken cancel)
         => context.RunAsync(new Command { RemoveLinkKey = new RemoveLinkKey { Id = key.Id } }, cancel);
 
-    private ByteString Wrapped(byte[] secret) => ByteString.CopyFrom(context.Masters.WrapSecret(secret));
+    private ByteString Wrapped(byte[] secret) => ByteString.CopyFrom(context.Masters.Wrap(KeyPurpose.StoredSecret, secret));
 }

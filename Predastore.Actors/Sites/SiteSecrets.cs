@@ -23,15 +23,15 @@ internal sealed class SiteSecrets : IDisposable
     {
         _masters = masters;
         _wrap = UsePlaintext(
-            () => masters.UnwrapSecret(replicationSecret.Span),
+            () => masters.Unwrap(KeyPurpose.StoredSecret, replicationSecret.Span),
             plain => new KeyWrap(SHA256.HashData(plain), "predastore/1/site"));
     }
 
-    public ByteString Export(ByteString stored)
-        => UsePlaintext(() => _masters.UnwrapSecret(stored.Span), plain => ByteString.CopyFrom(_wrap.Wrap(plain)));
+    public ByteString Export(ByteString stored) => UsePlaintext(
+        () => _masters.Unwrap(KeyPurpose.StoredSecret, stored.Span), plain => ByteString.CopyFrom(_wrap.Wrap(plain)));
 
     public ByteString Import(ByteString sent)
-        => UsePlaintext(() => Unwrap(sent), plain => ByteString.CopyFrom(_masters.WrapSecret(plain)));
+        => UsePlaintext(() => Unwrap(sent), plain => ByteString.CopyFrom(_masters.Wrap(KeyPurpose.StoredSecret, plain)));
 
     public void Export(IEnumerable<Setting> settings) => Rewrap(settings, Export);
 

@@ -19,7 +19,8 @@ internal sealed class TargetAccess
     private TargetAccess(TargetRow row, MasterKeys masters)
     {
         Row = row;
-        Secrets = TargetSecrets.Parser.ParseFrom(row.Secrets.IsEmpty ? [] : masters.UnwrapSecret(row.Secrets.Span));
+        Secrets = TargetSecrets.Parser.ParseFrom(
+            row.Secrets.IsEmpty ? [] : masters.Unwrap(KeyPurpose.StoredSecret, row.Secrets.Span));
         Address = TargetAddress.Parse(row.Kind, row.Address + Secrets.Query);
     }
 

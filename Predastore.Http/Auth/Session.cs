@@ -67,9 +67,9 @@ internal sealed record Session
     [JsonIgnore]
     public string Token { get; init; } = "";
 
-    /// <summary>Identifies the master key that opened the token; null for the key of a pair of sites.</summary>
+    /// <summary>Identifies the master key and purpose that opened the token; null for the key of a pair of sites.</summary>
     [JsonIgnore]
-    public ulong? SecretsKeyId { get; init; }
+    public ulong? WrappingKeyId { get; init; }
 
     /// <summary>Its own bound, if it has one, and those that it inherited.</summary>
     public IEnumerable<SessionBound> AllBounds()

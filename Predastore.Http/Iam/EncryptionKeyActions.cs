@@ -35,7 +35,7 @@ internal static class EncryptionKeyActions
         IdentityRow key = call.New(IdentityType.IdentityEncryptionKey, "", name);
         key.Id = name;
         byte[] secret = RandomNumberGenerator.GetBytes(InnerKey.SizeBytes);
-        key.Secret = ByteString.CopyFrom(call.Gate.Masters.WrapSecret(secret));
+        key.Secret = ByteString.CopyFrom(call.Gate.Masters.Wrap(KeyPurpose.StoredSecret, secret));
         CryptographicOperations.ZeroMemory(secret);
         call.Put(key);
         return [new XElement(Name, name)];

@@ -56,7 +56,7 @@ internal static class GivenUsers
         byte[] old;
         try
         {
-            old = call.Gate.Masters.UnwrapSecret(key.Secret.Span);
+            old = call.Gate.Masters.Unwrap(KeyPurpose.StoredSecret, key.Secret.Span);
         }
         catch (KeyUnwrapException)
         {

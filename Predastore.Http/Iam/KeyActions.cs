@@ -5,6 +5,7 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
 using Predastore.Http.PolicyRows;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Iam;
 
@@ -66,7 +67,7 @@ internal static class KeyActions
         var key = new IdentityRow
         {
             Kind = IdentityType.IdentityKey, Id = id, Account = call.Account, Name = id, Owner = owner.Id, CreatedMs = call.NowMs,
-            Secret = ByteString.CopyFrom(call.Gate.Masters.WrapSecret(bytes)),
+            Secret = ByteString.CopyFrom(call.Gate.Masters.Wrap(KeyPurpose.StoredSecret, bytes)),
         };
         CryptographicOperations.ZeroMemory(bytes);
         return (key, secret);

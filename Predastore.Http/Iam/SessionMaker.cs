@@ -58,7 +58,7 @@ internal static class SessionMaker
             ? await GroundAsync(call, session)
             : session with { IsBarredFromIam = false, Provider = null, Claims = null };
         using (KeyWrap? ofSites = await SessionKeys.ForSealingAsync(call.Gate.Store, call.Gate.Masters, call.Cancel))
-            session = SessionTokens.Seal(call.Gate.Masters, session, ofSites);
+            session = SessionTokens.Seal(call.Gate.Masters, call.Gate.Store.FeatureLevel, session, ofSites);
 
         return session.Token.Length <= TokenCharactersMax ? session : throw new IamError(
             "PackedPolicyTooLarge", 400,

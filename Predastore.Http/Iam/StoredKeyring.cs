@@ -55,7 +55,7 @@ internal sealed class StoredKeyring(Gate gate) : IKeyring
 
     private T Use<T>(IdentityRow row, Func<byte[], T> use)
     {
-        byte[] secret = gate.Masters.UnwrapSecret(row.Secret.Span);
+        byte[] secret = gate.Masters.Unwrap(KeyPurpose.StoredSecret, row.Secret.Span);
         try
         {
             return use(secret);

@@ -77,7 +77,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             return null;
         if (token is null && file.FindKey(id) is not null)
             return null;
-        AccessKey? key = _keys.TryGet(token ?? id, out AccessKey? known) && !SessionTokens.HasLostItsKey(masters, known.Session)
+        AccessKey? key = _keys.TryGet(token ?? id, out AccessKey? known) && !HasLostItsKey(known.Session)
             ? known
             : token is null ? await ReadAsync(id, cancel)
             : await ReadSessionAsync(token, id, cancel);
@@ -152,9 +152,9 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
 
     private async Task<Session?> OpenAsync(string token, CancellationToken cancel)
     {
-        Session? session = SessionTokens.Open(masters, token);
+        Session? session = SessionTokens.Open(masters, store.FeatureLevel, token);
         using (KeyWrap? ofSites = session is null ? await SessionKeys.ForOpeningAsync(store, masters, cancel) : null)
-            session = ofSites is null ? session : SessionTokens.Open(masters, token, ofSites);
+            session = ofSites is null ? session : SessionTokens.Open(masters, store.FeatureLevel, token, ofSites);
         return session;
     }
 
@@ -162,6 +162,10 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
     {
         if (await OpenAsync(token, cancel) is not { } session || session.Id != id)
             throw new S3Exception(S3Error.InvalidToken);
+
+        // A revocation compares times, so it would miss such a session.
+        if (session.IssuedMs > (time.GetUtcNow() + Authenticator.SkewMax).ToUnixTimeMilliseconds())
+            throw S3Error.InvalidToken.Because("The token was issued in the future. Check the clocks of the nodes.");
         return IsOver(session.ExpiresMs) ? throw new S3Exception(S3Error.ExpiredToken) : await ReadAsync(session, cancel);
     }
 
@@ -170,7 +174,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
         QueryResult found = await store.QueryAsync(new Query { FindIdentities = SessionGrounds.QueryOf(session) }, cancel);
         var rows = new PrincipalBuilder(found.Identities);
         AccessKey? maker = session.Key is { Id: var id } ? file.FindKey(id) ?? Make(id, rows, found.ReadIndex) : null;
-        if (session.Key != (maker is null ? null : SessionGrounds.Of(maker, rows))
+        if (HasLostItsKey(session) || session.Key != (maker is null ? null : SessionGrounds.Of(maker, rows))
             || AccountOf(session.Account, rows) is not { } account
             || rows.Session(session, maker?.Principal) is not { } principal)
         {
@@ -276,7 +280,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             principal = rows.User(user);
         else
             return null;
-        byte[] secret = masters.UnwrapSecret(key.Secret.Span);
+        byte[] secret = masters.Unwrap(KeyPurpose.StoredSecret, key.Secret.Span);
         try
         {
             return new AccessKey(id, Encoding.UTF8.GetString(secret), account)
@@ -300,6 +304,8 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             CryptographicOperations.ZeroMemory(secret);
         }
     }
+
+    private bool HasLostItsKey(Session? session) => SessionTokens.HasLostItsKey(masters, store.FeatureLevel, session);
 
     private bool IsOver(long expiresMs) => expiresMs > 0 && expiresMs <= time.GetUtcNow().ToUnixTimeMilliseconds();
 

@@ -28,7 +28,7 @@ internal static class SessionKeys
         if (site.SessionKey.IsEmpty)
             return null;
 
-        byte[] key = masters.UnwrapSecret(site.SessionKey.Span);
+        byte[] key = masters.Unwrap(KeyPurpose.StoredSecret, site.SessionKey.Span);
         var wrap = new KeyWrap(key, "predastore/1/site-session");
         CryptographicOperations.ZeroMemory(key);
         return wrap;

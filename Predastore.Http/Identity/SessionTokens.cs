@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text.Json;
+using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Shards.Crypto;
 
@@ -8,6 +9,8 @@ namespace Predastore.Http.Identity;
 
 /// <summary>
 /// Tokens of sessions: a key, wrapped by the master key, and the session, sealed with that key. Every node reads them, and nobody else.
+/// Below <see cref="Feature.SessionTokenKey"/> that key is wrapped like a stored secret, because older nodes expect it. So
+/// whoever knows one secret and its blob can forge a token, and that form is refused from that level on.
 /// </summary>
 internal static class SessionTokens
 {
@@ -21,12 +24,14 @@ internal static class SessionTokens
     private const byte GroundedVersion = 2;
 
     /// <summary>The session with its token. The key of a pair of sites takes the place of the master key.</summary>
-    public static Session Seal(MasterKeys masters, Session session, KeyWrap? ofSites = null)
+    public static Session Seal(MasterKeys masters, uint level, Session session, KeyWrap? ofSites = null)
     {
         using var packed = new MemoryStream();
         using (var deflate = new DeflateStream(packed, CompressionLevel.SmallestSize, leaveOpen: true))
             JsonSerializer.Serialize(deflate, session, SessionJson.Default.Session);
-        byte[] plain = packed.ToArray(), key = RandomNumberGenerator.GetBytes(KeyBytes), wrapped = ofSites?.Wrap(key) ?? masters.WrapSecret(key);
+        byte[] plain = packed.ToArray(), key = RandomNumberGenerator.GetBytes(KeyBytes);
+        byte[] wrapped = ofSites?.Wrap(key)
+            ?? masters.Wrap(level < Feature.SessionTokenKey ? KeyPurpose.StoredSecret : KeyPurpose.SessionToken, key);
         byte[] token = new byte[2 + wrapped.Length + NonceBytes + TagBytes + plain.Length];
         (token[0], token[1]) = (VersionOf(session), (byte)wrapped.Length);
         wrapped.CopyTo(token, 2);
@@ -39,17 +44,21 @@ internal static class SessionTokens
     }
 
     /// <summary>The session of a token; null for anything that is no token of this cluster.</summary>
-    public static Session? Open(MasterKeys masters, string text, KeyWrap? ofSites = null)
+    public static Session? Open(MasterKeys masters, uint level, string text, KeyWrap? ofSites = null)
     {
         byte[] token = new byte[text.Length];
         if (!Convert.TryFromBase64String(text, token, out int length) || length < 2
-            || length < 2 + token[1] + NonceBytes + TagBytes)
+            || length < 2 + token[1] + NonceBytes + TagBytes
+            || !KeyWrap.TryKeyIdOf(token.AsSpan(2, token[1]), out ulong keyId))
+            return null;
+        KeyPurpose? purpose = PurposeOf(masters, level, keyId);
+        if (purpose is null && ofSites is null)
             return null;
         ReadOnlySpan<byte> rest = token.AsSpan(2 + token[1], length - 2 - token[1]);
         byte[] plain = new byte[rest.Length - NonceBytes - TagBytes];
         try
         {
-            byte[] key = ofSites is null ? masters.UnwrapSecret(token.AsSpan(2, token[1])) : new byte[KeyBytes];
+            byte[] key = ofSites is null ? masters.Unwrap(purpose!.Value, token.AsSpan(2, token[1])) : new byte[KeyBytes];
             ofSites?.Unwrap(token.AsSpan(2, token[1]), key);
             using var cipher = new AesGcm(key, TagBytes);
             cipher.Decrypt(rest[..NonceBytes], rest[(NonceBytes + TagBytes)..], rest.Slice(NonceBytes, TagBytes), plain);
@@ -67,14 +76,23 @@ internal static class SessionTokens
         Session? session = JsonSerializer.Deserialize(packed.ToArray(), SessionJson.Default.Session);
         if (session is null || token[0] != VersionOf(session))
             return null;
-        ulong? keyId = ofSites is null ? KeyWrap.KeyIdOf(token.AsSpan(2, token[1])) : null;
-        session = session with { Token = text, SecretsKeyId = keyId };
-        return HasLostItsKey(masters, session) ? null : session;
+        return session with { Token = text, WrappingKeyId = ofSites is null ? keyId : null };
     }
 
-    /// <summary>The removal of a master key ends its sessions, because whoever has stolen that key can forge them.</summary>
-    public static bool HasLostItsKey(MasterKeys masters, Session? session)
-        => session?.SecretsKeyId is { } id && !masters.HoldsSecretsKey(id);
+    /// <summary>
+    /// True if the token would no longer open. The removal of a master key ends its sessions, because whoever has stolen that key
+    /// can forge them.
+    /// </summary>
+    public static bool HasLostItsKey(MasterKeys masters, uint level, Session? session)
+        => session?.WrappingKeyId is { } id && PurposeOf(masters, level, id) is null;
+
+    // The new form opens at every level, because another node may have heard of the end of the upgrade first.
+    private static KeyPurpose? PurposeOf(MasterKeys masters, uint level, ulong keyId)
+    {
+        if (masters.Holds(KeyPurpose.SessionToken, keyId))
+            return KeyPurpose.SessionToken;
+        return level < Feature.SessionTokenKey && masters.Holds(KeyPurpose.StoredSecret, keyId) ? KeyPurpose.StoredSecret : null;
+    }
 
     private static byte VersionOf(Session session) => session.Grounds is null ? FirstVersion : GroundedVersion;
 }

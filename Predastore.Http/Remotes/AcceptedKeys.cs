@@ -6,6 +6,7 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Remotes;
 using Predastore.Http.Admin.Replication;
 using Predastore.Http.Requests;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Remotes;
 
@@ -55,8 +56,9 @@ internal sealed class AcceptedKeys(Gate gate)
             Site = request.Site,
             CreatedMs = gate.Time.GetUtcNow().ToUnixTimeMilliseconds(),
         };
-        row.Secret = ByteString.CopyFrom(
-            secret is null ? gate.Masters.WrapAnew(row.Secret.Span) : gate.Masters.WrapSecret(Encoding.UTF8.GetBytes(secret)));
+        row.Secret = ByteString.CopyFrom(secret is null
+            ? gate.Masters.WrapAnew(row.Secret.Span)
+            : gate.Masters.Wrap(KeyPurpose.StoredSecret, Encoding.UTF8.GetBytes(secret)));
         row.AcceptsUntilMs = request.AheadUntil?.ToUnixTimeMilliseconds() ?? row.AcceptsUntilMs;
         if (hasScope)
         {

@@ -57,10 +57,10 @@ internal static class RemoteRows
             request.SessionToken is not { } token
                 || (token.Length is > 0 and <= TokenCharsMax && token.All(character => character is > ' ' and <= '~')),
             $"The session token must be one line of 1 to {TokenCharsMax} ASCII characters, without spaces.");
-        (row.KeyId, row.Secret) = (request.KeyId, WrapSecret(request.Secret, "The secret", masters));
+        (row.KeyId, row.Secret) = (request.KeyId, WrapLine(request.Secret, "The secret", masters));
         row.SessionToken.Clear();
         row.SessionToken.AddRange(Encoding.ASCII.GetBytes(request.SessionToken ?? "").Chunk(KeyWrap.SecretBytesMax)
-            .Select(piece => ByteString.CopyFrom(masters.WrapSecret(piece))));
+            .Select(piece => ByteString.CopyFrom(masters.Wrap(KeyPurpose.StoredSecret, piece))));
     }
 
     /// <summary>
@@ -145,19 +145,19 @@ internal static class RemoteRows
         {
             Address = url.GetLeftPart(UriPartial.Authority),
             Credentials = request.Credentials is { } credentials
-                ? WrapSecret(credentials, "The credentials of the proxy", masters)
+                ? WrapLine(credentials, "The credentials of the proxy", masters)
                 : ByteString.Empty,
             Ca = request.Ca is null ? "" : CertificatesOf(request.Ca),
         };
     }
 
-    private static ByteString WrapSecret(string? secret, string what, MasterKeys masters)
+    private static ByteString WrapLine(string? secret, string what, MasterKeys masters)
     {
         byte[] bytes = Encoding.UTF8.GetBytes(secret ?? "");
         Require(
             bytes.Length is > 0 and <= KeyWrap.SecretBytesMax && !secret!.Any(char.IsControl),
             $"{what} must be one line of 1 to {KeyWrap.SecretBytesMax} bytes.");
-        return ByteString.CopyFrom(masters.WrapSecret(bytes));
+        return ByteString.CopyFrom(masters.Wrap(KeyPurpose.StoredSecret, bytes));
     }
 
     private static bool IsToken(string? text)

@@ -30,6 +30,6 @@ internal sealed class RemoteSecrets(string key, string sessionToken = "", string
             string.Concat(row.SessionToken.Select(Unwrap)),
             row.Proxy is { Credentials.IsEmpty: false } ? Unwrap(row.Proxy.Credentials) : "");
 
-        string Unwrap(ByteString blob) => Encoding.UTF8.GetString(masters.UnwrapSecret(blob.Span));
+        string Unwrap(ByteString blob) => Encoding.UTF8.GetString(masters.Unwrap(KeyPurpose.StoredSecret, blob.Span));
     }
 }

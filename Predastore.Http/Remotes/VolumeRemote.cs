@@ -20,6 +20,8 @@ internal static class VolumeRemote
     public static bool Is(RemoteRow row) => row.Address == Address;
 
     // The state machine and the rotation of the master key expect a wrapped secret in every remote.
-    public static RemoteRow NewRow(MasterKeys masters)
-        => new() { Name = Name, Address = Address, Secret = ByteString.CopyFrom(masters.WrapSecret("none"u8)) };
+    public static RemoteRow NewRow(MasterKeys masters) => new()
+    {
+        Name = Name, Address = Address, Secret = ByteString.CopyFrom(masters.Wrap(KeyPurpose.StoredSecret, "none"u8)),
+    };
 }

@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Replication;
 
@@ -32,7 +33,7 @@ internal sealed class ReplicationCallers(Gate gate)
             : (await gate.Store.QueryAsync(query, http.RequestAborted)).Links?.Keys.FirstOrDefault(key => key.Id == id);
         AccessKey? known = row is null
             ? null
-            : new(id, Encoding.UTF8.GetString(gate.Masters.UnwrapSecret(row.Secret.Span)), Nobody);
+            : new(id, Encoding.UTF8.GetString(gate.Masters.Unwrap(KeyPurpose.StoredSecret, row.Secret.Span)), Nobody);
         try
         {
             AuthResult auth = _authenticator.Authenticate(http.Request.Method, target, http.Request.Headers, caller: known);

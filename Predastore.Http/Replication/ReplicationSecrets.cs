@@ -18,7 +18,8 @@ public static class ReplicationSecrets
         => HMACSHA256.HashData(Unwrap(masters, wrapped), "predastore/1/link-secret"u8);
 
     /// <exception cref="ReplicationException">This node cannot unwrap it.</exception>
-    internal static byte[] Unwrap(MasterKeys masters, ByteString wrapped) => Guard(() => masters.UnwrapSecret(wrapped.Span));
+    internal static byte[] Unwrap(MasterKeys masters, ByteString wrapped)
+        => Guard(() => masters.Unwrap(KeyPurpose.StoredSecret, wrapped.Span));
 
     /// <exception cref="ReplicationException">This node cannot unwrap them.</exception>
     internal static RemoteSecrets Of(MasterKeys masters, RemoteRow remote) => Guard(() => RemoteSecrets.Of(remote, masters));

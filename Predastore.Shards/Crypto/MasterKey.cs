@@ -5,8 +5,8 @@ using System.Text;
 namespace Predastore.Shards.Crypto;
 
 /// <summary>
-/// One master key: wraps bucket keys and account secrets. Immutable and safe from any thread until disposed, which zeroes it.
-/// Nodes use <see cref="MasterKeys"/>, which knows several during a rotation.
+/// One master key: a wrapping key for each <see cref="KeyPurpose"/>. Immutable and safe from any thread until disposed, which
+/// zeroes it. Nodes use <see cref="MasterKeys"/>, which knows several during a rotation.
 /// </summary>
 public sealed class MasterKey : IDisposable
 {
@@ -16,12 +16,11 @@ public sealed class MasterKey : IDisposable
     /// <summary>Size of a fingerprint.</summary>
     public const int FingerprintBytes = 16;
 
-    internal const string BucketKeyPurpose = "predastore/1/bucket-key";
-    internal const string SecretPurpose = "predastore/1/secret";
     private const string FingerprintPurpose = "predastore/1/fingerprint";
     private const string MarkPurpose = "predastore/1/mark";
 
     private readonly SecretBytes _bytes;
+    private readonly KeyWrap _bucketKeys, _storedSecrets, _sessionTokens;
 
     /// <summary>A key from its bytes; see <see cref="MasterKeyFile"/> for the file.</summary>
     /// <exception cref="ArgumentException">Not 32 bytes.</exception>
@@ -29,8 +28,9 @@ public sealed class MasterKey : IDisposable
     {
         if (bytes.Length != SizeBytes) throw new ArgumentException($"A master key has {SizeBytes} bytes.", nameof(bytes));
         _bytes = new SecretBytes(bytes);
-        BucketKeys = new KeyWrap(bytes, BucketKeyPurpose);
-        Secrets = new KeyWrap(bytes, SecretPurpose);
+        _bucketKeys = new KeyWrap(bytes, "predastore/1/bucket-key");
+        _storedSecrets = new KeyWrap(bytes, "predastore/1/secret");
+        _sessionTokens = new KeyWrap(bytes, "predastore/1/session-token");
     }
 
     /// <summary>
@@ -58,23 +58,28 @@ public sealed class MasterKey : IDisposable
     }
 
     /// <summary>Names the key to people and in messages between nodes; says nothing about its bytes. It is the key id of wrapped bucket keys.</summary>
-    public ulong Id => BucketKeys.KeyId;
+    public ulong Id => _bucketKeys.KeyId;
 
-    /// <summary>Key id of wrapped secrets.</summary>
-    public ulong SecretsId => Secrets.KeyId;
+    /// <summary>Key id of stored secrets.</summary>
+    public ulong SecretsId => _storedSecrets.KeyId;
 
     /// <summary>An <see cref="Id"/> as people see and type it: 16 hex digits.</summary>
     public static string NameOf(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
-    internal KeyWrap BucketKeys { get; }
-
-    internal KeyWrap Secrets { get; }
+    internal KeyWrap For(KeyPurpose purpose) => purpose switch
+    {
+        KeyPurpose.BucketKey => _bucketKeys,
+        KeyPurpose.StoredSecret => _storedSecrets,
+        KeyPurpose.SessionToken => _sessionTokens,
+        _ => throw new ArgumentOutOfRangeException(nameof(purpose)),
+    };
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _bytes.Dispose();
-        BucketKeys.Dispose();
-        Secrets.Dispose();
+        _bucketKeys.Dispose();
+        _storedSecrets.Dispose();
+        _sessionTokens.Dispose();
     }
 }

@@ -123,13 +123,13 @@ public sealed class MasterKeys : IDisposable
     }
 
     /// <summary>Wraps a bucket key; 49 bytes, for the bucket row.</summary>
-    public byte[] WrapBucketKey(BucketKey key) => Current.BucketKeys.Wrap(key.Bytes);
+    public byte[] WrapBucketKey(BucketKey key) => Wrap(KeyPurpose.BucketKey, key.Bytes);
 
     /// <summary>Unwraps a bucket key. The caller disposes it.</summary>
     /// <exception cref="KeyUnwrapException">The blob is malformed, of a master key this node has not, or damaged.</exception>
     public BucketKey UnwrapBucketKey(ReadOnlySpan<byte> blob, uint version)
     {
-        byte[] bytes = Unwrap(blob, static k => k.BucketKeys, "bucket key");
+        byte[] bytes = Unwrap(KeyPurpose.BucketKey, blob);
         try
         {
             if (bytes.Length != BucketKey.SizeBytes)
@@ -142,29 +142,42 @@ public sealed class MasterKeys : IDisposable
         }
     }
 
-    /// <summary>Wraps an account secret of 1 to <see cref="KeyWrap.SecretBytesMax"/> bytes.</summary>
-    public byte[] WrapSecret(ReadOnlySpan<byte> secret) => Current.Secrets.Wrap(secret);
+    /// <summary>Wraps 1 to <see cref="KeyWrap.SecretBytesMax"/> bytes for one purpose.</summary>
+    public byte[] Wrap(KeyPurpose purpose, ReadOnlySpan<byte> secret) => Current.For(purpose).Wrap(secret);
 
     /// <summary>
-    /// Unwraps a stored secret, also under a key that was removed since it was read. The caller zeroes it after use.
-    /// What a client presents must also pass <see cref="HoldsSecretsKey"/>.
+    /// Unwraps a blob of one purpose, also under a key that was removed since it was read. The caller zeroes the result.
+    /// What a client presents must also pass <see cref="Holds"/>.
     /// </summary>
-    /// <exception cref="KeyUnwrapException">The blob is malformed, of a master key this node has not, or damaged.</exception>
-    public byte[] UnwrapSecret(ReadOnlySpan<byte> blob) => Unwrap(blob, static k => k.Secrets, "secret");
+    /// <exception cref="KeyUnwrapException">The blob is malformed, damaged, or of another purpose or master key.</exception>
+    public byte[] Unwrap(KeyPurpose purpose, ReadOnlySpan<byte> blob)
+    {
+        ulong id = KeyWrap.KeyIdOf(blob);
+        foreach (MasterKey key in _held.EverHeld)
+        {
+            KeyWrap wrap = key.For(purpose);
+            if (wrap.KeyId != id) continue;
+            using SecretBytes secret = new(KeyWrap.SecretBytesMax);
+            return secret.Span[..wrap.Unwrap(blob, secret.Span)].ToArray();
+        }
+        throw new KeyUnwrapException(KeyUnwrapFailure.UnknownKey,
+            $"A {(purpose == KeyPurpose.BucketKey ? "bucket key" : "secret")} is wrapped under key {MasterKey.NameOf(id)}, "
+            + "which this node does not have: pass its key file as a second --encryption-key-file.");
+    }
 
-    /// <summary>False once the master key that has this <see cref="MasterKey.SecretsId"/> was removed.</summary>
-    public bool HoldsSecretsKey(ulong id) => _held.Keys.Any(key => key.SecretsId == id);
+    /// <summary>True if the key id of a blob belongs to that purpose, and to a master key that has not been removed.</summary>
+    public bool Holds(KeyPurpose purpose, ulong keyId) => _held.Keys.Any(key => key.For(purpose).KeyId == keyId);
 
     /// <summary>A wrapped bucket key or secret as it is under the current key.</summary>
     /// <exception cref="KeyUnwrapException">The blob is malformed, of a master key this node has not, or damaged.</exception>
     public byte[] WrapAnew(ReadOnlySpan<byte> blob)
     {
         ulong id = KeyWrap.KeyIdOf(blob);
-        Func<MasterKey, KeyWrap> purpose = _held.EverHeld.Any(k => k.Id == id) ? static k => k.BucketKeys : static k => k.Secrets;
-        byte[] bytes = Unwrap(blob, purpose, "key or secret");
+        KeyPurpose purpose = _held.EverHeld.Any(k => k.Id == id) ? KeyPurpose.BucketKey : KeyPurpose.StoredSecret;
+        byte[] bytes = Unwrap(purpose, blob);
         try
         {
-            return purpose(Current).Wrap(bytes);
+            return Wrap(purpose, bytes);
         }
         finally
         {
@@ -189,21 +202,6 @@ public sealed class MasterKeys : IDisposable
             foreach (MasterKey key in _held.Keys) key.Dispose();
             _former.ForEach(key => key.Dispose());
         }
-    }
-
-    private byte[] Unwrap(ReadOnlySpan<byte> blob, Func<MasterKey, KeyWrap> purpose, string what)
-    {
-        ulong id = KeyWrap.KeyIdOf(blob);
-        foreach (MasterKey key in _held.EverHeld)
-        {
-            KeyWrap wrap = purpose(key);
-            if (wrap.KeyId != id) continue;
-            using SecretBytes secret = new(KeyWrap.SecretBytesMax);
-            return secret.Span[..wrap.Unwrap(blob, secret.Span)].ToArray();
-        }
-        throw new KeyUnwrapException(KeyUnwrapFailure.UnknownKey,
-            $"A {what} is wrapped under key {MasterKey.NameOf(id)}, which this node does not have: "
-            + "pass its key file as a second --encryption-key-file.");
     }
 
     private sealed record HeldKeys(MasterKey[] Keys, MasterKey Current)

@@ -26,5 +26,5 @@ internal static class LdapProvider
     }
 
     public static string PasswordOf(IdentityRow provider, MasterKeys masters)
-        => provider.Secret.IsEmpty ? "" : Encoding.UTF8.GetString(masters.UnwrapSecret(provider.Secret.Span));
+        => provider.Secret.IsEmpty ? "" : Encoding.UTF8.GetString(masters.Unwrap(KeyPurpose.StoredSecret, provider.Secret.Span));
 }

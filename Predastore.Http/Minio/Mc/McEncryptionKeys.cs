@@ -47,7 +47,7 @@ internal static class McEncryptionKeys
         try
         {
             if (key is not null)
-                Array.Clear(call.Gate.Masters.UnwrapSecret(key.Secret.Span));
+                Array.Clear(call.Gate.Masters.Unwrap(KeyPurpose.StoredSecret, key.Secret.Span));
         }
         catch (KeyUnwrapException error)
         {

@@ -5,6 +5,7 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Minio.Mc;
 
@@ -70,7 +71,8 @@ internal sealed class McEventTargets(AdminActions admin)
             one => one.Key, one => one.Key == "endpoint" ? one.Value + SecretsOf(call, row).Query : one.Value);
 
     private static TargetSecrets SecretsOf(IamCall call, TargetRow row)
-        => TargetSecrets.Parser.ParseFrom(row.Secrets.IsEmpty ? [] : call.Gate.Masters.UnwrapSecret(row.Secrets.Span));
+        => TargetSecrets.Parser.ParseFrom(
+            row.Secrets.IsEmpty ? [] : call.Gate.Masters.Unwrap(KeyPurpose.StoredSecret, row.Secrets.Span));
 
     // A line without a name means all targets of its kind.
     private static async Task<List<TargetRow>> FindAsync(IamCall call, McConfigLine line)

@@ -81,7 +81,8 @@ public sealed class MasterKeySpecs : IDisposable
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "remote-options.log.gz"));
 
-        static ByteString Wrap(MasterKeys keys, string text) => ByteString.CopyFrom(keys.WrapSecret(Bench.Bytes(text).Span));
+        static ByteString Wrap(MasterKeys keys, string text)
+            => ByteString.CopyFrom(keys.Wrap(KeyPurpose.StoredSecret, Bench.Bytes(text).Span));
     }
 
     [Fact]
@@ -91,7 +92,7 @@ public sealed class MasterKeySpecs : IDisposable
         Use();
         WrappedSecret read = Left().Single();
         read.Renewed = ByteString.CopyFrom(_new.WrapAnew(read.Blob.Span));
-        byte[] other = _new.WrapSecret("another"u8);
+        byte[] other = _new.Wrap(KeyPurpose.StoredSecret, "another"u8);
         Identity("AKIA1", other);
         _bench.Execute(new Command { FeatureLevel = 2, WrapAnew = new WrapAnew { Items = { read } } });
         Assert.Equal(other, _bench.Ask(new Query { FindIdentities = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityKey, Id = "AKIA1" } } } })
@@ -155,7 +156,7 @@ public sealed class MasterKeySpecs : IDisposable
         return _bench.Execute(new Command { CreateBucket = new CreateBucket { Name = name, Owner = "me", Key = new WrappedKey { KeyVersion = 1, Blob = ByteString.CopyFrom(keys.WrapBucketKey(key)) } } });
     }
 
-    private CommandResult Identity(string id, MasterKeys keys) => Identity(id, keys.WrapSecret("secret"u8));
+    private CommandResult Identity(string id, MasterKeys keys) => Identity(id, keys.Wrap(KeyPurpose.StoredSecret, "secret"u8));
 
     private CommandResult Identity(string id, byte[] secret) => _bench.Execute(new Command
     {

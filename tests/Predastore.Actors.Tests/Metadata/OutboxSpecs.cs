@@ -109,7 +109,7 @@ public sealed class OutboxSpecs : IDisposable
     public void Secrets_of_a_target_should_follow_a_new_master_key()
     {
         using MasterKeys old = new(new MasterKey(new byte[MasterKey.SizeBytes]));
-        _target.Secrets = ByteString.CopyFrom(old.WrapSecret("a token"u8));
+        _target.Secrets = ByteString.CopyFrom(old.Wrap(KeyPurpose.StoredSecret, "a token"u8));
         Run(new Command { PutTarget = _target });
         var former = new MasterKeyRow { Fingerprint = Bench.Bytes("key"), SecretsId = old.Current.SecretsId };
         Run(new Command { UseMasterKey = new UseMasterKey { Current = former, Next = new MasterKeyRow { Fingerprint = Bench.Bytes("next") } } });

@@ -114,10 +114,11 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
     {
         var find = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityKey, Id = id } } };
         IdentityRow row = Bench.Ask(new Query { FindIdentities = find }).Identities[0];
-        return row.Id.Length == 0 ? null : Encoding.UTF8.GetString(Masters.UnwrapSecret(row.Secret.Span));
+        return row.Id.Length == 0 ? null : Encoding.UTF8.GetString(Masters.Unwrap(KeyPurpose.StoredSecret, row.Secret.Span));
     }
 
-    public ByteString Wrap(string secret) => ByteString.CopyFrom(Masters.WrapSecret(Encoding.UTF8.GetBytes(secret)));
+    public ByteString Wrap(string secret)
+        => ByteString.CopyFrom(Masters.Wrap(KeyPurpose.StoredSecret, Encoding.UTF8.GetBytes(secret)));
 
     /// <summary>One round of the site's job.</summary>
     public async Task RoundAsync()

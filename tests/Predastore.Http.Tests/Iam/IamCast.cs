@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
+using Predastore.Http.Identity;
 using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Wire;
 
@@ -103,4 +104,14 @@ internal static class IamCast
     }
 
     private static string ConditionOf(string condition) => condition.Length > 0 ? $", 'Condition': {{{condition}}}" : "";
+
+    /// <summary>A session as level 2 issues it. Levels 3 to 5 accept those, so it gets a token that still opens.</summary>
+    public static async Task<AccessKey> GroundlessSessionAsync(this IamDoor door, AccessKey caller)
+    {
+        IamReply reply = await door.AtLevelTwoAsync(() => door.SendAsync(caller, "GetSessionToken"));
+        Session session = SessionTokens.Open(door.Door.Gate.Masters, 2, reply["SessionToken"])!;
+        reply.Document.Descendants().Single(element => element.Name.LocalName == "SessionToken").Value =
+            SessionTokens.Seal(door.Door.Gate.Masters, door.Door.Store.FeatureLevel, session).Token;
+        return door.Session(reply);
+    }
 }

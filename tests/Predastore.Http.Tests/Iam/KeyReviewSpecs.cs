@@ -13,7 +13,7 @@ public sealed class KeyReviewSpecs(IamDoor door) : IClassFixture<IamDoor>
     public async Task Removed_account_should_take_its_keys_and_sessions_along()
     {
         (string account, AccessKey key) = await AccountAsync();
-        AccessKey[] callers = [key, await door.AtLevelTwoAsync(() => door.SessionAsync(key, "GetSessionToken")),
+        AccessKey[] callers = [key, await door.GroundlessSessionAsync(key),
             await door.SessionAsync(key, "AssumeRole")];
         Assert.Equal(["200", "200", "200"], await Task.WhenAll(callers.Select(door.ListAsync)));
         await door.AdminInAsync(MainAccount, "DeleteAccount", $"AccountId={account}");

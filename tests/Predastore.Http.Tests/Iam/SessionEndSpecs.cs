@@ -40,7 +40,7 @@ public sealed class SessionEndSpecs(IamDoor door) : IClassFixture<IamDoor>
     [Fact]
     public async Task Sessions_of_a_root_should_be_ended_on_command()
     {
-        AccessKey old = await door.AtLevelTwoAsync(() => door.SessionAsync(WireDoor.Main, "GetSessionToken"));
+        AccessKey old = await door.GroundlessSessionAsync(WireDoor.Main);
         AccessKey[] sessions = [old, .. await ChainAsync(WireDoor.Main)];
         await door.AdminInAsync(MainAccount, "EndSessions", "Root=true");
         await AllAsync(Ended, sessions);

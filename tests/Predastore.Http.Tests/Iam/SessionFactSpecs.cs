@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
+using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
@@ -86,14 +87,14 @@ public sealed class SessionFactSpecs(IamDoor door) : IClassFixture<IamDoor>
         (_, string role) = await door.RoleAsync();
         AccessKey limited = await door.KeyAsync($"PolicyDocument={PolicyOf(Statement("Allow", "s3:GetObject"))}");
         IamReply reply = await door.AtLevelTwoAsync(() => door.DoneAsync("GetSessionToken"));
-        Session session = SessionTokens.Open(door.Door.Gate.Masters, reply["SessionToken"])!;
+        Session session = SessionTokens.Open(door.Door.Gate.Masters, Feature.SessionFacts, reply["SessionToken"])!;
 
         Assert.Equal(1, Convert.FromBase64String(reply["SessionToken"])[0]);
         Assert.Equal(
             ["Id", "Secret", "Account", "Kind", "Principal", "Name", "IssuedMs", "ExpiresMs", "PolicyIds"],
             JsonSerializer.SerializeToElement(session, SessionJson.Default.Session).EnumerateObject()
                 .Select(member => member.Name));
-        Assert.Equal("200", await door.ListAsync(door.Session(reply)));
+        Assert.Equal("200", await door.AtLevelTwoAsync(() => door.ListAsync(door.Session(reply))));
         Assert.Equal("NotImplemented", await door.AtLevelTwoAsync(() => TryAsync(WireDoor.Main, role, Red)));
         Assert.Equal("NotImplemented", await door.AtLevelTwoAsync(() => door.TryAsync(limited, "GetSessionToken")));
         Assert.Equal(2, Convert.FromBase64String((await door.DoneAsync("GetSessionToken"))["SessionToken"])[0]);

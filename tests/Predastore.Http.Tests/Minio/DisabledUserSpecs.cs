@@ -5,6 +5,7 @@ using Predastore.Http.Auth;
 using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Iam;
 using Predastore.Http.Tests.Wire;
+using Predastore.Shards.Crypto;
 using static Predastore.Http.Tests.Iam.IamCast;
 
 namespace Predastore.Http.Tests.Minio;
@@ -79,7 +80,7 @@ public sealed class DisabledUserSpecs(IamDoor iam) : IClassFixture<IamDoor>
         Assert.Contains("needs feature level 4", (await disable.SendAsync()).Body, StringComparison.Ordinal);
 
         door.Store.FeatureLevel = Feature.DisabledUsers;
-        ByteString secret = ByteString.CopyFrom(door.Gate.Masters.WrapSecret("secret"u8));
+        ByteString secret = ByteString.CopyFrom(door.Gate.Masters.Wrap(KeyPurpose.StoredSecret, "secret"u8));
         var standby = new SiteState { ClusterId = ByteString.CopyFromUtf8("dr"), Role = SiteRole.SiteStandby };
         Command[] pairing =
         [

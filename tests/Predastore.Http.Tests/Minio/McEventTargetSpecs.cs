@@ -8,6 +8,7 @@ using Predastore.Http.Minio.Mc;
 using Predastore.Http.Protocol;
 using Predastore.Http.Tests.Events;
 using Predastore.Http.Tests.Wire;
+using Predastore.Shards.Crypto;
 using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Minio;
@@ -31,7 +32,8 @@ public sealed class McEventTargetSpecs : EventDoor
 
         Assert.Equal($"{before}{after}\n", await RunAsync(Get, before.Split(' ')[0]));
         TargetRow row = await RowAsync("a");
-        TargetSecrets secrets = TargetSecrets.Parser.ParseFrom(Door.Gate.Masters.UnwrapSecret(row.Secrets.Span));
+        TargetSecrets secrets = TargetSecrets.Parser.ParseFrom(
+            Door.Gate.Masters.Unwrap(KeyPurpose.StoredSecret, row.Secrets.Span));
         Assert.Equal((address, "u", "p@w"), (row.Address, row.User, secrets.Secret));
         Assert.DoesNotContain("k=1", row.MinioSettings.ToString(), StringComparison.Ordinal);
     }

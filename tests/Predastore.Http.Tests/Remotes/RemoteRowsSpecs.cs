@@ -18,7 +18,7 @@ public sealed class RemoteRowsSpecs
         RemoteRow row = RemoteRows.Read(Sound, Masters);
         Assert.Equal(("https://store.test", "us-east-1"), (row.Address, row.Region));
         Assert.Equal(-1, row.Secret.Span.IndexOf("the secret"u8));
-        Assert.Equal("the secret", Encoding.UTF8.GetString(Masters.UnwrapSecret(row.Secret.Span)));
+        Assert.Equal("the secret", Encoding.UTF8.GetString(Masters.Unwrap(KeyPurpose.StoredSecret, row.Secret.Span)));
     }
 
     [Theory]

@@ -7,6 +7,7 @@ using Predastore.Http.Remotes;
 using Predastore.Http.Replication;
 using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Wire;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Tests.Replication;
 
@@ -52,7 +53,9 @@ public sealed class RemoteAdminSpecs : IAsyncLifetime
         known = (await AskAsync(RemoteActions.Set, new RemoteChange("dr") { Allow = [], Deletes = false })).Remotes[0];
         Assert.Equal((0, false, remote.KeyId), (known.Allow.Count, known.Deletes, known.KeyId));
         RemoteRow row = (await _gateway.Store.QueryAsync(new Query { ListMoves = new ListMoves() }, default)).Moves.Remotes[0];
-        Assert.Equal(remote.Secret, System.Text.Encoding.UTF8.GetString(_gateway.Gate.Masters.UnwrapSecret(row.Secret.Span)));
+        Assert.Equal(
+            remote.Secret,
+            System.Text.Encoding.UTF8.GetString(_gateway.Gate.Masters.Unwrap(KeyPurpose.StoredSecret, row.Secret.Span)));
     }
 
     [Fact]

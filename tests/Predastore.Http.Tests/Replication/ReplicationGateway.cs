@@ -5,6 +5,7 @@ using Predastore.Actors.Replication;
 using Predastore.Http.Auth;
 using Predastore.Http.Replication;
 using Predastore.Http.Tests.Wire;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Tests.Replication;
 
@@ -45,7 +46,8 @@ internal sealed class ReplicationGateway : IAsyncDisposable
         return linked;
     }
 
-    public ByteString Wrap(string secret) => ByteString.CopyFrom(Door.Gate.Masters.WrapSecret(Encoding.UTF8.GetBytes(secret)));
+    public ByteString Wrap(string secret)
+        => ByteString.CopyFrom(Door.Gate.Masters.Wrap(KeyPurpose.StoredSecret, Encoding.UTF8.GetBytes(secret)));
 
     public RemoteRow Remote(AccessKey key, string? address = null) => new()
     {

@@ -6,6 +6,7 @@ using Predastore.Http.Sites;
 using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Replication.S3;
 using Predastore.Http.Tests.Wire;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Tests.Sites;
 
@@ -26,7 +27,7 @@ public sealed class StandbyGatewaySpecs : IAsyncLifetime
             Site = new SiteOptions(new SendingStore((ModelStore)options.Store), () => new Dictionary<string, string>(), ""),
         });
         _bucket = await _door.BucketAsync();
-        ByteString secret = ByteString.CopyFrom(_door.Gate.Masters.WrapSecret("secret"u8));
+        ByteString secret = ByteString.CopyFrom(_door.Gate.Masters.Wrap(KeyPurpose.StoredSecret, "secret"u8));
         await RunAsync(new Command { PutRemote = new() { Name = "main", Address = Other, KeyId = "k", Secret = secret } });
     }
 

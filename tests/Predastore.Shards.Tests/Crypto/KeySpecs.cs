@@ -30,14 +30,15 @@ public sealed class KeySpecs
         using DataKey data = new(Bytes(0));
         Assert.Equal(Golden.Bytes("wrapped-bucket-key-v1.bin"), master.WrapBucketKey(bucket));
         Assert.Equal(Golden.Bytes("wrapped-data-key-v1.bin"), bucket.WrapDataKey(data));
-        Assert.Equal(Golden.Bytes("wrapped-secret-v1.bin"), master.WrapSecret("correct horse"u8));
+        Assert.Equal(Golden.Bytes("wrapped-secret-v1.bin"), master.Wrap(KeyPurpose.StoredSecret, "correct horse"u8));
+        Assert.Equal(Golden.Bytes("wrapped-session-key-v1.bin"), master.Wrap(KeyPurpose.SessionToken, Bytes(0)));
         Assert.Equal(Golden.Bytes("master-fingerprint-v1.bin"), master.Current.Fingerprint(Cluster));
 
         using BucketKey bucketAgain = master.UnwrapBucketKey(Golden.Bytes("wrapped-bucket-key-v1.bin"), 1);
         Assert.Equal(Bytes(0x80), bucketAgain.Bytes);
         using DataKey dataAgain = bucketAgain.UnwrapDataKey(Golden.Bytes("wrapped-data-key-v1.bin"));
         Assert.Equal(Bytes(0), dataAgain.Bytes);
-        Assert.Equal("correct horse"u8, master.UnwrapSecret(Golden.Bytes("wrapped-secret-v1.bin")));
+        Assert.Equal("correct horse"u8, master.Unwrap(KeyPurpose.StoredSecret, Golden.Bytes("wrapped-secret-v1.bin")));
     }
 
     [Fact]
@@ -80,9 +81,22 @@ public sealed class KeySpecs
     public void Purposes_should_not_mix()
     {
         using MasterKeys master = new(new MasterKey(Bytes(3)));
-        byte[] secret = master.WrapSecret(Bytes(9));
-        Assert.Equal(KeyUnwrapFailure.UnknownKey,
-            Assert.Throws<KeyUnwrapException>(() => master.UnwrapBucketKey(secret, 1)).Failure);
+        foreach (KeyPurpose purpose in Enum.GetValues<KeyPurpose>())
+        {
+            byte[] blob = master.Wrap(purpose, Bytes(9));
+            Assert.Equal(Bytes(9), master.Unwrap(purpose, blob));
+            foreach (KeyPurpose other in Enum.GetValues<KeyPurpose>().Except([purpose]))
+            {
+                Assert.False(master.Holds(other, KeyWrap.KeyIdOf(blob)));
+                Assert.Equal(KeyUnwrapFailure.UnknownKey, FailureOf(other, blob));
+
+                // Anybody can change the key id of a blob.
+                Assert.Equal(KeyUnwrapFailure.Damaged, FailureOf(other, [.. master.Wrap(other, Bytes(1))[..9], .. blob[9..]]));
+            }
+        }
+
+        KeyUnwrapFailure FailureOf(KeyPurpose purpose, byte[] blob)
+            => Assert.Throws<KeyUnwrapException>(() => master.Unwrap(purpose, blob)).Failure;
     }
 
     [Fact]
@@ -103,8 +117,8 @@ public sealed class KeySpecs
         Assert.Equal(KeyUnwrapFailure.UnknownKey, Assert.Throws<KeyUnwrapException>(() => after.UnwrapBucketKey(old, 3)).Failure);
         Assert.Equal(between.All[1].Fingerprint(Cluster), before.Current.Fingerprint(Cluster));
         Assert.Equal(renewed, between.WrapAnew(old));
-        byte[] secret = before.WrapSecret("correct horse"u8);
-        Assert.Equal(after.WrapSecret("correct horse"u8), between.WrapAnew(secret));
+        byte[] secret = before.Wrap(KeyPurpose.StoredSecret, "correct horse"u8);
+        Assert.Equal(after.Wrap(KeyPurpose.StoredSecret, "correct horse"u8), between.WrapAnew(secret));
     }
 
     [Fact]
@@ -124,17 +138,18 @@ public sealed class KeySpecs
         using MasterKeys keys = new(new MasterKey(Bytes(1)), new MasterKey(Bytes(2))), one = new(new MasterKey(Bytes(2)));
         using MasterKey second = new(Bytes(2));
         ulong first = keys.Current.Id;
-        byte[] old = keys.WrapSecret("s"u8);
+        byte[] old = keys.Wrap(KeyPurpose.StoredSecret, "s"u8);
         Assert.True(keys.Follow(Cluster, second.Fingerprint(Cluster), new HashSet<ulong> { first }));
         Assert.Contains(MasterKey.NameOf(first), Assert.Throws<MasterKeyException>(() => keys.Renew(one)).Message, StringComparison.Ordinal);
-        Assert.Equal("s"u8, keys.UnwrapSecret(old));
+        Assert.Equal("s"u8, keys.Unwrap(KeyPurpose.StoredSecret, old));
         Assert.True(keys.Follow(Cluster, second.Fingerprint(Cluster), new HashSet<ulong>()));
         keys.Renew(new MasterKeys(new MasterKey(Bytes(3)), new MasterKey(Bytes(2))));
         Assert.Equal(second.Id, keys.Current.Id);
-        Assert.Equal((false, true), (keys.HoldsSecretsKey(KeyWrap.KeyIdOf(old)), keys.HoldsSecretsKey(second.SecretsId)));
+        Assert.False(keys.Holds(KeyPurpose.StoredSecret, KeyWrap.KeyIdOf(old)));
+        Assert.True(keys.Holds(KeyPurpose.StoredSecret, second.SecretsId));
 
         // A cache or a job may have read it before the rotation.
-        Assert.Equal("s"u8, keys.UnwrapSecret(old));
+        Assert.Equal("s"u8, keys.Unwrap(KeyPurpose.StoredSecret, old));
         Assert.True(keys.IsCurrent(keys.WrapAnew(old)));
     }
 

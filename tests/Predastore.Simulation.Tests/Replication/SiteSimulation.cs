@@ -105,7 +105,8 @@ internal sealed class SiteSimulation : TwoClusters
         };
 
     private ByteString Wrapped(SimCluster site, string secret)
-        => ByteString.CopyFrom(_masters[site].WrapSecret(SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(secret))));
+        => ByteString.CopyFrom(
+            _masters[site].Wrap(KeyPurpose.StoredSecret, SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(secret))));
 
     private void Join()
     {
