@@ -61,7 +61,9 @@ internal sealed record ServerLine(AccessLine Common, string BucketOwner)
         Add(Common.RequestId);
         Add(Operation);
         Add(Common.Key is null ? null : PercentCoding.Encode(Common.Key, keepSlash: true));
-        Quote(Request is null ? null : $"{Request.Method} {SecretText.Hide(Request.Target)} {Request.Protocol}");
+        Quote(Request is null
+            ? null
+            : $"{Request.Method} {SecretText.Hide(Request.Target, hidesKeyId: Common.AccessKey is null)} {Request.Protocol}");
         Add(Common.Status.ToString(CultureInfo.InvariantCulture));
         Add(Common.Error);
         Add(Common.Sent == 0 ? null : Common.Sent.ToString(CultureInfo.InvariantCulture));

@@ -307,7 +307,7 @@ internal sealed class RequestPipeline
 
         S3Exception answer = Translate(id, error);
         record?.Error = answer.Error;
-        record?.Trace?.RejectedKey = answer.Details.FirstOrDefault(detail => detail.Key == "AWSAccessKeyId").Value;
+        record?.Trace?.RejectedKey = SecretText.KeyIdOf(answer);
         record?.Status = answer.Error.Status;
         if (LongAnswer.End(http))
         {

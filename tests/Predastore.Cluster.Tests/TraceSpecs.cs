@@ -63,6 +63,8 @@ public sealed class TraceSpecs(SharedCluster shared)
         await ExpectAsync("--denied --bucket denials", "DeleteObjects .* 200 .*\n.*\n  denied: .*Keep", "ListObjects|elsewhere");
         await ExpectAsync("--user root --prefix a", "caller: arn.*:root, access key .*\n  denied: .*Keep", "typo|Objects");
         await ExpectAsync("--key-id typo", "not authenticated, access key typo\n  denied: ", ":root");
+        unknown = shared.Cluster.Client(2, credentials: new BasicAWSCredentials("a-swapped-secret", "key"));
+        await ExpectAsync("--key-id HIDDEN", "not authenticated, access key HIDDEN\n  denied: ", "swapped");
         await ExpectAsync("--operation deleteobjects", "DeleteObjects", " 403 ");
         Assert.Contains(
             "such as GetObject.",

@@ -32,6 +32,16 @@ public sealed partial class ServerLineSpecs
             Write(line));
     }
 
+    [Theory]
+    [InlineData("X-Amz-Credential")]
+    [InlineData("AWSAccessKeyId")]
+    public void Key_id_in_a_url_should_be_hidden_unless_it_has_authenticated_the_request(string name)
+    {
+        var line = new ServerLine(Common, "o") { Operation = "-", Request = new("GET", $"/b/k?{name}=my-secret", "HTTP/1.1") };
+        Assert.Contains($"?{name}=HIDDEN ", Write(line));
+        Assert.Contains("=my-secret ", Write(line with { Common = Common with { AccessKey = "my-secret" } }));
+    }
+
     [Fact]
     public void Deletion_should_have_no_request_of_its_own()
         => Assert.Equal(

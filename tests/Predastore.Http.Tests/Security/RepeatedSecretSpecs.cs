@@ -24,6 +24,17 @@ public sealed class RepeatedSecretSpecs
     }
 
     [Theory]
+    [InlineData(Secret, "HIDDEN")]
+    [InlineData("8letters", "HIDDEN")]
+    [InlineData("typo", "typo")]
+    [InlineData("AKIAIOSFODNN7EXAMPLE", "AKIAIOSFODNN7EXAMPLE")]
+    public void Trace_should_name_an_unknown_key_only_if_it_cannot_be_a_secret(string id, string shown)
+    {
+        Assert.Equal(shown, SecretText.KeyIdOf(S3Error.InvalidAccessKeyId.With("AWSAccessKeyId", id)));
+        Assert.Equal(id, SecretText.KeyIdOf(S3Error.SignatureDoesNotMatch.With("AWSAccessKeyId", id)));
+    }
+
+    [Theory]
     [MemberData(nameof(Cases))]
     public void Wrong_signature_should_not_repeat_a_token_or_key(string way, string name)
     {
