@@ -44,6 +44,7 @@ internal sealed class LdapSession(IdentityRow provider, string lookupPassword, A
                 SessionOptions = { ProtocolVersion = 3, ReferralChasing = ReferralChasingOptions.None },
             };
             _deadline.Token.Register(_tunnel.Abort);
+            Bind("cn=relay", _tunnel.Password);
             Bind(provider.Ldap.BindDn, lookupPassword);
         });
     }
