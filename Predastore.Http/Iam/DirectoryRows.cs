@@ -13,10 +13,11 @@ namespace Predastore.Http.Iam;
 /// </summary>
 internal static class DirectoryRows
 {
-    public const string Replaced = "replaced by another entry with the same DN";
-
     public const string AfterReplacement = "An administrator must run 's3d admin user remove' if it is a new person, "
         + "or 's3d admin ldap sync --accept-new-ids' if it is the same one.";
+
+    public const string AfterGroupLoss = "Remove a deleted group with 's3d admin group remove', and then run "
+        + "'s3d admin ldap sync'. If a group was only created again, run 's3d admin ldap sync --accept-new-ids' instead.";
 
     /// <summary>Why a user's row cannot be written: it must fit into one log entry.</summary>
     public const string TooManyGroups = "The user is in too many groups to store their DNs. Narrow the group filter of LDAP";
@@ -55,9 +56,10 @@ internal static class DirectoryRows
             LdapEntry entry = await LdapWorkers.Administration.RunAsync(provider, call.Gate.Masters, Find, call.Cancel)
                 ?? throw new IamError("NoSuchEntity", 404,
                     $"The LDAP directory has no {Arns.NameOf(kind)} {dnOrLogin} in the configured search. Check its full DN.");
-            return await FindOrAddAsync(call, kind, entry) is { Directory.Revoked: not Replaced } row
-                ? row
-                : throw IamError.Invalid($"The user {entry.Dn} was {Replaced}. {AfterReplacement}");
+            IdentityRow row = await FindOrAddAsync(call, kind, entry);
+            return row.Directory.Revoked != LdapEntry.Replaced ? row : throw IamError.Invalid(
+                $"The {Arns.NameOf(kind)} {entry.Dn} was {LdapEntry.Replaced}. "
+                + (kind == IdentityType.IdentityGroup ? AfterGroupLoss : AfterReplacement));
         }
         catch (LdapStepException error)
         {
@@ -82,17 +84,19 @@ internal static class DirectoryRows
         string dn = Normalized(entry.Dn);
         IdentityRow? row = await FindAsync(call, kind, dn);
 
-        // A person who was moved or renamed keeps their row, because a new one would lack their status and their Denies.
-        if (row is null && IsKnown(entry.Id))
+        // An entry that was moved or renamed keeps its row, because a new one would lack its status and its Denies.
+        if (row is null && entry.HasUuid)
         {
-            row = await DirectoryNames.UsersAsync(call.Gate.Store, call.Account, call.Cancel)
-                .FirstOrDefaultAsync(user => user.Directory.EntryId == entry.Id, call.Cancel);
+            row = await DirectoryNames.ListAsync(call.Gate.Store, call.Account, kind, call.Cancel)
+                .FirstOrDefaultAsync(other => other.Directory.EntryId == entry.Id, call.Cancel);
         }
 
-        // Only an administrator can tell a new person from a rebuilt directory.
-        if (row is not null && IsAnotherPerson(row, entry))
+        // Only an administrator can tell a new entry from a rebuilt directory.
+        if (row is not null && entry.Replaces(row))
         {
-            await UpdateAsync(call, row, new LdapEntry(dn) { Revoked = Replaced });
+            if (kind == IdentityType.IdentityGroup)
+                throw IamError.Invalid($"The group {dn} was {LdapEntry.Replaced}. {AfterGroupLoss}");
+            await UpdateAsync(call, row, new LdapEntry(dn) { Revoked = LdapEntry.Replaced });
             return row;
         }
 
@@ -102,33 +106,66 @@ internal static class DirectoryRows
             row = call.New(kind, "AIDA", DirectoryNames.Of(dn));
             (row.Path, row.Directory) = (DirectoryNames.Path, new DirectoryEntry { Dn = dn });
             if (kind == IdentityType.IdentityGroup)
-                row.Id = DirectoryNames.GroupId(call.Account, dn);
+            {
+                row.Id = await DirectoryNames.GroupIds(call.Account, dn).ToAsyncEnumerable()
+                    .FirstAsync(async (id, _) => await call.FindAsync(kind, [id]) is [], call.Cancel);
+            }
+
             call.Put(row);
         }
 
         if (kind == IdentityType.IdentityUser && (entry.Id.Length > 0 || row.Directory.EntryId.Length == 0))
             await UpdateAsync(call, row, entry);
+
+        // Only the sync gives a stored group its first UUID, after it has checked that no other row has it.
+        if (kind == IdentityType.IdentityGroup && entry.HasUuid && (row.Changed == 0 || row.Directory.EntryId == entry.Id))
+            await UpdateGroupAsync(call, row, entry);
         return row;
     }
 
-    public static bool IsAnotherPerson(IdentityRow user, LdapEntry entry)
-        => IsKnown(user.Directory.EntryId) && IsKnown(entry.Id) && user.Directory.EntryId != entry.Id;
-
     /// <summary>Writes a user's row if it differs from an entry. Revoked keys can work again; revoked sessions cannot.</summary>
-    public static async Task UpdateAsync(IamCall call, IdentityRow user, LdapEntry entry)
+    /// <param name="call">Gets the change.</param>
+    /// <param name="user">The row.</param>
+    /// <param name="entry">What the directory says.</param>
+    /// <param name="groups">Those of the account; null to read them.</param>
+    public static async Task UpdateAsync(IamCall call, IdentityRow user, LdapEntry entry, DirectoryGroups? groups = null)
     {
         DirectoryEntry merged = Merge(user.Directory, entry);
         merged.LoginTaken = DirectoryNames.IsName(merged.Login)
             || (merged.Login.Length > 0 && await call.PeekAsync(IdentityType.IdentityUser, merged.Login) is not null);
-        if (merged.Equals(user.Directory))
+
+        // A revoked user keeps the groups, so that a suspended administrator is still protected as one.
+        string[] stored = [.. user.Groups.Where(DirectoryNames.IsGroupId)];
+        List<(string Dn, string Id)> memberships = [.. user.Directory.Groups.Zip(stored)];
+        if (entry is not { Revoked.Length: > 0, Groups: [] })
+        {
+            DirectoryGroups rows = groups ?? await DirectoryGroups.ReadAsync(call.Gate.Store, call.Account, call.Cancel);
+            Dictionary<string, string> kept = memberships.ToDictionary(one => one.Dn, one => one.Id);
+            memberships = [.. entry.Groups.DistinctBy(group => DistinguishedName.Fold(group.Dn))
+                .OrderBy(group => group.Dn, StringComparer.Ordinal)
+                .Select(group => (group.Dn, group.Id.Length == 0 ? kept[group.Dn] : rows.IdOf(group)))];
+        }
+
+        merged.Groups.AddRange(memberships.Select(one => one.Dn));
+        if (merged.Equals(user.Directory) && memberships.Select(one => one.Id).SequenceEqual(stored))
             return;
         if (merged.Revoked.Length > 0)
             SessionGrounds.End(user, call.NowMs);
         string[] local = [.. user.Groups.Where(id => !DirectoryNames.IsGroupId(id))];
         user.Groups.Clear();
-        user.Groups.AddRange([.. local, .. merged.Groups.Select(dn => DirectoryNames.GroupId(call.Account, dn))]);
+        user.Groups.AddRange([.. local, .. memberships.Select(one => one.Id)]);
         (user.Name, user.Directory) = (DirectoryNames.Of(merged.Dn), merged);
         call.Put(user);
+    }
+
+    /// <summary>Writes a group's row if it differs from an entry. Its id stays, so its members need no change.</summary>
+    public static async Task UpdateGroupAsync(IamCall call, IdentityRow group, LdapEntry entry)
+    {
+        DirectoryEntry merged = Merge(group.Directory, entry);
+        if (merged.Equals(group.Directory) || await call.LevelOfSitesAsync() < Feature.LdapGroupIds)
+            return;
+        (group.Name, group.Directory) = (DirectoryNames.Of(merged.Dn), merged);
+        call.Put(group);
     }
 
     /// <summary>Refuses the name of a new local user if it is the <c>aws:username</c> of a directory user.</summary>
@@ -144,19 +181,10 @@ internal static class DirectoryRows
     {
         Dn = Normalized(entry.Dn),
         Login = entry.Login.Length > 0 ? entry.Login : stored.Login,
-        EntryId = IsKnown(entry.Id) || stored.EntryId.Length == 0 ? entry.Id : stored.EntryId,
+        EntryId = entry.HasUuid || stored.EntryId.Length == 0 ? entry.Id : stored.EntryId,
         Revoked = entry.Revoked,
         HadPolicies = stored.HadPolicies,
-
-        // A revoked user keeps the groups, so that a suspended administrator is still protected as one.
-        Groups =
-        {
-            (entry is { Revoked.Length: > 0, Groups: [] } ? stored.Groups : entry.Groups)
-                .Select(Normalized).DistinctBy(DistinguishedName.Fold).Order(StringComparer.Ordinal),
-        },
     };
-
-    private static bool IsKnown(string entryId) => entryId is not ("" or LdapDirectory.UnknownId);
 
     private static string Normalized(string dn)
         => DistinguishedName.Normalize(dn) ?? throw IamError.Invalid($"{dn} is not a DN like cn=staff,dc=example,dc=org.");

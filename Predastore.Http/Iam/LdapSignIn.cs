@@ -66,8 +66,8 @@ internal sealed class LdapSignIn(Gate gate)
         call.Target = Arns.Of(user);
         List<IdentityRow> groups = await call.FindAsync(IdentityType.IdentityGroup, user.Groups);
         IamError? refusal = null;
-        if (user.Directory.Revoked == DirectoryRows.Replaced)
-            refusal = Refused($"The user {entry.Dn} was {DirectoryRows.Replaced}. {DirectoryRows.AfterReplacement}");
+        if (user.Directory.Revoked == LdapEntry.Replaced)
+            refusal = Refused($"The user {entry.Dn} was {LdapEntry.Replaced}. {DirectoryRows.AfterReplacement}");
         else if (new PrincipalBuilder(groups).IsDisabled(user))
             refusal = Refused($"The user {entry.Dn} is {(entry.Revoked.Length > 0 ? entry.Revoked : "disabled")}.");
         else if (!groups.Append(user).Any(DirectoryRows.HasPolicy))

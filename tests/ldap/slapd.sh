@@ -48,6 +48,7 @@ if [ ! -d data ]; then
 include $root/etc/ldap/schema/core.schema
 include $root/etc/ldap/schema/cosine.schema
 include $root/etc/ldap/schema/inetorgperson.schema
+include $root/etc/ldap/schema/nis.schema
 modulepath $root/usr/lib/ldap
 moduleload back_mdb
 moduleload ppolicy

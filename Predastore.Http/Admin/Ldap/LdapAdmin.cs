@@ -107,7 +107,8 @@ public sealed class LdapAdmin(Gate gate, string account)
         try
         {
             LdapEntry? user = await LdapWorkers.Administration.RunAsync(provider, gate.Masters, Test, cancel, passed.Add);
-            return new LdapTestResult([.. passed.Distinct()], null, null, user?.Dn, user?.Groups ?? []);
+            string[] groups = [.. user?.Groups.Select(group => group.Dn) ?? []];
+            return new LdapTestResult([.. passed.Distinct()], null, null, user?.Dn, groups);
         }
         catch (LdapStepException error)
         {

@@ -8,20 +8,21 @@ using Predastore.Http.Requests;
 namespace Predastore.Http.Admin.Ldap;
 
 /// <summary>
-/// One comparison of all directory users with the directory. It deletes nothing. A user whose lookup fails stays as before, and
-/// does not keep the others from being compared.
+/// One comparison of all directory users and groups with the directory. It deletes nothing. A user whose lookup fails stays as
+/// before, and does not keep the others from being compared.
 /// </summary>
 /// <param name="gate">The services of the node.</param>
 /// <param name="who">The name in the audit trail.</param>
-/// <param name="acceptsNewIds">True to take an entry with a new UUID for the same person.</param>
+/// <param name="acceptsNewIds">True to take an entry with a new UUID for the same person or group.</param>
 internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool acceptsNewIds = false)
 {
-    private const int UsersPerConnection = 100;
+    private const int RowsPerConnection = 100;
 
+    private readonly Dictionary<string, DirectoryGroups> _groups = [];
     private int _checked, _changed;
     private string? _error;
 
-    /// <summary>The users to compare; null for all.</summary>
+    /// <summary>The users to compare; null for all, and the groups.</summary>
     public IReadOnlyList<IdentityRow>? Only { get; init; }
 
     /// <summary>The directory users of all accounts, since an import can name any account.</summary>
@@ -39,7 +40,9 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
             // Without users, too, an outage must show in the status.
             if (provider is not null)
                 await LdapWorkers.Administration.RunAsync(provider, gate.Masters, CheckSearches, cancel);
-            await foreach (IdentityRow[] users in (Only?.ToAsyncEnumerable() ?? UsersAsync(cancel)).Chunk(UsersPerConnection))
+            if (provider is not null && _error is null && Only is null && gate.Store.FeatureLevel >= Feature.LdapGroupIds)
+                await CompareGroupsAsync(provider, cancel);
+            await foreach (IdentityRow[] users in (Only?.ToAsyncEnumerable() ?? UsersAsync(cancel)).Chunk(RowsPerConnection))
             {
                 for (var waiting = new Queue<IdentityRow>(users); waiting.Count > 0;)
                 {
@@ -64,6 +67,26 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
         directory.CheckSearches(needsGroups: false);
         _error ??= directory.GroupFault;
         return true;
+    }
+
+    // A failure must not keep the users from being compared.
+    private async Task CompareGroupsAsync(IdentityRow provider, CancellationToken cancel)
+    {
+        DirectoryGroups groups = await DirectoryGroups.ReadAsync(gate.Store, provider.Ldap.Account, cancel);
+        try
+        {
+            foreach (IdentityRow[] rows in groups.Rows.Chunk(RowsPerConnection))
+            {
+                LdapEntry[] entries = await LdapWorkers.Administration.RunAsync(
+                    provider, gate.Masters, one => Array.ConvertAll(rows, row => groups.Locate(one, row, acceptsNewIds)), cancel);
+                foreach ((IdentityRow row, LdapEntry entry) in rows.Zip(entries))
+                    await WriteAsync(row, entry, cancel);
+            }
+        }
+        catch (Exception error) when (error is LdapStepException or IamError)
+        {
+            _error ??= error.Message.TrimEnd('.');
+        }
     }
 
     private List<(IdentityRow, LdapEntry)> WithoutDirectory(IdentityRow user)
@@ -101,8 +124,8 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
     private async Task RecordAsync(IdentityRow user, LdapEntry entry, CancellationToken cancel)
     {
         _checked++;
-        if (!acceptsNewIds && DirectoryRows.IsAnotherPerson(user, entry))
-            entry = new LdapEntry(user.Directory.Dn) { Revoked = DirectoryRows.Replaced };
+        if (!acceptsNewIds && entry.Replaces(user))
+            entry = new LdapEntry(user.Directory.Dn) { Revoked = LdapEntry.Replaced };
         try
         {
             if (await TryWriteAsync(user, entry, cancel))
@@ -110,8 +133,8 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
             _error ??= $"{DirectoryRows.TooManyGroups} (for {user.Name})";
 
             // As after a failed group search: new groups must not keep a user in one that they have left.
-            IEnumerable<string> kept = user.Directory.Groups.IntersectBy(
-                entry.Groups.Select(DistinguishedName.Fold), DistinguishedName.Fold);
+            IEnumerable<LdapEntry> kept = entry.Groups.IntersectBy(
+                user.Directory.Groups.Select(DistinguishedName.Fold), group => DistinguishedName.Fold(group.Dn));
             if (user.Directory.Revoked.Length == 0)
                 await TryWriteAsync(user, entry with { Groups = [.. kept] }, cancel);
         }
@@ -126,24 +149,38 @@ internal sealed class LdapSync(Gate gate, string who = "LDAP sync", bool accepts
     {
         try
         {
-            object?[] result = await new IamApi(gate).RunAsync(
-                IamCaller.OfStore(user.Account, who), "SyncLdapUser", new Dictionary<string, string>(), UpdateAsync, cancel);
-            _changed += result is [true] ? 1 : 0;
+            if (!_groups.ContainsKey(user.Account))
+                _groups[user.Account] = await DirectoryGroups.ReadAsync(gate.Store, user.Account, cancel);
+            _changed += await WriteAsync(user, entry, cancel) ? 1 : 0;
             return true;
         }
         catch (IamError error) when (error.Code == IamError.LimitExceeded)
         {
             return false;
         }
+    }
+
+    // True if the row has changed.
+    private async Task<bool> WriteAsync(IdentityRow row, LdapEntry entry, CancellationToken cancel)
+    {
+        bool isUser = row.Kind == IdentityType.IdentityUser;
+        return await new IamApi(gate).RunAsync(
+            IamCaller.OfStore(row.Account, who), isUser ? "SyncLdapUser" : "SyncLdapGroup", new Dictionary<string, string>(),
+            UpdateAsync, cancel) is [true];
 
         async Task<object?[]> UpdateAsync(IamCall call)
         {
-            call.Target = $"{Arns.Of(user)} {entry.Revoked}".TrimEnd();
+            call.Target = $"{Arns.Of(row)} {entry.Revoked}".TrimEnd();
 
             // A sign-in may have recorded a newer state meanwhile.
-            if (await call.FindAsync(IdentityType.IdentityUser, [user.Id]) is [var now]
-                && now.Name == user.Name && now.Directory.Equals(user.Directory))
-                await DirectoryRows.UpdateAsync(call, now, entry);
+            if (await call.FindAsync(row.Kind, [row.Id]) is [var now] && now.Name == row.Name
+                && now.Directory.Equals(row.Directory))
+            {
+                await (isUser
+                    ? DirectoryRows.UpdateAsync(call, now, entry, _groups[row.Account])
+                    : DirectoryRows.UpdateGroupAsync(call, now, entry));
+            }
+
             return [call.Change is not null];
         }
     }

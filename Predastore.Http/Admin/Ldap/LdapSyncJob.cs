@@ -13,11 +13,11 @@ namespace Predastore.Http.Admin.Ldap;
 /// </summary>
 public sealed class LdapSyncJob(Gate gate)
 {
-    private const int PollSeconds = 5, RetrySeconds = 30;
+    private const int PollSeconds = 5, RetrySeconds = 30, NamedGroupsMax = 5;
 
     private (long Started, ulong? Configuration, string? Error)? _last;
 
-    /// <summary>The job. It fails while some users cannot be compared.</summary>
+    /// <summary>The job. It fails while some users cannot be compared, or a group with policies has no entry.</summary>
     public Job Job => new("LDAP sync", JobEffects.None, TimeSpan.FromSeconds(PollSeconds), RoundAsync)
     {
         Place = JobPlace.Leader,
@@ -43,6 +43,21 @@ public sealed class LdapSyncJob(Gate gate)
 
         if (_last?.Error is { } error)
             throw new ExpectedFault($"{error}. Users who cannot be checked keep their access.");
+        if (provider is not null)
+            await RequireGroupsAsync(provider.Ldap.Account, round.Cancel);
+    }
+
+    // Nobody would otherwise notice that a Deny has lost its effect.
+    private async Task RequireGroupsAsync(string account, CancellationToken cancel)
+    {
+        List<string> lost = await DirectoryNames.ListAsync(gate.Store, account, IdentityType.IdentityGroup, cancel)
+            .Where(group => group.Directory.Revoked.Length > 0 && (DirectoryRows.HasPolicy(group) || group.Inactive))
+            .Select(group => $"{group.Name} ({group.Directory.Revoked})").ToListAsync(cancel);
+        if (lost.Count > 0)
+        {
+            throw new ExpectedFault($"The directory has no entry for {Plural.Count(lost.Count, "group")} with policies: "
+                + $"{string.Join("; ", lost.Take(NamedGroupsMax))}. {DirectoryRows.AfterGroupLoss}");
+        }
     }
 
     private bool IsDue(IdentityRow? provider, long seconds) => _last is not { } last || last.Configuration != provider?.Changed

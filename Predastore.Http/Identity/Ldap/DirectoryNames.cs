@@ -7,8 +7,8 @@ namespace Predastore.Http.Identity.Ldap;
 
 /// <summary>
 /// The names and ids of directory users and groups. A name is <c>ldap:</c> and the DN. IAM names have no colon, so no local user
-/// can take it. The id of a group follows from its DN, and a user lists it even while the group has no row. So the first policy
-/// of a group reaches all members in the same commit, without the directory.
+/// can take it. The id of a group follows from its first DN, and a user lists it even while the group has no row. So the first
+/// policy of a group reaches all members in the same commit, without the directory.
 /// </summary>
 internal static class DirectoryNames
 {
@@ -26,14 +26,18 @@ internal static class DirectoryNames
 
     public static bool IsGroupId(string id) => id.StartsWith(GroupIdPrefix, StringComparison.Ordinal);
 
-    public static string GroupId(string account, string dn) => GroupIdPrefix
-        + Convert.ToHexString(
-            SHA256.HashData(Encoding.UTF8.GetBytes($"{account}/{DistinguishedName.Fold(dn)}")), 0, GroupIdBytes);
+    /// <summary>A group takes the first of these ids that no earlier group of its DN still has.</summary>
+    public static IEnumerable<string> GroupIds(string account, string dn) => Enumerable.Range(0, int.MaxValue)
+        .Select(earlier => $"{(earlier > 0 ? $"{earlier}:" : "")}{account}/{DistinguishedName.Fold(dn)}")
+        .Select(text => GroupIdPrefix + Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, GroupIdBytes));
 
     public static IAsyncEnumerable<IdentityRow> UsersAsync(IObjectStore store, string account, CancellationToken cancel)
+        => ListAsync(store, account, IdentityType.IdentityUser, cancel);
+
+    public static IAsyncEnumerable<IdentityRow> ListAsync(
+        IObjectStore store, string account, IdentityType kind, CancellationToken cancel)
         => store.ListIdentitiesAsync(
-            new ListIdentities { Account = account, Kind = IdentityType.IdentityUser, Prefix = Prefix, Limit = RowsAtOnce },
-            cancel);
+            new ListIdentities { Account = account, Kind = kind, Prefix = Prefix, Limit = RowsAtOnce }, cancel);
 
     /// <summary>The stored name for <c>ldap:LOGIN</c>, or for <c>ldap:DN</c> in any spelling. Other names stay.</summary>
     /// <exception cref="IamError">Several users have that login name.</exception>
@@ -56,8 +60,9 @@ internal static class DirectoryNames
     {
         if (row.Directory is { } entry && (row.Path != Path || row.Name != Of(entry.Dn)))
             throw Unmodifiable("A user or group of the LDAP directory cannot be renamed.");
-        if (!row.Groups.Where(IsGroupId).ToHashSet()
-            .SetEquals(row.Directory?.Groups.Select(dn => GroupId(row.Account, dn)) ?? []))
+
+        // A user lists one id for each DN, in the same order. No action both adds and removes a group of a directory user.
+        if (row.Groups.Count(IsGroupId) != (row.Directory?.Groups.Count ?? 0))
             throw Unmodifiable("The members of an LDAP group can be changed only in the directory.");
     }
 

@@ -1,4 +1,5 @@
 using System.DirectoryServices.Protocols;
+using System.Formats.Asn1;
 using System.Globalization;
 using System.Text;
 using LdapSettings = Predastore.Actors.Metadata.LdapSettings;
@@ -10,15 +11,15 @@ internal sealed class LdapDirectory(LdapSession session, LdapSettings settings)
 {
     public const string UserSearch = "user search", GroupSearch = "group search";
 
-    /// <summary>The <see cref="LdapEntry.Id"/> of an entry whose UUID the lookup account cannot read.</summary>
-    public const string UnknownId = "unknown";
-
     private const string NoAttributes = "1.1", LockedByAdministrator = "000001010000Z";
     private const long AccountDisabled = 2;
 
+    private static readonly string[] Uuids = ["objectGUID", "entryUUID"];
+
     private readonly string[] _attributes =
     [
-        "entryUUID", "objectGUID", "userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock",
+        .. Uuids, "userAccountControl", "accountExpires", "pwdAccountLockedTime", "pwdStartTime", "pwdEndTime", "shadowExpire",
+        "nsAccountLock",
         .. LdapFilter.LoginAttributes(settings.UserFilter).Select(attribute => attribute.Name).Distinct(),
     ];
 
@@ -50,7 +51,11 @@ internal sealed class LdapDirectory(LdapSession session, LdapSettings settings)
             .ConvertAll(entry => entry.DistinguishedName);
 
     public LdapEntry? FindGroup(string dn) => settings.GroupBases.Any(top => DistinguishedName.IsWithin(dn, top))
-        && session.Read(GroupSearch, dn, NoAttributes) is { } group ? new LdapEntry(DnOf(group)) : null;
+        && session.Read(GroupSearch, dn, Uuids) is { } group ? EntryOf(group) : null;
+
+    public LdapEntry? FindGroupByUuid(string id)
+        => session.Search(GroupSearch, settings.GroupBases, LdapFilter.OfUuid(Convert.FromBase64String(id)), Uuids)
+            .Select(EntryOf).FirstOrDefault(group => group.Id == id);
 
     /// <summary>The state of a user. The entry has no id if the DN is not that of a user.</summary>
     /// <param name="dn">The user.</param>
@@ -63,14 +68,13 @@ internal sealed class LdapDirectory(LdapSession session, LdapSettings settings)
         {
             // This throws if the whole base is missing, as in a directory that is being restored.
             FindDns(dn);
-            return new LdapEntry(dn) { Revoked = "not found in the directory" };
+            return new LdapEntry(dn) { Revoked = LdapEntry.NotFound };
         }
 
         // Policies use the login name, so it is never what the person typed, and never that of somebody else.
         if (LoginsOf(user).FirstOrDefault(IsOwn) is not { } login)
             return new LdapEntry(dn) { Revoked = "not matched by the user filter under a readable, unique login name" };
-        byte[]? id = Values(user, "objectGUID").Concat(Values(user, "entryUUID")).FirstOrDefault();
-        var entry = new LdapEntry(DnOf(user)) { Login = login, Id = id is null ? UnknownId : Convert.ToBase64String(id) };
+        LdapEntry entry = EntryOf(user) with { Login = login };
         if (IsDisabled(user, now))
             return entry with { Revoked = "disabled or expired in the directory" };
         try
@@ -82,10 +86,8 @@ internal sealed class LdapDirectory(LdapSession session, LdapSettings settings)
             // A size limit or a missing base DN must not keep a user in a group that they have left.
             GroupFault ??= $"{error.Message} (for {entry.Dn})";
             string filter = LdapFilter.Fill(settings.GroupFilter, login, user.DistinguishedName);
-            return entry with
-            {
-                Groups = [.. known.Groups.Where(group => !session.Mismatches(GroupSearch, group, filter, NoAttributes))],
-            };
+            IEnumerable<string> kept = known.Groups.Where(group => !session.Mismatches(GroupSearch, group, filter, NoAttributes));
+            return entry with { Groups = [.. kept.Select(group => new LdapEntry(group))] };
         }
 
         bool IsOwn(string name) => FindDns(name) is var found && (found.Count == 1 || name == known?.Login)
@@ -96,8 +98,31 @@ internal sealed class LdapDirectory(LdapSession session, LdapSettings settings)
     private static bool IsDisabled(SearchResultEntry user, DateTimeOffset now)
         => (Number(user, "userAccountControl") & AccountDisabled) != 0
             || (Number(user, "accountExpires") is > 0 and long expires && expires <= now.ToFileTime())
+            || (Number(user, "shadowExpire") is > 0 and long day && day <= (now - DateTimeOffset.UnixEpoch).Days)
+            || Values(user, "pwdStartTime").Any(start => TimeOf(start) > now)
+            || Values(user, "pwdEndTime").Any(end => TimeOf(end) <= now)
             || Texts(user, "pwdAccountLockedTime").Contains(LockedByAdministrator)
             || Texts(user, "nsAccountLock").Contains("true", StringComparer.OrdinalIgnoreCase);
+
+    private static DateTimeOffset TimeOf(byte[] text)
+    {
+        try
+        {
+            byte[] value = [(byte)UniversalTagNumber.GeneralizedTime, (byte)text.Length, .. text];
+            return AsnDecoder.ReadGeneralizedTime(value, AsnEncodingRules.BER, out _);
+        }
+        catch (AsnContentException)
+        {
+            // The directory has checked the syntax, but .NET has no year 0.
+            return DateTimeOffset.MinValue;
+        }
+    }
+
+    private static LdapEntry EntryOf(SearchResultEntry entry) => new(DnOf(entry))
+    {
+        Id = Uuids.SelectMany(name => Values(entry, name)).Select(uuid => Convert.ToBase64String(uuid))
+            .FirstOrDefault(LdapEntry.UnknownId),
+    };
 
     private static long Number(SearchResultEntry entry, string name)
         => long.TryParse(Texts(entry, name).FirstOrDefault(), CultureInfo.InvariantCulture, out long number) ? number : 0;
@@ -119,9 +144,9 @@ internal sealed class LdapDirectory(LdapSession session, LdapSettings settings)
             && value.EndsWith(attribute.Suffix, StringComparison.OrdinalIgnoreCase)
         select value[attribute.Prefix.Length..^attribute.Suffix.Length];
 
-    private List<string> GroupsOf(string login, string dn)
-        => session.Search(GroupSearch, settings.GroupBases, LdapFilter.Fill(settings.GroupFilter, login, dn), NoAttributes)
+    private List<LdapEntry> GroupsOf(string login, string dn)
+        => session.Search(GroupSearch, settings.GroupBases, LdapFilter.Fill(settings.GroupFilter, login, dn), Uuids)
             is { Count: <= LdapSession.EntriesMax } groups
-            ? groups.ConvertAll(DnOf)
+            ? groups.ConvertAll(EntryOf)
             : throw new LdapStepException(GroupSearch, $"more than {LdapSession.EntriesMax} groups match. Narrow the filter");
 }

@@ -31,6 +31,32 @@ public sealed class LdapRowSpecs
     [Fact]
     public void Rows_should_need_their_level_at_the_standby() => Assert.All(Rows, row => Assert.Equal(5u, Setting.Of(row).Level));
 
+    /// <summary>An older standby would match groups by their DN. With <c>GOLDEN_LOGS</c> it writes the golden log.</summary>
+    [Fact]
+    public void Uuid_and_state_of_a_group_should_need_their_level_and_be_kept()
+    {
+        Assert.Equal(
+            [Feature.Ldap, Feature.LdapGroupIds, Feature.LdapGroupIds],
+            new[] { GroupOf("", ""), GroupOf("1", ""), GroupOf("", "gone") }.Select(row => Setting.Of(row).Level));
+        using var bench = new Bench();
+        for (uint level = 2; level <= Feature.LdapGroupIds; level++)
+            bench.Execute(new Command { RaiseLevel = new() { Level = level, Origin = 7 }, FeatureLevel = level });
+
+        bench.Execute(
+            new Command { ChangeIdentities = new() { Puts = { GroupOf("1", "gone") } }, FeatureLevel = Feature.LdapGroupIds });
+
+        var find = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityGroup, Id = "group" } } };
+        Assert.Equal(GroupOf("1", "gone").Directory, bench.Ask(new Query { FindIdentities = find }).Identities[0].Directory);
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+            new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "ldap-group.log.gz"));
+
+        static IdentityRow GroupOf(string uuid, string revoked) => new()
+        {
+            Kind = IdentityType.IdentityGroup, Id = "group", Folded = "ldap:cn=g",
+            Directory = new() { Dn = "cn=g", EntryId = uuid, Revoked = revoked },
+        };
+    }
+
     /// <summary>With <c>GOLDEN_LOGS</c> it writes their golden log.</summary>
     [Fact]
     public void Rows_should_keep_the_configuration_and_what_the_directory_said()

@@ -45,6 +45,27 @@ public sealed class LdapSyncSpecs : SlapdSpecs
     }
 
     [Fact]
+    public async Task Key_should_work_only_while_the_account_is_valid()
+    {
+        AWSCredentials key = await Store.AddKeyAsync("ldap:alice");
+        Ldap.Change(Alice, "add", "objectClass", "shadowAccount");
+        (string Attribute, string Invalid, string Valid)[] times =
+        [
+            ("pwdEndTime", "20200101000000Z", "299901010000+0100"), ("pwdStartTime", "29990101000000.5Z", ForGood),
+            ("shadowExpire", "18262", "-1"), ("shadowExpire", "1", "99999"),
+        ];
+        foreach ((string attribute, string invalid, string valid) in times)
+        {
+            foreach (string value in (string[])[invalid, valid])
+            {
+                Ldap.Change(Alice, "replace", attribute, value);
+                await AdminAsync("ldap sync");
+                Assert.True(await Store.CanWriteAsync(key) == (value == valid), $"{attribute}: {value}");
+            }
+        }
+    }
+
+    [Fact]
     public async Task Failing_directory_should_revoke_nobody_and_delay_no_request()
     {
         AWSCredentials key = await Store.AddKeyAsync("ldap:alice"), other = await Store.AddKeyAsync("ldap:bob");
