@@ -14,7 +14,7 @@ internal sealed class MetadataPhase
         {
             Replica = new NodeReplica(
                 local.Settings, folder, local.Disk, local.Databases, network.Client, network.Service, Listeners.Local,
-                HistoryLimits.From(local.Hocon), network.Topology.Links);
+                HistoryLimits.From(local.Hocon), network.Topology);
             Replica.Machine.Quarantined += why => Log.Quarantined(local.Logger, why);
             local.Machine = Replica.Machine;
         }

@@ -28,6 +28,7 @@ internal sealed class NodeReplica : IDisposable
     private const int MetadataRequestBytesMax = 512 << 10;
 
     private readonly RaftMetrics _raftMetrics;
+    private readonly Topology.ITopology _topology;
     private readonly MetadataSpace _space;
     private readonly MetadataEndpoint _endpoint;
     private readonly ReplicaHealth _health = new(TimeProvider.System);
@@ -37,8 +38,9 @@ internal sealed class NodeReplica : IDisposable
     private readonly ConcurrentDictionary<string, string> _fileSystems = [];
 
     public NodeReplica(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases, ShardClient client, ShardService service,
-        BucketListeners listeners, HistoryLimits history, Topology.DataLinks links)
+        BucketListeners listeners, HistoryLimits history, Topology.ITopology topology)
     {
+        _topology = topology;
         _raftMetrics = new RaftMetrics(settings.Meters);
         _sharedDisk = settings.DiskOfReplica;
         Drive = new ReplicaDrive(
@@ -73,7 +75,7 @@ internal sealed class NodeReplica : IDisposable
             DataPath = folder,
             Machine = Machine,
             Client = client,
-            Links = links,
+            Links = topology.Links,
             MaySplitMessages = () => Machine.ClusterFeatureLevel >= Feature.MessagePieces,
             Disk = disk,
             Databases = _watch,
@@ -284,6 +286,10 @@ internal sealed class NodeReplica : IDisposable
             return RebuildProgress.Refusal;
         if (IsOutOfService)
             return $"the metadata replica of node {Raft.Self.Node} is out of service: {Reason}";
+
+        // Heartbeats may still arrive while what this replica forwards is lost. The caller asks a node that reaches the leader.
+        if (Status.Leader is { } leader && _topology.View.Nodes.GetValueOrDefault(leader) is { IsHeardByOthers: true })
+            return $"node {Raft.Self.Node} gets no response from the leader, node {leader}";
         return IsHeld || Status is { Phase: RaftPhase.Running, Readable: false, Outside: false, Leader: not null }
             ? RequestBook.CatchingUp
             : null;
