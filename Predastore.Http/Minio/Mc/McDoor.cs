@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Text;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
+using Predastore.Actors.Objects;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
@@ -22,8 +23,12 @@ internal sealed class McDoor(
     Gate gate, AdminActions adminActions, CallDispatcher dispatcher, Func<CancellationToken, Task<ClusterStatus>> status)
 {
     private static readonly Dictionary<string, string> NoParameters = [];
+    private static readonly TimeSpan StallMax = TimeSpan.FromSeconds(30);
 
     private readonly IamApi _api = new(gate);
+
+    // Any user may make these calls, and they share one queue for encryption with those of administrators.
+    private readonly Permits _ownKeyCalls = new(2, queuedMax: 256);
 
     public FrozenDictionary<string, McAction> Actions => field ??= McUsers.All.Concat(McPolicies.All).Concat(McKeys.All)
         .Concat(McGroups.All).Concat(McPolicyEntities.All).Concat(McQuotas.All).Concat(McRefusals.All)
@@ -90,6 +95,9 @@ internal sealed class McDoor(
         {
             (McAction action, AccessKey key) = (Actions[route], admitted.Key!);
             RouteAccess access = AccessOf(key, row, facts);
+            using Permits.Lease? turn = access != RouteAccess.OwnKeys ? null
+                : await _ownKeyCalls.QueueAsync(1, StallMax, TimeProvider.System, cancel)
+                    ?? throw S3Error.SlowDown.Because("Too many users are managing their access keys. Retry the request.");
             byte[] body = action.IsBodySealed ? await McCipher.OpenAsync(key.Secret, admitted.Body, cancel) : admitted.Body;
             McCall asked = action.IsBodyRaw ? McCall.Of(target, []) with { Raw = body } : McCall.Of(target, body);
             asked = asked with { IsSelfService = access == RouteAccess.OwnKeys };

@@ -15,6 +15,9 @@ internal sealed record Person(string? Id = null, string Secret = "", string? Tok
         byte[] bytes = Encoding.UTF8.GetBytes(body);
         using var request = new HttpRequestMessage(new HttpMethod(method), path);
         request.Content = bytes.Length > 0 ? new ByteArrayContent(bytes) : null;
+
+        // For this client, the responses of mc's calls are encrypted without the slow Argon2.
+        request.Headers.UserAgent.ParseAdd("madmin-go");
         if (Id is not null)
         {
             new SigV4Signer(Id, Secret, "us-east-1").Sign(

@@ -81,7 +81,7 @@ export default {
     await role('button', 'mine.txt').waitFor();
     await follow('My keys');
     await see(key[0]);
-    assert(await role('button', 'New key').isDisabled());
+    assert(await role('button', 'New key').isEnabled());
     await visit('health');
     await see('Your key may not see this');
   },

@@ -75,9 +75,12 @@ async function arrive(name, start, menu) {
   return openAll('Main', menu);
 }
 
-async function arriveReadOnly(name) {
-  const buttons = await arrive(name, 'Health', [...STORAGE, ...CLUSTER]);
-  assert.deepEqual(buttons.filter(label => !label.startsWith('Copy')), ['Check again', 'Pause', 'Refresh']);
+// A user, unlike a role, also has a page with their own keys.
+async function arriveReadOnly(name, isUser = false) {
+  const buttons = await arrive(name, 'Health', [...STORAGE, ...isUser ? ['My keys'] : [], ...CLUSTER]);
+  const ofKeys = isUser ? ['New key', 'Deactivate', `Delete ${name}`] : [];
+  assert.deepEqual(
+    buttons.filter(label => !label.startsWith('Copy') && !ofKeys.includes(label)), ['Check again', 'Pause', 'Refresh']);
 }
 
 await run({
@@ -106,16 +109,17 @@ await run({
 
   async 'monitoring starts at the health, and can change nothing'() {
     await withKey('monitor');
-    await arriveReadOnly('monitor');
+    await arriveReadOnly('monitor', true);
     await visit('deleted');
     await audit('monitoring');
   },
 
   async 'a policy with one action opens one page'() {
     await withKey('ExplainAccess');
-    await arrive('ExplainAccess', 'Check access', ['Check access']);
+    await arrive('ExplainAccess', 'Check access', ['Check access', 'My keys']);
     await withKey('ListUsers');
-    await arrive('ListUsers', 'Users', ['Users']);
+    await arrive('ListUsers', 'Users', ['Users', 'My keys']);
+    await visit('users');
     assert(await role('button', 'New user').isDisabled());
     assert.equal(await page.locator('main a').count(), 0);
     await audit('one-action');
@@ -123,7 +127,7 @@ await run({
 
   async 'a plain user sees no history'() {
     await withKey('plain');
-    await arrive('plain', 'Buckets', ['Buckets']);
+    await arrive('plain', 'Buckets', ['Buckets', 'My keys']);
     await visit('objects/media');
     await openAll('Bucket', ['Objects', 'Versions']);
   },
