@@ -119,8 +119,8 @@ public sealed class CallDispatcherSpecs : IAsyncLifetime
     public async Task Stream_should_end_when_its_caller_loses_the_permission()
     {
         using HttpClient client = _door.Door.Client();
-        using HttpRequestMessage request =
-            (_door.Door.Call("GET", "/_/admin/backup/metadata") with { Key = Ann }).ToMessage(new Version(1, 1));
+        S3Call call = _door.Door.Call("GET", "/_/admin/backup/metadata") with { Key = Ann, Host = _door.Door.Https.Authority };
+        using HttpRequestMessage request = call.ToMessage(new Version(1, 1));
         Task<HttpResponseMessage> backup = client.SendAsync(request);
         await _streaming.Task.WaitAsync(Timeout);
 
