@@ -16,8 +16,8 @@ internal static class DirectoryRows
     public const string AfterReplacement = "An administrator must run 's3d admin user remove' if it is a new person, "
         + "or 's3d admin ldap sync --accept-new-ids' if it is the same one.";
 
-    public const string AfterGroupLoss = "Remove a deleted group with 's3d admin group remove', and then run "
-        + "'s3d admin ldap sync'. If a group was only created again, run 's3d admin ldap sync --accept-new-ids' instead.";
+    public const string AfterGroupLoss = "Run 's3d admin group remove' and 's3d admin ldap sync', "
+        + "or 's3d admin ldap sync --accept-new-ids' if it was created again.";
 
     /// <summary>Why a user's row cannot be written: it must fit into one log entry.</summary>
     public const string TooManyGroups = "The user is in too many groups to store their DNs. Narrow the group filter of LDAP";

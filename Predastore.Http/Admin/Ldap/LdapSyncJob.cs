@@ -13,7 +13,7 @@ namespace Predastore.Http.Admin.Ldap;
 /// </summary>
 public sealed class LdapSyncJob(Gate gate)
 {
-    private const int PollSeconds = 5, RetrySeconds = 30, NamedGroupsMax = 5;
+    private const int PollSeconds = 5, RetrySeconds = 30;
 
     private (long Started, ulong? Configuration, string? Error)? _last;
 
@@ -56,7 +56,7 @@ public sealed class LdapSyncJob(Gate gate)
         if (lost.Count > 0)
         {
             throw new ExpectedFault($"The directory has no entry for {Plural.Count(lost.Count, "group")} with policies: "
-                + $"{string.Join("; ", lost.Take(NamedGroupsMax))}. {DirectoryRows.AfterGroupLoss}");
+                + $"{lost[0]}{(lost.Count > 1 ? " and more" : "")}. {DirectoryRows.AfterGroupLoss}");
         }
     }
 

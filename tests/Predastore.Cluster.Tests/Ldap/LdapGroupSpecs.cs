@@ -11,7 +11,9 @@ namespace Predastore.Cluster.Tests.Ldap;
 public sealed class LdapGroupSpecs : SlapdSpecs
 {
     private const string Contractors = $"cn=contractors,{Slapd.Groups}", Externals = $"cn=externals,{Slapd.Groups}";
-    private const string Warning = "no entry for 1 group with policies";
+
+    // Without its first words, it would also match the job's last error, which outlasts the warning.
+    private const string Warning = "will be retried: The directory has no entry for 1 group with policies";
 
     [Fact]
     public async Task Policies_should_follow_a_renamed_group_and_never_pass_to_a_new_one()
