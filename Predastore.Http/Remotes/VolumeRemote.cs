@@ -22,6 +22,8 @@ internal static class VolumeRemote
     // The state machine and the rotation of the master key expect a wrapped secret in every remote.
     public static RemoteRow NewRow(MasterKeys masters) => new()
     {
-        Name = Name, Address = Address, Secret = ByteString.CopyFrom(masters.Wrap(KeyPurpose.StoredSecret, "none"u8)),
+        Name = Name,
+        Address = Address,
+        Secret = ByteString.CopyFrom(masters.Wrap(KeyPurpose.StoredSecret, "none"u8)),
     };
 }

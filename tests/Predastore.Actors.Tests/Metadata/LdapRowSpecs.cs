@@ -52,7 +52,9 @@ public sealed class LdapRowSpecs
 
         static IdentityRow GroupOf(string uuid, string revoked) => new()
         {
-            Kind = IdentityType.IdentityGroup, Id = "group", Folded = "ldap:cn=g",
+            Kind = IdentityType.IdentityGroup,
+            Id = "group",
+            Folded = "ldap:cn=g",
             Directory = new() { Dn = "cn=g", EntryId = uuid, Revoked = revoked },
         };
     }

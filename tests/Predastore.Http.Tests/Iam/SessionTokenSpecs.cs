@@ -108,8 +108,12 @@ public sealed class SessionTokenSpecs : IAsyncLifetime
         string account = WireDoor.Main.Account.Id;
         return new Session
         {
-            Id = $"ASIA{IamCast.NewName()}", Secret = "secret", Account = account, Kind = IdentityType.IdentityAccount,
-            Principal = account, IssuedMs = issued.ToUnixTimeMilliseconds(),
+            Id = $"ASIA{IamCast.NewName()}",
+            Secret = "secret",
+            Account = account,
+            Kind = IdentityType.IdentityAccount,
+            Principal = account,
+            IssuedMs = issued.ToUnixTimeMilliseconds(),
             ExpiresMs = issued.AddHours(1).ToUnixTimeMilliseconds(),
         };
     }
