@@ -26,8 +26,16 @@ internal static class SizeOption
         CustomParser = given => ForLimit(Read(name, given, SizeOfRate(given.Tokens[0].Value), ulong.MaxValue)),
     };
 
+    /// <summary>A size per second, or "none" for 0.</summary>
+    public static Option<long> OfRate(string name) => new(name)
+    {
+        CustomParser = given => given.Tokens[0].Value is var text && text == "none"
+            ? 0
+            : (long)Read(name, given, SizeOfRate(text), long.MaxValue),
+    };
+
     /// <summary>The size in a rate: <c>10MB</c> for <c>10MB/s</c>. <c>10Mb/s</c> means bits, and stays invalid.</summary>
-    public static string SizeOfRate(string text) => text is [.., not 'b', '/', 's'] ? text[..^2] : text;
+    private static string SizeOfRate(string text) => text is [.., not 'b', '/', 's'] ? text[..^2] : text;
 
     /// <summary>Version 0.2.0 reads a number up to 10^12 with K, M or G, so larger sizes are rounded down to these.</summary>
     internal static string ForLimit(ulong bytes)

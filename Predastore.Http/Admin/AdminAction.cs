@@ -31,7 +31,7 @@ public sealed class AdminAction
     public async Task<byte[]?> RunAsync(ReadOnlyMemory<byte> body, AdminCaller caller, Func<Stream> open, CancellationToken cancel)
     {
         using ChangeScope? change = Contract.Changes
-            ? ChangeScope.Begin(command => AdminAudit.RowOf(Contract.Name, body, caller, command))
+            ? ChangeScope.Begin(command => AdminAudit.RowOf(Contract.Name, body, caller, command, Contract.AuditName))
             : null;
         try
         {

@@ -46,17 +46,19 @@ public static class AdminAudit
     }
 
     /// <summary>Gives a command of the current change a row with these words. The command and its row are applied together.</summary>
-    internal static Command Named(Command command, string action, string target, string account = "")
+    /// <remarks>Without an action, the row has the name that the contract declares.</remarks>
+    internal static Command Named(Command command, string? action, string target, string account = "")
     {
         AuditRow row = ChangeScope.Current?.Describe(command)
-            ?? throw new InvalidOperationException($"{action} is part of an action whose contract says that it changes nothing.");
-        (row.Action, row.Target, row.Account) = (action, target, account);
+            ?? throw new InvalidOperationException($"{target} is part of an action whose contract says that it changes nothing.");
+        (row.Action, row.Target, row.Account) = (action ?? row.Action, target, account);
         command.Audit = row;
         return command;
     }
 
     /// <summary>The row of a command of a change. It names the action as the audit log does.</summary>
-    internal static AuditRow RowOf(string action, ReadOnlyMemory<byte> body, AdminCaller caller, Command command)
+    internal static AuditRow RowOf(
+        string action, ReadOnlyMemory<byte> body, AdminCaller caller, Command command, string? name = null)
     {
         var call = AuditedCall.OfAdmin(action, changes: true, body);
         return new AuditRow
@@ -65,7 +67,7 @@ public static class AdminAudit
             From = caller.From,
             RequestId = caller.RequestId,
             Account = command.CreateBucket?.Owner ?? "",
-            Action = call.Action,
+            Action = name ?? call.Action,
             Target = $"{call.Target} {SubjectOf(command)}".Trim(),
         };
     }

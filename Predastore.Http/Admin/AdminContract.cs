@@ -13,6 +13,27 @@ namespace Predastore.Http.Admin;
 /// <param name="Description">What it does, for the reference and for <c>--help</c>.</param>
 public abstract record AdminContract(string Name, AdminEffect Effect, string Description)
 {
+    /// <summary>The policy actions that a caller needs, all of them. Without any, only the root key may call it.</summary>
+    public IReadOnlyList<string> Needs { get; init; } = [];
+
+    /// <summary>Every change must say this.</summary>
+    public LockRule? UnderLock { get; init; }
+
+    /// <summary>The action in its audit rows, unless the handler names a step. Default: <c>admin AREA/VERB</c>.</summary>
+    public string? AuditName { get; init; }
+
+    /// <summary>The flags of its command that each set a field of the request.</summary>
+    public IReadOnlyList<AdminFlag> Flags { get; init; } = [];
+
+    /// <summary>Command lines for the help and the CLI reference, without <c>s3d admin</c>.</summary>
+    public IReadOnlyList<string> Examples { get; init; } = [];
+
+    /// <summary>The list in the response that continues if its <c>next</c> is sent back as <c>after</c>.</summary>
+    public string? PagedList { get; init; }
+
+    /// <summary>The JSON form of the request.</summary>
+    public abstract JsonTypeInfo RequestForm { get; }
+
     /// <summary>True if it needs POST, and each of its commands gets a row in the audit.</summary>
     public bool Changes => Effect is AdminEffect.Changes or AdminEffect.Converges;
 
@@ -22,8 +43,9 @@ public abstract record AdminContract(string Name, AdminEffect Effect, string Des
     /// </summary>
     public bool IsStrict { get => field || Changes; init; }
 
-    /// <exception cref="AdminException">The body is not a valid request.</exception>
-    public abstract void Validate(ReadOnlyMemory<byte> body);
+    /// <summary>Returns the request.</summary>
+    /// <exception cref="AdminException">It is not valid.</exception>
+    public abstract object Validate(ReadOnlyMemory<byte> body);
 
     private protected T Read<T>(ReadOnlyMemory<byte> body, JsonTypeInfo<T> form)
     {
@@ -47,6 +69,8 @@ public sealed record AdminContract<TRequest, TAnswer>(
     string Name, AdminEffect Effect, JsonTypeInfo<TRequest> Request, JsonTypeInfo<TAnswer> Answer, string Description)
     : AdminContract(Name, Effect, Description)
 {
+    public override JsonTypeInfo RequestForm => Request;
+
     /// <summary>Throws <see cref="AdminException"/> for a request that its JSON form cannot rule out.</summary>
     public Action<TRequest>? Check { get; init; }
 
@@ -61,10 +85,9 @@ public sealed record AdminContract<TRequest, TAnswer>(
     /// <summary>The same for work that takes <see cref="NoArguments"/>.</summary>
     public AdminAction By(Func<CancellationToken, Task<TAnswer>> run) => By((_, _, cancel) => run(cancel));
 
-    public override void Validate(ReadOnlyMemory<byte> body) => Parse(body);
+    public override object Validate(ReadOnlyMemory<byte> body) => Parse(body)!;
 
-    /// <exception cref="AdminException">The request is not valid.</exception>
-    public TRequest Parse(ReadOnlyMemory<byte> body)
+    private TRequest Parse(ReadOnlyMemory<byte> body)
     {
         TRequest request = Read(body, Request);
         Check?.Invoke(request);
@@ -76,7 +99,9 @@ public sealed record AdminContract<TRequest, TAnswer>(
 public sealed record AdminContract<TRequest>(string Name, AdminEffect Effect, JsonTypeInfo<TRequest> Request, string Description)
     : AdminContract(Name, Effect, Description)
 {
-    public override void Validate(ReadOnlyMemory<byte> body) => Read(body, Request);
+    public override JsonTypeInfo RequestForm => Request;
+
+    public override object Validate(ReadOnlyMemory<byte> body) => Read(body, Request)!;
 
     /// <summary>Says what writes the bytes. Only a failure before the first byte can get a status.</summary>
     public AdminAction By(Func<TRequest, Stream, CancellationToken, Task> write) => new(this, async (body, _, open, cancel) =>

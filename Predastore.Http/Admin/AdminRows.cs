@@ -13,8 +13,12 @@ internal sealed class AdminRows(Gate gate, uint level, string feature)
 {
     public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => GuardAsync(() => gate.Store.QueryAsync(query, cancel), cancel);
 
+    /// <summary>Carries a command out. Its audit row has the name that the contract declares, and this target.</summary>
+    public Task ChangeAsync(Command command, string target, CancellationToken cancel)
+        => ChangeAsync(command, null, target, cancel);
+
     /// <summary>Carries a command out, and gives its row in the audit these words.</summary>
-    public async Task ChangeAsync(Command command, string action, string target, CancellationToken cancel)
+    public async Task ChangeAsync(Command command, string? action, string target, CancellationToken cancel)
     {
         AdminAudit.Named(command, action, target);
         CommandResult result = await GuardAsync(() => gate.Store.ExecuteAsync(command, cancel), cancel);

@@ -12,65 +12,56 @@ public static class AdminRoutes
     /// <summary>Also needed for any change to an identity or policy that has admin permissions.</summary>
     public const string ManageAdministrators = "admin:ManageAdministrators";
 
-    // An action, with its routes of the admin API, its identity actions, and its calls of mc.
+    // An action, with its identity actions and its calls of mc. The routes of the admin API declare their actions themselves.
     private static readonly Row[] Table =
     [
-        new("ServerInfo", Tier.Monitoring, Mc: "GET info", Api: """
-            status, backup/snapshots, backup/status, code/show, events/list, master-key/list, move/status, recovery/status,
-            replica/list, replication/status, rewind/status, upgrade/status, compression/status
-            """),
-        new("StorageInfo", Tier.Monitoring, Api: "storage/list"),
-        new("DataUsageInfo", Tier.Monitoring, Api: "usage/list, usage/noncurrent", Mc: "GET datausageinfo"),
-        new("ServerTrace", Tier.Monitoring, Api: "trace/watch, traffic", Mc: "GET trace"),
+        new("ServerInfo", Tier.Monitoring, Mc: "GET info"),
+        new("StorageInfo", Tier.Monitoring),
+        new("DataUsageInfo", Tier.Monitoring, Mc: "GET datausageinfo"),
+        new("ServerTrace", Tier.Monitoring, Mc: "GET trace"),
         new("GetBucketQuota", Tier.Monitoring, Mc: "GET get-bucket-quota"),
-        new("GetBucketTarget", Tier.Monitoring, Api: "remote/list", Mc: "GET list-remote-targets"),
-        new("SiteReplicationInfo", Tier.Monitoring, Api: "site/status"),
+        new("GetBucketTarget", Tier.Monitoring, Mc: "GET list-remote-targets"),
+        new("SiteReplicationInfo", Tier.Monitoring),
 
-        new("Heal", Tier.Operator, Api: "census, storage/scrub"),
-        new("Decommission", Tier.Operator, Api: "node/remove, storage/drain, storage/remove"),
-        new("ManageDisks", Tier.Operator, Api: "code/set, storage/add, storage/renew, storage/replace"),
-        new("ManageNodes", Tier.Operator,
-            Api: "node/add, node/maintenance, replica/add, replica/promote, replica/remove, replica/replace"),
-        new("ServerUpdate", Tier.Operator, Api: "upgrade/finish"),
-        new("ManageBackups", Tier.Operator, Api: "backup/accept, backup/resume"),
+        new("Heal", Tier.Operator),
+        new("Decommission", Tier.Operator),
+        new("ManageDisks", Tier.Operator),
+        new("ManageNodes", Tier.Operator),
+        new("ServerUpdate", Tier.Operator),
+        new("ManageBackups", Tier.Operator),
 
         // The metadata has all identities, and the names, tags and user metadata of all objects.
-        new("ExportBackup", Api: "backup/cluster-file, backup/data, backup/hold, backup/key, backup/metadata"),
-        new("RestoreBackup", Api: "backup/restore, backup/restore-data"),
-        new("Recover", Api: "recovery/accept-clock, recovery/release-shards, recovery/resume"),
-        new("ConfigUpdate", Mc: "GET get-config-kv, PUT set-config-kv, DELETE del-config-kv", Api: """
-            events/remove, events/resend, events/resume, events/set, events/skip, events/test, events/waiting, settings/set,
-            settings/show
-            """),
-        new("ManageCompression", Api: "compression/cancel, compression/convert, compression/estimate, compression/set"),
-        new("ManageMasterKeys", Api: "master-key/confirm-saved, master-key/distribute, master-key/use"),
+        new("ExportBackup"),
+        new("RestoreBackup"),
+        new("Recover"),
+        new("ConfigUpdate", Mc: "GET get-config-kv, PUT set-config-kv, DELETE del-config-kv"),
+        new("ManageCompression"),
+        new("ManageMasterKeys"),
         new("KMSCreateKey", Identity: "CreateEncryptionKey", Mc: "POST kms/key/create"),
         new("KMSKeyStatus", Mc: "GET kms/key/status"),
         new("KMSListKeys", Identity: "ListEncryptionKeys", Mc: "GET kms/key/list"),
         new("KMSSetKeyStatus", Identity: "SetEncryptionKeyStatus"),
-        new("SetBucketQuota", Api: "quota/set", Mc: "PUT set-bucket-quota"),
+        new("SetBucketQuota", Mc: "PUT set-bucket-quota"),
         new("ManageRateLimits", Identity: "ListRequestLimits, SetAccountLimits, SetBucketLimits, SetUserLimits"),
-        new("GetAuditTrail", Api: "identity/audit"),
-        new("ExplainAccess", Api: "access/explain, public-access/list"),
-        new("ManageBucketAccess", Api: "bucket/policy, public-access/repair, public-access/set", Identity: "SetPublicAccess"),
-        new("GetRewindLog", Api: "rewind/incidents, rewind/log"),
-        new("RewindRestore", Api: "rewind/cancel, rewind/plan, rewind/progress, rewind/restore"),
-        new("ManageRewind", Api: "rewind/limit, rewind/purge, rewind/set"),
-        new("Migrate", Api: "move/cancel, move/cut, move/finish, move/keys, move/limit, move/report, move/slashes, move/start"),
-        new("ImportIAM", Api: "identity/import, move/start", Mc: "PUT import-iam-v2"),
-        new("ImportBucketMetadata", Api: "identity/import, move/start", Mc: "PUT import-bucket-metadata"),
-        new("SetBucketTarget", Api: "remote/remove, remote/set", Mc: "PUT set-remote-target, DELETE remove-remote-target"),
-        new("AcceptReplication", Api: "remote/accept, remote/revoke"),
-        new("ReplicationDiff", Api: "replication/findings"),
-        new("ManageReplication", Api: """
-            replication/pause, replication/remove, replication/resend, replication/resume, replication/share, replication/verify
-            """),
-        new("SiteReplicationAdd", Api: "site/join"),
-        new("SiteReplicationRemove", Api: "site/leave"),
-        new("SiteReplicationOperation", Api: "site/promote, site/rejoin, site/report, site/switch"),
+        new("GetAuditTrail"),
+        new("ExplainAccess"),
+        new("ManageBucketAccess", Identity: "SetPublicAccess"),
+        new("GetRewindLog"),
+        new("RewindRestore"),
+        new("ManageRewind"),
+        new("Migrate"),
+        new("ImportIAM", Mc: "PUT import-iam-v2"),
+        new("ImportBucketMetadata", Mc: "PUT import-bucket-metadata"),
+        new("SetBucketTarget", Mc: "PUT set-remote-target, DELETE remove-remote-target"),
+        new("AcceptReplication"),
+        new("ReplicationDiff"),
+        new("ManageReplication"),
+        new("SiteReplicationAdd"),
+        new("SiteReplicationRemove"),
+        new("SiteReplicationOperation"),
 
-        new("ManageLdap", Api: "ldap/remove, ldap/set, ldap/show, ldap/sync, ldap/test"),
-        new("ManageAdministrators", Api: "ldap/remove, ldap/set", Identity: "DisableAdminPolicy, EnableAdminPolicy"),
+        new("ManageLdap"),
+        new("ManageAdministrators", Identity: "DisableAdminPolicy, EnableAdminPolicy"),
         new("ManageAccounts", Identity: "CreateAccount, DeleteAccount"),
         new("ListUsers", Identity: "GetAccountSummary, ListAccountAliases, ListAccounts, ListAdministrators, ListUsers",
             Mc: "GET list-users"),
@@ -136,8 +127,12 @@ public static class AdminRoutes
     }
 
     /// <summary>The actions of each route.</summary>
-    public static ILookup<string, string> All { get; } = Table
-        .SelectMany(row => row.Routes, (row, route) => (route, row.Action)).ToLookup(one => one.route, one => one.Action);
+    public static ILookup<string, string> All => field ??= OfContracts().Prepend((Route: Status, Action: "admin:ServerInfo"))
+        .Concat(Table.SelectMany(row => row.Routes, (row, route) => (Route: route, row.Action)))
+        .ToLookup(one => one.Route, one => one.Action);
+
+    /// <summary>The contracts are in a higher layer, which passes their permissions in when the assembly is loaded.</summary>
+    internal static Func<IEnumerable<(string Route, string Action)>> OfContracts { private get; set; } = null!;
 
     /// <summary>Routes that <c>rewind:Restore</c> also opens. Their handlers check the bucket.</summary>
     public static IReadOnlyList<string> OfTeams { get; } =
@@ -177,11 +172,11 @@ public static class AdminRoutes
     /// <summary>The route of a call of mc, such as <c>PUT add-user</c>.</summary>
     public static string OfMc(string call) => $"mc {call}";
 
-    private sealed record Row(string Name, Tier From = Tier.Administrator, string Api = "", string Identity = "", string Mc = "")
+    private sealed record Row(string Name, Tier From = Tier.Administrator, string Identity = "", string Mc = "")
     {
         public string Action => ScopedActions.Admin + Name;
 
-        public IEnumerable<string> Routes => [.. Split(Api), .. Split(Identity).Select(OfIdentity), .. Split(Mc).Select(OfMc)];
+        public IEnumerable<string> Routes => [.. Split(Identity).Select(OfIdentity), .. Split(Mc).Select(OfMc)];
 
         private static string[] Split(string list)
             => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);

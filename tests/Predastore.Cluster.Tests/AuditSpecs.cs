@@ -11,63 +11,11 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests;
 
 /// <summary>
-/// Walks the admin actions of a real node: each one that changes something is run here, and must leave a row in the audit.
+/// Runs the admin changes that one real cluster allows, and looks for their rows. <c>AdminContractSpecs</c> covers all actions.
 /// </summary>
 public sealed class AuditSpecs(ITestOutputHelper output)
 {
     private const string Bucket = "audited";
-
-    private static readonly string[] Elsewhere =
-    [
-        // It sends an event, and changes nothing.
-        "events/test",
-
-        // KeyRotationSpecs looks for its rows.
-        "master-key/distribute",
-
-        // ServerGrowthSpecs looks for their rows.
-        "settings/set", "master-key/confirm-saved",
-
-        // RewindRestoreSpecs and RewindAdminSpecs look for their rows.
-        "rewind/set", "rewind/limit", "rewind/restore", "rewind/cancel", "rewind/purge",
-
-        // ServerConversionSpecs looks for their rows.
-        "compression/convert", "compression/cancel",
-
-        // They need a directory. LdapSignInSpecs looks for their rows.
-        "ldap/set", "ldap/remove", "ldap/sync",
-
-        // It needs a schedule. BackupScheduleSpecs looks for this row.
-        "backup/accept",
-
-        // They need a backup or a restore. RepositorySpecs looks for these rows.
-        "backup/restore", "backup/resume", "events/resume",
-
-        // They need a restore or a wrong clock. QuietRestoreSpecs and ClockJumpSpecs look for their rows.
-        "recovery/resume", "recovery/release-shards", "recovery/accept-clock",
-
-        // A new cluster has nothing to finish. GoldenClusterSpecs looks for this row.
-        "upgrade/finish",
-
-        // It needs a disk that has failed. HotDiskSpecs looks for this row.
-        "storage/renew",
-
-        // It is made of the steps of add, remove and promote.
-        "replica/replace",
-
-        // The ring lets go of a disk only after every session has reported. Its command gets its row like that of storage/drain.
-        "storage/remove",
-
-        // They need another store. MigrationGuideSpecs looks for their rows.
-        "move/start", "move/limit", "move/cut", "move/finish", "move/cancel", "remote/set", "remote/remove",
-
-        // They need a destination. ReplicationAdminSpecs looks for their rows.
-        "replication/verify", "replication/pause", "replication/resume", "replication/resend", "replication/remove",
-        "replication/share",
-
-        // They need a second cluster. FailoverSpecs looks for their rows.
-        "site/join", "site/switch", "site/promote", "site/rejoin", "site/leave",
-    ];
 
     [Fact]
     public async Task Every_admin_action_that_changes_something_should_leave_a_row()
@@ -80,7 +28,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
             await new ClusterAdmin(cluster).UsageAsync();
             Assert.True((await new ClusterAdmin(cluster).CompressionAsync()).OnByDefault);
             (string Action, string Row, Func<Task> Run)[] steps = [.. Settings(cluster, admin), .. Members(cluster, admin)];
-            Assert.Empty((await ChangingActionsAsync(cluster)).Except(steps.Select(step => step.Action)).Except(Elsewhere));
+            Assert.Equal(AdminContracts.All.Select(contract => contract.Name), await ServedActionsAsync(cluster));
 
             foreach (string unknown in (string[])["disk scrub --id 1 99", "disk drain --id 1 99", "node remove --node 99"])
             {
@@ -202,27 +150,13 @@ public sealed class AuditSpecs(ITestOutputHelper output)
     internal static StatusTarget TargetOf(S3Cluster cluster)
         => StatusTarget.Resolve(ClusterFile.Load(cluster.Files.ConfigFile), null, cluster.Files.CaFile, _ => null);
 
-    // A node names its actions when it is asked for an unknown one, and says which methods each one takes.
-    internal static async Task<string[]> ChangingActionsAsync(S3Cluster cluster)
+    // A node names its actions when it is asked for an unknown one.
+    private static async Task<string[]> ServedActionsAsync(S3Cluster cluster)
     {
-        HttpClient http = cluster.Http();
-        string[] all = (await RefusalAsync("none")).Split(": ")[^1].TrimEnd('.').Split(", ");
-        IEnumerable<AdminContract> declared = typeof(AdminContract).Assembly.GetExportedTypes().SelectMany(type => type.GetFields())
-            .Where(member => member.IsStatic && member.FieldType.IsAssignableTo(typeof(AdminContract)))
-            .Select(member => (AdminContract)member.GetValue(null)!);
-        Assert.Equal(declared.Select(contract => contract.Name).Order(StringComparer.Ordinal), all);
-        string[] refusals = await Task.WhenAll(all.Select(RefusalAsync));
-        string[] changing = [.. all.Where((_, at) => refusals[at].EndsWith("with POST.", StringComparison.Ordinal))];
-        Assert.Contains("storage/drain", changing);
-        return changing;
-
-        async Task<string> RefusalAsync(string action)
-        {
-            using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(cluster.Endpoint(1), "/_/admin/" + action));
-            RequestSigner.Sign(request, ClusterFolder.AccessKeyId, ClusterFolder.SecretAccessKey, ClusterFolder.Region,
-                DateTimeOffset.UtcNow, []);
-            using HttpResponseMessage response = await http.SendAsync(request);
-            return AdminClient.MessageOf(await response.Content.ReadAsByteArrayAsync())!;
-        }
+        using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(cluster.Endpoint(1), "/_/admin/none"));
+        RequestSigner.Sign(request, ClusterFolder.AccessKeyId, ClusterFolder.SecretAccessKey, ClusterFolder.Region,
+            DateTimeOffset.UtcNow, []);
+        using HttpResponseMessage response = await cluster.Http().SendAsync(request);
+        return AdminClient.MessageOf(await response.Content.ReadAsByteArrayAsync())!.Split(": ")[^1].TrimEnd('.').Split(", ");
     }
 }

@@ -9,21 +9,24 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary>Creates an admin command that calls several actions, for example to confirm or to poll.</summary>
 internal static class AdminDialog
 {
-    public delegate Task Work(StatusTarget cluster, bool isJson, ParseResult flags, CancellationToken cancel);
+    public delegate Task Work<TRequest>(
+        StatusTarget cluster, bool isJson, TRequest request, ParseResult flags, CancellationToken cancel);
 
-    public static Command Command(CommandContext context, string name, AdminContract action, Option[] options, Work run)
+    /// <summary>It has the flags that the contract declares, and these options.</summary>
+    public static Command Command<TRequest, TAnswer>(
+        CommandContext context, string name, AdminContract<TRequest, TAnswer> action, Option[] options, Work<TRequest> run)
     {
         Option<bool> json = CommonOptions.Json();
         var command = new Command(name, action.Description);
-        foreach (Option option in options)
+        var declared = new RequestOptions(action, context.Time);
+        foreach (Option option in declared.Options.Concat(options))
             command.Options.Add(option);
-
         var target = new TargetOptions();
         target.AddTo(command);
         command.Options.Add(json);
         command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
         {
-            await run(target.Read(flags, context), flags.GetValue(json), flags, cancel);
+            await run(target.Read(flags, context), flags.GetValue(json), declared.Read<TRequest>(flags), flags, cancel);
             return ExitCode.Ok;
         }));
         return command;

@@ -23,11 +23,17 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
     /// <summary>For <c>--help</c>, if the description of the action does not fit.</summary>
     public string Description { get; init; } = Action.Description;
 
-    /// <summary>The flags of this verb beside those that every verb has.</summary>
+    /// <summary>The declared flags, if this verb has only some of them.</summary>
+    public IEnumerable<AdminFlag> Flags { get; init; } = Action.Flags;
+
+    /// <summary>Options that do not simply set a field of the request.</summary>
     public IReadOnlyList<Option> Options { get; init; } = [];
 
-    /// <summary>Makes the request from the flags; a <see cref="StartupException"/> names the flag that is wrong.</summary>
-    public required Func<ParseResult, TRequest> Read { get; init; }
+    /// <summary>Checks or completes the request. A <see cref="StartupException"/> names the wrong flag.</summary>
+    public Func<ParseResult, TRequest, TRequest> Adjust { get; init; } = (_, request) => request;
+
+    /// <summary>Makes the whole request from <see cref="Options"/> instead.</summary>
+    public Func<ParseResult, TRequest>? Read { get; init; }
 
     /// <summary>Asks for confirmation before the request is sent, and throws without it.</summary>
     public Func<ParseResult, CancellationToken, Task> Confirm { get; init; } = (_, _) => Task.CompletedTask;
@@ -56,7 +62,8 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
     public Command Create(CommandContext context)
     {
         var command = new Command(Verb, Description);
-        foreach (Option option in Options)
+        var declared = new RequestOptions(Action, context.Time, Flags);
+        foreach (Option option in declared.Options.Concat(Options))
             command.Options.Add(option);
         var target = new TargetOptions();
         Option<bool> json = CommonOptions.Json();
@@ -73,13 +80,14 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
         {
             var client = new AdminClient(context.Time);
             StatusTarget whom = target.Read(result, context);
-            TRequest request = Read(result);
+            TRequest request = Read is null ? Adjust(result, declared.Read<TRequest>(result)) : Read(result);
             await Confirm(result, cancel);
             long started = context.Time.GetTimestamp();
             Task<TAnswer> AskAsync(TRequest one) => client.RunAsync(whom, Action, one, Timeout, cancel);
             var calls = new AdminCalls(context, whom, result.GetValue(json) ? context.Error : context.Out, cancel);
             TAnswer answer = await (Run?.Invoke(calls, result, request) ?? InSteps?.Invoke(AskAsync, request, cancel)
                 ?? AskAsync(request));
+            answer = await Action.CompleteAsync(answer, request, AskAsync);
             while (IsUnderWay is not null && IsUnderWay(answer)
                 && context.Time.GetElapsedTime(started).TotalSeconds < result.GetValue(timeout))
             {
@@ -96,5 +104,17 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
             return IsUnderWay is not null && IsUnderWay(answer) ? ExitCode.Refused : Exit(answer);
         }));
         return command;
+    }
+}
+
+internal static class AdminVerbs
+{
+    /// <summary>The command of an action, as its contract declares it, with what <paramref name="more"/> changes.</summary>
+    public static Command Verb<TRequest, TAnswer>(
+        this CommandContext context, AdminContract<TRequest, TAnswer> action, Action<IAnsiConsole, TAnswer> show,
+        Func<AdminVerb<TRequest, TAnswer>, AdminVerb<TRequest, TAnswer>>? more = null)
+    {
+        var verb = new AdminVerb<TRequest, TAnswer>(action) { Show = show };
+        return (more?.Invoke(verb) ?? verb).Create(context);
     }
 }

@@ -38,7 +38,6 @@ internal sealed class BackupScheduleCommand
         Verb = "schedule",
         Description = "Schedule backups, or replace the whole schedule. No node restarts.",
         Options = [.. _keys.Select(one => one.Option), _off, _proof.Directory, _proof.KeyFiles],
-        Read = _ => new NoArguments(),
         Run = (calls, result, _) => RunAsync(calls, result),
         Show = ScheduleCommands.Show,
         Exit = schedule => schedule is { LastFault: null, State: not BackupSchedule.Paused } ? ExitCode.Ok : ExitCode.Failed,

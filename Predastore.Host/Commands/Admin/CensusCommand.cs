@@ -17,21 +17,14 @@ internal static class CensusCommand
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
-    public static Command Create(CommandContext context)
+    public static Command Create(CommandContext context) => context.Verb(CensusActions.Count, Show, verb => verb with
     {
-        Option<uint> from = new("--from") { Description = "Start at this partition, to resume an interrupted check.", HelpName = "N" };
-        return new AdminVerb<CensusStep, CensusResult>(CensusActions.Count)
-        {
-            Verb = "fsck",
-            Description = $"{CensusActions.Count.Description} The exit code is 1 unless disks and metadata match exactly.",
-            Timeout = Timeout,
-            Options = [from],
-            Read = result => new CensusStep(result.GetValue(from)),
-            InSteps = (ask, first, cancel) => CountAsync(ask, first, context, cancel),
-            Show = Show,
-            Exit = census => census.Exact ? ExitCode.Ok : ExitCode.Failed,
-        }.Create(context);
-    }
+        Verb = "fsck",
+        Description = $"{verb.Description} The exit code is 1 unless disks and metadata match exactly.",
+        Timeout = Timeout,
+        InSteps = (ask, first, cancel) => CountAsync(ask, new CensusStep(first.From ?? 0), context, cancel),
+        Exit = census => census.Exact ? ExitCode.Ok : ExitCode.Failed,
+    });
 
     // A node that ends costs only the step that it was counting.
     internal static async Task<CensusResult> CountAsync(

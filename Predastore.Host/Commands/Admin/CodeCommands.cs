@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Predastore.Host.Client;
 using Predastore.Host.Terminal;
-using Predastore.Http.Admin;
 using Predastore.Http.Admin.Codes;
 using Predastore.Shards;
 using Spectre.Console;
@@ -14,27 +13,14 @@ internal static class CodeCommands
     public static Command Create(CommandContext context)
         => new("erasure", "Show or change the erasure coding scheme (data and parity shards per object).")
     {
-        new AdminVerb<NoArguments, CodeState>(CodeActions.Show) { Read = _ => new NoArguments(), Show = Show }.Create(context),
-        Set().Create(context),
-    };
-
-    private static AdminVerb<CodeChange, CodeState> Set()
-    {
-        Option<int> data = new("--data") { Description = "Data shards per object.", HelpName = "K", Required = true };
-        Option<int> parity = new("--parity") { Description = "Parity shards per object.", HelpName = "M", Required = true };
-        Option<bool> fewer = CommonOptions.AllowReducedRedundancy("Change the scheme even if it tolerates fewer failures.");
-        return new(CodeActions.Set)
+        context.Verb(CodeActions.Show, Show),
+        context.Verb(CodeActions.Set, (console, code) =>
         {
-            Options = [data, parity, fewer],
-            Read = result => new CodeChange(result.GetValue(data), result.GetValue(parity), result.GetValue(fewer)),
-            Show = (console, code) =>
-            {
-                Show(console, code);
-                console.WriteLine("Older metadata-only backups become useless, because re-encoding replaces the shards that "
-                    + "they refer to. Take a new backup when all objects are re-encoded.");
-            },
-        };
-    }
+            Show(console, code);
+            console.WriteLine("Older metadata-only backups become useless, because re-encoding replaces the shards that "
+                + "they refer to. Take a new backup when all objects are re-encoded.");
+        }),
+    };
 
     private static void Show(IAnsiConsole console, CodeState code)
     {

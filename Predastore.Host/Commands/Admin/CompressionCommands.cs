@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Predastore.Actors.Maintenance;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Setup;
@@ -21,53 +20,24 @@ internal static class CompressionCommands
     public static Command Create(CommandContext context)
         => new("compression", "Turn compression on or off, and compress existing objects.")
     {
-        WithoutOptions(CompressionActions.Status).Create(context),
-        Set().Create(context),
-        Estimate().Create(context),
+        context.Verb(CompressionActions.Status, Show),
+        context.Verb(CompressionActions.Set, (console, status) =>
+        {
+            Show(console, status);
+            console.WriteLine("Existing objects stay as they are until you run 's3d admin compression convert'.");
+            console.WriteLine("A standby site gets the settings of buckets, but has its own default.");
+        }),
+        context.Verb(CompressionActions.Estimate, (console, estimate) => console.WriteLine(CompressionLines.Of(estimate))),
         Convert().Create(context),
-        WithoutOptions(CompressionActions.Cancel).Create(context),
+        context.Verb(CompressionActions.Cancel, Show),
     };
-
-    private static AdminVerb<NoArguments, CompressionStatus> WithoutOptions(AdminContract<NoArguments, CompressionStatus> action)
-        => new(action) { Read = _ => new NoArguments(), Show = Show };
-
-    private static AdminVerb<CompressionChange, CompressionStatus> Set()
-    {
-        Option<string> bucket = Bucket("the store's default");
-        Option<string> mode = new("--mode") { Description = "With default, a bucket follows the store.", Required = true };
-        mode.AcceptOnlyFromAmong("on", "off", "default");
-        return new(CompressionActions.Set)
-        {
-            Options = [mode, bucket],
-            Read = flags => new CompressionChange(flags.GetRequiredValue(mode), flags.GetValue(bucket)),
-            Show = (console, status) =>
-            {
-                Show(console, status);
-                console.WriteLine("Existing objects stay as they are until you run 's3d admin compression convert'.");
-                console.WriteLine("A standby site gets the settings of buckets, but has its own default.");
-            },
-        };
-    }
-
-    private static AdminVerb<ConversionRequest, ConversionEstimate> Estimate()
-    {
-        Option<string> bucket = Bucket();
-        return new(CompressionActions.Estimate)
-        {
-            Options = [bucket],
-            Read = flags => new ConversionRequest(flags.GetValue(bucket)),
-            Show = (console, estimate) => console.WriteLine(CompressionLines.Of(estimate)),
-        };
-    }
 
     private static AdminVerb<ConversionRequest, CompressionStatus> Convert()
     {
-        Option<string> bucket = Bucket();
         Option<bool> yes = CommonOptions.Yes(), noWait = CommonOptions.Switch("--no-wait", "Return once it has started.");
         return new(CompressionActions.Convert)
         {
-            Options = [bucket, noWait, yes],
-            Read = flags => new ConversionRequest(flags.GetValue(bucket)),
+            Options = [noWait, yes],
             Run = async (calls, flags, request) =>
             {
                 calls.Progress.WriteLine(CompressionLines.Of(await calls.RunAsync(CompressionActions.Estimate, request)));
@@ -97,9 +67,6 @@ internal static class CompressionCommands
 
         return status;
     }
-
-    private static Option<string> Bucket(string otherwise = "all buckets that have compression on")
-        => new("--bucket") { Description = $"One bucket, instead of {otherwise}.", HelpName = "BUCKET" };
 
     private static void Show(IAnsiConsole console, CompressionStatus status)
     {

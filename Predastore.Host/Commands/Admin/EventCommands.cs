@@ -1,9 +1,6 @@
 using System.CommandLine;
-using Predastore.Host.Config;
 using Predastore.Host.Terminal;
-using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
-using Predastore.Shards;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
@@ -12,49 +9,19 @@ namespace Predastore.Host.Commands.Admin;
 internal static class EventCommands
 {
     public static Command Create(CommandContext context)
-    {
-        Option<string> name = new("--name") { Description = "The name of the target.", HelpName = "NAME", Required = true };
-        Option<bool> force = new("--force") { Description = "Remove the target even if buckets use it, and drop its queued events." };
-        Option<int> limit = new("--limit") { Description = "How many events to show, up to 1,000.", HelpName = "N", DefaultValueFactory = _ => 20 };
-        Option<string> since = new("--since") { Description = "Also resend the events that were delivered since this time: an age such as 90m or 2h, or a time such as 2027-01-31T12:00Z.", HelpName = "WHEN" };
-        Option<ulong> through = new("--through") { Description = "The number of the last event to drop, as shown by 'events waiting'.", HelpName = "N", Required = true };
-        Option<string> only = new("--name") { Description = "Resume only this target.", HelpName = "NAME" };
-        return new("events", "Manage the targets of bucket event notifications, and their queues.")
+        => new("events", "Manage the targets of bucket event notifications, and their queues.")
         {
-            new AdminVerb<NoArguments, TargetList>(EventActions.List) { Read = _ => new NoArguments(), Show = ShowTargets }
-                .Create(context),
-            EventTargetCommand.Create(context, name),
-            Change(EventActions.Remove, force),
-            Change(EventActions.Test),
-            Verb(EventActions.Waiting, ShowWaiting, name, limit),
-            Change(EventActions.Resend, since),
-            Change(EventActions.Skip, through),
-            new AdminVerb<EventRequest, EventAnswer>(EventActions.Resume)
-            {
-                Options = [only], Read = flags => new EventRequest(flags.GetValue(only)), Show = (console, answer) => console.WriteLine(answer.Message),
-            }.Create(context),
+            context.Verb(EventActions.List, ShowTargets),
+            context.Verb(EventActions.Set, Show),
+            context.Verb(EventActions.Remove, Show),
+            context.Verb(EventActions.Test, Show),
+            context.Verb(EventActions.Waiting, ShowWaiting),
+            context.Verb(EventActions.Resend, Show),
+            context.Verb(EventActions.Skip, Show),
+            context.Verb(EventActions.Resume, Show),
         };
 
-        Command Change(AdminContract<EventRequest, EventAnswer> action, params Option[] more)
-            => Verb(action, (console, answer) => console.WriteLine(answer.Message), [name, .. more]);
-
-        Command Verb<T>(AdminContract<EventRequest, T> action, Action<IAnsiConsole, T> show, params Option[] options)
-            => new AdminVerb<EventRequest, T>(action)
-            {
-                Options = options,
-                Read = flags => new EventRequest(flags.GetValue(name), flags.GetValue(force), flags.GetValue(limit), TimeOf(flags.GetValue(since), context.Time), flags.GetValue(through)),
-                Show = show,
-            }.Create(context);
-    }
-
-    private static DateTimeOffset? TimeOf(string? text, TimeProvider time)
-    {
-        if (text is null)
-            return null;
-        return TimeText.TryParseSince(text, time.GetUtcNow(), out DateTimeOffset moment)
-            ? moment
-            : throw new StartupException($"--since must be an age such as 90m or 2h, or a time such as 2027-01-31T12:00Z, and not '{text}'", ExitCode.Usage);
-    }
+    private static void Show(IAnsiConsole console, EventAnswer answer) => console.WriteLine(answer.Message);
 
     private static void ShowTargets(IAnsiConsole console, TargetList list)
     {

@@ -3,7 +3,6 @@ using System.Globalization;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Terminal;
-using Predastore.Http.Admin;
 using Predastore.Http.Admin.MasterKeys;
 using Predastore.Http.Admin.SharedSettings;
 using Predastore.Shards.Crypto;
@@ -16,15 +15,9 @@ internal static class MasterKeyCommands
 {
     public static Command Create(CommandContext context) => new("master-key", "List and rotate the master keys of the cluster.")
     {
-        List().Create(context),
+        context.Verb(MasterKeyActions.List, Show),
         Use().Create(context).WithAlias("use"),
         ConfirmSaved().Create(context),
-    };
-
-    private static AdminVerb<NoArguments, MasterKeyList> List() => new(MasterKeyActions.List)
-    {
-        Read = _ => new NoArguments(),
-        Show = Show,
     };
 
     private static AdminVerb<MasterKeyRequest, MasterKeyList> Use()

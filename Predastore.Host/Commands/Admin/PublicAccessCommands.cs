@@ -19,92 +19,29 @@ internal static class PublicAccessCommands
         (AccessFinding.Failed, "Could not be repaired:"),
     ];
 
-    public static Command Create(CommandContext context) => new("public-access", "Audit and restrict anonymous access.")
+    public static Command Create(CommandContext context)
     {
-        List(context.Out).Create(context),
-        Set(context.Out).Create(context),
-        Repair(context.Out).Create(context),
-    };
-
-    private static AdminVerb<ExposureRequest, ExposureReport> List(TextWriter to)
-    {
-        Option<string> bucket = new("--bucket") { Description = "Only this bucket.", HelpName = "BUCKET" };
-        Option<long> scan = new("--scan")
+        Option<bool> dryRun = CommonOptions.Switch("--dry-run", "Change nothing. This is the default.");
+        return new("public-access", "Audit and restrict anonymous access.")
         {
-            Description = "Read the ACLs of at most this many versions in each bucket.",
-            HelpName = "N",
-            DefaultValueFactory = _ => ExposureRequest.DefaultScan,
-        };
-        return new(PublicAccessActions.List)
-        {
-            Options = [bucket, scan],
-            Read = flags => new ExposureRequest(flags.GetValue(bucket), flags.GetValue(scan)),
-            InSteps = async (ask, request, _) =>
-            {
-                ExposureReport page = await ask(request);
-                List<BucketExposure> buckets = [.. page.Buckets];
-                while (page.Next is not null)
-                    buckets.AddRange((page = await ask(request with { After = page.Next })).Buckets);
-                return page with { Buckets = buckets };
-            },
-            Show = (_, report) => Show(to, report),
-        };
-    }
-
-    private static AdminVerb<PublicAclChange, PublicAclState> Set(TextWriter to)
-    {
-        Option<string> acls = new("--acls")
-        {
-            Description = "What to do with public ACLs.",
-            HelpName = "ignore|honour",
-            Required = true,
-        };
-        Option<string> bucket = new("--bucket") { Description = "Only this bucket. Default: all buckets.", HelpName = "BUCKET" };
-        return new(PublicAccessActions.Set)
-        {
-            Options = [acls, bucket],
-            Read = flags => new PublicAclChange(flags.GetValue(acls), flags.GetValue(bucket)),
-            Show = (_, state) => to.WriteLine(state switch
+            context.Verb(PublicAccessActions.List, (_, report) => Show(context.Out, report)),
+            context.Verb(PublicAccessActions.Set, (_, state) => context.Out.WriteLine(state switch
             {
                 { Bucket: null, IgnoredBy: null } => "Public ACLs are honoured, unless a bucket or its account ignores them.",
                 { Bucket: null } => "All buckets ignore public ACLs. Bucket policies still apply.",
                 { IgnoredBy: null } => $"The bucket {state.Bucket} honours public ACLs, including those that were set earlier.",
                 _ => $"The bucket {state.Bucket} ignores public ACLs, because of {state.IgnoredBy}.",
+            })),
+            context.Verb(PublicAccessActions.Repair, (_, report) => Show(context.Out, report), verb => verb with
+            {
+                Options = [dryRun],
+                Adjust = (flags, repair) => repair.Apply && flags.GetValue(dryRun)
+                    ? throw new StartupException("give --apply or --dry-run, not both", ExitCode.Usage)
+                    : repair,
+                Timeout = RepairTimeout,
+                Exit = report => report.Findings.All(one => one.State == AccessFinding.Repaired) ? ExitCode.Ok : ExitCode.Failed,
             }),
         };
-    }
-
-    private static AdminVerb<AccessRepairRequest, AccessRepairReport> Repair(TextWriter to)
-    {
-        Option<bool> apply = new("--apply") { Description = "Apply the repairs. The exit code is 1 while findings remain." };
-        Option<bool> dryRun = new("--dry-run") { Description = "Change nothing. This is the default." };
-        Option<string[]> buckets = Names("--bucket", "This bucket came from MinIO: ignore its public ACLs and fix its policy.");
-        Option<string[]> remotes = Names("--remote", "The source of the migrations from this remote was MinIO.");
-        Option<string[]> replicas = Names("--replicas", "Remove the public ACLs of all replicas in this bucket.");
-        Option<string[]> policies = Names("--policy", "This policy, or this key's policy, came from MinIO. '*' means all.");
-        return new(PublicAccessActions.Repair)
-        {
-            Options = [apply, dryRun, buckets, remotes, replicas, policies],
-            Read = flags => flags.GetValue(apply) && flags.GetValue(dryRun)
-                ? throw new StartupException("give --apply or --dry-run, not both", ExitCode.Usage)
-                : new AccessRepairRequest(
-                    flags.GetValue(apply), flags.GetValue(buckets), flags.GetValue(remotes), flags.GetValue(replicas),
-                    flags.GetValue(policies)),
-            Timeout = RepairTimeout,
-            InSteps = async (ask, request, _) =>
-            {
-                AccessRepairReport page = await ask(request);
-                List<AccessFinding> findings = [.. page.Findings];
-                while (page.Next is not null)
-                    findings.AddRange((page = await ask(request with { After = page.Next })).Findings);
-                return page with { Findings = findings };
-            },
-            Show = (_, report) => Show(to, report),
-            Exit = report => report.Findings.All(one => one.State == AccessFinding.Repaired) ? ExitCode.Ok : ExitCode.Failed,
-        };
-
-        static Option<string[]> Names(string flag, string description)
-            => new(flag) { Description = description, HelpName = "NAME" };
     }
 
     private static void Show(TextWriter to, ExposureReport report)

@@ -12,50 +12,19 @@ internal static class QuotaCommands
 {
     public static Command Create(CommandContext context) => new("quota", "Set and remove storage quotas of buckets and accounts. 's3d admin usage' shows the quotas.")
     {
-        Change(hasLimits: true).Create(context),
-        (Change(hasLimits: false) with { Verb = "remove", Description = "Remove the quota of a bucket or of an account." })
-            .Create(context),
+        context.Verb(QuotaActions.Set, Show, verb => verb with { Adjust = RequireLimit }),
+        context.Verb(QuotaActions.Set, Show, verb => verb with
+        {
+            Verb = "remove", Description = "Remove the quota of a bucket or of an account.", Flags = verb.Flags.Take(2),
+        }),
     };
 
     public static Command Usage(CommandContext context)
-    {
-        (Option<string> bucket, Option<string> account) = Whose();
-        Option<string> after = new("--after") { Description = "Start the list after this bucket.", HelpName = "BUCKET" };
-        return new AdminVerb<UsageRequest, UsageList>(QuotaActions.Usage)
-        {
-            Verb = "usage",
-            Options = [bucket, account, after],
-            Read = flags => new UsageRequest(flags.GetValue(bucket), flags.GetValue(account), flags.GetValue(after)),
-            InSteps = async (ask, request, _) =>
-            {
-                UsageList first = await ask(request), page = first;
-                List<BucketUsage> buckets = [.. first.Buckets];
-                while (page.Next is not null)
-                    buckets.AddRange((page = await ask(request with { After = page.Next })).Buckets);
-                return first with { Buckets = buckets, Next = null };
-            },
-            Show = Show,
-        }.Create(context);
-    }
+        => context.Verb(QuotaActions.Usage, Show, verb => verb with { Verb = "usage" });
 
-    private static AdminVerb<QuotaChange, UsageList> Change(bool hasLimits)
-    {
-        (Option<string> bucket, Option<string> account) = Whose();
-        Option<long> bytes = SizeOption.Create("--bytes", "The maximum size of all versions and open multipart uploads, such as 500GB or 1.5TiB.");
-        Option<long?> objects = new("--objects") { Description = "The maximum number of objects. Each version counts as one.", HelpName = "N" };
-        return new(QuotaActions.Set)
-        {
-            Options = hasLimits ? [bucket, account, bytes, objects] : [bucket, account],
-            Read = flags => hasLimits && (flags.GetValue(bytes), flags.GetValue(objects)) is (0, null) or (_, <= 0)
-                ? throw new StartupException("give --bytes, --objects or both, each above 0; 's3d admin quota remove' removes a quota", ExitCode.Usage)
-                : new QuotaChange(flags.GetValue(bucket), flags.GetValue(account), flags.GetValue(bytes), flags.GetValue(objects) ?? 0),
-            Show = Show,
-        };
-    }
-
-    private static (Option<string> Bucket, Option<string> Account) Whose() => (
-        new("--bucket") { Description = "The bucket.", HelpName = "BUCKET" },
-        new("--account") { Description = "The account, with all buckets that it owns.", HelpName = "ID" });
+    private static QuotaChange RequireLimit(ParseResult flags, QuotaChange quota)
+        => (RequestOptions.IsGiven(flags, "--objects") ? quota.Objects : quota.Bytes) > 0 ? quota : throw new StartupException(
+            "give --bytes, --objects or both, each above 0; 's3d admin quota remove' removes a quota", ExitCode.Usage);
 
     private static void Show(IAnsiConsole console, UsageList usage)
     {

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
-using Predastore.Http.Admin;
 using Predastore.Http.Admin.Recovery;
 using Spectre.Console;
 
@@ -11,55 +10,20 @@ namespace Predastore.Host.Commands.Admin;
 internal static class RecoveryCommands
 {
     public static Command Create(CommandContext context)
-        => new("recovery", "Review and resume the jobs that are paused after a restore, a rollback or a clock jump.")
-        {
-            Verb(RecoveryActions.Status).Create(context),
-            Resume().Create(context),
-            ReleaseShards(context).Create(context),
-            AcceptClock().Create(context),
-        };
-
-    private static AdminVerb<NoArguments, RecoveryStatus> Verb(AdminContract<NoArguments, RecoveryStatus> action)
-        => new(action) { Read = _ => new NoArguments(), Show = Show };
-
-    private static AdminVerb<RecoveryResume, RecoveryStatus> Resume()
-    {
-        Option<bool> migrations = new("--migrations")
-        {
-            Description = "Also resume unfinished migrations. They delete objects that no longer exist at the source.",
-        };
-        return new(RecoveryActions.Resume)
-        {
-            Options = [migrations],
-            Read = result => new RecoveryResume(result.GetValue(migrations)),
-            Show = Show,
-        };
-    }
-
-    private static AdminVerb<ClockAcceptance, RecoveryStatus> AcceptClock()
-    {
-        Option<bool> reset = new("--reset-timestamps")
-        {
-            Description = "Also reset version timestamps that are far ahead. This works once. Run it at both ends of every "
-                + "replication.",
-        };
-        return new(RecoveryActions.AcceptClock)
-        {
-            Options = [reset],
-            Read = result => new ClockAcceptance(result.GetValue(reset)),
-            Show = Show,
-        };
-    }
-
-    private static AdminVerb<NoArguments, RecoveryStatus> ReleaseShards(CommandContext context)
     {
         Option<bool> yes = CommonOptions.Yes();
-        return Verb(RecoveryActions.ReleaseShards) with
+        return new("recovery", "Review and resume the jobs that are paused after a restore, a rollback or a clock jump.")
         {
-            Options = [yes],
-            Confirm = (result, cancel) => new Questions(context.In, context.Error).ConfirmAsync(
-                "Objects that only newer metadata references will be permanently lost. The restore can no longer be undone.",
-                result.GetValue(yes), cancel),
+            context.Verb(RecoveryActions.Status, Show),
+            context.Verb(RecoveryActions.Resume, Show),
+            context.Verb(RecoveryActions.ReleaseShards, Show, verb => verb with
+            {
+                Options = [yes],
+                Confirm = (result, cancel) => new Questions(context.In, context.Error).ConfirmAsync(
+                    "Objects that only newer metadata references will be permanently lost. The restore can no longer be undone.",
+                    result.GetValue(yes), cancel),
+            }),
+            context.Verb(RecoveryActions.AcceptClock, Show),
         };
     }
 

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Predastore.Host.Backups;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
-using Predastore.Http.Admin;
 using Predastore.Http.Admin.Backups;
 using Predastore.Shards;
 using Spectre.Console;
@@ -15,23 +14,13 @@ internal static class ScheduleCommands
     public static IEnumerable<Command> Create(CommandContext context) =>
     [
         new BackupScheduleCommand().Create(context),
-        new AdminVerb<NoArguments, BackupSchedule>(BackupActions.Status)
+        context.Verb(BackupActions.Status, Show, verb => verb with
         {
-            Read = _ => new NoArguments(),
-            Show = Show,
             Exit = schedule => BackupMonitor.WarningOf(schedule) is null ? ExitCode.Ok : ExitCode.Failed,
-        }.Create(context),
-        new AdminVerb<NoArguments, BackupSchedule>(BackupActions.Resume)
-        {
-            Read = _ => new NoArguments(),
-            Show = Show,
-        }.Create(context),
-        new AdminVerb<NoArguments, BackupSchedule>(BackupActions.Accept)
-        {
-            Read = _ => new NoArguments(),
-            Show = (console, schedule) => console.WriteLine(
-                $"Accepted the repository at {schedule.Repository}. 's3d admin backup status' shows the next backup."),
-        }.Create(context),
+        }),
+        context.Verb(BackupActions.Resume, Show),
+        context.Verb(BackupActions.Accept, (console, schedule) => console.WriteLine(
+            $"Accepted the repository at {schedule.Repository}. 's3d admin backup status' shows the next backup.")),
     ];
 
     public static void Show(IAnsiConsole console, BackupSchedule schedule)

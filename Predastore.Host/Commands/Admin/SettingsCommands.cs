@@ -2,7 +2,6 @@ using System.CommandLine;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Terminal;
-using Predastore.Http.Admin;
 using Predastore.Http.Admin.SharedSettings;
 using Spectre.Console;
 
@@ -13,11 +12,7 @@ internal static class SettingsCommands
 {
     public static Command Create(CommandContext context) => new("settings", "Show and change the shared settings of a cluster.")
     {
-        new AdminVerb<NoArguments, SettingsDocument>(SettingsActions.Show)
-        {
-            Read = _ => new NoArguments(),
-            Show = (_, settings) => context.Out.WriteLine(settings.Toml.ReplaceLineEndings().TrimEnd()),
-        }.Create(context),
+        context.Verb(SettingsActions.Show, (_, settings) => context.Out.WriteLine(settings.Toml.ReplaceLineEndings().TrimEnd())),
         Set().Create(context),
     };
 

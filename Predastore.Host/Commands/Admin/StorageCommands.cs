@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Terminal;
-using Predastore.Http.Admin;
 using Predastore.Http.Admin.Storages;
 using Predastore.Shards;
 using Spectre.Console;
@@ -14,60 +13,19 @@ internal static class StorageCommands
 {
     public static Command Create(CommandContext context) => new("disk", "List, add, drain, replace and scrub disks.")
     {
-        List().Create(context),
-        Change(StorageActions.Add).Create(context),
-        Change(StorageActions.Drain).Create(context),
-        Change(StorageActions.Remove, "A removed drive may still hold metadata. Keep it mounted until its node has restarted "
-            + "without it.").Create(context),
-        Replace().Create(context),
-        Change(StorageActions.Renew).Create(context),
-        Scrub().Create(context),
+        context.Verb(StorageActions.List, ShowList),
+        context.Verb(StorageActions.Add, ShowList),
+        context.Verb(StorageActions.Drain, ShowList),
+        context.Verb(StorageActions.Remove, (console, list) =>
+        {
+            ShowList(console, list);
+            console.WriteLine(
+                "A removed drive may still hold metadata. Keep it mounted until its node has restarted without it.");
+        }),
+        context.Verb(StorageActions.Replace, ShowList),
+        context.Verb(StorageActions.Renew, ShowList),
+        context.Verb(StorageActions.Scrub, ShowScrub),
     };
-
-    private static AdminVerb<NoArguments, StorageList> List() => new(StorageActions.List)
-    {
-        Read = _ => new NoArguments(),
-        Show = ShowList,
-    };
-
-    private static AdminVerb<StorageIds, StorageList> Change(AdminContract<StorageIds, StorageList> action, string? note = null)
-    {
-        Option<uint[]> ids = Ids(required: true);
-        return new(action)
-        {
-            Options = [ids],
-            Read = result => new StorageIds { Ids = result.GetValue(ids) ?? [] },
-            Show = (console, list) =>
-            {
-                ShowList(console, list);
-                if (note is not null)
-                    console.WriteLine(note);
-            },
-        };
-    }
-
-    private static AdminVerb<StorageReplacement, StorageList> Replace()
-    {
-        Option<uint> old = new("--id") { Description = "The ID of the old disk, which is then drained.", HelpName = "ID", Required = true };
-        Option<uint> by = new("--by") { Description = "The ID of the new disk.", HelpName = "ID", Required = true };
-        return new(StorageActions.Replace)
-        {
-            Options = [old, by],
-            Read = result => new StorageReplacement { Old = result.GetValue(old), By = result.GetValue(by) },
-            Show = ShowList,
-        };
-    }
-
-    private static AdminVerb<StorageIds, ScrubStart> Scrub()
-    {
-        Option<uint[]> ids = Ids(required: false);
-        return new(StorageActions.Scrub)
-        {
-            Options = [ids],
-            Read = result => new StorageIds { Ids = result.GetValue(ids) ?? [] },
-            Show = ShowScrub,
-        };
-    }
 
     private static void ShowScrub(IAnsiConsole console, ScrubStart scrub)
     {
@@ -75,14 +33,6 @@ internal static class StorageCommands
         if (scrub.NotStarted is [_, ..] missed)
             console.MarkupLineInterpolated($"[yellow]! Not started on disks {string.Join(", ", missed)}: see 's3d status'.[/]");
     }
-
-    private static Option<uint[]> Ids(bool required) => new("--id")
-    {
-        Description = required ? "The disk IDs, as shown by 'disk list'." : "The disk IDs. Default: all disks.",
-        HelpName = "ID",
-        Required = required,
-        AllowMultipleArgumentsPerToken = true,
-    };
 
     private static void ShowList(IAnsiConsole console, StorageList list)
     {

@@ -21,21 +21,23 @@ internal static class TraceCommand
     {
         Option<TimeSpan?> slower = DurationOption.Create("--slower", "Show only requests that take at least this long, like 100ms.");
         Option<TimeSpan?> length = DurationOption.Create("--for", "Stop after this time. Default: run until Ctrl+C.");
-        Option<bool> errors = new("--errors") { Description = "Show only requests with a status of 400 or more." };
         Option<bool> json = new("--json") { Description = "Print one JSON line per request." };
         var command = new Command("trace", "Show the requests of all nodes live, with callers, reasons of denials, and phases.")
         {
-            slower, errors, length, json,
+            slower, length, json,
         };
-        var match = new TraceOptions();
-        match.AddTo(command);
+        var declared = new RequestOptions(TraceActions.Watch, context.Time);
+        foreach (Option option in declared.Options)
+            command.Options.Add(option);
         var target = new TargetOptions();
         target.AddTo(command);
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             using var session = new AdminSession(target.Read(result, context), context.Time, AnswerMax);
-            var filter = new TraceFilter(
-                Guid.NewGuid(), result.GetValue(slower)?.TotalMilliseconds ?? 0, result.GetValue(errors), match.Read(result));
+            TraceFilter filter = declared.Read<TraceFilter>(result) with
+            {
+                Id = Guid.NewGuid(), SlowerMs = result.GetValue(slower)?.TotalMilliseconds ?? 0,
+            };
             long started = context.Time.GetTimestamp();
             for (string told = ""; ; await Task.Delay(Pause, context.Time, cancel))
             {

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Host.Terminal;
-using Predastore.Http.Admin;
 using Predastore.Http.Admin.Upgrades;
 using Spectre.Console;
 
@@ -12,14 +11,8 @@ internal static class UpgradeCommand
 {
     public static Command Create(CommandContext context) => new("upgrade", "Show the version of each node, and finish a rolling upgrade.")
     {
-        Verb(UpgradeActions.Status).Create(context),
-        Verb(UpgradeActions.Finish).Create(context),
-    };
-
-    private static AdminVerb<NoArguments, UpgradeStatus> Verb(AdminContract<NoArguments, UpgradeStatus> action) => new(action)
-    {
-        Read = _ => new NoArguments(),
-        Show = Show,
+        context.Verb(UpgradeActions.Status, Show),
+        context.Verb(UpgradeActions.Finish, Show),
     };
 
     private static void Show(IAnsiConsole console, UpgradeStatus status)

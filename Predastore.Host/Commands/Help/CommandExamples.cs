@@ -1,8 +1,9 @@
 using System.CommandLine;
+using Predastore.Http.Admin;
 
 namespace Predastore.Host.Commands.Help;
 
-/// <summary>The command lines of <c>examples.txt</c>. Each belongs to the command that its leading words name.</summary>
+/// <summary>The examples of <c>examples.txt</c> and of the admin actions. Each belongs to the command that it runs.</summary>
 internal sealed class CommandExamples(RootCommand root)
 {
     private const int FromSubcommandsMax = 3;
@@ -12,7 +13,8 @@ internal sealed class CommandExamples(RootCommand root)
     public static IEnumerable<string> Lines()
     {
         using var reader = new StreamReader(typeof(CommandExamples).Assembly.GetManifestResourceStream("examples.txt")!);
-        return reader.ReadToEnd().Split('\n').Where(line => line.Length > 0 && line[0] != '#');
+        return reader.ReadToEnd().Split('\n').Where(line => line.Length > 0 && line[0] != '#')
+            .Concat(AdminContracts.All.SelectMany(action => action.Examples, (_, words) => $"s3d admin {words}"));
     }
 
     /// <summary>The examples that run this command itself.</summary>

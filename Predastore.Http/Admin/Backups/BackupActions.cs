@@ -7,47 +7,61 @@ public static class BackupActions
 {
     public static readonly AdminContract<NoArguments> Metadata = new(
         "backup/metadata", AdminEffect.Exports, NoArguments.Form,
-        "Return a snapshot of the metadata.");
+        "Return a snapshot of the metadata.")
+    { Needs = ["admin:ExportBackup"] };
 
     public static readonly AdminContract<NoArguments> ClusterFile = new(
         "backup/cluster-file", AdminEffect.Reads, NoArguments.Form,
-        "Return the cluster file that `s3d server` generates, whose secrets are encrypted. Other stores return nothing.");
+        "Return the cluster file that `s3d server` generates, whose secrets are encrypted. Other stores return nothing.")
+    { Needs = ["admin:ExportBackup"] };
 
     public static readonly AdminContract<BackupHold> Hold = new(
         "backup/hold", AdminEffect.Reads, BackupActionJson.Default.BackupHold,
-        "Keep deleted data on the disks while a backup runs. The response is empty.");
+        "Keep deleted data on the disks while a backup runs. The response is empty.")
+    { Needs = ["admin:ExportBackup"] };
 
     public static readonly AdminContract<BackupPiece> Data = new(
         "backup/data", AdminEffect.Reads, BackupActionJson.Default.BackupPiece,
-        "Return the encrypted bytes of one piece of an object, or an error if the piece is lost.");
+        "Return the encrypted bytes of one piece of an object, or an error if the piece is lost.")
+    { Needs = ["admin:ExportBackup"] };
 
     public static readonly AdminContract<BackupKeyRequest> Key = new(
         "backup/key", AdminEffect.Exports, BackupActionJson.Default.BackupKeyRequest,
-        "Return the key that encrypts the metadata records of a snapshot in a repository. It cannot decrypt objects or secrets.");
+        "Return the key that encrypts the metadata records of a snapshot in a repository. It cannot decrypt objects or secrets.")
+    { Needs = ["admin:ExportBackup"] };
 
     public static readonly AdminContract<RestoreChunk> Restore = new(
         "backup/restore", AdminEffect.Converges, BackupActionJson.Default.RestoreChunk,
-        "Start restoring one object version from a snapshot. The response reports the outcome, or asks for more data.");
+        "Start restoring one object version from a snapshot. The response reports the outcome, or asks for more data.")
+    { Needs = ["admin:RestoreBackup"], UnderLock = LockRule.Allowed };
 
     public static readonly AdminContract<RestoreChunk> RestoreData = new(
         "backup/restore-data", AdminEffect.Reads, BackupActionJson.Default.RestoreChunk,
-        "Send the next chunk of data to the `backup/restore` running on this node. The audit log records only that action.");
+        "Send the next chunk of data to the `backup/restore` running on this node. The audit log records only that action.")
+    { Needs = ["admin:RestoreBackup"] };
 
     public static readonly AdminContract<NoArguments, BackupSchedule> Status = new(
         "backup/status", AdminEffect.Reads, NoArguments.Form, BackupActionJson.Default.BackupSchedule,
-        "Show the status of scheduled backups.");
+        "Show the status of scheduled backups.")
+    { Needs = ["admin:ServerInfo"], Examples = ["backup status"] };
 
     public static readonly AdminContract<NoArguments, BackupSnapshots> Snapshots = new(
         "backup/snapshots", AdminEffect.Reads, NoArguments.Form, BackupActionJson.Default.BackupSnapshots,
-        "List the newest snapshots in the repository of the schedule, each with the result of its last verification.");
+        "List the newest snapshots in the repository of the schedule, each with the result of its last verification.")
+    { Needs = ["admin:ServerInfo"] };
 
     public static readonly AdminContract<NoArguments, BackupSchedule> Resume = new(
         "backup/resume", AdminEffect.Converges, NoArguments.Form, BackupActionJson.Default.BackupSchedule,
-        "Resume scheduled backups on a restored cluster.");
+        "Resume scheduled backups on a restored cluster.")
+    { Needs = ["admin:ManageBackups"], UnderLock = LockRule.Allowed, Examples = ["backup resume"] };
 
     public static readonly AdminContract<NoArguments, BackupSchedule> Accept = new(
         "backup/accept", AdminEffect.Converges, NoArguments.Form, BackupActionJson.Default.BackupSchedule,
-        "Allow scheduled backups to use a repository that is empty, outdated, or was used by another copy of this store.");
+        "Allow scheduled backups to use a repository that is empty, outdated, or was used by another copy of this store.")
+    { Needs = ["admin:ManageBackups"], UnderLock = LockRule.Allowed, Examples = ["backup accept"] };
+
+    internal static AdminContract[] All
+        => [Metadata, ClusterFile, Hold, Data, Key, Restore, RestoreData, Status, Snapshots, Resume, Accept];
 }
 
 /// <summary>Identifies the key that encrypts the metadata records of a snapshot.</summary>

@@ -9,7 +9,14 @@ public static class CensusActions
     public static readonly AdminContract<CensusStep, CensusResult> Count = new(
         "census", AdminEffect.Reads, CensusJson.Default.CensusStep, CensusJson.Default.CensusResult,
         "Run a consistency check: compare the shards on all disks with the metadata, and list what is missing, "
-            + "mismatched or orphaned.");
+            + "mismatched or orphaned.")
+    {
+        Needs = ["admin:Heal"],
+        Flags = [new("--from N", "Start at this partition, to resume an interrupted check.")],
+        Examples = ["fsck --config cluster.toml"],
+    };
+
+    internal static AdminContract[] All => [Count];
 }
 
 /// <summary>The request of <c>census</c>, the consistency check.</summary>

@@ -7,12 +7,26 @@ public static class CodeActions
 {
     public static readonly AdminContract<NoArguments, CodeState> Show = new(
         "code/show", AdminEffect.Reads, NoArguments.Form, CodeJson.Default.CodeState,
-        "Show the erasure coding scheme of new objects, and how many objects still use another one.");
+        "Show the erasure coding scheme of new objects, and how many objects still use another one.")
+    { Needs = ["admin:ServerInfo"], Examples = ["erasure show"] };
 
     public static readonly AdminContract<CodeChange, CodeState> Set = new(
         "code/set", AdminEffect.Changes, CodeJson.Default.CodeChange, CodeJson.Default.CodeState,
         "Change the erasure coding scheme. "
-        + "Existing objects are re-encoded in the background and keep their version IDs, ETags and timestamps.");
+        + "Existing objects are re-encoded in the background and keep their version IDs, ETags and timestamps.")
+    {
+        Needs = ["admin:ManageDisks"],
+        UnderLock = LockRule.ReducesRedundancy<CodeChange>(change => change.AcceptFewer),
+        Flags =
+        [
+            new("--data K", "Data shards per object.") { IsRequired = true },
+            new("--parity M", "Parity shards per object.") { IsRequired = true },
+            new("--allow-reduced-redundancy --fewer", "Change the scheme even if it tolerates fewer failures.", "acceptFewer"),
+        ],
+        Examples = ["erasure set --data 4 --parity 2"],
+    };
+
+    internal static AdminContract[] All => [Show, Set];
 }
 
 /// <summary>The request of <c>code/set</c>: a new erasure coding scheme.</summary>

@@ -8,24 +8,54 @@ public static class CompressionActions
 {
     public static readonly AdminContract<NoArguments, CompressionStatus> Status = new(
         "compression/status", AdminEffect.Reads, NoArguments.Form, Json.CompressionStatus,
-        "Show the compression settings, and the progress of a conversion.");
+        "Show the compression settings, and the progress of a conversion.")
+    { Needs = ["admin:ServerInfo"], Examples = ["compression status"] };
 
     public static readonly AdminContract<CompressionChange, CompressionStatus> Set = new(
         "compression/set", AdminEffect.Converges, Json.CompressionChange, Json.CompressionStatus,
-        "Turn the compression of new objects on or off, as the store's default or for one bucket.");
+        "Turn the compression of new objects on or off, as the store's default or for one bucket.")
+    {
+        Needs = ["admin:ManageCompression"],
+        UnderLock = LockRule.Allowed,
+        AuditName = "SetCompression",
+        Flags =
+        [
+            new("--mode VALUE", "With default, a bucket follows the store.")
+            { IsRequired = true, Choices = ["on", "off", "default"] },
+            new("--bucket BUCKET", "One bucket, instead of the store's default."),
+        ],
+        Examples = ["compression set --mode on", "compression set --mode off --bucket volumes"],
+    };
 
     public static readonly AdminContract<ConversionRequest, ConversionEstimate> Estimate = new(
         "compression/estimate", AdminEffect.Reads, Json.ConversionRequest, Json.ConversionEstimate,
         "Estimate from a sample how much space a conversion would save.")
-    { IsStrict = true };
+    { Needs = ["admin:ManageCompression"], IsStrict = true, Flags = [Bucket], Examples = ["compression estimate --bucket logs"] };
 
     public static readonly AdminContract<ConversionRequest, CompressionStatus> Convert = new(
         "compression/convert", AdminEffect.Converges, Json.ConversionRequest, Json.CompressionStatus,
-        "Compress existing objects in the background, or decompress those of a bucket that has compression off.");
+        "Compress existing objects in the background, or decompress those of a bucket that has compression off.")
+    {
+        Needs = ["admin:ManageCompression"],
+        UnderLock = LockRule.Allowed,
+        AuditName = "StartConversion",
+        Flags = [Bucket],
+        Examples = ["compression convert --yes", "compression convert --bucket logs --yes --no-wait"],
+    };
 
     public static readonly AdminContract<NoArguments, CompressionStatus> Cancel = new(
         "compression/cancel", AdminEffect.Changes, NoArguments.Form, Json.CompressionStatus,
-        "Stop the running conversion. Objects that are already converted stay so.");
+        "Stop the running conversion. Objects that are already converted stay so.")
+    {
+        Needs = ["admin:ManageCompression"],
+        UnderLock = LockRule.Allowed,
+        AuditName = "CancelConversion",
+        Examples = ["compression cancel"],
+    };
+
+    internal static AdminContract[] All => [Status, Set, Estimate, Convert, Cancel];
+
+    private static AdminFlag Bucket => new("--bucket BUCKET", "One bucket, instead of all buckets that have compression on.");
 
     private static CompressionJson Json => CompressionJson.Default;
 }

@@ -44,7 +44,7 @@ public sealed class CompressionAdmin(Gate gate, Actors.Nodes.NodeMaintenance mai
         Command command = await FindAsync(change.Bucket, cancel) is { } bucket
             ? new Command { UpdateBucket = new() { Name = bucket.Name, Compression = mode } }
             : new Command { ChangeCompression = new() { Default = mode == BucketCompression.CompressionOn } };
-        await _rows.ChangeAsync(command, "SetCompression", $"{TargetOf(change.Bucket)}: {change.Mode}", cancel);
+        await _rows.ChangeAsync(command, $"{TargetOf(change.Bucket)}: {change.Mode}", cancel);
         return await StatusAsync(cancel);
     }
 
@@ -54,13 +54,13 @@ public sealed class CompressionAdmin(Gate gate, Actors.Nodes.NodeMaintenance mai
     private async Task<CompressionStatus> ConvertAsync(ConversionRequest request, CancellationToken cancel)
     {
         var start = new ChangeCompression { Convert = (await ScopeOfAsync(request, cancel))?.Name ?? "" };
-        await _rows.ChangeAsync(new Command { ChangeCompression = start }, "StartConversion", TargetOf(request.Bucket), cancel);
+        await _rows.ChangeAsync(new Command { ChangeCompression = start }, TargetOf(request.Bucket), cancel);
         return await StatusAsync(cancel);
     }
 
     private async Task<CompressionStatus> CancelAsync(CancellationToken cancel)
     {
-        await _rows.ChangeAsync(new Command { ChangeCompression = new() { Cancel = true } }, "CancelConversion", "store", cancel);
+        await _rows.ChangeAsync(new Command { ChangeCompression = new() { Cancel = true } }, "store", cancel);
         return await StatusAsync(cancel);
     }
 

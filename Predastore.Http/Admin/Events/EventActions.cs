@@ -7,35 +7,114 @@ public static class EventActions
 {
     public static readonly AdminContract<NoArguments, TargetList> List = new(
         "events/list", AdminEffect.Reads, NoArguments.Form, EventJson.Default.TargetList,
-        "List the event targets, with the number of queued events and any delivery error.");
+        "List the event targets, with the number of queued events and any delivery error.")
+    { Needs = ["admin:ServerInfo"], Examples = ["events list"] };
 
     public static readonly AdminContract<TargetChange, EventAnswer> Set = new(
         "events/set", AdminEffect.Changes, EventJson.Default.TargetChange, EventJson.Default.EventAnswer,
-        "Add an event target, or replace all its settings. Queued events are kept.");
+        "Add an event target, or replace all its settings. Queued events are kept.")
+    {
+        Needs = ["admin:ConfigUpdate"],
+        UnderLock = LockRule.Allowed,
+        AuditName = "SetEventTarget",
+        Flags =
+        [
+            Name with { Field = "target.name" },
+            new("--kind KIND", "webhook, nats, kafka or amqp.", "target.kind") { IsRequired = true },
+            new("--address URL",
+                "http://, nats://, kafka:// or amqp://. With TLS: https://, tls://, kafkas:// or amqps://.", "target.address")
+            { IsRequired = true },
+            new("--topic NAME", "The NATS subject, Kafka topic or AMQP routing key.", "target.topic"),
+            new("--exchange NAME", "The AMQP exchange. Without it, --topic names a queue.", "target.exchange"),
+            new("--user NAME", "The user name for the target.", "target.user"),
+            new("--secret-file FILE",
+                "A file with the user's password or, without --user, a token for a webhook or NATS.", "target.secret"),
+            new("--signing-key-file FILE", "A file with the key that signs webhook requests.", "target.signingKey"),
+            new("--mechanism NAME",
+                "The Kafka SASL mechanism: plain (the default), scram-sha-256 or scram-sha-512.", "target.mechanism"),
+            new("--target-ca FILE", "The CA of the target's certificate (PEM). Default: the system trust store.", "target.ca"),
+            new("--account ID",
+                "Only buckets of this account may use the target. Repeat it for several accounts. Default: all accounts.",
+                "target.accounts"),
+            new("--batch N", "The maximum number of events per webhook request. Default: 1.", "target.batch"),
+            new("--max-bytes SIZE",
+                "The maximum size of the queue. Beyond it, the oldest events are dropped. Default: 4GiB.", "target.maxBytes"),
+            new("--max-days N", "Drop events that have been queued for more days than this. Default: 30.", "target.maxDays"),
+            new("--skip-test", "Save the target without sending it a test event."),
+        ],
+        Examples = ["events set --name thumbs --kind webhook --address https://thumbs.example.com/s3 --secret-file token.txt"],
+    };
 
     public static readonly AdminContract<EventRequest, EventAnswer> Remove = new(
         "events/remove", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
-        "Remove an event target.");
+        "Remove an event target.")
+    {
+        Needs = ["admin:ConfigUpdate"],
+        UnderLock = LockRule.Allowed,
+        AuditName = "RemoveEventTarget",
+        Flags = [Name, new("--force", "Remove the target even if buckets use it, and drop its queued events.")],
+        Examples = ["events remove --name thumbs"],
+    };
 
     public static readonly AdminContract<EventRequest, EventAnswer> Test = new(
         "events/test", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
-        "Send a test event, and report whether the target accepted it.");
+        "Send a test event, and report whether the target accepted it.")
+    { Needs = ["admin:ConfigUpdate"], UnderLock = LockRule.Allowed, Flags = [Name], Examples = ["events test --name thumbs"] };
 
     public static readonly AdminContract<EventRequest, WaitingEvents> Waiting = new(
         "events/waiting", AdminEffect.Reads, EventJson.Default.EventRequest, EventJson.Default.WaitingEvents,
-        "Show the oldest queued events of a target.");
+        "Show the oldest queued events of a target.")
+    {
+        Needs = ["admin:ConfigUpdate"],
+        Flags = [Name, new("--limit N", "How many events to show, up to 1,000.") { Default = 20 }],
+        Examples = ["events waiting --name thumbs --limit 50"],
+    };
 
     public static readonly AdminContract<EventRequest, EventAnswer> Resend = new(
         "events/resend", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
-        "Send the queued events now, skipping the backoff after a failure.");
+        "Send the queued events now, skipping the backoff after a failure.")
+    {
+        Needs = ["admin:ConfigUpdate"],
+        UnderLock = LockRule.Allowed,
+        AuditName = "ResendEvents",
+        Flags =
+        [
+            Name,
+            new("--since WHEN",
+                "Also resend the events that were delivered since this time: an age such as 90m or 2h, or a time such as "
+                + "2027-01-31T12:00Z."),
+        ],
+        Examples = ["events resend --name thumbs --since 2h"],
+    };
 
     public static readonly AdminContract<EventRequest, EventAnswer> Skip = new(
         "events/skip", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
-        "Drop the oldest queued events, if the target will never accept them.");
+        "Drop the oldest queued events, if the target will never accept them.")
+    {
+        Needs = ["admin:ConfigUpdate"],
+        UnderLock = LockRule.Allowed,
+        AuditName = "SkipEvents",
+        Flags =
+        [
+            Name,
+            new("--through N", "The number of the last event to drop, as shown by 'events waiting'.") { IsRequired = true },
+        ],
+        Examples = ["events skip --name thumbs --through 4711"],
+    };
 
     public static readonly AdminContract<EventRequest, EventAnswer> Resume = new(
         "events/resume", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
-        "Resume event delivery after a restore, for one target or for all.");
+        "Resume event delivery after a restore, for one target or for all.")
+    {
+        Needs = ["admin:ConfigUpdate"],
+        UnderLock = LockRule.Allowed,
+        Flags = [new("--name NAME", "Resume only this target.")],
+        Examples = ["events resume"],
+    };
+
+    internal static AdminContract[] All => [List, Set, Remove, Test, Waiting, Resend, Skip, Resume];
+
+    private static AdminFlag Name => new("--name NAME", "The name of the target.") { IsRequired = true };
 }
 
 /// <summary>The settings of an event target. Responses omit its secrets. A number that is 0 takes its default.</summary>

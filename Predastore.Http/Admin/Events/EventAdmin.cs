@@ -62,7 +62,7 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
             throw new AdminException(AdminFault.Refused,
                 $"The target did not accept a test event: {error}. Nothing was changed. "
                 + "Correct its settings, or save them untested with --skip-test.");
-        await _rows.ChangeAsync(new Command { PutTarget = target }, "SetEventTarget", $"target {target.Name}", cancel);
+        await _rows.ChangeAsync(new Command { PutTarget = target }, $"target {target.Name}", cancel);
         return new EventAnswer($"The target {target.Name} {(asked.SkipTest ? "" : "accepted a test event and ")}is saved. "
             + $"Its ARN is {TargetNames.Arn(cluster.Region, target.Name)}");
     }
@@ -74,7 +74,8 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
             throw new AdminException(AdminFault.Refused,
                 $"The bucket {bucket.Name} uses the target {name}. Change its notifications first, or use --force: "
                 + "its rules then produce no events.");
-        await _rows.ChangeAsync(new Command { RemoveTarget = new RemoveTarget { Name = name, Force = asked.Force } }, "RemoveEventTarget", $"target {name}", cancel);
+        await _rows.ChangeAsync(
+            new Command { RemoveTarget = new RemoveTarget { Name = name, Force = asked.Force } }, $"target {name}", cancel);
         return new EventAnswer($"The target {name} is removed.");
     }
 
@@ -95,7 +96,7 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
                 $"The target {outbox.Target} has been paused since a restore. Run 's3d admin events resume' first.");
         EventRow? first = asked.Since is null ? null : found.Events.FirstOrDefault();
         var move = new MoveOutbox { Target = outbox.Target, BackTo = first?.Number ?? 0 };
-        await _rows.ChangeAsync(new Command { MoveOutbox = move }, "ResendEvents", $"target {outbox.Target}", cancel);
+        await _rows.ChangeAsync(new Command { MoveOutbox = move }, $"target {outbox.Target}", cancel);
         string gap = asked.Since is not null && outbox.Kept > 1 && (first?.Number ?? outbox.Waiting) == outbox.Kept ? " Older events are no longer kept." : "";
         return new EventAnswer("Events being sent now: "
             + $"{outbox.Next - (first?.Number ?? outbox.Waiting)}.{(first is null ? "" : $" The oldest is from {TimeOf(first.TimeMs):u}.")}{gap}");
@@ -108,7 +109,7 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
             throw new AdminException(AdminFault.Refused,
                 $"Event {asked.Through} is not queued. 's3d admin events waiting' shows the numbers of the queued events.");
         var move = new MoveOutbox { Target = outbox.Target, SkipThrough = asked.Through };
-        await _rows.ChangeAsync(new Command { MoveOutbox = move }, "SkipEvents", $"target {outbox.Target}", cancel);
+        await _rows.ChangeAsync(new Command { MoveOutbox = move }, $"target {outbox.Target}", cancel);
         return new EventAnswer($"The queued events up to number {asked.Through} are dropped.");
     }
 

@@ -8,16 +8,53 @@ public static class PublicAccessActions
     public static readonly AdminContract<ExposureRequest, ExposureReport> List = new(
         "public-access/list", AdminEffect.Reads, ExposureJson.Default.ExposureRequest, ExposureJson.Default.ExposureReport,
         "Show what anonymous callers and all authenticated users can access, and why.")
-    { IsStrict = true };
+    {
+        Needs = ["admin:ExplainAccess"],
+        PagedList = "buckets",
+        IsStrict = true,
+        Flags =
+        [
+            new("--bucket BUCKET", "Only this bucket."),
+            new("--scan N", "Read the ACLs of at most this many versions in each bucket.")
+            { Default = ExposureRequest.DefaultScan },
+        ],
+        Examples = ["public-access list"],
+    };
 
     public static readonly AdminContract<PublicAclChange, PublicAclState> Set = new(
         "public-access/set", AdminEffect.Converges, ExposureJson.Default.PublicAclChange, ExposureJson.Default.PublicAclState,
-        "Ignore or honour public ACLs, in all buckets of all accounts or in one bucket.");
+        "Ignore or honour public ACLs, in all buckets of all accounts or in one bucket.")
+    {
+        Needs = ["admin:ManageBucketAccess"],
+        UnderLock = LockRule.Allowed,
+        Flags =
+        [
+            new("--acls ignore|honour", "What to do with public ACLs.") { IsRequired = true },
+            new("--bucket BUCKET", "Only this bucket. Default: all buckets."),
+        ],
+        Examples = ["public-access set --acls ignore --bucket photos"],
+    };
 
     public static readonly AdminContract<AccessRepairRequest, AccessRepairReport> Repair = new(
         "public-access/repair", AdminEffect.Changes, ExposureJson.Default.AccessRepairRequest,
         ExposureJson.Default.AccessRepairReport,
-        "Find and close unintended public access left by migrations, imports and replication in version 0.3.0.");
+        "Find and close unintended public access left by migrations, imports and replication in version 0.3.0.")
+    {
+        Needs = ["admin:ManageBucketAccess"],
+        UnderLock = LockRule.Allowed,
+        PagedList = "findings",
+        Flags =
+        [
+            new("--apply", "Apply the repairs. The exit code is 1 while findings remain."),
+            new("--bucket NAME", "This bucket came from MinIO: ignore its public ACLs and fix its policy.", "buckets"),
+            new("--remote NAME", "The source of the migrations from this remote was MinIO.", "remotes"),
+            new("--replicas NAME", "Remove the public ACLs of all replicas in this bucket."),
+            new("--policy NAME", "This policy, or this key's policy, came from MinIO. '*' means all.", "policies"),
+        ],
+        Examples = ["public-access repair --apply"],
+    };
+
+    internal static AdminContract[] All => [List, Set, Repair];
 }
 
 /// <summary>Requests one page of the public access report.</summary>

@@ -7,23 +7,65 @@ public static class LdapActions
 {
     public static readonly AdminContract<LdapChange, LdapState> Set = new(
         "ldap/set", AdminEffect.Changes, LdapJson.Default.LdapChange, LdapJson.Default.LdapState,
-        "Test an LDAP configuration and store it. It replaces the whole previous one, including the bind password.");
+        "Test an LDAP configuration and store it. It replaces the whole previous one, including the bind password.")
+    {
+        Needs = ["admin:ManageLdap", "admin:ManageAdministrators"],
+        UnderLock = LockRule.Allowed,
+        Flags =
+        [
+            new("--url URL", "The server: ldaps://HOST[:PORT], or ldap://HOST[:PORT] for StartTLS.", "configuration.url")
+            { IsRequired = true },
+            new("--tls verify|unverified|off",
+                "Default: verify. With the others, passwords can be intercepted.", "configuration.tls"),
+            new("--ca-file FILE", "The CA of the server's certificate, as PEM.", "configuration.ca"),
+            new("--bind-dn DN", "The read-only lookup account. Default: search anonymously.", "configuration.bindDn")
+            { RefusesEmpty = true },
+            new("--bind-password-file FILE", "A file with its password.", "bindPassword") { KeepsSpaces = true },
+            new("--user-base DN...", "Search for users below this DN. Can be repeated.", "configuration.userBases")
+            { IsRequired = true, RefusesEmpty = true },
+            new("--user-filter FILTER", "Finds a user; %s is the login name.", "configuration.userFilter") { IsRequired = true },
+            new("--group-base DN...", "Search for groups below this DN. Can be repeated.", "configuration.groupBases")
+            { RefusesEmpty = true },
+            new("--group-filter FILTER",
+                "Finds a user's groups; %d is the user's DN, and %s the login name.", "configuration.groupFilter")
+            { RefusesEmpty = true },
+            new("--sync-interval TIME",
+                "How often users are compared with the directory. Default: 5m.", "configuration.syncSeconds"),
+            new("--skip-test", "Store the configuration without contacting the directory."),
+        ],
+        Examples = ["ldap set --url ldaps://ldap.example.org --user-base dc=example,dc=org --user-filter '(uid=%s)'"],
+    };
 
     public static readonly AdminContract<NoArguments, LdapState> Show = new(
         "ldap/show", AdminEffect.Reads, LdapJson.Default.NoArguments, LdapJson.Default.LdapState,
-        "Show the LDAP configuration, and the directory users who have lost access.");
+        "Show the LDAP configuration, and the directory users who have lost access.")
+    { Needs = ["admin:ManageLdap"], Examples = ["ldap show"] };
 
     public static readonly AdminContract<NoArguments, LdapSyncResult> Remove = new(
         "ldap/remove", AdminEffect.Changes, LdapJson.Default.NoArguments, LdapJson.Default.LdapSyncResult,
-        "Remove the LDAP configuration. Directory users lose access; their keys and policies are kept.");
+        "Remove the LDAP configuration. Directory users lose access; their keys and policies are kept.")
+    { Needs = ["admin:ManageLdap", "admin:ManageAdministrators"], UnderLock = LockRule.Allowed, Examples = ["ldap remove"] };
 
     public static readonly AdminContract<LdapTest, LdapTestResult> Test = new(
         "ldap/test", AdminEffect.Reads, LdapJson.Default.LdapTest, LdapJson.Default.LdapTestResult,
-        "Test the LDAP configuration from one node, and show which step fails.");
+        "Test the LDAP configuration from one node, and show which step fails.")
+    {
+        Needs = ["admin:ManageLdap"],
+        Flags = [new("--user NAME", "Also look up this login name, and show its groups.") { RefusesEmpty = true }],
+        Examples = ["ldap test --user alice"],
+    };
 
     public static readonly AdminContract<LdapSyncRequest, LdapSyncResult> Sync = new(
         "ldap/sync", AdminEffect.Converges, LdapJson.Default.LdapSyncRequest, LdapJson.Default.LdapSyncResult,
-        "Compare all directory users with the directory now.");
+        "Compare all directory users with the directory now.")
+    {
+        Needs = ["admin:ManageLdap"],
+        UnderLock = LockRule.Allowed,
+        Flags = [new("--accept-new-ids", "After the directory was rebuilt: take an entry with a new UUID for the same person.")],
+        Examples = ["ldap sync"],
+    };
+
+    internal static AdminContract[] All => [Set, Show, Remove, Test, Sync];
 }
 
 /// <summary>A new LDAP configuration.</summary>

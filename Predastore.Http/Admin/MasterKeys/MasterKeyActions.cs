@@ -7,15 +7,28 @@ public static class MasterKeyActions
 {
     public static readonly AdminContract<NoArguments, MasterKeyList> List = new(
         "master-key/list", AdminEffect.Reads, NoArguments.Form, MasterKeyJson.Default.MasterKeyList,
-        "List the master keys, which nodes have them, and the next step of a rotation.");
+        "List the master keys, which nodes have them, and the next step of a rotation.")
+    { Needs = ["admin:ServerInfo"], Examples = ["master-key list"] };
 
     public static readonly AdminContract<MasterKeyRequest, MasterKeyList> Use = new(
         "master-key/use", AdminEffect.Changes, MasterKeyJson.Default.MasterKeyRequest, MasterKeyJson.Default.MasterKeyList,
-        "Rotate to another master key that all nodes have. The cluster rewraps all its secrets without downtime.");
+        "Rotate to another master key that all nodes have. The cluster rewraps all its secrets without downtime.")
+    {
+        Needs = ["admin:ManageMasterKeys"],
+        UnderLock = LockRule.Allowed,
+        Examples =
+        [
+            "master-key rotate --save-to /media/safe/master-2027.key --data-dir /mnt/disk1",
+            "master-key rotate --key 3f9c2a71d04be856",
+        ],
+    };
 
     public static readonly AdminContract<KeyDistribution, KeyHolders> Distribute = new(
         "master-key/distribute", AdminEffect.Converges, MasterKeyJson.Default.KeyDistribution, MasterKeyJson.Default.KeyHolders,
-        "Pass an encrypted change of the key files to each node. It is a step of `s3d admin master-key rotate`.");
+        "Pass an encrypted change of the key files to each node. It is a step of `s3d admin master-key rotate`.")
+    { Needs = ["admin:ManageMasterKeys"], UnderLock = LockRule.Allowed };
+
+    internal static AdminContract[] All => [List, Use, Distribute];
 }
 
 /// <summary>Selects a master key.</summary>

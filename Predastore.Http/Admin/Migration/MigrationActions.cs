@@ -8,42 +8,122 @@ public static class MigrationActions
 {
     public static readonly AdminContract<MigrationStart, MigrationStarted> Start = new(
         "move/start", AdminEffect.Converges, MigrationJson.Default.MigrationStart, MigrationJson.Default.MigrationStarted,
-        "Create the buckets of another S3 store on this cluster, and start migrating them. Run it again to add new buckets.");
+        "Create the buckets of another S3 store on this cluster, and start migrating them. Run it again to add new buckets.")
+    {
+        Needs = ["admin:Migrate", "admin:ImportIAM", "admin:ImportBucketMetadata"],
+        UnderLock = LockRule.Allowed,
+        Flags =
+        [
+            Remote,
+            Buckets,
+            new("--account ID", "The account. Default: the first account of the cluster file."),
+            Rate,
+            new("--no-users", "Do not import MinIO's users, keys, groups and policies."),
+            new("--root-user NAME", "MinIO's root user. Its service accounts become keys with full access to the account."),
+            new("--replace", "Overwrite existing users and settings that differ."),
+            new("--current-only", "Migrate only the current objects, without older versions, delete markers and version ids."),
+        ],
+        Examples = ["migrate start --remote old --bytes-per-second 100MB"],
+    };
 
     public static readonly AdminContract<MigrationChoice, MigrationStatus> Status = new(
         "move/status", AdminEffect.Reads, MigrationJson.Default.MigrationChoice, MigrationJson.Default.MigrationStatus,
         "Show the progress of migrations.")
-    { IsStrict = true };
+    { Needs = ["admin:ServerInfo"], IsStrict = true, Flags = [AnyRemote, Buckets], Examples = ["migrate status --remote old"] };
 
     public static readonly AdminContract<MigrationLimit, MigrationStatus> Limit = new(
         "move/limit", AdminEffect.Converges, MigrationJson.Default.MigrationLimit, MigrationJson.Default.MigrationStatus,
-        "Change the bandwidth limit for migrating from a remote.");
+        "Change the bandwidth limit for migrating from a remote.")
+    {
+        Needs = ["admin:Migrate"],
+        UnderLock = LockRule.Allowed,
+        Flags = [Remote, Rate with { IsRequired = true }],
+        Examples = ["migrate limit --remote old --bytes-per-second none"],
+    };
 
     public static readonly AdminContract<MigrationKeys, KeysFound> Keys = new(
         "move/keys", AdminEffect.Reads, MigrationJson.Default.MigrationKeys, MigrationJson.Default.KeysFound,
         "Add keys to a migration that the source hides from its listings, by reading them.")
-    { IsStrict = true };
+    {
+        Needs = ["admin:Migrate"],
+        IsStrict = true,
+        Flags = [new("--bucket NAME", "A bucket that is being migrated.") { IsRequired = true }],
+        Examples = ["migrate keys --bucket photos --file hidden.txt"],
+    };
 
     public static readonly AdminContract<MigrationCutover, MigrationStatus> Cut = new(
         "move/cut", AdminEffect.Converges, MigrationJson.Default.MigrationCutover, MigrationJson.Default.MigrationStatus,
-        "Cut over: let clients write to this cluster. Stop all writes to the source first.");
+        "Cut over: let clients write to this cluster. Stop all writes to the source first.")
+    {
+        Needs = ["admin:Migrate"],
+        UnderLock = LockRule.Allowed,
+        Flags = [Remote, Buckets, new("--force", "Cut over without checking the source's listing and settings.")],
+        Examples = ["migrate cutover --remote old"],
+    };
 
     public static readonly AdminContract<MigrationFinish, MigrationStatus> Finish = new(
         "move/finish", AdminEffect.Converges, MigrationJson.Default.MigrationFinish, MigrationJson.Default.MigrationStatus,
-        "End the migration once all data is copied and a second listing of the source shows no difference.");
+        "End the migration once all data is copied and a second listing of the source shows no difference.")
+    {
+        Needs = ["admin:Migrate"],
+        UnderLock = LockRule.Allowed,
+        Flags =
+        [
+            Remote,
+            Buckets,
+            new("--drop-unreadable", "Skip the versions that cannot be read from the source."),
+            new("--accept-mismatches", "Finish even if the verification reports mismatches."),
+        ],
+        Examples = ["migrate finish --remote old --wait"],
+    };
 
     public static readonly AdminContract<MigrationCancel, MigrationStatus> Cancel = new(
         "move/cancel", AdminEffect.Converges, MigrationJson.Default.MigrationCancel, MigrationJson.Default.MigrationStatus,
-        "End the migration at once. Versions whose data has not been copied are removed from this cluster.");
+        "End the migration at once. Versions whose data has not been copied are removed from this cluster.")
+    {
+        Needs = ["admin:Migrate"],
+        UnderLock = LockRule.Allowed,
+        Flags =
+        [
+            Remote,
+            Buckets,
+            new("--force", "Cancel even after the cutover. Clients lose the versions that have not been copied yet."),
+        ],
+        Examples = ["migrate cancel --remote old --bucket scratch"],
+    };
 
     public static readonly AdminContract<SlashChange, SlashSetting> Slashes = new(
         "move/slashes", AdminEffect.Converges, MigrationJson.Default.SlashChange, MigrationJson.Default.SlashSetting,
-        "Show or set whether a bucket drops the leading slashes of keys, as MinIO does.");
+        "Show or set whether a bucket drops the leading slashes of keys, as MinIO does.")
+    {
+        Needs = ["admin:Migrate"],
+        UnderLock = LockRule.Allowed,
+        Flags = [new("--bucket NAME", "The bucket.") { IsRequired = true }],
+        Examples = ["migrate slashes --bucket photos --leading drop"],
+    };
 
     public static readonly AdminContract<ReportRequest, MigrationReport> Report = new(
         "move/report", AdminEffect.Reads, MigrationJson.Default.ReportRequest, MigrationJson.Default.MigrationReport,
         "Show what was migrated, and everything that could not be.")
-    { IsStrict = true };
+    {
+        Needs = ["admin:Migrate"],
+        PagedList = "lines",
+        IsStrict = true,
+        Flags = [AnyRemote, Buckets],
+        Examples = ["migrate report --remote old"],
+    };
+
+    internal static AdminContract[] All => [Start, Status, Limit, Keys, Cut, Finish, Cancel, Slashes, Report];
+
+    private static AdminFlag Remote => new("--remote NAME", "The source, as registered with 'remote set'.") { IsRequired = true };
+
+    private static AdminFlag AnyRemote => new("--remote NAME", "Only the migrations from this source.");
+
+    private static AdminFlag Buckets => new("--bucket NAME...", "Only these buckets. Default: all.", "buckets");
+
+    private static AdminFlag Rate
+        => new("--bytes-per-second SIZE",
+            "The bandwidth limit of the migration, for all buckets of the remote together: a size such as 100MB, or none.");
 }
 
 /// <summary>Source-generated JSON serialization for the remote and migration actions.</summary>

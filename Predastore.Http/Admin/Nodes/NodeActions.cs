@@ -7,15 +7,41 @@ public static class NodeActions
 {
     public static readonly AdminContract<NodeTarget, NodeChange> Add = new(
         "node/add", AdminEffect.Changes, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange,
-        "Cancel the removal of a node, of its replica or of its disks, or wait until a new node is part of the cluster.");
+        "Cancel the removal of a node, of its replica or of its disks, or wait until a new node is part of the cluster.")
+    {
+        Needs = ["admin:ManageNodes"],
+        UnderLock = LockRule.Allowed,
+        Flags = [Node],
+        Examples = ["node add --node 4 --config cluster.toml", "node replace --node 2 --config cluster.toml"],
+    };
 
     public static readonly AdminContract<NodeTarget, NodeChange> Remove = new(
         "node/remove", AdminEffect.Changes, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange,
-        "Move the metadata replica and the shards of a node to the others, and remove it permanently. This finishes by itself.");
+        "Move the metadata replica and the shards of a node to the others, and remove it permanently. This finishes by itself.")
+    {
+        Needs = ["admin:Decommission"],
+        UnderLock = LockRule.ReducesRedundancy<NodeTarget>(target => target.AcceptFewer),
+        Flags =
+        [
+            Node,
+            new("--allow-reduced-redundancy --fewer",
+                "Remove the node even if the metadata quorum then tolerates fewer failures.", "acceptFewer"),
+        ],
+        Examples = ["node remove --node 4 --config cluster.toml"],
+    };
 
     public static readonly AdminContract<NodeMaintenanceChange, NodeChange> Maintenance = new(
         "node/maintenance", AdminEffect.Changes, NodeJson.Default.NodeMaintenanceChange, NodeJson.Default.NodeChange,
-        "Put a node into maintenance mode. While it is offline, the cluster does not rebuild its shards on other disks.");
+        "Put a node into maintenance mode. While it is offline, the cluster does not rebuild its shards on other disks.")
+    {
+        Needs = ["admin:ManageNodes"],
+        UnderLock = LockRule.Allowed,
+        Examples = ["node maintenance --node 3 --for 4h", "node maintenance --node 3 --end"],
+    };
+
+    internal static AdminContract[] All => [Add, Remove, Maintenance];
+
+    private static AdminFlag Node => new("--node N", "The node number.") { IsRequired = true };
 }
 
 /// <summary>The request of <c>node/maintenance</c>.</summary>

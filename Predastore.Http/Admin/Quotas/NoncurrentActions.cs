@@ -8,7 +8,9 @@ public static class NoncurrentActions
     public static readonly AdminContract<NoncurrentRequest, NoncurrentPage> Count = new(
         "usage/noncurrent", AdminEffect.Reads, NoncurrentJson.Default.NoncurrentRequest, NoncurrentJson.Default.NoncurrentPage,
         "Count the noncurrent versions among the next 10,000 versions of a bucket. Add up the pages for the total.")
-    { IsStrict = true };
+    { Needs = ["admin:DataUsageInfo"], IsStrict = true };
+
+    internal static AdminContract[] All => [Count];
 }
 
 /// <summary>Requests one page of the count of noncurrent versions.</summary>

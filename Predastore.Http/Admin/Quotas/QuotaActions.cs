@@ -7,11 +7,41 @@ public static class QuotaActions
 {
     public static readonly AdminContract<UsageRequest, UsageList> Usage = new(
         "usage/list", AdminEffect.Reads, UsageJson.Default.UsageRequest, UsageJson.Default.UsageList,
-        "Show the objects, bytes and quotas of buckets and accounts.");
+        "Show the objects, bytes and quotas of buckets and accounts.")
+    {
+        Needs = ["admin:DataUsageInfo"],
+        PagedList = "buckets",
+        Flags = [Bucket, Account, new("--after BUCKET", "Start the list after this bucket.")],
+        Examples = ["usage --bucket photos"],
+    };
 
     public static readonly AdminContract<QuotaChange, UsageList> Set = new(
         "quota/set", AdminEffect.Changes, UsageJson.Default.QuotaChange, UsageJson.Default.UsageList,
-        "Set the quota of a bucket or of an account. It replaces the previous quota.");
+        "Set the quota of a bucket or of an account. It replaces the previous quota.")
+    {
+        Needs = ["admin:SetBucketQuota"],
+        UnderLock = LockRule.Allowed,
+        AuditName = "SetQuota",
+        Flags =
+        [
+            Bucket,
+            Account,
+            new("--bytes SIZE", "The maximum size of all versions and open multipart uploads, such as 500GB or 1.5TiB."),
+            new("--objects N", "The maximum number of objects. Each version counts as one."),
+        ],
+        Examples =
+        [
+            "quota set --bucket photos --bytes 500GiB",
+            "quota set --account 123456789012 --bytes 2TB --objects 1000000",
+            "quota remove --bucket photos",
+        ],
+    };
+
+    internal static AdminContract[] All => [Usage, Set];
+
+    private static AdminFlag Bucket => new("--bucket BUCKET", "The bucket.");
+
+    private static AdminFlag Account => new("--account ID", "The account, with all buckets that it owns.");
 }
 
 /// <summary>Requests the usage of one bucket, of the buckets of one account, or of all buckets.</summary>

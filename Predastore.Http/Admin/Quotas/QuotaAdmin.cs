@@ -40,7 +40,7 @@ public sealed class QuotaAdmin(Gate gate)
         (Command command, string target) = whose.Bucket.Length > 0
             ? (new Command { UpdateBucket = new UpdateBucket { Name = whose.Bucket, Quota = quota } }, $"bucket {whose.Bucket}")
             : (new Command { SetAccountQuota = new SetAccountQuota { Account = whose.Account, Quota = quota } }, $"account {whose.Account}");
-        await _rows.ChangeAsync(command, "SetQuota", target, cancel);
+        await _rows.ChangeAsync(command, target, cancel);
         return await ShowAsync(whose, await _rows.QueryAsync(new Query { ListUsage = whose }, cancel), cancel);
     }
 

@@ -7,19 +7,48 @@ public static class RecoveryActions
 {
     public static readonly AdminContract<NoArguments, RecoveryStatus> Status = new(
         "recovery/status", AdminEffect.Reads, NoArguments.Form, RecoveryJson.Default.RecoveryStatus,
-        "Show what is paused after a restore, a rollback or a clock jump, and what to do next.");
+        "Show what is paused after a restore, a rollback or a clock jump, and what to do next.")
+    { Needs = ["admin:ServerInfo"], Examples = ["recovery status"] };
 
     public static readonly AdminContract<RecoveryResume, RecoveryStatus> Resume = new(
         "recovery/resume", AdminEffect.Changes, RecoveryJson.Default.RecoveryResume, RecoveryJson.Default.RecoveryStatus,
-        "Resume all background jobs that delete data or contact other systems. Never run it on a test copy of a live store.");
+        "Resume all background jobs that delete data or contact other systems. Never run it on a test copy of a live store.")
+    {
+        Needs = ["admin:Recover"],
+        UnderLock = LockRule.Allowed,
+        Flags =
+        [
+            new("--migrations", "Also resume unfinished migrations. They delete objects that no longer exist at the source."),
+        ],
+        Examples = ["recovery resume"],
+    };
 
     public static readonly AdminContract<NoArguments, RecoveryStatus> ReleaseShards = new(
         "recovery/release-shards", AdminEffect.Changes, NoArguments.Form, RecoveryJson.Default.RecoveryStatus,
-        "Permanently delete the shards and metadata copies that the restored metadata does not refer to.");
+        "Permanently delete the shards and metadata copies that the restored metadata does not refer to.")
+    {
+        Needs = ["admin:Recover"],
+
+        // The held shards and metadata copies may be all that is left of the newest history.
+        UnderLock = new("Releasing shards"),
+        Examples = ["recovery release-shards"],
+    };
 
     public static readonly AdminContract<ClockAcceptance, RecoveryStatus> AcceptClock = new(
         "recovery/accept-clock", AdminEffect.Changes, RecoveryJson.Default.ClockAcceptance, RecoveryJson.Default.RecoveryStatus,
-        "Confirm that the clock is correct after a jump. Lifecycle rules and retention periods then follow it.");
+        "Confirm that the clock is correct after a jump. Lifecycle rules and retention periods then follow it.")
+    {
+        Needs = ["admin:Recover"],
+        UnderLock = LockRule.Allowed,
+        Flags =
+        [
+            new("--reset-timestamps",
+                "Also reset version timestamps that are far ahead. This works once. Run it at both ends of every replication."),
+        ],
+        Examples = ["recovery accept-clock", "recovery accept-clock --reset-timestamps"],
+    };
+
+    internal static AdminContract[] All => [Status, Resume, ReleaseShards, AcceptClock];
 }
 
 /// <summary>Selects what to resume.</summary>

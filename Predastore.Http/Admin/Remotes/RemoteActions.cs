@@ -9,23 +9,89 @@ public static class RemoteActions
     public static readonly AdminContract<RemoteChange, RemoteList> Set = new(
         "remote/set", AdminEffect.Converges, MigrationJson.Default.RemoteChange, MigrationJson.Default.RemoteList,
         "Register another S3 store, or change its address, its access key or who may replicate to it. A new key is tested "
-        + "first.");
+        + "first.")
+    {
+        Needs = ["admin:SetBucketTarget"],
+        UnderLock = LockRule.Allowed,
+        Flags =
+        [
+            Name,
+            new("--address URL", "The S3 endpoint, like https://minio.example.com:9000."),
+            new("--key-id ID", "An access key ID of the remote, or a key from its 'remote accept'."),
+            new("--secret-file FILE", "A file with the secret key.", "secret"),
+            new("--session-token-file FILE", "A file with the session token of a temporary key.", "sessionToken"),
+            new("--remote-ca --ca FILE", "The CA of the remote's certificate (PEM). Default: the system trust store.", "ca"),
+            new("--region NAME", "The region of the remote. Default: us-east-1."),
+            new("--plain-http", "Allow an address with http://."),
+            new("--virtual-host",
+                "Use virtual-hosted-style instead of path-style requests. '--virtual-host false' turns it off."),
+            new("--requester-pays", "Accept the charges of Requester Pays buckets. '--requester-pays false' turns it off."),
+            .. ProxyFlags("An HTTP proxy for the remote, like http://proxy.example.com:3128, or none to remove it."),
+            new("--bucket BUCKET", "Test the key on this bucket, if it may not list all buckets."),
+            new("--skip-test", "Save the remote without testing the connection."),
+            new("--deletes", "Allow rules to replicate permanent deletions to the remote. '--deletes false' turns it off."),
+            new("--bytes-per-second SIZE",
+                "The bandwidth limit of replication, for all buckets of the remote together: a size such as 100MB, or none."),
+        ],
+        Examples =
+        [
+            "remote set --name old --address https://minio.example.com:9000 --key-id migrator --secret-file old.secret",
+            "remote set --name dr --allow '123456789012:copy-*' --bytes-per-second 50MB",
+        ],
+    };
 
     public static readonly AdminContract<NoArguments, RemoteList> List = new(
         "remote/list", AdminEffect.Reads, MigrationJson.Default.NoArguments, MigrationJson.Default.RemoteList,
-        "List the remotes, and the keys of clusters that may replicate to this one.");
+        "List the remotes, and the keys of clusters that may replicate to this one.")
+    { Needs = ["admin:GetBucketTarget"], Examples = ["remote list"] };
 
     public static readonly AdminContract<RemoteName, RemoteList> Remove = new(
         "remote/remove", AdminEffect.Changes, MigrationJson.Default.RemoteName, MigrationJson.Default.RemoteList,
-        "Remove a remote and its access key. It must not be in use by a migration or by replication.");
+        "Remove a remote and its access key. It must not be in use by a migration or by replication.")
+    { Needs = ["admin:SetBucketTarget"], UnderLock = LockRule.Allowed, Flags = [Name], Examples = ["remote remove --name old"] };
 
     public static readonly AdminContract<Acceptance, Accepted> Accept = new(
         "remote/accept", AdminEffect.Changes, MigrationJson.Default.Acceptance, MigrationJson.Default.Accepted,
-        "Issue a replication key with which another Predastore cluster replicates to this one, or change its permissions.");
+        "Issue a replication key with which another Predastore cluster replicates to this one, or change its permissions.")
+    {
+        Needs = ["admin:AcceptReplication"],
+        UnderLock = LockRule.PairsSites<Acceptance>(acceptance => acceptance.Site),
+        Flags =
+        [
+            Source,
+            new("--bucket PATTERN...",
+                "The local buckets that the source cluster may write to; * is a wildcard. Replaces the previous list.",
+                "buckets"),
+            new("--deletes", "Also accept permanent deletions. An unversioned bucket requires this."),
+            new("--site", "The source is the other site of a standby pair, and replicates all buckets, deletions and settings."),
+            new("--ahead-until TIME",
+                "Accept versions with future timestamps (from a wrong clock) up to this time, like 2030-01-31T12:00Z."),
+        ],
+        Examples = ["remote accept --name main --bucket 'copy-*'", "remote accept --name main --site"],
+    };
 
     public static readonly AdminContract<RemoteName, RemoteList> Revoke = new(
         "remote/revoke", AdminEffect.Changes, MigrationJson.Default.RemoteName, MigrationJson.Default.RemoteList,
-        "Revoke a replication key. Data that was already replicated is kept.");
+        "Revoke a replication key. Data that was already replicated is kept.")
+    {
+        Needs = ["admin:AcceptReplication"],
+        UnderLock = LockRule.Allowed,
+        Flags = [Source],
+        Examples = ["remote revoke --name main"],
+    };
+
+    internal static AdminContract[] All => [Set, List, Remove, Accept, Revoke];
+
+    private static AdminFlag Name => new("--name NAME", "The name of the remote, such as old.") { IsRequired = true };
+
+    private static AdminFlag Source => new("--name NAME", "A name for the source cluster.") { IsRequired = true };
+
+    internal static AdminFlag[] ProxyFlags(string description) =>
+    [
+        new("--proxy URL", description, "proxy.address"),
+        new("--proxy-credentials-file FILE", "A file with USER:PASSWORD.", "proxy.credentials"),
+        new("--proxy-ca FILE", "The CA of an https:// proxy (PEM). Default: the system trust store.", "proxy.ca"),
+    ];
 }
 
 /// <summary>

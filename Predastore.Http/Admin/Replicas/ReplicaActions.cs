@@ -7,23 +7,47 @@ public static class ReplicaActions
 {
     public static readonly AdminContract<NoArguments, ReplicaList> List = new(
         "replica/list", AdminEffect.Reads, NoArguments.Form, ReplicaJson.Default.ReplicaList,
-        "List the metadata replicas: voters, learners, and replicas outside the group.");
+        "List the metadata replicas: voters, learners, and replicas outside the group.")
+    { Needs = ["admin:ServerInfo"], Examples = ["replica list"] };
 
     public static readonly AdminContract<ReplicaTarget, ReplicaChange> Add = new(
         "replica/add", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
-        "Add a node's new replica as a learner. A learner receives all metadata but does not vote.");
+        "Add a node's new replica as a learner. A learner receives all metadata but does not vote.")
+    { Needs = ["admin:ManageNodes"], UnderLock = LockRule.Allowed, Flags = [Node, Id], Examples = ["replica add --node 4"] };
 
     public static readonly AdminContract<ReplicaTarget, ReplicaChange> Promote = new(
         "replica/promote", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
-        "Promote a node's learner to voter. It must have caught up.");
+        "Promote a node's learner to voter. It must have caught up.")
+    { Needs = ["admin:ManageNodes"], UnderLock = LockRule.Allowed, Flags = [Node, Id], Examples = ["replica promote --node 4"] };
 
     public static readonly AdminContract<ReplicaTarget, ReplicaChange> Remove = new(
         "replica/remove", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
-        "Remove a node's replica from the metadata group. A leader transfers leadership first.");
+        "Remove a node's replica from the metadata group. A leader transfers leadership first.")
+    {
+        Needs = ["admin:ManageNodes"],
+        UnderLock = LockRule.ReducesRedundancy<ReplicaTarget>(target => target.AcceptFewer),
+        Flags =
+        [
+            Node,
+            Id,
+            new("--allow-reduced-redundancy --fewer",
+                "Remove the replica even if the metadata quorum then tolerates fewer failures.", "acceptFewer"),
+        ],
+        Examples = ["replica remove --node 4"],
+    };
 
     public static readonly AdminContract<ReplicaTarget, ReplicaChange> Replace = new(
         "replica/replace", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
-        "Wait until a node's new replica has replaced its lost one. Only a cluster below feature level 5 needs this.");
+        "Wait until a node's new replica has replaced its lost one. Only a cluster below feature level 5 needs this.")
+    { Needs = ["admin:ManageNodes"], UnderLock = LockRule.Allowed, Flags = [Node, Id], Examples = ["replica replace --node 2"] };
+
+    internal static AdminContract[] All => [List, Add, Promote, Remove, Replace];
+
+    private static AdminFlag Node => new("--node N", "The node of the replica.") { IsRequired = true };
+
+    private static AdminFlag Id
+        => new("--replica HEX",
+            "The replica's ID, as shown by 'replica list'. Only needed if the node has several replicas.", "incarnation");
 }
 
 /// <summary>Selects a metadata replica.</summary>

@@ -69,7 +69,7 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
         if (limit.Bytes is not (>= 0 and long bytes))
             throw RewindInput.Invalid("Specify the limit in bytes, or 0 for none.");
         await new AdminRows(gate, Feature.RewindByNeed, "size limits of the rewind history").ChangeAsync(
-            new Command { ChangeRewind = new() { LimitBytes = bytes } }, "SetRewindLimit", bytes == 0 ? "off" : $"{bytes} bytes",
+            new Command { ChangeRewind = new() { LimitBytes = bytes } }, bytes == 0 ? "off" : $"{bytes} bytes",
             cancel);
         return await StatusAsync(new RewindStatusRequest(), caller, cancel);
     }
@@ -94,7 +94,7 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
         };
         string target = $"{(row is null ? "default" : RewindViews.Name(row))}: {next}"
             + (change.Inherit ? ", inherited" : "") + (change.OverrideLock ? ", overriding the lock" : "");
-        await _metadata.ChangeAsync(new ChangeRewind { Set = set }, "SetRewind", target, cancel);
+        await _metadata.ChangeAsync(new ChangeRewind { Set = set }, target, cancel);
         try
         {
             RewindStatus status =
@@ -159,7 +159,7 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
         // A request with a cursor is audited too, because the client can make one up.
         long started = Stopwatch.GetTimestamp();
         string target = RewindViews.Name(row) + RewindViews.Filter(purge.Prefix, request.Key is { } key ? [key] : []);
-        RewindPage page = await _metadata.ChangeAsync(new ChangeRewind { Purge = purge }, "PurgeRewind", target, cancel);
+        RewindPage page = await _metadata.ChangeAsync(new ChangeRewind { Purge = purge }, target, cancel);
         (long versions, long bytes) = (page.FreedRows, page.FreedBytes);
         string[] sharing = [.. page.SharingKeys];
         while (!page.Next.IsEmpty && Stopwatch.GetElapsedTime(started) < TimeBudget)

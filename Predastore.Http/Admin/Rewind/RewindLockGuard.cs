@@ -1,10 +1,4 @@
 using Predastore.Actors.Objects;
-using Predastore.Http.Admin.Codes;
-using Predastore.Http.Admin.Nodes;
-using Predastore.Http.Admin.Recovery;
-using Predastore.Http.Admin.Remotes;
-using Predastore.Http.Admin.Replicas;
-using Predastore.Http.Admin.Sites;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Admin.Rewind;
@@ -20,30 +14,15 @@ public static class RewindLockGuard
 
     internal const string Advice = $"Restart one node with {Flag}, and send the command to that node with --endpoint.";
 
-    private const string Reducing = "Reducing the redundancy", Pairing = "Pairing with another site";
-
-    private static readonly Rule[] Rules =
-    [
-        When(CodeActions.Set, change => change.AcceptFewer, Reducing),
-        When(NodeActions.Remove, target => target.AcceptFewer, Reducing),
-        When(ReplicaActions.Remove, target => target.AcceptFewer, Reducing),
-
-        // The held shards and metadata copies may be all that is left of the newest history.
-        When(RecoveryActions.ReleaseShards, _ => true, "Releasing shards"),
-
-        // After a switchover, the other site can replace the SSE-KMS keys of this one.
-        When(SiteActions.Join, _ => true, Pairing),
-        When(RemoteActions.Accept, acceptance => acceptance.Site, Pairing),
-    ];
-
+    /// <summary>Applies the <see cref="AdminContract.UnderLock"/> of each action.</summary>
     public static IEnumerable<AdminAction> Protect(IEnumerable<AdminAction> actions, IObjectStore store)
-        => actions.Select(action => Array.Find(Rules, one => one.Action == action.Contract.Name) is { } rule
-            ? action.GuardedBy((body, cancel) => CheckAsync(rule, body, store, cancel))
+        => actions.Select(action => action.Contract.UnderLock is { Risk: not null } rule
+            ? action.GuardedBy((body, cancel) => CheckAsync(rule, action.Contract.Validate(body), store, cancel))
             : action);
 
-    private static async Task CheckAsync(Rule rule, ReadOnlyMemory<byte> body, IObjectStore store, CancellationToken cancel)
+    private static async Task CheckAsync(LockRule rule, object request, IObjectStore store, CancellationToken cancel)
     {
-        if (rule.Applies(body) && await RewindBuckets.ListAsync(store, cancel)
+        if (rule.Applies(request) && await RewindBuckets.ListAsync(store, cancel)
             .FirstOrDefaultAsync(bucket => bucket.Row.Setting.Locked, cancel) is { } locked)
         {
             throw new AdminException(
@@ -51,9 +30,4 @@ public static class RewindLockGuard
                 $"{rule.Risk} is refused, because the rewind history of bucket {locked.Row.Name} is locked. {Advice}");
         }
     }
-
-    private static Rule When<T, TAnswer>(AdminContract<T, TAnswer> action, Func<T, bool> applies, string risk)
-        => new(action.Name, body => applies(action.Parse(body)), risk);
-
-    private sealed record Rule(string Action, Func<ReadOnlyMemory<byte>, bool> Applies, string Risk);
 }

@@ -77,8 +77,8 @@ internal sealed class RewindMetadata(Gate gate)
         => (await _rows.QueryAsync(new Query { GetSite = new GetSite() }, cancel)).Site?.Row?.Role ?? SiteRole.SiteNone;
 
     /// <summary>Runs a command with an audit entry. The caller has checked the feature level with a query.</summary>
-    public Task<RewindPage> ChangeAsync(ChangeRewind change, string action, string target, CancellationToken cancel)
-        => ExecuteAsync(AdminAudit.Named(new Command { ChangeRewind = change }, action, target), cancel);
+    public Task<RewindPage> ChangeAsync(ChangeRewind change, string target, CancellationToken cancel)
+        => ExecuteAsync(AdminAudit.Named(new Command { ChangeRewind = change }, action: null, target), cancel);
 
     /// <summary>Runs a further command of a change that already has its audit entry.</summary>
     public Task<RewindPage> ContinueAsync(ChangeRewind change, CancellationToken cancel)

@@ -97,7 +97,7 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
             + (request.Incident is { } one ? $" incident of '{one.Principal}' until change {one.LastChange}" : "")
             + (request.KeepSettings ? " with its settings" : "")
             + (request.Exact ? " exact" : "") + (request.To is null ? "" : $" to {request.To}");
-        RewindPage page = await _metadata.ChangeAsync(new ChangeRewind { Restore = start }, "RestoreRewind", target, cancel);
+        RewindPage page = await _metadata.ChangeAsync(new ChangeRewind { Restore = start }, target, cancel);
         return await ViewAsync(page.Restores[0], after: null, cancel);
     }
 
@@ -129,7 +129,7 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
             return restore;
         string who = caller.IsTeam ? "The user who started it" : "An administrator";
         var stop = new ChangeRewind { Stop = new StopRestore { Id = id.Id, Error = $"{who} cancelled it." } };
-        await _metadata.ChangeAsync(stop, "CancelRewindRestore", $"restore {id.Id} of bucket {restore.Bucket}", cancel);
+        await _metadata.ChangeAsync(stop, $"restore {id.Id} of bucket {restore.Bucket}", cancel);
         return await ProgressAsync(new(id.Id), caller, cancel);
     }
 

@@ -7,15 +7,28 @@ public static class SettingsActions
 {
     public static readonly AdminContract<NoArguments, SettingsDocument> Show = new(
         "settings/show", AdminEffect.Reads, SettingsJson.Default.NoArguments, SettingsJson.Default.SettingsDocument,
-        "Show the shared settings.");
+        "Show the shared settings.")
+    { Needs = ["admin:ConfigUpdate"], Examples = ["settings show"] };
 
     public static readonly AdminContract<SettingsChange, SettingsDocument> Set = new(
         "settings/set", AdminEffect.Changes, SettingsJson.Default.SettingsChange, SettingsJson.Default.SettingsDocument,
-        "Replace the shared settings. The nodes restart one at a time, unless only the backup schedule changes.");
+        "Replace the shared settings. The nodes restart one at a time, unless only the backup schedule changes.")
+    {
+        Needs = ["admin:ConfigUpdate"],
+        UnderLock = LockRule.Allowed,
+        Examples = ["settings set --file settings.toml --data-dir /mnt/disk1"],
+    };
 
     public static readonly AdminContract<SavedKeys, SavedKeys> ConfirmSaved = new(
         "master-key/confirm-saved", AdminEffect.Changes, SettingsJson.Default.SavedKeys, SettingsJson.Default.SavedKeys,
-        "Confirm that a copy of the master key exists outside the cluster, which ends the reminder in the status.");
+        "Confirm that a copy of the master key exists outside the cluster, which ends the reminder in the status.")
+    {
+        Needs = ["admin:ManageMasterKeys"],
+        UnderLock = LockRule.Allowed,
+        Examples = ["master-key confirm-saved --file /media/safe/master.key"],
+    };
+
+    internal static AdminContract[] All => [Show, Set, ConfirmSaved];
 }
 
 /// <summary>The shared settings.</summary>

@@ -8,33 +8,81 @@ public static class SiteActions
 {
     public static readonly AdminContract<NoArguments, SiteStatus> Status = new(
         "site/status", AdminEffect.Reads, NoArguments.Form, SiteJson.Default.SiteStatus,
-        "Show the role of this site and the recovery point of the standby.");
+        "Show the role of this site and the recovery point of the standby.")
+    { Needs = ["admin:SiteReplicationInfo"], Examples = ["site status"] };
 
     public static readonly AdminContract<SiteJoin, SiteStatus> Join = new(
         "site/join", AdminEffect.Converges, SiteJson.Default.SiteJoin, SiteJson.Default.SiteStatus,
-        "Make an empty cluster the standby of this one. It receives all buckets, users, access keys and settings.");
+        "Make an empty cluster the standby of this one. It receives all buckets, users, access keys and settings.")
+    {
+        Needs = ["admin:SiteReplicationAdd"],
+        UnderLock = LockRule.PairsSites<SiteJoin>(_ => true),
+        Flags =
+        [
+            new("--remote NAME", "The standby, as registered with 's3d admin remote set'.") { IsRequired = true },
+            new("--address URL",
+                "The URL at which the standby reaches this cluster. Default: [s3] public_url, or the node that handles the "
+                + "request."),
+            new("--ca FILE", "The CA of the certificate at --address (PEM). Default: this cluster's CA."),
+            new("--plain-http", "Allow an address with http://."),
+            .. RemoteActions.ProxyFlags("The proxy through which the standby reaches this cluster."),
+            new("--allow-differences",
+                "Join even if region, domains, root keys or Vault settings differ between the cluster files. If the sites "
+                + "are already joined, accept their current differences."),
+        ],
+        Examples = ["site join --remote dr --address https://main.example.com:8443 --ca main-ca.pem"],
+    };
 
     public static readonly AdminContract<SiteSwitchRequest, SiteStatus> Switch = new(
         "site/switch", AdminEffect.Changes, SiteJson.Default.SiteSwitchRequest, SiteJson.Default.SiteStatus,
         "Planned switchover, run on the primary: pause writes, replicate the backlog, and let the standby take over. No data is "
-        + "lost.");
+        + "lost.")
+    {
+        Needs = ["admin:SiteReplicationOperation"],
+        UnderLock = LockRule.Allowed,
+        Flags =
+        [
+            new("--force",
+                "Switch over even if multipart uploads are open, the standby is missing event targets or remotes, the "
+                + "standby was restored and may hold deleted objects, or the sites differ in root keys or settings."),
+            new("--drain-seconds SECONDS", "Abort and accept writes again if the standby has not caught up after this time.")
+            { Default = 60 },
+            new("--cancel", "Cancel the switchover that is in progress."),
+        ],
+        Examples = ["site switchover --config primary.toml"],
+    };
 
     public static readonly AdminContract<NoArguments, SiteStatus> Promote = new(
         "site/promote", AdminEffect.Converges, NoArguments.Form, SiteJson.Default.SiteStatus,
-        "Failover, run on the standby: take over from a failed primary. Its most recent writes may be missing.");
+        "Failover, run on the standby: take over from a failed primary. Its most recent writes may be missing.")
+    {
+        Needs = ["admin:SiteReplicationOperation"],
+        UnderLock = LockRule.Allowed,
+        Examples = ["site failover --config standby.toml"],
+    };
 
     public static readonly AdminContract<SiteRejoin, SiteStatus> Rejoin = new(
         "site/rejoin", AdminEffect.Converges, SiteJson.Default.SiteRejoin, SiteJson.Default.SiteStatus,
         "After a failover, run on the new primary: merge the unreplicated writes of the former primary, and make it the "
-        + "standby.");
+        + "standby.")
+    {
+        Needs = ["admin:SiteReplicationOperation"],
+        UnderLock = LockRule.Allowed,
+        Flags = [new("--give-up", "Discard the versions that cannot be copied from the former primary. The report lists them.")],
+        Examples = ["site rejoin --config standby.toml"],
+    };
 
     public static readonly AdminContract<RejoinReportRequest, RejoinReport> Report = new(
         "site/report", AdminEffect.Reads, SiteJson.Default.RejoinReportRequest, SiteJson.Default.RejoinReport,
-        "Show what the last rejoin did with each change of the former primary.");
+        "Show what the last rejoin did with each change of the former primary.")
+    { Needs = ["admin:SiteReplicationOperation"], Examples = ["site report"] };
 
     public static readonly AdminContract<NoArguments, SiteStatus> Leave = new(
         "site/leave", AdminEffect.Converges, NoArguments.Form, SiteJson.Default.SiteStatus,
-        "Make this site an independent cluster that keeps its data and accepts writes. The other site is not contacted.");
+        "Make this site an independent cluster that keeps its data and accepts writes. The other site is not contacted.")
+    { Needs = ["admin:SiteReplicationRemove"], UnderLock = LockRule.Allowed, Examples = ["site leave"] };
+
+    internal static AdminContract[] All => [Status, Join, Switch, Promote, Rejoin, Report, Leave];
 }
 
 /// <summary>Names the standby, and how it reaches this cluster.</summary>

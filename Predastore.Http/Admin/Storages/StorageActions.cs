@@ -7,33 +7,58 @@ public static class StorageActions
 {
     public static readonly AdminContract<NoArguments, StorageList> List = new(
         "storage/list", AdminEffect.Reads, NoArguments.Form, StorageJson.Default.StorageList,
-        "List all disks, and whether each is in the ring.");
+        "List all disks, and whether each is in the ring.")
+    { Needs = ["admin:StorageInfo"], Examples = ["disk list"] };
 
     public static readonly AdminContract<StorageIds, StorageList> Add = new(
         "storage/add", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
         "Add disks to the ring, or update their host, zone and weight from the cluster file. "
-            + "Their nodes must be running with these disks.");
+            + "Their nodes must be running with these disks.")
+    { Needs = ["admin:ManageDisks"], UnderLock = LockRule.Allowed, Flags = [Ids], Examples = ["disk add --id 7 8"] };
 
     public static readonly AdminContract<StorageIds, StorageList> Drain = new(
         "storage/drain", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
-        "Drain disks: take them out of the ring, and move their data to the other disks.");
+        "Drain disks: take them out of the ring, and move their data to the other disks.")
+    { Needs = ["admin:Decommission"], UnderLock = LockRule.Allowed, Flags = [Ids], Examples = ["disk drain --id 3"] };
 
     public static readonly AdminContract<StorageIds, StorageList> Remove = new(
         "storage/remove", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
-        "Permanently remove drained disks. Their IDs cannot be reused.");
+        "Permanently remove drained disks. Their IDs cannot be reused.")
+    { Needs = ["admin:Decommission"], UnderLock = LockRule.Allowed, Flags = [Ids], Examples = ["disk remove --id 3"] };
 
     public static readonly AdminContract<StorageReplacement, StorageList> Replace = new(
         "storage/replace", AdminEffect.Changes, StorageJson.Default.StorageReplacement, StorageJson.Default.StorageList,
-        "Replace one disk with another. The data of the old disk moves to the other disks of the ring.");
+        "Replace one disk with another. The data of the old disk moves to the other disks of the ring.")
+    {
+        Needs = ["admin:ManageDisks"],
+        UnderLock = LockRule.Allowed,
+        Flags =
+        [
+            new("--id ID", "The ID of the old disk, which is then drained.", "old") { IsRequired = true },
+            new("--by ID", "The ID of the new disk.") { IsRequired = true },
+        ],
+        Examples = ["disk replace --id 3 --by 7"],
+    };
 
     public static readonly AdminContract<StorageIds, StorageList> Renew = new(
         "storage/renew", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
         "Reinitialize the empty directories of lost disks as new disks, even if nothing is mounted on them. "
-            + "The cluster then rebuilds their shards.");
+            + "The cluster then rebuilds their shards.")
+    { Needs = ["admin:ManageDisks"], UnderLock = LockRule.Allowed, Flags = [Ids], Examples = ["disk renew --id 3"] };
 
     public static readonly AdminContract<StorageIds, ScrubStart> Scrub = new(
         "storage/scrub", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.ScrubStart,
-        "Scrub disks now: verify all their data at full speed. 's3d status' shows the progress.");
+        "Scrub disks now: verify all their data at full speed. 's3d status' shows the progress.")
+    {
+        Needs = ["admin:Heal"],
+        UnderLock = LockRule.Allowed,
+        Flags = [new("--id ID...", "The disk IDs. Default: all disks.", "ids")],
+        Examples = ["disk scrub --id 3"],
+    };
+
+    internal static AdminContract[] All => [List, Add, Drain, Remove, Replace, Renew, Scrub];
+
+    private static AdminFlag Ids => new("--id ID...", "The disk IDs, as shown by 'disk list'.", "ids") { IsRequired = true };
 }
 
 /// <summary>The IDs of the disks to act on. For a scrub, an empty list means all disks.</summary>

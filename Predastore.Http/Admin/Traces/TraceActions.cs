@@ -9,7 +9,24 @@ public static class TraceActions
 {
     public static readonly AdminContract<TraceFilter> Watch = new(
         "trace/watch", AdminEffect.Reads, TraceJson.Default.TraceFilter,
-        "Return the requests that completed since the last call, as a protobuf WatchAnswer.");
+        "Return the requests that completed since the last call, as a protobuf WatchAnswer.")
+    {
+        Needs = ["admin:ServerTrace"],
+        Flags =
+        [
+            new("--errors", "Show only requests with a status of 400 or more."),
+            new("--denied", "Show only denied requests.", "match.denied"),
+            new("--bucket BUCKET", "Show only requests to this bucket.", "match.bucket") { RefusesEmpty = true },
+            new("--prefix TEXT", "Show only requests to object keys with this prefix.", "match.prefix") { RefusesEmpty = true },
+            new("--user NAME", "Show only requests of this user or role session: a name, an ARN, or 'root'.", "match.user")
+            { RefusesEmpty = true },
+            new("--key-id ID", "Show only requests with this access key.", "match.accessKey") { RefusesEmpty = true },
+            new("--operation NAME", "Show only this operation, such as PutObject.", "match.operation") { RefusesEmpty = true },
+        ],
+        Examples = ["trace --slower 100ms", "trace --errors --json --for 5m", "trace --denied --bucket photos --user ann"],
+    };
+
+    internal static AdminContract[] All => [Watch];
 
     /// <summary>The operation names that a trace can show.</summary>
     public static IReadOnlyList<string> Operations

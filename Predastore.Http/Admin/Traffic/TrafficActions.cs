@@ -8,7 +8,10 @@ public static class TrafficActions
 {
     public static readonly AdminContract<NoArguments, NodeTraffic[]> Show = new(
         "traffic", AdminEffect.Reads, NoArguments.Form, TrafficJson.Default.NodeTrafficArray,
-        "Show the current S3 traffic of all nodes.");
+        "Show the current S3 traffic of all nodes.")
+    { Needs = ["admin:ServerTrace"] };
+
+    internal static AdminContract[] All => [Show];
 }
 
 /// <summary>The traffic of one node. The report is null if the node is unreachable.</summary>

@@ -7,11 +7,15 @@ public static class UpgradeActions
 {
     public static readonly AdminContract<NoArguments, UpgradeStatus> Status = new(
         "upgrade/status", AdminEffect.Reads, NoArguments.Form, UpgradeJson.Default.UpgradeStatus,
-        "Show the active feature level, the levels that each node supports, and whether the upgrade can be finished.");
+        "Show the active feature level, the levels that each node supports, and whether the upgrade can be finished.")
+    { Needs = ["admin:ServerInfo"], Examples = ["upgrade status"] };
 
     public static readonly AdminContract<NoArguments, UpgradeStatus> Finish = new(
         "upgrade/finish", AdminEffect.Changes, NoArguments.Form, UpgradeJson.Default.UpgradeStatus,
-        "Activate the feature level of the new version. Afterwards no node can be rolled back to the old version.");
+        "Activate the feature level of the new version. Afterwards no node can be rolled back to the old version.")
+    { Needs = ["admin:ServerUpdate"], UnderLock = LockRule.Allowed, Examples = ["upgrade finish"] };
+
+    internal static AdminContract[] All => [Status, Finish];
 }
 
 /// <summary>The progress of an upgrade. Later versions only add fields.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Predastore.Actors.Metadata.Queries;
 
 namespace Predastore.Http.Admin.Users;
 
@@ -13,24 +14,65 @@ public static class IdentityActions
     public static readonly AdminContract<IdentityCall, IdentityAnswer> Change = new(
         "identity/change", AdminEffect.Changes, IdentityAdminJson.Default.IdentityCall, IdentityAdminJson.Default.IdentityAnswer,
         "Call any IAM action or admin-only identity action as the root of an account.")
-    { Check = IdentityParameters.Check };
+    { UnderLock = LockRule.Allowed, Check = IdentityParameters.Check };
 
     public static readonly AdminContract<ImportRequest, ImportAnswer> Import = new(
         "identity/import", AdminEffect.Converges, IdentityAdminJson.Default.ImportRequest, IdentityAdminJson.Default.ImportAnswer,
-        "Import policies, groups, users, keys and buckets, and report the outcome for each.");
+        "Import policies, groups, users, keys and buckets, and report the outcome for each.")
+    {
+        Needs = ["admin:ImportIAM", "admin:ImportBucketMetadata"],
+        UnderLock = LockRule.Allowed,
+        Examples = ["import minio --iam old-iam-info.zip --buckets old-bucket-metadata.zip --dry-run"],
+    };
 
     public static readonly AdminContract<AuditQuestion, AuditAnswer> Audit = new(
         "identity/audit", AdminEffect.Reads, IdentityAdminJson.Default.AuditQuestion, IdentityAdminJson.Default.AuditAnswer,
-        "Show the audit trail: who changed permissions and settings, newest first.");
+        "Show the audit trail: who changed permissions and settings, newest first.")
+    {
+        Needs = ["admin:GetAuditTrail"],
+        Flags =
+        [
+            new("--limit N", $"How many entries to show. At most {MetadataQueries.RowsMax} per page.") { Default = 50 },
+            new("--before NUMBER", "Show only entries with a lower number, to get the next page."),
+        ],
+        Examples = ["audit --limit 100"],
+    };
 
     public static readonly AdminContract<AccessQuestion, AccessAnswer> Explain = new(
         "access/explain", AdminEffect.Reads, IdentityAdminJson.Default.AccessQuestion, IdentityAdminJson.Default.AccessAnswer,
-        "Check whether a caller may perform an action, and show which statement decided.");
+        "Check whether a caller may perform an action, and show which statement decided.")
+    {
+        Needs = ["admin:ExplainAccess"],
+        Flags =
+        [
+            new("--account ID", "The account. Default: the first account of the cluster file."),
+            new("--user NAME", "The user who sends the request. Default: the account's root.") { RefusesEmpty = true },
+            new("--key ID", "An access key instead of a user.") { RefusesEmpty = true },
+            new("--session-token TOKEN", "The token, if the access key is temporary.") { RefusesEmpty = true },
+            new("--anonymous", "Evaluate an anonymous (unsigned) request."),
+            new("--action ACTION", "The action, such as s3:GetObject.") { IsRequired = true },
+            new("--resource ARN", "The resource, such as arn:aws:s3:::BUCKET/KEY. Only an admin action needs none."),
+        ],
+        Examples = ["access explain --user ann --action s3:GetObject --resource arn:aws:s3:::photos/cat.jpg"],
+    };
 
     public static readonly AdminContract<BucketPolicyChange, BucketPolicyChange> BucketPolicy = new(
         "bucket/policy", AdminEffect.Changes,
         IdentityAdminJson.Default.BucketPolicyChange, IdentityAdminJson.Default.BucketPolicyChange,
-        "Show, set or remove the policy of any bucket, even one that locks out its owner.");
+        "Show, set or remove the policy of any bucket, even one that locks out its owner.")
+    {
+        Needs = ["admin:ManageBucketAccess"],
+        UnderLock = LockRule.Allowed,
+        Flags = [new("--bucket BUCKET", "The bucket.") { IsRequired = true }],
+        Examples =
+        [
+            "bucket-policy show --bucket photos",
+            "bucket-policy set --bucket photos --file public.json",
+            "bucket-policy remove --bucket photos",
+        ],
+    };
+
+    internal static AdminContract[] All => [Read, Change, Import, Audit, Explain, BucketPolicy];
 
     /// <summary>True if <see cref="Read"/> takes this action of the IAM API.</summary>
     public static bool IsReading(string action)

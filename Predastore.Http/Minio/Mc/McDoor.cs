@@ -31,7 +31,7 @@ internal sealed class McDoor(
     private readonly Permits _ownKeyCalls = new(2, queuedMax: 256);
 
     public FrozenDictionary<string, McAction> Actions => field ??= McUsers.All.Concat(McPolicies.All).Concat(McKeys.All)
-        .Concat(McGroups.All).Concat(McPolicyEntities.All).Concat(McQuotas.All).Concat(McRefusals.All)
+        .Concat(McGroups.All).Concat(McPolicyEntities.All).Concat(new McQuotas(adminActions).All).Concat(McRefusals.All)
         .Concat(McEncryptionKeys.All).Concat(new McEventTargets(adminActions).All)
         .Concat(new McRemoteTargets(adminActions).All).Concat(new McImports(adminActions).All)
         .Concat(new McInfo(status).All).ToFrozenDictionary(one => one.Route, one => one.Action);

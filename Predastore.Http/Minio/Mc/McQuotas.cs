@@ -1,16 +1,17 @@
 using System.Text.Json.Nodes;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
-using Predastore.Http.Requests;
 
 namespace Predastore.Http.Minio.Mc;
 
 /// <summary><c>mc quota</c>. It knows only a limit of bytes, so it leaves a bucket's limit of objects unchanged.</summary>
-internal static class McQuotas
+internal sealed class McQuotas(AdminActions actions)
 {
-    public static readonly (string Route, McAction Action)[] All =
+    public (string Route, McAction Action)[] All =>
     [
         ("GET get-bucket-quota", new("GetQuota", InfoAsync)),
         ("PUT set-bucket-quota", new("SetQuota", SetAsync)),
@@ -22,7 +23,7 @@ internal static class McQuotas
         return new JsonObject { ["quota"] = bytes, ["size"] = bytes, ["quotatype"] = bytes > 0 ? "hard" : "" };
     }
 
-    private static async Task<JsonNode?> SetAsync(IamCall call, McCall asked)
+    private async Task<JsonNode?> SetAsync(IamCall call, McCall asked)
     {
         if (asked.Text("quotatype") is not (null or "hard"))
             throw IamError.Invalid("Predastore has only hard quotas. To delete old objects, use a lifecycle rule.");
@@ -34,21 +35,8 @@ internal static class McQuotas
         // Older clients send the size as "quota".
         long bytes = asked.Number("size") is > 0 and long size ? size : asked.Number("quota");
         string bucket = asked.Parameter("bucket");
-        var quota = new Quota(await ReadAsync(call, bucket)) { Bytes = bytes };
-        var command = new Command
-        {
-            UpdateBucket = new UpdateBucket { Name = bucket, Quota = quota },
-            Audit = new AuditRow
-            {
-                Who = call.Caller.Name,
-                From = call.Caller.From,
-                RequestId = call.Caller.RequestId,
-                Action = call.Action,
-                Target = $"bucket {bucket}",
-            },
-        };
-        CommandResult result = await call.Gate.Store.ExecuteAsync(command, call.Cancel);
-        StoreResults.Require(result.Code, result.Message);
+        var change = new QuotaChange(bucket, Bytes: bytes, Objects: (await ReadAsync(call, bucket)).Objects);
+        await actions.RunAsync(call, QuotaActions.Set, change);
         return null;
     }
 

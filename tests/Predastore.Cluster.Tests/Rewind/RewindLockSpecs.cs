@@ -9,8 +9,8 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Rewind;
 
 /// <summary>
-/// The root key calls every changing admin action while a deleted bucket is locked. A new action needs a case, with its most
-/// destructive request. If that can harm the history, it also needs a rule in <see cref="RewindLockGuard"/>.
+/// The root key sends its most destructive requests to a real cluster while a deleted bucket is locked. <c>AdminContractSpecs</c>
+/// checks that every change declares its <see cref="AdminContract.UnderLock"/>.
 /// </summary>
 public sealed class RewindLockSpecs(ITestOutputHelper output)
 {
@@ -72,8 +72,6 @@ public sealed class RewindLockSpecs(ITestOutputHelper output)
         await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
         await cluster.RunAsync(async () =>
         {
-            IEnumerable<string> covered = Cases(RefusedByLock).Concat(Cases(Harmless)).Select(one => one.Action);
-            Assert.Equal(await AuditSpecs.ChangingActionsAsync(cluster), covered.Distinct().Order(StringComparer.Ordinal));
             var admin = new Administrator(cluster);
             var bucket = new SampleBucket(21);
             await TypeAsync("rewind set --default --keep 24h --lock --yes");

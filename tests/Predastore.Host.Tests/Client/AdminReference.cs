@@ -67,21 +67,14 @@ internal sealed class AdminReference
     private readonly SourceComments _comments = new("Predastore.Http/Admin", "Predastore.Actors/Maintenance");
     private readonly List<JsonTypeInfo> _types = [];
 
-    /// <summary>Every declared action, by name.</summary>
-    public static IReadOnlyList<AdminContract> Contracts { get; } =
-    [
-        .. typeof(AdminContract).Assembly.GetExportedTypes()
-            .SelectMany(type => type.GetFields(BindingFlags.Public | BindingFlags.Static))
-            .Where(member => member.FieldType.IsAssignableTo(typeof(AdminContract)))
-            .Select(member => (AdminContract)member.GetValue(null)!).OrderBy(contract => contract.Name, StringComparer.Ordinal),
-    ];
-
     public string Write()
     {
         var page = new StringBuilder(Head);
-        foreach (AdminContract action in Contracts)
+        foreach (AdminContract action in AdminContracts.All)
         {
             string changes = action.Effect == AdminEffect.Converges ? "yes; safe to retry" : action.Changes ? "yes" : "no";
+            if (action.UnderLock?.Risk is { } risk)
+                changes += $"; a rewind lock refuses {risk.ToLowerInvariant()}";
             string request = FormOf(action, "Request"), answer = FormOf(action, "Answer");
             page.Append(Row($"`{action.Name}`", changes, request, answer, action.Description));
         }

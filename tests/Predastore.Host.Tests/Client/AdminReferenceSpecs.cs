@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
 using Xunit;
 
@@ -46,7 +47,7 @@ public sealed partial class AdminReferenceSpecs
         string[] asked = [.. Directory.EnumerateFiles(folder, "*.js", SearchOption.AllDirectories)
             .SelectMany(file => Call().Matches(File.ReadAllText(file))).Select(call => call.Groups[1].Value)];
         Assert.Contains("traffic", asked);
-        Assert.Empty(asked.Except(AdminReference.Contracts.Select(contract => contract.Name)));
+        Assert.Empty(asked.Except(AdminContracts.All.Select(contract => contract.Name)));
     }
 
     [GeneratedRegex(@"\badmin\('([^']+)'")]

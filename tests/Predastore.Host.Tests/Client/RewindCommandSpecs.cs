@@ -34,7 +34,7 @@ public sealed class RewindCommandSpecs : IDisposable
     [InlineData("set --bucket one --lock", ExitCode.Refused, "never evicted")]
     [InlineData("set --bucket one --unlock --override-lock", ExitCode.Refused, "history is then evicted")]
     [InlineData("set --bucket one --yes --keep 7", ExitCode.Usage, "with a unit")]
-    [InlineData("purge --bucket one --yes --prefix ", ExitCode.Usage, "must not be empty")]
+    [InlineData("purge --bucket one --yes --prefix ", ExitCode.Usage, "--prefix is empty")]
     public async Task Unconfirmed_or_mistyped_command_should_change_nothing(string line, ExitCode exit, string text)
     {
         _runner.Answers = "no\n";

@@ -22,7 +22,7 @@ public sealed class HelpSpecs : IDisposable
             .Where(one => one.Command.Options.Count == 0 || one.Command.Options.Any(option => !option.Hidden))
             .Where(one => one.Command.Action is not null && !examples.Of(one.Command).Any()).Select(one => one.Path)];
 
-        Assert.True(without.Length == 0, $"Add lines to Commands/Help/examples.txt for: {string.Join(", ", without)}");
+        Assert.True(without.Length == 0, $"Add Examples to the contract or to examples.txt for: {string.Join(", ", without)}");
     }
 
     [Fact]

@@ -2,10 +2,9 @@ using System.CommandLine;
 using System.CommandLine.Completions;
 using System.CommandLine.Parsing;
 using System.Text.Json.Serialization.Metadata;
-using Predastore.Host.Commands;
-using Predastore.Host.Tests.Client;
-using Predastore.Http.Admin;
 using FeatureLevels = Predastore.Actors.Metadata.FeatureLevels;
+using Predastore.Host.Commands;
+using Predastore.Http.Admin;
 
 namespace Predastore.Host.Tests.Commands;
 
@@ -21,7 +20,7 @@ public sealed class InterfaceLists
     public static IEnumerable<string> StatusFields => Fields("", ClusterStatusJson.Default.ClusterStatus);
 
     /// <summary>The admin actions, and the fields of their requests and responses.</summary>
-    public static IEnumerable<string> AdminFields => AdminReference.Contracts.SelectMany(action => Parts
+    public static IEnumerable<string> AdminFields => AdminContracts.All.SelectMany(action => Parts
         .SelectMany(part => action.GetType().GetProperty(part)?.GetValue(action) is JsonTypeInfo form
             ? Fields("", form).Select(name => $"{action.Name} {part} {name}")
             : [])

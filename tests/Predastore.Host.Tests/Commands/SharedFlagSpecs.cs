@@ -59,11 +59,10 @@ public sealed class SharedFlagSpecs : IDisposable
     public void Secret_file_should_lose_its_spaces_and_a_list_of_keys_should_not()
     {
         using var temp = new TempFolder();
-        Option<string> flag = new("--file");
-        ParseResult result = new RootCommand { flag }.Parse(["--file", temp.Write("file", "a b \r\n")]);
+        string file = temp.Write("file", "a b \r\n");
 
-        Assert.Equal("a b", EventTargetCommand.Content(result, flag));
-        Assert.Equal("a b ", EventTargetCommand.Content(result, flag, keepsSpaces: true));
+        Assert.Equal("a b", RequestOptions.Content("--file", file));
+        Assert.Equal("a b ", RequestOptions.Content("--file", file, keepsSpaces: true));
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
@@ -22,10 +21,7 @@ public sealed class AdminRouteSpecs
         string[] served =
         [
             AdminRoutes.Status,
-            .. typeof(AdminContract).Assembly.GetTypes()
-                .SelectMany(type => type.GetFields(BindingFlags.Public | BindingFlags.Static))
-                .Where(field => field.FieldType.IsAssignableTo(typeof(AdminContract)))
-                .Select(field => ((AdminContract)field.GetValue(null)!).Name).Except(AdminRoutes.OfIdentityCalls),
+            .. AdminContracts.All.Select(contract => contract.Name).Except(AdminRoutes.OfIdentityCalls),
             .. IamActions.All.Keys.Concat(IdentityAdmin.AdminOnlyActions).Select(AdminRoutes.OfIdentity),
             .. new McDoor(null!, AdminActions.None, null!, null!).Actions.Keys.Select(AdminRoutes.OfMc),
         ];

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
@@ -14,10 +13,7 @@ public sealed class StrictRequestSpecs
     [Fact]
     public void Every_change_should_refuse_an_unknown_field()
     {
-        AdminContract[] changes = [.. typeof(AdminContract).Assembly.GetExportedTypes()
-            .SelectMany(type => type.GetFields(BindingFlags.Public | BindingFlags.Static))
-            .Where(field => field.FieldType.IsAssignableTo(typeof(AdminContract)))
-            .Select(field => (AdminContract)field.GetValue(null)!).Where(contract => contract.Changes)];
+        AdminContract[] changes = [.. AdminContracts.All.Where(contract => contract.Changes)];
 
         Assert.True(changes.Length > 60);
         Assert.All(changes, contract => Assert.Contains("no field misspelt.", RefusalOf(contract, "{'misspelt': 1}")));

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
 using Predastore.Http.Requests;
@@ -21,7 +22,7 @@ public sealed class IamDoor : IAsyncLifetime
     /// <summary>The clock of the door.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>The actions of its admin API; null for none.</summary>
+    /// <summary>The actions of its admin API; null for those of quotas.</summary>
     public Func<Gate, IEnumerable<AdminAction>>? Actions { get; init; }
 
     public WireDoor Door => _door!;
@@ -32,7 +33,8 @@ public sealed class IamDoor : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _door = await WireDoor.StartAsync(
-            time: Time, change: options => Actions is null ? options : options with { Admin = gate => new(Actions(gate)) });
+            time: Time,
+            change: options => options with { Admin = gate => new(Actions?.Invoke(gate) ?? new QuotaAdmin(gate).Actions()) });
         _other = await WireDoor.StartAsync(beside: _door);
     }
 

@@ -27,26 +27,16 @@ internal static class AccessCommands
 
     private static AdminVerb<AccessQuestion, AccessAnswer> Explain()
     {
-        Option<string?> account = IdentityVerb.Account(), user = IdentityVerb.Optional("--user", "The user who sends the request. Default: the account's root.");
-        Option<string?> key = IdentityVerb.Optional("--key", "An access key instead of a user.", "ID");
-        Option<string?> token = IdentityVerb.Optional("--session-token", "The token, if the access key is temporary.", "TOKEN");
-        Option<bool> anonymous = new("--anonymous") { Description = "Evaluate an anonymous (unsigned) request." };
-        Option<string> action = IdentityVerb.Needed("--action", "The action, such as s3:GetObject.", "ACTION");
-        Option<string?> resource = IdentityVerb.Text(
-            "--resource", "The resource, such as arn:aws:s3:::BUCKET/KEY. Only an admin action needs none.", "ARN");
         Option<string[]> with = IdentityVerb.Several("--with", "A condition key of the request, such as aws:SourceIp=192.0.2.1.", "KEY=VALUE");
         return new(IdentityActions.Explain)
         {
             Description = $"{IdentityActions.Explain.Description} The exit code is 0 if the request is allowed, and 1 if it is denied.",
-            Options = [account, user, key, token, anonymous, action, resource, with],
-            Read = result => new AccessQuestion
+            Options = [with],
+            Adjust = (result, question) => question with
             {
-                Account = result.GetValue(account), User = result.GetValue(user), Key = result.GetValue(key), Anonymous = result.GetValue(anonymous),
-                Action = result.GetValue(action)!, SessionToken = result.GetValue(token),
-                Resource = result.GetValue(resource)
-                    ?? (result.GetValue(action)!.StartsWith("admin:", StringComparison.OrdinalIgnoreCase)
-                        ? "*"
-                        : throw new StartupException("Option '--resource' is required.", ExitCode.Usage)),
+                Resource = RequestOptions.IsGiven(result, "--resource") ? question.Resource
+                    : question.Action.StartsWith("admin:", StringComparison.OrdinalIgnoreCase) ? "*"
+                    : throw new StartupException("Option '--resource' is required.", ExitCode.Usage),
                 Keys = (result.GetValue(with) ?? []).Select(pair => pair.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair.ElementAtOrDefault(1) ?? ""),
             },
             Show = (console, answer) =>
@@ -62,15 +52,14 @@ internal static class AccessCommands
 
     private static AdminVerb<BucketPolicyChange, BucketPolicyChange> Policy(string verb, string description, bool needsFile, bool remove)
     {
-        Option<string> bucket = IdentityVerb.Needed("--bucket", "The bucket.", "BUCKET");
         Option<FileInfo> file = new("--file") { Description = "The policy as JSON.", HelpName = "FILE", Required = true };
         return new(IdentityActions.BucketPolicy)
         {
             Verb = verb,
             Description = description,
-            Options = needsFile ? [bucket, file] : [bucket],
-            Read = result => new BucketPolicyChange(
-                result.GetValue(bucket)!, needsFile ? IdentityVerb.ReadFile(result.GetValue(file)!) : remove ? "" : null),
+            Options = needsFile ? [file] : [],
+            Adjust = (result, change)
+                => change with { Policy = needsFile ? IdentityVerb.ReadFile(result.GetValue(file)!) : remove ? "" : null },
             Show = (console, answer) =>
             {
                 // The console would wrap long lines inside the strings of the JSON.

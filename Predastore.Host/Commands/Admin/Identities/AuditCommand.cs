@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Predastore.Actors.Metadata.Queries;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Users;
@@ -15,28 +14,10 @@ internal static class AuditCommand
     /// <summary>A border, and a space on each side of the text.</summary>
     private const int CellFrameWidth = 3;
 
-    public static Command Create(CommandContext context)
+    public static Command Create(CommandContext context) => context.Verb(IdentityActions.Audit, Show, verb => verb with
     {
-        Option<int> limit = new("--limit")
-        {
-            Description = $"How many entries to show. At most {MetadataQueries.RowsMax} per page.",
-            HelpName = "N",
-            DefaultValueFactory = _ => 50,
-        };
-        Option<ulong> before = new("--before")
-        {
-            Description = "Show only entries with a lower number, to get the next page.",
-            HelpName = "NUMBER",
-        };
-        return new AdminVerb<AuditQuestion, AuditAnswer>(IdentityActions.Audit)
-        {
-            Options = [limit, before],
-            Read = result => result.GetValue(limit) > 0
-                ? new AuditQuestion(result.GetValue(limit), result.GetValue(before))
-                : throw new StartupException("--limit must be 1 or more", ExitCode.Usage),
-            Show = Show,
-        }.Create(context);
-    }
+        Adjust = (_, page) => page.Limit > 0 ? page : throw new StartupException("--limit must be 1 or more", ExitCode.Usage),
+    });
 
     /// <summary>A squeezed table splits words, so a pipe gets the full width, and a narrow terminal gets a list.</summary>
     internal static void Show(IAnsiConsole console, AuditAnswer answer)

@@ -97,7 +97,7 @@ internal static class IdentityCommands
             Done("The sessions are revoked. Anyone who still has an access key can create a new session."));
         return (end with
         {
-            Read = flags => end.Read(flags) is { Parameters.Count: 1 } call ? call
+            Read = flags => end.Read!(flags) is { Parameters.Count: 1 } call ? call
                 : throw new StartupException("give exactly one of --user, --role and --root", ExitCode.Usage),
         }).Create(context);
     }

@@ -122,7 +122,7 @@ internal static class IdentityVerb
     }
 
     // A shell variable that is not set gives an empty value. Without the flag, a command is often about the root.
-    private static Option<T> NotEmpty<T>(Option<T> flag)
+    public static Option<T> NotEmpty<T>(Option<T> flag)
     {
         flag.Validators.Add(result =>
         {

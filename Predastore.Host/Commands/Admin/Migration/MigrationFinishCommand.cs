@@ -16,18 +16,15 @@ internal static class MigrationFinishCommand
 
     public static Command Create(CommandContext context)
     {
-        var which = new MigrationFlags();
+        var declared = new RequestOptions(MigrationActions.Finish, context.Time);
         Option<bool> wait = CommonOptions.Switch(
             "--wait", "Wait until the migration has finished, and print the report. The exit code is 6 if it cannot finish.");
-        Option<bool> drop = CommonOptions.Switch("--drop-unreadable", "Skip the versions that cannot be read from the source.");
-        Option<bool> accept = CommonOptions.Switch("--accept-mismatches", "Finish even if the verification reports mismatches.");
         Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
         timeout.CustomParser = result => DurationOption.Seconds<uint>(result);
         Option<bool> json = CommonOptions.Json();
-        var command = new Command("finish", MigrationActions.Finish.Description)
-        {
-            which.Remote, which.Buckets, wait, drop, accept, timeout, json,
-        };
+        var command = new Command("finish", MigrationActions.Finish.Description);
+        foreach (Option option in declared.Options.Concat([wait, timeout, json]))
+            command.Options.Add(option);
         var target = new TargetOptions();
         target.AddTo(command);
         command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
@@ -36,19 +33,17 @@ internal static class MigrationFinishCommand
                 throw new StartupException("--timeout requires --wait", ExitCode.Usage);
             StatusTarget cluster = target.Read(flags, context);
             var client = new AdminClient(context.Time);
-            var choice = new MigrationChoice(flags.GetValue(which.Remote), flags.GetValue(which.Buckets));
-            var finish = new MigrationFinish(choice.Remote, choice.Buckets, flags.GetValue(drop))
-            {
-                AcceptMismatches = flags.GetValue(accept),
-            };
+            MigrationFinish finish = declared.Read<MigrationFinish>(flags);
+            var choice = new MigrationChoice(finish.Remote, finish.Buckets);
             MigrationStatus status = await client.RunAsync(
                 cluster, MigrationActions.Finish, finish, MigrationCommands.ChangeTimeout, cancel);
             if (!flags.GetValue(wait))
                 return Print(MigrationActions.Finish, status, MigrationLines.Status);
             string? failure = await WaitAsync(
                 () => AskAsync(MigrationActions.Status, choice), status, flags.GetValue(timeout), context, cancel);
-            MigrationReport report = await MigrationCommands.WholeReportAsync(
-                page => AskAsync(MigrationActions.Report, page), new ReportRequest(choice.Remote, choice.Buckets));
+            var first = new ReportRequest(choice.Remote, choice.Buckets);
+            MigrationReport report = await MigrationActions.Report.CompleteAsync(
+                await AskAsync(MigrationActions.Report, first), first, page => AskAsync(MigrationActions.Report, page));
             Print(MigrationActions.Report, report, MigrationLines.Report);
             if (failure is null && !flags.GetValue(json))
                 context.Out.WriteLine("Earlier backups may lack these objects. Keep the source until a new backup is complete.");

@@ -37,7 +37,28 @@ internal static class RemoteLines
             ShowKeys(console, list.Accepted);
     }
 
-    public static void ShowKeys(IAnsiConsole console, IReadOnlyList<AcceptedKey> keys)
+    public static void ShowAccepted(IAnsiConsole console, Accepted answer)
+    {
+        AcceptedKey key = answer.Key;
+        ShowKeys(console, [key]);
+        if (answer.Secret is null)
+        {
+            console.WriteLine("The key and its secret are unchanged.");
+            return;
+        }
+
+        // Bypass the console's word wrap, which would break a long line that is meant to be copied.
+        TextWriter lines = console.Profile.Out.Writer;
+        lines.WriteLine($"Secret: {answer.Secret}");
+        lines.WriteLine("The secret is shown only once. Save it in a file, and run this command on the source cluster:");
+        lines.WriteLine(
+            $"  s3d admin remote set --name NAME --address https://HOST:PORT --key-id {key.KeyId} --secret-file FILE"
+            + string.Concat(key.Buckets.Select(pattern => $" --allow 'ACCOUNT:{pattern}'"))
+            + (key is { Deletes: true, Site: false } ? " --deletes" : ""));
+        lines.WriteLine("--address is the S3 endpoint of this cluster. Add --ca FILE if its certificate is from a private CA.");
+    }
+
+    private static void ShowKeys(IAnsiConsole console, IReadOnlyList<AcceptedKey> keys)
     {
         Table accepted = Tables.New("Accepted from", "Key", "Buckets", "Deletions");
         Table arriving = Tables.New("Bucket", "Replicated from", "Recovery point", "Last contact");

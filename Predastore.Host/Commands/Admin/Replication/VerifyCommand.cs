@@ -17,13 +17,7 @@ internal static class VerifyCommand
 
     public static Command Create(CommandContext context)
     {
-        Option<string> bucket = ReplicationCommands.Bucket(), remote = ReplicationCommands.Remote();
-        Option<bool> deep = new("--deep") { Description = "Also read and compare the content on both sides." };
-        Option<bool> repair = new("--repair")
-        {
-            Description = "Repair changed replicas, and with --deep those whose content differs. "
-                + "The target keeps its locks and ACLs.",
-        };
+        var declared = new RequestOptions(ReplicationActions.Verify, context.Time);
         Option<bool> wait = new("--wait")
         {
             Description = "Wait for the result. The exit code is 1 if differences remain, a version has failed or no version "
@@ -32,10 +26,9 @@ internal static class VerifyCommand
         Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
         timeout.CustomParser = result => DurationOption.Seconds<uint>(result);
         Option<bool> json = CommonOptions.Json();
-        var command = new Command("verify", ReplicationActions.Verify.Description)
-        {
-            bucket, remote, deep, repair, wait, timeout, json,
-        };
+        var command = new Command("verify", ReplicationActions.Verify.Description);
+        foreach (Option option in declared.Options.Concat([wait, timeout, json]))
+            command.Options.Add(option);
         var target = new TargetOptions();
         target.AddTo(command);
         command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
@@ -43,11 +36,12 @@ internal static class VerifyCommand
             bool waits = flags.GetValue(wait);
             if (!waits && flags.GetValue(timeout) is not null)
                 throw new StartupException("--timeout requires --wait", ExitCode.Usage);
-            var choice = new ReplicationChoice(flags.GetValue(bucket), flags.GetValue(remote));
+            ReplicationCheck check = declared.Read<ReplicationCheck>(flags);
+            var choice = new ReplicationChoice(check.Bucket, check.Remote);
             (StatusTarget cluster, var client) = (target.Read(flags, context), new AdminClient(context.Time));
-            ReplicationReport report = await CompareAsync(flags.GetValue(repair));
+            ReplicationReport report = await CompareAsync(check.Repair);
             bool hasFailed = waits && report.Outgoing.Any(IsIncomplete);
-            if (waits && flags.GetValue(repair) && report.Outgoing.Sum(one => one.Compared?.Mended) is > 0 and long sent)
+            if (waits && check.Repair && report.Outgoing.Sum(one => one.Compared?.Mended) is > 0 and long sent)
             {
                 // Only a second comparison proves a repair.
                 context.Error.WriteLine($"Repairing {Count(sent, "version")}. A second comparison checks the result.");
@@ -68,8 +62,7 @@ internal static class VerifyCommand
             async Task<ReplicationReport> CompareAsync(bool repairs)
             {
                 ReplicationReport begun = await client.RunAsync(
-                    cluster, ReplicationActions.Verify,
-                    new ReplicationCheck(choice.Bucket, choice.Remote, flags.GetValue(deep), repairs),
+                    cluster, ReplicationActions.Verify, check with { Repair = repairs },
                     ReplicationCommands.ChangeTimeout, cancel);
                 return waits ? await WaitAsync(StatusAsync, begun, flags.GetValue(timeout), context, cancel) : begun;
             }

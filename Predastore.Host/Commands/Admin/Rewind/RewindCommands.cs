@@ -13,56 +13,25 @@ internal static class RewindCommands
     public static Command Create(CommandContext context)
         => new("rewind", "Undo deletions and overwrites: restore objects and buckets to a point in time.")
         {
-            Status(context),
+            context.Verb(RewindActions.Status, (_, status) => RewindLines.Status(context, status)),
             RewindLogCommand.Create(context),
             RewindUndoCommand.Create(context),
             RewindRestoreCommand.Create(context),
-            RewindRestoreCommand.Progress(context, RestoreId()),
-            Cancel(context),
+            RewindRestoreCommand.Progress(context),
+            context.Verb(RewindActions.Cancel, (_, restore) => RestoreLines.Result(context, restore), verb => verb with
+            {
+                Exit = restore => restore.State == RewindRestore.Done ? ExitCode.Refused : ExitCode.Ok,
+            }),
             RewindSetCommand.Create(context),
             RewindLimitCommand.Create(context),
             Purge(context),
         };
 
-    private static Command Status(CommandContext context)
-    {
-        (Option<string?> bucket, Option<string?> id) = RewindOptions.Bucket();
-        Option<string?> at = RewindOptions.At("Show the bucket aliases for this time");
-        return RewindRun.Command(context, RewindActions.Status, [bucket, id, at], async (run, flags) =>
-        {
-            var request = new RewindStatusRequest(flags.GetValue(bucket), flags.GetValue(id), flags.GetValue(at));
-            RewindStatus status = await run.AllPagesAsync(await run.AskAsync(RewindActions.Status, request), request);
-            run.Print(RewindActions.Status, status, RewindLines.Status);
-        });
-    }
-
-    private static Option<ulong> RestoreId() => new("--id")
-    {
-        Description = "The restore, as 's3d admin rewind status' shows it.",
-        HelpName = "ID",
-        Required = true,
-    };
-
-    private static Command Cancel(CommandContext context)
-    {
-        Option<ulong> id = RestoreId();
-        return new AdminVerb<RewindRestoreId, RewindRestore>(RewindActions.Cancel)
-        {
-            Options = [id],
-            Read = flags => new RewindRestoreId(flags.GetValue(id)),
-            Show = (_, restore) => RestoreLines.Result(context, restore),
-            Exit = restore => restore.State == RewindRestore.Done ? ExitCode.Refused : ExitCode.Ok,
-        }.Create(context);
-    }
-
     private static Command Purge(CommandContext context)
     {
-        (Option<string?> bucket, Option<string?> id) = RewindOptions.Bucket();
-        Option<string?> key = RewindOptions.Text("--key", "KEY", "Only this key."), prefix = RewindOptions.Prefix();
         Option<bool> yes = CommonOptions.Yes();
-        return RewindRun.Command(context, RewindActions.Purge, [bucket, id, key, prefix, yes], (run, flags) => PurgeAsync(
-            run, new(flags.GetValue(bucket), flags.GetValue(id), flags.GetValue(key), flags.GetValue(prefix)),
-            flags.GetValue(yes)));
+        return RewindRun.Command(
+            context, RewindActions.Purge, [yes], (run, request, flags) => PurgeAsync(run, request, flags.GetValue(yes)));
     }
 
     private static async Task PurgeAsync(RewindRun run, RewindPurgeRequest request, bool isConfirmed)

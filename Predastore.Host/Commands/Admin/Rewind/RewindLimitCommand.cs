@@ -11,11 +11,10 @@ internal static class RewindLimitCommand
 {
     public static Command Create(CommandContext context)
     {
-        Option<long> bytes = SizeOption.Create("--bytes", "The maximum size before erasure coding, such as 500GB or 1.5TiB.");
         Option<bool> off = CommonOptions.Switch("--off", "Remove the limit."), yes = CommonOptions.Yes();
-        return RewindRun.Command(context, RewindActions.Limit, [bytes, off, yes], async (run, flags) =>
+        return RewindRun.Command(context, RewindActions.Limit, [off, yes], async (run, request, flags) =>
         {
-            long limit = flags.GetValue(bytes);
+            long limit = request.Bytes ?? 0;
             if (flags.GetValue(off) == limit > 0)
                 throw new StartupException("give either --bytes or --off", ExitCode.Usage);
             RewindStatus before = await run.AskAsync(RewindActions.Status, new());

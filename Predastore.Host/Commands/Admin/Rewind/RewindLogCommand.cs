@@ -11,28 +11,14 @@ namespace Predastore.Host.Commands.Admin.Rewind;
 /// <summary><c>s3d admin rewind log</c>: the incidents of a bucket, or its single changes.</summary>
 internal static class RewindLogCommand
 {
-    public const int DefaultLimit = 100;
-
     // A busy bucket can have millions of changes and few incidents, so the limit also bounds the requests.
     private const int IncidentsPerRequestMin = 10;
 
     public static Command Create(CommandContext context)
     {
-        (Option<string?> bucket, Option<string?> id) = RewindOptions.Bucket();
-        Option<string?> prefix = RewindOptions.Text("--prefix", "PREFIX", "Only what changed a key with this prefix.");
         Option<bool> changes = CommonOptions.Switch("--changes", "List single changes instead of incidents.");
-        Option<bool> deleted = CommonOptions.Switch("--deleted", "List the keys that are still deleted instead of incidents.");
-        Option<int> limit = new("--limit")
+        return RewindRun.Command(context, RewindActions.Log, [changes], async (run, request, flags) =>
         {
-            Description = "How many incidents or changes to show.",
-            HelpName = "N",
-            DefaultValueFactory = _ => DefaultLimit,
-        };
-        return RewindRun.Command(context, RewindActions.Log, [bucket, id, prefix, changes, deleted, limit], async (run, flags) =>
-        {
-            var request = new RewindLogRequest(
-                flags.GetValue(bucket), flags.GetValue(id), flags.GetValue(prefix), flags.GetValue(deleted),
-                flags.GetValue(limit));
             IncidentList? list = flags.GetValue(changes) || request is { Deleted: true } or { Limit: < 1 }
                 ? null
                 : await TryReadIncidentsAsync(run, request);

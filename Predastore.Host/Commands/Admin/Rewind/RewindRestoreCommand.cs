@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Rewind;
 using Predastore.Http.Policies;
 using Predastore.Shards;
@@ -13,50 +14,25 @@ internal sealed class RewindRestoreCommand(RewindRun run)
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(3), StallMax = TimeSpan.FromMinutes(10);
 
     public static Command Create(CommandContext context)
+        => Create(context, "restore", RewindActions.Restore, [], (_, request, _) => Task.FromResult(request));
+
+    /// <summary>A command that restores what <paramref name="select"/> makes of the flags.</summary>
+    public static Command Create(
+        CommandContext context, string name, AdminContract<RewindRestoreRequest, RewindRestore> action, Option[] options,
+        Func<RewindRun, RewindRestoreRequest, ParseResult, Task<RewindRestoreRequest>> select)
     {
-        (Option<string?> bucket, Option<string?> id) = RewindOptions.Bucket();
-        Option<string?> at = RewindOptions.At("Restore the state at this time"), prefix = RewindOptions.Prefix();
-        Option<ulong?> change = new("--before-change")
-        {
-            Description = "Restore the state just before this change, which 's3d admin rewind log' shows.",
-            HelpName = "NUMBER",
-        };
-        Option<bool> deleted = CommonOptions.Switch(
-            "--deleted", "Bring back what was deleted in the whole window, or since --at. It undoes no overwrite.");
-        Option<string[]> keys = new("--key")
-        {
-            Description = "Only this key. Repeat it for up to 100 keys.",
-            HelpName = "KEY",
-            Arity = ArgumentArity.OneOrMore,
-        };
-        Option<bool> exact = CommonOptions.Switch("--exact", "Also delete the keys that were created since that time.");
-        Option<string?> to = RewindOptions.Text("--to", "BUCKET", "Create a clone, or give a deleted bucket this new name.");
-        Option<bool> unverified = CommonOptions.Switch(
-            "--allow-unverified", "Include versions deleted before a metadata restore or rollback, whose data may be gone.");
+        Option<bool> list = CommonOptions.Switch("--list-keys", "List every key that changes in the plan.");
         Option<bool> dryRun = CommonOptions.Switch("--dry-run", "Only show what would change."), yes = CommonOptions.Yes();
-        Option<bool> settings = KeepSettings(), list = ListKeys();
-        Option[] options = [bucket, id, at, change, deleted, keys, prefix, exact, to, unverified, settings, list, dryRun, yes];
-        return RewindRun.Command(context, RewindActions.Restore, options, (run, flags) =>
-        {
-            var request = new RewindRestoreRequest(
-                flags.GetValue(bucket), flags.GetValue(id), flags.GetValue(at), flags.GetValue(change), flags.GetValue(deleted),
-                flags.GetValue(exact), flags.GetValue(prefix), flags.GetValue(keys) is [_, ..] given ? given : null,
-                flags.GetValue(to), flags.GetValue(unverified), KeepSettings: flags.GetValue(settings));
-            return new RewindRestoreCommand(run)
-                .RunAsync(request, flags.GetValue(dryRun), flags.GetValue(yes), flags.GetValue(list));
-        });
+        return RewindRun.Command(context, action, [.. options, list, dryRun, yes], async (run, request, flags)
+            => await new RewindRestoreCommand(run).RunAsync(
+                await select(run, request, flags), flags.GetValue(dryRun), flags.GetValue(yes), flags.GetValue(list)), name);
     }
 
-    public static Option<bool> KeepSettings() => CommonOptions.Switch(
-        "--keep-settings", "Bring a deleted bucket back with its policy, CORS rules and other settings, which the plan shows.");
-
-    public static Option<bool> ListKeys() => CommonOptions.Switch("--list-keys", "List every key that changes in the plan.");
-
     /// <summary><c>s3d admin rewind progress</c>, for a restore whose command was interrupted.</summary>
-    public static Command Progress(CommandContext context, Option<ulong> id)
-        => RewindRun.Command(context, RewindActions.Progress, [id], async (run, flags) =>
+    public static Command Progress(CommandContext context)
+        => RewindRun.Command(context, RewindActions.Progress, [], async (run, request, _) =>
         {
-            RewindRestore restore = await run.AskAsync(RewindActions.Progress, new(flags.GetValue(id)));
+            RewindRestore restore = await run.AskAsync(RewindActions.Progress, request);
             run.Print(RewindActions.Progress, await new RewindRestoreCommand(run).WithAllKeysAsync(restore), RestoreLines.Result);
         });
 

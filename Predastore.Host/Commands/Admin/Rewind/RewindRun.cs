@@ -22,10 +22,11 @@ internal sealed class RewindRun(CommandContext context, StatusTarget cluster, bo
 
     public bool IsJson => isJson;
 
-    public static Command Command(
-        CommandContext context, AdminContract action, Option[] options, Func<RewindRun, ParseResult, Task> run)
-        => AdminDialog.Command(context, action.Name.Split('/')[^1], action, options, (cluster, isJson, flags, cancel)
-            => run(new RewindRun(context, cluster, isJson, cancel), flags));
+    public static Command Command<T, TAnswer>(
+        CommandContext context, AdminContract<T, TAnswer> action, Option[] options, Func<RewindRun, T, ParseResult, Task> run,
+        string? name = null)
+        => AdminDialog.Command(context, name ?? action.Name.Split('/')[^1], action, options, (to, json, request, flags, cancel)
+            => run(new RewindRun(context, to, json, cancel), request, flags));
 
     public async Task<TAnswer> AskAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)
     {
@@ -46,13 +47,8 @@ internal sealed class RewindRun(CommandContext context, StatusTarget cluster, bo
         }
     }
 
-    public async Task<RewindStatus> AllPagesAsync(RewindStatus first, RewindStatusRequest request)
-    {
-        List<RewindBucketStatus> buckets = [.. first.Buckets];
-        for (RewindStatus page = first; page.Next is not null; buckets.AddRange(page.Buckets))
-            page = await AskAsync(RewindActions.Status, request with { After = page.Next });
-        return first with { Buckets = buckets, Next = null };
-    }
+    public Task<RewindStatus> AllPagesAsync(RewindStatus first, RewindStatusRequest request)
+        => RewindActions.Status.CompleteAsync(first, request, next => AskAsync(RewindActions.Status, next));
 
     public Task PauseAsync() => Task.Delay(Pause, context.Time, cancel);
 

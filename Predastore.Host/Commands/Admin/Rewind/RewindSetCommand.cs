@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Predastore.Host.Commands.Admin.Identities;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
@@ -12,17 +13,11 @@ internal static class RewindSetCommand
 {
     public static Command Create(CommandContext context)
     {
-        (Option<string?> bucket, Option<string?> id) = RewindOptions.Bucket();
-        Option<string?> keep = RewindOptions.Text("--keep", "TIME", "The window, like 24h or 7d. 0 turns rewind off.");
-        Option<bool> all = CommonOptions.Switch("--default", "Set the default, for all buckets without their own setting.");
+        Option<string?> keep = IdentityVerb.Optional("--keep", "The window, like 24h or 7d. 0 turns rewind off.", "TIME");
         Option<bool> locks = CommonOptions.Switch("--lock", "Protect the history from eviction, purging and the root key.");
         Option<bool> unlocks = CommonOptions.Switch("--unlock", "End the lock. This takes effect after one whole window.");
-        Option<bool> inherit = CommonOptions.Switch("--inherit", "Make the bucket follow the default again.");
-        Option<bool> overrides = CommonOptions.Switch(
-            "--override-lock", $"Shorten or unlock a locked window at once. The node must run with {RewindLockGuard.Flag}.");
         Option<bool> yes = CommonOptions.Yes();
-        Option[] options = [bucket, id, all, keep, locks, unlocks, inherit, overrides, yes];
-        return RewindRun.Command(context, RewindActions.Set, options, (run, flags) =>
+        return RewindRun.Command(context, RewindActions.Set, [keep, locks, unlocks, yes], (run, change, flags) =>
         {
             bool? locked = (flags.GetValue(locks), flags.GetValue(unlocks)) switch
             {
@@ -30,10 +25,8 @@ internal static class RewindSetCommand
                 (false, false) => null,
                 (var isLock, _) => isLock,
             };
-            var change = new RewindChange(
-                flags.GetValue(bucket), flags.GetValue(id), flags.GetValue(all), SecondsOf(flags.GetValue(keep)), locked,
-                flags.GetValue(inherit), flags.GetValue(overrides));
-            return SetAsync(run, change, flags.GetValue(yes));
+            return SetAsync(
+                run, change with { KeepSeconds = SecondsOf(flags.GetValue(keep)), Locked = locked }, flags.GetValue(yes));
         });
     }
 

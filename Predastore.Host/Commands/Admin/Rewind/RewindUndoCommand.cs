@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Predastore.Host.Commands.Admin.Identities;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Rewind;
 
 namespace Predastore.Host.Commands.Admin.Rewind;
@@ -8,35 +10,34 @@ namespace Predastore.Host.Commands.Admin.Rewind;
 /// <summary><c>s3d admin rewind undo</c>: finds both ends of an incident, and continues as a restore.</summary>
 internal static class RewindUndoCommand
 {
+    private const int IncidentsListedMax = 100;
+
+    private static readonly string[] Shared = ["--bucket", "--bucket-id", "--prefix", "--allow-unverified", "--keep-settings"];
+
     public static Command Create(CommandContext context)
     {
-        (Option<string?> bucket, Option<string?> id) = RewindOptions.Bucket();
-        Option<string?> incident = RewindOptions.Text(
-            "--incident", "ID", "The incident, as 's3d admin rewind log' shows it. Optional if the bucket has only one.");
-        Option<string?> prefix = RewindOptions.Prefix();
-        Option<string?> to = RewindOptions.Text("--to", "BUCKET", "A new name for a deleted bucket.");
-        Option<bool> settings = RewindRestoreCommand.KeepSettings(), list = RewindRestoreCommand.ListKeys();
-        Option<bool> unverified = CommonOptions.Switch(
-            "--allow-unverified", "Include versions deleted before a metadata restore or rollback, whose data may be gone.");
-        Option<bool> dryRun = CommonOptions.Switch("--dry-run", "Only show what would change."), yes = CommonOptions.Yes();
-        Option[] options = [bucket, id, incident, prefix, to, settings, unverified, list, dryRun, yes];
-        Command undo = AdminDialog.Command(context, "undo", RewindActions.Restore, options, async (target, json, flags, cancel) =>
+        Option<string?> incident = IdentityVerb.Optional(
+            "--incident", "The incident, as 's3d admin rewind log' shows it. Optional if the bucket has only one.", "ID");
+        AdminContract<RewindRestoreRequest, RewindRestore> undo = RewindActions.Restore with
         {
-            var run = new RewindRun(context, target, json, cancel);
-            RewindRestoreRequest whole = await FindAsync(
-                run, new IncidentsRequest(flags.GetValue(bucket), flags.GetValue(id), Id: flags.GetValue(incident)));
-            RewindRestoreRequest request = whole with
+            Description = "Undo an incident, such as a bulk deletion. The changes of other users stay.",
+            Flags =
+            [
+                .. RewindActions.Restore.Flags.Where(flag => Shared.Contains(flag.Syntax.Split(' ')[0])),
+                new("--to BUCKET", "A new name for a deleted bucket.") { RefusesEmpty = true },
+            ],
+        };
+        return RewindRestoreCommand.Create(context, "undo", undo, [incident], async (run, given, flags) =>
+        {
+            RewindRestoreRequest whole = await FindAsync(run, new(given.Bucket, given.BucketId, Id: flags.GetValue(incident)));
+            return whole with
             {
-                Prefix = Narrow(whole.Prefix, flags.GetValue(prefix)),
-                To = flags.GetValue(to),
-                KeepSettings = flags.GetValue(settings),
-                AllowUnverified = flags.GetValue(unverified),
+                Prefix = Narrow(whole.Prefix, given.Prefix),
+                To = given.To,
+                KeepSettings = given.KeepSettings,
+                AllowUnverified = given.AllowUnverified,
             };
-            await new RewindRestoreCommand(run)
-                .RunAsync(request, flags.GetValue(dryRun), flags.GetValue(yes), flags.GetValue(list));
         });
-        undo.Description = "Undo an incident, such as a bulk deletion. The changes of other users stay.";
-        return undo;
     }
 
     // After an eviction, the prefix of the incident is the only bound of its undo. So the flag must not widen it.
@@ -62,7 +63,7 @@ internal static class RewindUndoCommand
     // Not the newest one, because any client can add a newer incident after the administrator has read the log.
     private static async Task<RewindIncident> OnlyAsync(RewindRun run, IncidentsRequest request)
     {
-        IncidentList list = await RewindLogCommand.ReadIncidentsAsync(run, request, RewindLogCommand.DefaultLimit);
+        IncidentList list = await RewindLogCommand.ReadIncidentsAsync(run, request, IncidentsListedMax);
         if (list is { Incidents: [var only], Next: null })
             return only;
         RewindLogCommand.Show(run.Messages, list);

@@ -17,10 +17,11 @@ internal sealed class SiteCommandRun(CommandContext context, StatusTarget cluste
 
     private readonly AdminClient _client = new(context.Time);
 
-    public static Command Command(
-        CommandContext context, string name, AdminContract action, Option[] options, Func<SiteCommandRun, ParseResult, Task> run)
-        => AdminDialog.Command(context, name, action, options, (cluster, isJson, flags, cancel)
-            => run(new SiteCommandRun(context, cluster, isJson, cancel), flags));
+    public static Command Command<T, TAnswer>(
+        CommandContext context, string name, AdminContract<T, TAnswer> action, Option[] options,
+        Func<SiteCommandRun, T, ParseResult, Task> run)
+        => AdminDialog.Command(context, name, action, options, (cluster, isJson, request, flags, cancel)
+            => run(new SiteCommandRun(context, cluster, isJson, cancel), request, flags));
 
     public Task<TAnswer> AskAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)
         => _client.RunAsync(cluster, action, request, action.Changes ? ChangeTimeout : AdminClient.ActionTimeout, cancel);

@@ -1,0 +1,55 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+using Predastore.Host.Commands.Admin;
+using Predastore.Http.Admin;
+
+namespace Predastore.Host.Tests.Commands;
+
+/// <summary>The flags that the admin actions declare.</summary>
+public sealed class DeclaredFlagSpecs : IDisposable
+{
+    private readonly TempFolder _temp = new();
+
+    public void Dispose() => _temp.Dispose();
+
+    [Theory]
+    [InlineData("quota/set", "--bucket a --bytes 1KiB --objects 7", "bucket=a bytes=1024 objects=7")]
+    [InlineData("code/set", "--data 2 --parity 1 --fewer", "data=2 parity=1 acceptFewer=true")]
+    [InlineData("storage/drain", "--id 3 4 --id 5", "ids=[3,4,5]")]
+    [InlineData("events/waiting", "--name a", "name=a limit=20")]
+    [InlineData("events/skip", "--name a --through 18446744073709551615", "through=18446744073709551615")]
+    [InlineData("remote/set", "--name a --deletes false --bytes-per-second none", "deletes=false bytesPerSecond=0 proxy=")]
+    [InlineData("remote/set", "--name a --secret-file FILE --proxy none", "deletes= secret=secret proxy.address=none")]
+    [InlineData("remote/accept", "--name a --ahead-until 2030-01-31T12:00Z", "aheadUntil=2030-01-31T12:00:00+00:00")]
+    [InlineData("ldap/set", "--url u --user-base b --user-filter f --sync-interval 2m", "configuration.syncSeconds=120")]
+    [InlineData("ldap/set", "--url u --user-base b --user-filter f", "configuration.syncSeconds=300 configuration.tls=verify")]
+    [InlineData("site/switch", "--drain-seconds 2m", "drainSeconds=120 force=false")]
+    public void Flags_should_fill_the_request(string name, string words, string expected)
+    {
+        string file = _temp.Write("file", " secret\n");
+        AdminContract action = AdminContracts.All.Single(one => one.Name == name);
+        var declared = new RequestOptions(action, TimeProvider.System);
+        var command = new Command("verb");
+        foreach (Option option in declared.Options)
+            command.Options.Add(option);
+
+        ParseResult result = command.Parse([.. words.Split(' ').Select(word => word == "FILE" ? file : word)]);
+
+        Assert.Empty(result.Errors);
+        JsonNode? request = JsonSerializer.SerializeToNode(declared.Read<object>(result), action.RequestForm);
+        Assert.All(expected.Split(' ').Select(pair => pair.Split('=')), pair => Assert.Equal(
+            pair[1], string.Concat($"{pair[0].Split('.').Aggregate(request, (node, key) => node![key])}".Split())));
+    }
+
+    [Fact]
+    public void Every_paged_list_should_have_a_cursor() => Assert.All(
+        AdminContracts.All.Where(action => action.PagedList is not null), action =>
+        {
+            var answer = (JsonTypeInfo)action.GetType().GetProperty("Answer")!.GetValue(action)!;
+            Assert.Contains(action.RequestForm.Properties, one => one.Name == "after");
+            Assert.Contains(answer.Properties, one => one.Name == "next");
+            Assert.Contains(answer.Properties, one => one.Name == action.PagedList);
+        });
+}
