@@ -5,6 +5,7 @@ using Predastore.Host.Backups;
 using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Recovery;
+using Predastore.Http.Policies;
 using Predastore.Shards;
 
 namespace Predastore.Host.Operate;
@@ -80,10 +81,14 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
         return await ChangeAsync(release, cancel);
     }
 
-    private async Task<RecoveryStatus> AcceptClockAsync(ClockAcceptance request, CancellationToken cancel)
+    private async Task<RecoveryStatus> AcceptClockAsync(ClockAcceptance request, AdminCaller caller, CancellationToken cancel)
     {
         var accept = new Command { RecordClock = new RecordClock { Accept = true, ResetStamps = request.ResetTimestamps } };
         RequireLevel(accept);
+
+        // Until the other end is reset too, it refuses every new version, and nothing undoes that.
+        if (request.ResetTimestamps && !caller.Allows(AdminRoutes.ManageAdministrators))
+            throw new AdminException(AdminFault.Denied, $"A reset also needs {AdminRoutes.ManageAdministrators}.");
         if (request.ResetTimestamps && await RefusalOfResetAsync(cancel) is { } refusal)
             throw new AdminException(AdminFault.Refused, $"Nothing was changed. {refusal}");
         return await ChangeAsync(accept, cancel);

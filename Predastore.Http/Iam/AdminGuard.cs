@@ -89,9 +89,8 @@ internal sealed class AdminGuard(IamCall call)
     }
 
     private async Task<bool> DeniesAdminActionAsync(IdentityRow group)
-        => (await _stored.FindAsync(IdentityType.IdentityPolicy, group.Policies)).Select(one => PolicyTexts.Default(one).Text)
-            .Concat(group.Inline.Select(inline => inline.Text))
-            .SelectMany(text => PolicyTexts.Read(text.Span, PolicyKind.Identity).Statements).Any(ScopedActions.CanDenyAdmin);
+        => PolicyTexts.StatementsOf(group, await _stored.FindAsync(IdentityType.IdentityPolicy, group.Policies))
+            .Any(ScopedActions.CanDenyAdmin);
 
     private async Task<string?> FindProtectionAsync(IdentityRow? old, IdentityRow? row)
     {

@@ -2,6 +2,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Sites;
 using Predastore.Http.Identity;
 using Predastore.Http.Identity.Ldap;
+using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 using Predastore.Http.Requests;
 
@@ -106,11 +107,7 @@ internal static class DirectoryRows
             row = call.New(kind, "AIDA", DirectoryNames.Of(dn));
             (row.Path, row.Directory) = (DirectoryNames.Path, new DirectoryEntry { Dn = dn });
             if (kind == IdentityType.IdentityGroup)
-            {
-                row.Id = await DirectoryNames.GroupIds(call.Account, dn).ToAsyncEnumerable()
-                    .FirstAsync(async (id, _) => await call.FindAsync(kind, [id]) is [], call.Cancel);
-            }
-
+                row.Id = await NewGroupIdAsync(call, dn);
             call.Put(row);
         }
 
@@ -144,6 +141,13 @@ internal static class DirectoryRows
             memberships = [.. entry.Groups.DistinctBy(group => DistinguishedName.Fold(group.Dn))
                 .OrderBy(group => group.Dn, StringComparer.Ordinal)
                 .Select(group => (group.Dn, group.Id.Length == 0 ? kept[group.Dn] : rows.IdOf(group)))];
+
+            // A group that is created again inherits no permission, and must not free its members from a Deny either.
+            foreach (IdentityRow former in entry.Groups.Select(rows.ReplacedBy).OfType<IdentityRow>())
+            {
+                if (merged.Revoked.Length == 0 && await RestrictsAsync(call, former))
+                    merged.Revoked = $"suspended, because the restricting group {former.Directory.Dn} was replaced";
+            }
         }
 
         merged.Groups.AddRange(memberships.Select(one => one.Dn));
@@ -176,6 +180,23 @@ internal static class DirectoryRows
             .AnyAsync(user => !user.Directory.LoginTaken && Arns.Fold(user.Directory.Login) == Arns.Fold(name), call.Cancel))
             throw IamError.Exists($"An LDAP user with the login name {name}");
     }
+
+    // Until the next sync, users list the ID of a removed row. If they know it under another DN, it is not this group's.
+    private static async Task<string> NewGroupIdAsync(IamCall call, string dn)
+    {
+        return await DirectoryNames.GroupIds(call.Account, dn).ToAsyncEnumerable().FirstAsync(
+            async (id, _) => await call.FindAsync(IdentityType.IdentityGroup, [id]) is []
+                && !(await call.ReferringAsync(IdentityType.IdentityUser, id)).Exists(user => ListsAsOther(user, id)),
+            call.Cancel);
+
+        bool ListsAsOther(IdentityRow user, string id) => user.Directory is { } entry
+            && entry.Groups.Zip(user.Groups.Where(DirectoryNames.IsGroupId))
+                .Any(one => one.Second == id && DistinguishedName.Fold(one.First) != DistinguishedName.Fold(dn));
+    }
+
+    private static async Task<bool> RestrictsAsync(IamCall call, IdentityRow group)
+        => group.Inactive || PolicyTexts.StatementsOf(group, await call.FindAsync(IdentityType.IdentityPolicy, group.Policies))
+            .Any(statement => statement.Effect == PolicyEffect.Deny);
 
     private static DirectoryEntry Merge(DirectoryEntry stored, LdapEntry entry) => new()
     {

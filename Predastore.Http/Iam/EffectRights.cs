@@ -25,9 +25,14 @@ internal sealed class EffectRights(IamCall call, AccessKey key, AdminIdentities 
             foreach (string action in IdentityEffects.ActionsOf(old, row, isUser))
             {
                 hasEffect = true;
-                if (!isOwn || !OwnKeys.Allows(key.Principal, action, call.Caller.Keys))
+                if (!isOwn || !OwnKeys.Allows(key, action, call.Caller.Keys))
                     needed.Add(action);
             }
+
+            // MinIO's rule that a key with a user's name is the user must not open the users of other accounts.
+            if (isUser && old is null && call.Account != key.Account.Id
+                && await stored.FindAsync(IdentityType.IdentityUser, changedKey!.Owner) is [_])
+                needed.UnionWith(IdentityEffects.ActionsOf(null, row, isUser: false));
 
             // Whoever takes over the ID of a key deletes it for its owner.
             if (changedKey is not null && old is not null && old.Owner != changedKey.Owner)

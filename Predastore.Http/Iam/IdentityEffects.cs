@@ -52,6 +52,10 @@ internal static class IdentityEffects
                 yield return isUser ? "CreateUser" : "UpdateServiceAccount";
             if ((old.Inactive, old.SessionsFromMs) != (key.Inactive, key.SessionsFromMs))
                 yield return isUser ? "EnableUser" : "UpdateServiceAccount";
+
+            // Enabling a user does not bring back a key that was revoked.
+            if (old is { Inactive: true, SessionsFromMs: not 0 } && !key.Inactive)
+                yield return "UpdateServiceAccount";
         }
     }
 

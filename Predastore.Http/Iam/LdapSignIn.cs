@@ -69,7 +69,7 @@ internal sealed class LdapSignIn(Gate gate)
         if (user.Directory.Revoked == LdapEntry.Replaced)
             refusal = Refused($"The user {entry.Dn} was {LdapEntry.Replaced}. {DirectoryRows.AfterReplacement}");
         else if (new PrincipalBuilder(groups).IsDisabled(user))
-            refusal = Refused($"The user {entry.Dn} is {(entry.Revoked.Length > 0 ? entry.Revoked : "disabled")}.");
+            refusal = Refused($"The user {entry.Dn} is {(user.Directory.Revoked is [_, ..] why ? why : "disabled")}.");
         else if (!groups.Append(user).Any(DirectoryRows.HasPolicy))
             refusal = Refused($"No policy is attached to {entry.Dn} or to one of its groups. Ask an administrator for access.");
 

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Http.Auth;
 using Predastore.Http.Policies;
 using Predastore.Http.Requests.Rights;
 
@@ -10,12 +11,19 @@ namespace Predastore.Http.Iam;
 /// </summary>
 internal static class OwnKeys
 {
+    private static readonly (string Iam, string Admin) Removal = ("iam:DeleteAccessKey", "admin:RemoveServiceAccount");
+
     private static readonly (string Iam, string Admin)[] Actions =
     [
         ("iam:CreateAccessKey", "admin:CreateServiceAccount"),
         ("iam:ListAccessKeys", "admin:ListServiceAccounts"),
-        ("iam:DeleteAccessKey", "admin:RemoveServiceAccount"),
+        Removal,
     ];
+
+    /// <summary>As below, but credentials that expire must not remove the lasting keys of a local user.</summary>
+    public static bool Allows(AccessKey signer, string action, IRequestKeys facts)
+        => (signer is not { ExpiresMs: > 0, Principal.Directory: null } || (action != Removal.Iam && action != Removal.Admin))
+            && Allows(signer.Principal, action, facts);
 
     /// <summary>True if the caller needs no Allow for this IAM or admin action on their own keys.</summary>
     public static bool Allows(PolicyPrincipal user, string action, IRequestKeys facts)
@@ -40,7 +48,7 @@ internal static class OwnKeys
         if (caller.UserName is null || (call["UserName"] ?? caller.UserName) != caller.UserName
             || call["AccessKeyId"] == caller.UserName
             || await call.FindAsync(IdentityType.IdentityUser, [caller.UniqueId!]) is not [var own]
-            || !Allows(caller, "iam:" + call.Action, new IamFacts(call, own)))
+            || call.Caller.Key is not { } signer || !Allows(signer, "iam:" + call.Action, new IamFacts(call, own)))
             return await UserActions.CallerOrNamedAsync(call);
         call.RequireNoDeny("iam:" + call.Action, caller.Arn, new IamFacts(call, own));
         return own;

@@ -55,4 +55,9 @@ internal static class PolicyTexts
         JsonArray list => new JsonArray([.. list.Select(Sorted)]),
         _ => node?.DeepClone(),
     };
+
+    /// <summary>The statements of an identity's inline policies, and of those that are attached to it.</summary>
+    public static IEnumerable<PolicyStatement> StatementsOf(IdentityRow holder, IEnumerable<IdentityRow> attached)
+        => attached.Select(one => Default(one).Text).Concat(holder.Inline.Select(inline => inline.Text))
+            .SelectMany(text => Read(text.Span, PolicyKind.Identity).Statements);
 }

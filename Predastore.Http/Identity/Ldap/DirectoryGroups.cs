@@ -25,6 +25,10 @@ internal sealed class DirectoryGroups(string account, List<IdentityRow> rows)
         return row?.Id ?? DirectoryNames.GroupIds(account, group.Dn).First(id => !_ids.Contains(id));
     }
 
+    /// <summary>The row of an earlier group that had the DN of this one, unless this one has its own.</summary>
+    public IdentityRow? ReplacedBy(LdapEntry group)
+        => WithUuid(group) is null && WithDn(group) is { } named && group.Replaces(named) ? named : null;
+
     /// <summary>What the directory says about the group of a row.</summary>
     /// <param name="directory">Its group search must work, or every group would seem to be gone.</param>
     /// <param name="row">One of <see cref="Rows"/>.</param>

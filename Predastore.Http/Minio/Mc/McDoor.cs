@@ -129,7 +129,7 @@ internal sealed class McDoor(
     {
         RouteAccess access = AdminRights.AccessTo(key, route, facts);
         return access != RouteAccess.Full && AdminRoutes.OfOwnKeys.Contains(route)
-            && OwnKeys.Allows(key.Principal, AdminRoutes.All[route].Single(), facts)
+            && OwnKeys.Allows(key, AdminRoutes.All[route].Single(), facts)
             ? RouteAccess.OwnKeys
             : access;
     }

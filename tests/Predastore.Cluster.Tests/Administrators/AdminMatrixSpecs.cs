@@ -31,6 +31,10 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
         Assert.Contains("user/monitor may not perform admin:Heal", await TypeAsync("monitor", "admin disk scrub", 5));
         Assert.Contains("user/plain may not perform admin:ServerInfo", await TypeAsync("plain", "status", 5));
         Assert.Contains("may not perform admin:ListUsers", await TypeAsync("operator", "admin user list", 5));
+        await matrix["root"].RunAsync(node, "SetPolicy", "PolicyName=r", "PolicyDocument=" + AdminMatrix.Allow("admin:Recover"));
+        Person rescuer = await matrix["root"].RunAsync(node, "AddUser", "UserName=rescuer", "Policies.member.1=r");
+        Assert.Contains("admin:ManageAdministrators",
+            (await rescuer.SendAsync(node, "POST", "/_/admin/recovery/accept-clock", """{"resetTimestamps": true}""")).Body);
         Assert.Contains("ClusterOperator", await TypeAsync("ann", "admin access administrators"));
         Assert.Contains("yes:", await TypeAsync("ann", "admin access explain --user operator --action admin:Heal"));
         await TypeAsync("ann", "admin quota set --bucket data --bytes 1GiB");

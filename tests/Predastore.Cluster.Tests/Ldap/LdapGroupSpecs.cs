@@ -47,7 +47,37 @@ public sealed class LdapGroupSpecs : SlapdSpecs
             "the warning is gone");
     }
 
-    private async Task RenameAsync(AWSCredentials alice, AWSCredentials bob)
+    [Fact]
+    public async Task Group_that_is_created_again_should_not_free_its_members_from_a_Deny()
+    {
+        AWSCredentials alice = await Store.AddKeyAsync("ldap:alice");
+        await DenyAliceAsync();
+
+        Ldap.Remove(Contractors);
+        AddGroup(Contractors, "alice");
+        await AdminAsync("ldap sync");
+        Assert.False(await Store.CanWriteAsync(alice));
+
+        await AdminAsync($"group remove --name ldap:{Contractors}");
+        await AdminAsync("ldap sync");
+        Assert.True(await Store.CanWriteAsync(alice));
+    }
+
+    [Fact]
+    public async Task Policy_of_a_new_group_should_not_reach_the_members_of_a_removed_one()
+    {
+        AWSCredentials alice = await Store.AddKeyAsync("ldap:alice"), bob = await Store.AddKeyAsync("ldap:bob");
+        await DenyAliceAsync();
+        RenameAndReuse();
+        await AdminAsync("ldap sync");
+
+        await AdminAsync($"group remove --name ldap:{Externals}");
+        await AdminAsync($"policy grant --group ldap:{Contractors} --policy no");
+
+        Assert.Equal((true, false), (await Store.CanWriteAsync(alice), await Store.CanWriteAsync(bob)));
+    }
+
+    private async Task DenyAliceAsync()
     {
         using HttpClient node = OneServer.Http();
         node.BaseAddress = new Uri(Store.Url);
@@ -55,12 +85,22 @@ public sealed class LdapGroupSpecs : SlapdSpecs
             node, "SetPolicy", "PolicyName=no", "PolicyDocument=" + AdminMatrix.Allow("*").Replace("Allow", "Deny"));
         AddGroup(Contractors, "alice");
         await AdminAsync($"policy grant --group ldap:{Contractors} --policy no");
+    }
 
-        // A sign-in sees the new names before any sync.
+    private void RenameAndReuse()
+    {
         Ldap.Modify($"dn: {Contractors}\nchangetype: modrdn\nnewrdn: cn=externals\ndeleteoldrdn: 1");
         AddGroup(Contractors, "bob");
+    }
+
+    private async Task RenameAsync(AWSCredentials alice, AWSCredentials bob)
+    {
+        await DenyAliceAsync();
+
+        // A sign-in sees the new names before any sync, but only the sync tells a renamed group from a replaced one.
+        RenameAndReuse();
         Assert.False(await Store.CanWriteAsync((await Store.SignInAsync("alice")).Session));
-        Assert.True(await Store.CanWriteAsync((await Store.SignInAsync("bob")).Session));
+        Assert.Contains("suspended", (await Store.SignInAsync("bob"))["Message"]);
         await AdminAsync("ldap sync");
         Assert.Equal((false, true), await CanWriteAsync());
 

@@ -51,7 +51,7 @@ public sealed class HelpSpecs : IDisposable
             ParseResult result = root.Parse([.. one.Path.Split(' ').Skip(1), "--help"]);
             Assert.Empty(result.Errors);
             Assert.Equal(0, result.Invoke());
-            Assert.Contains($"\nExamples:\n  {one.Path} ", _runner.Out.ToString().TrimEnd() + " ", StringComparison.Ordinal);
+            Assert.Matches($"\nExamples:\n  {one.Path}[ \n]", _runner.Out.ToString());
         });
     }
 

@@ -211,6 +211,41 @@ public sealed partial class EffectRightsSpecs : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("mc DELETE delete-service-account?accessKey=eve-app")]
+    [InlineData("iam DeleteAccessKey AccessKeyId=eve-app")]
+    public async Task Session_should_remove_no_key_of_its_user_without_an_Allow(string line)
+    {
+        await _door.RequireAsync([.. EffectCase.Shared, EffectCase.Setup.Replace("@", "eve")]);
+        AccessKey session = await _door.SessionAsync(new AccessKey("eve", "an-old-secret", WireDoor.Main.Account), "AssumeRole");
+
+        Assert.Equal(403, (await _door.Request(session, line).SendAsync()).Status);
+    }
+
+    [Fact]
+    public async Task Enabling_users_should_not_bring_back_a_revoked_key()
+    {
+        (_, AccessKey caller) = await _door.UserWithAsync(Statement("Allow", "admin:EnableUser"));
+        await _door.RequireAsync([.. EffectCase.Shared, EffectCase.Setup.Replace("@", "eve")]);
+
+        Assert.Equal(200, (await _door.Request(caller, "SetKeyStatus AccessKeyId=eve Status=Inactive").SendAsync()).Status);
+        Assert.Equal(403, (await _door.Request(caller, "SetKeyStatus AccessKeyId=eve Status=Active").SendAsync()).Status);
+    }
+
+    [Fact]
+    public async Task Creating_users_should_give_no_key_of_a_user_in_another_account()
+    {
+        (_, AccessKey caller) = await _door.UserWithAsync(Statement("Allow", "admin:CreateUser"));
+        string account = $"{(await _door.AdminAsync("CreateAccount", ("AccountName", "tenant")))["Account"]!["AccountId"]}";
+        Assert.Equal(200, await SendAsync("AddUser", "'UserName':'eve'"));
+
+        Assert.Equal(403, await SendAsync("AddKey", $"'UserName':'eve','AccessKeyId':'eve','SecretAccessKey':'{Secret}'"));
+
+        async Task<int> SendAsync(string action, string parameters) => (await _door.Request(
+            caller, $"identity/change {{'account':'{account}','action':'{action}','parameters':{{{parameters}}}}}")
+            .SendAsync()).Status;
+    }
+
     [GeneratedRegex(@"^\| (?:`(admin:\w+)`,? )+\|", RegexOptions.Multiline)]
     private static partial Regex FirstCells();
 
