@@ -79,6 +79,8 @@ public sealed class LdapGroupSpecs : SlapdSpecs
 
     private async Task DenyAliceAsync()
     {
+        // After the first periodic sync, only those of the test follow.
+        await Store.WaitForAsync("status --json", " compared");
         using HttpClient node = OneServer.Http();
         node.BaseAddress = new Uri(Store.Url);
         await new Person(OneServer.User, OneServer.Password).RunAsync(
