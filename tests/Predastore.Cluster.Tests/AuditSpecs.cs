@@ -123,6 +123,8 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         async Task AddAsync()
         {
             await cluster.KillAsync(3);
+            CommandResult partial = await admin.TryAsync(["admin", "disk", "scrub", "--id", "1", "3", .. admin.Target]);
+            Assert.Contains("did not start on disk 3. It runs on disk 1.", partial.Error);
             Directory.Delete(cluster.Files.DbFolder(3), recursive: true);
             cluster.StartNode(3, "--new-replica");
             await cluster.WaitReadyAsync(3);

@@ -29,8 +29,8 @@ internal sealed class AdminMatrix(Person root)
         ["anonymous"] = (new Person(), []),
     };
 
-    // The callers who are users, and whose key or session has no policy.
-    private readonly HashSet<string> _users = ["plain", "session"];
+    // The callers who are users, and whose key or session has no policy that leaves out the IAM actions on keys.
+    private readonly HashSet<string> _users = ["plain", "session", "limited session"];
 
     public Person this[string name] => _rows[name].Caller;
 

@@ -26,7 +26,11 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
         await matrix.AddOrdinaryAsync(node);
         await matrix.AddAdministratorsAsync(node);
         await matrix.CheckAsync(node);
-        Assert.Equal(Http.Policies.AdminRoutes.OfOwnKeys.Order(), (await matrix["plain"].OpenRoutesAsync(node)).Order());
+        IReadOnlyList<string> ofOwnKeys = Http.Policies.AdminRoutes.OfOwnKeys;
+        Assert.Equal(ofOwnKeys.Order(), (await matrix["plain"].OpenRoutesAsync(node)).Order());
+        Assert.Equal(
+            ofOwnKeys.Except(["mc DELETE delete-service-account"]).Append("storage/list").Order(),
+            (await matrix["limited session"].OpenRoutesAsync(node)).Order());
 
         Assert.Contains("user/monitor may not perform admin:Heal", await TypeAsync("monitor", "admin disk scrub", 5));
         Assert.Contains("user/plain may not perform admin:ServerInfo", await TypeAsync("plain", "status", 5));

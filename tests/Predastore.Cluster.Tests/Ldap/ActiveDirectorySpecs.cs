@@ -42,6 +42,14 @@ public sealed class ActiveDirectorySpecs : IDisposable
             await SambaAsync(undo);
         }
 
+        // The policy follows the UUID of the group, and not its DN.
+        await SambaAsync("group rename Staff --samaccountname Crew --force-new-cn Crew", "group add Staff");
+        Assert.True(await _server.CanWriteAsync(key));
+        await SambaAsync("group removemembers Crew Team", "group addmembers Staff Team");
+        Assert.False(await _server.CanWriteAsync(key));
+        await SambaAsync("group addmembers Crew Team");
+        Assert.True(await _server.CanWriteAsync(key));
+
         await SambaAsync("user delete ann");
         Assert.False(await _server.CanWriteAsync(key));
         await SambaAsync(AddAnn, "group addmembers Team ann");

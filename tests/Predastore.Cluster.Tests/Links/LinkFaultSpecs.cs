@@ -130,7 +130,7 @@ public sealed class LinkFaultSpecs(ITestOutputHelper output)
 
         TimeSpan stalled = probes.Skip(1).Max(other => other.StalledUntil);
         TimeSpan misled = probes[0].FailedWhileReadyAt, worst = stalled > misled ? stalled : misled;
-        return (worst, $"the others stalled until {stalled.TotalSeconds:0.0} s, host {roles[0]} is "
+        return (worst, $"the others stalled until {stalled.TotalSeconds:0.0} s, host {roles[0]} ends "
             + (isReady ? $"ready and stalled until {probes[0].StalledUntil.TotalSeconds:0.0} s" : "not ready")
             + (misled > TimeSpan.Zero ? $", and was ready but failed at {misled.TotalSeconds:0.0} s" : "")
             + (probes.Any(probe => probe.StalledUntil > Goal) ? Stalls() : ""));
