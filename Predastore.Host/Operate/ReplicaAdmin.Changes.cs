@@ -61,8 +61,11 @@ internal sealed partial class ReplicaAdmin
         await RestoreAsync(target.Node, cancel);
         ReplicaList list = await ListWithNodeAsync(target.Node, cancel);
         Replica[] own = [.. list.Replicas.Where(replica => replica.Node == target.Node)];
-        if (target.Incarnation is { } id && !own.Any(replica => IsSelected(replica, target)))
-            throw new AdminException(AdminFault.NotFound, $"node {target.Node} has no replica {id}");
+
+        // The command repeats its request, so the replica that it names may have been replaced by now.
+        bool isGone = target.Incarnation is not null && !own.Any(replica => IsSelected(replica, target));
+        if (isGone && own is not [{ Member: not ReplicaMembers.None, Role: not ReplicaRoles.Unreachable }])
+            throw new AdminException(AdminFault.NotFound, $"node {target.Node} has no replica {target.Incarnation}");
         Replica? old = own.FirstOrDefault(replica => replica.Member == ReplicaMembers.Voter);
         if (old is { Role: not ReplicaRoles.Unreachable } && !_steps.IsAutomatic)
             throw Refused($"the replica of node {target.Node} is healthy, so there is nothing to replace");
@@ -78,7 +81,8 @@ internal sealed partial class ReplicaAdmin
         var steps = new NodeSteps(_steps, target.Node) { Adjust = WithoutDisks };
         string? pending = await steps.AdvanceAsync(cancel);
         return pending is null && (await steps.ObserveAsync(cancel)).Observed.HasWorkingVoter(target.Node)
-            ? new ReplicaChange(true, $"replica {fresh.Incarnation} of node {target.Node} is now a voter, replacing "
+            ? new ReplicaChange(true, (isGone ? $"replica {target.Incarnation} is not in the group; " : "")
+                + $"replica {fresh.Incarnation} of node {target.Node} is now a voter, replacing "
                 + (old is null || old == fresh ? "the previous replica" : old.Incarnation))
             : new ReplicaChange(false, $"the cluster is {pending ?? $"waiting for the replica of node {target.Node}"}");
 

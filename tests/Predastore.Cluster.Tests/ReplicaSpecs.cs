@@ -30,6 +30,7 @@ public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<R
         CommandResult early = await AdminAsync("replace", "--node", "1", "--timeout", "60");
         Assert.Equal(6, early.ExitCode);
         Assert.Contains("no new replica yet. Start it", early.Error);
+        Assert.Contains("node 1 has no replica 99", (await AdminAsync("replace", "--node", "1", "--replica", "99")).Error);
 
         using var stop = new CancellationTokenSource();
         Task<int> writing = WriteAsync(s3, stop.Token);
@@ -42,10 +43,11 @@ public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<R
             TimeSpan.FromMinutes(1), "the new voter");
 
         // A script that still has the command finds its work done.
-        CommandResult replaced = await AdminAsync("replace", "--node", "1", "--timeout", "60");
+        CommandResult replaced = await AdminAsync("replace", "--node", "1", "--replica", old.Incarnation, "--timeout", "60");
 
         await stop.CancelAsync();
         Assert.True(replaced.ExitCode == 0, replaced.Error + replaced.Output);
+        Assert.Contains($"replica {old.Incarnation} is not in the group", replaced.Output);
         Assert.True(await writing > 0);
         Replica fresh = Assert.Single((await ListAsync()).Replicas, replica => replica.Node == 1);
         Assert.Equal("voter", fresh.Member);
