@@ -9,6 +9,7 @@ namespace Predastore.Host.Commands;
 internal static class SizeOption
 {
     private const ulong LimitDigitsMax = 1_000_000_000_000;
+    private const string AnySize = "a size of at least one byte, such as 1000000, 500GB or 1.5TiB";
 
     /// <summary>The value is 0 if the option is missing.</summary>
     public static Option<long> Create(string name, string description) => new(name)
@@ -31,7 +32,7 @@ internal static class SizeOption
     {
         CustomParser = given => given.Tokens[0].Value is var text && text == "none"
             ? 0
-            : (long)Read(name, given, SizeOfRate(text), long.MaxValue),
+            : (long)Read(name, given, SizeOfRate(text), long.MaxValue, "a size such as 100MB, or none"),
     };
 
     /// <summary>The size in a rate: <c>10MB</c> for <c>10MB/s</c>. <c>10Mb/s</c> means bits, and stays invalid.</summary>
@@ -46,11 +47,11 @@ internal static class SizeOption
         return string.Create(CultureInfo.InvariantCulture, $"{bytes}{" KMG"[steps]}").TrimEnd();
     }
 
-    private static ulong Read(string name, ArgumentResult given, string text, ulong max)
+    private static ulong Read(string name, ArgumentResult given, string text, ulong max, string expected = AnySize)
     {
         if (ByteSizes.Parse(text) is { } bytes && bytes <= max)
             return bytes;
-        given.AddError($"{name} must be a size of at least one byte, such as 1000000, 500GB or 1.5TiB, not '{text}'");
+        given.AddError($"{name} must be {expected}, not '{text}'");
         return 0;
     }
 }

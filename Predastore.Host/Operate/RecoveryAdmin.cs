@@ -51,6 +51,7 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
             JobsPaused = holds.PausesJobs,
             UnknownShardsKept = holds.KeepsUnknownShards,
             ClockJumped = RecoveryWarnings.OfClock(rows.Counters.Clock, now) is not null,
+            TimestampsReset = rows.Counters.StampsReset,
             PausedMigrations = migrations,
             PausedLifecycle = lifecycle,
             Warnings = [.. RecoveryWarnings.Of(rows, now)],

@@ -23,7 +23,7 @@ public enum AdminFault
 }
 
 /// <summary>An action that was not carried out. The message is one line for the operator.</summary>
-public sealed class AdminException(AdminFault fault, string message) : Exception(message)
+public sealed class AdminException(AdminFault fault, string message, Exception? cause = null) : Exception(message, cause)
 {
     /// <summary>Why.</summary>
     public AdminFault Fault => fault;

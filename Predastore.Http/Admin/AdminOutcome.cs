@@ -19,8 +19,8 @@ internal static class AdminOutcome
         StoreException { Failure: StoreFailure.Unknown } when change is not null => Unknown(error),
         StoreException or AdminException { Fault: AdminFault.Unavailable } when change is { MayHaveChanged: true }
             => Unknown(error),
-        StoreException { Failure: StoreFailure.Damaged } => new AdminException(AdminFault.Refused, error.Message),
-        StoreException => new AdminException(AdminFault.Unavailable, $"The cluster is unavailable: {error.Message}"),
+        StoreException { Failure: StoreFailure.Damaged } => new AdminException(AdminFault.Refused, error.Message, error),
+        StoreException => new AdminException(AdminFault.Unavailable, $"The cluster is unavailable: {error.Message}", error),
         StorageChangeException ring => new AdminException(ring.Refused ? AdminFault.Refused : AdminFault.NotFound, error.Message),
         IamError { Status: 400 or 404 } iam => new AdminException((AdminFault)iam.Status, error.Message),
         IamError => new AdminException(AdminFault.Refused, error.Message),
@@ -31,5 +31,6 @@ internal static class AdminOutcome
     private static AdminException Unknown(Exception error) => new(
         AdminFault.Unknown,
         $"{error.Message.TrimEnd('.')}. "
-        + "The cluster may have carried out all or part of the change, so check 's3d admin audit' before you repeat it.");
+        + "The cluster may have carried out all or part of the change, so check 's3d admin audit' before you repeat it.",
+        error);
 }

@@ -22,10 +22,12 @@ internal sealed class AdminRows(Gate gate, uint level, string feature)
     {
         AdminAudit.Named(command, action, target);
         CommandResult result = await GuardAsync(() => gate.Store.ExecuteAsync(command, cancel), cancel);
-        if (result.Code is ResultCode.ResultNotFound or ResultCode.ResultNoSuchBucket)
-            throw new AdminException(AdminFault.NotFound, $"There is no {target}.");
-        if (result.Code != ResultCode.ResultOk)
-            throw new AdminException(AdminFault.Refused, $"Nothing was changed: {result.Message}");
+        if (result.Code == ResultCode.ResultOk)
+            return;
+        Exception cause = StoreResults.ErrorOf(result.Code, result.Message);
+        throw result.Code is ResultCode.ResultNotFound or ResultCode.ResultNoSuchBucket
+            ? new AdminException(AdminFault.NotFound, $"There is no {target}.", cause)
+            : new AdminException(AdminFault.Refused, $"Nothing was changed: {result.Message}", cause);
     }
 
     /// <summary>Refuses an account that is neither in the cluster file nor in the metadata. It works at every level.</summary>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Predastore.Host.Config;
 using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Recovery;
@@ -23,9 +24,18 @@ internal static class RecoveryCommands
                     "Objects that only newer metadata references will be permanently lost. The restore can no longer be undone.",
                     result.GetValue(yes), cancel),
             }),
-            context.Verb(RecoveryActions.AcceptClock, Show),
+            context.Verb(RecoveryActions.AcceptClock, Show, verb => verb with
+            {
+                InSteps = async (ask, request, _) => RequireReset(request, await ask(request)),
+            }),
         };
     }
+
+    // Older nodes ignore the field that asks for it.
+    private static RecoveryStatus RequireReset(ClockAcceptance request, RecoveryStatus status)
+        => status.TimestampsReset || !request.ResetTimestamps ? status : throw new StartupException(
+            "The clock was accepted, but the timestamps were not reset, because the node is older than 0.6.0. "
+            + "Upgrade the cluster, run 's3d admin upgrade finish', and repeat this command.", ExitCode.Refused);
 
     private static void Show(IAnsiConsole console, RecoveryStatus status)
     {

@@ -41,9 +41,7 @@ internal sealed class RequestOptions(AdminContract action, TimeProvider time, IE
         try
         {
             string all = TextFile.Read(path);
-            return (keepsSpaces ? all.TrimEnd('\n') : all.Trim()) is { Length: > 0 } text
-                ? text
-                : throw new StartupException($"{flag} {path} is empty", ExitCode.Usage);
+            return (keepsSpaces ? all.TrimEnd('\n') : all.Trim()) is { Length: > 0 } text ? text : throw Empty(flag, path);
         }
         catch (Exception error) when (
             error is IOException or UnauthorizedAccessException or TextFileException or ArgumentException)
@@ -51,6 +49,8 @@ internal sealed class RequestOptions(AdminContract action, TimeProvider time, IE
             throw new StartupException($"cannot read {flag} {path}: {error.Message}", ExitCode.Usage);
         }
     }
+
+    private static StartupException Empty(string flag, string path) => new($"{flag} {path} is empty", ExitCode.Usage);
 
     private static Bound Bind(AdminFlag flag, JsonTypeInfo form, TimeProvider time)
     {
@@ -65,7 +65,8 @@ internal sealed class RequestOptions(AdminContract action, TimeProvider time, IE
         return value switch
         {
             null => As(new Option<bool>(name), on => on),
-            "FILE" => As(new Option<string>(name), file => Content(name, file, flag.KeepsSpaces)),
+            "FILE" => As(new Option<string>(name), file
+                => Content(name, file, flag.KeepsSpaces) is var text && text.Trim() != "" ? text : throw Empty(name, file)),
             "SIZE" when name.EndsWith("-per-second", StringComparison.Ordinal) => As(SizeOption.OfRate(name), bytes => bytes),
             "SIZE" => As(SizeOption.Create(name, ""), bytes => bytes),
             "SECONDS" => Number(new Option<uint>(name) { CustomParser = DurationOption.Seconds<uint> }),

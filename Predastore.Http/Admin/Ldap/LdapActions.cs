@@ -16,7 +16,8 @@ public static class LdapActions
             new("--url URL", "The server: ldaps://HOST[:PORT], or ldap://HOST[:PORT] for StartTLS.", "configuration.url")
             { IsRequired = true },
             new("--tls verify|unverified|off",
-                "Default: verify. With the others, passwords can be intercepted.", "configuration.tls"),
+                "Default: verify. With the others, passwords can be intercepted.", "configuration.tls")
+            { RefusesEmpty = true },
             new("--ca-file FILE", "The CA of the server's certificate, as PEM.", "configuration.ca"),
             new("--bind-dn DN", "The read-only lookup account. Default: search anonymously.", "configuration.bindDn")
             { RefusesEmpty = true },

@@ -71,6 +71,9 @@ public sealed record RecoveryStatus
     /// <summary>True while the clock is far from the last recorded time.</summary>
     public required bool ClockJumped { get; init; }
 
+    /// <summary>True once version timestamps were reset. Nodes before 0.6.0 leave it out.</summary>
+    public bool TimestampsReset { get; init; }
+
     /// <summary>The buckets with a paused migration, which would synchronize with its source again if resumed.</summary>
     public required IReadOnlyList<string> PausedMigrations { get; init; }
 

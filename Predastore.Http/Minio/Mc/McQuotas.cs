@@ -36,8 +36,16 @@ internal sealed class McQuotas(AdminActions actions)
         long bytes = asked.Number("size") is > 0 and long size ? size : asked.Number("quota");
         string bucket = asked.Parameter("bucket");
         var change = new QuotaChange(bucket, Bytes: bytes, Objects: (await ReadAsync(call, bucket)).Objects);
-        await actions.RunAsync(call, QuotaActions.Set, change);
-        return null;
+        try
+        {
+            await actions.RunAsync(call, QuotaActions.Set, change);
+            return null;
+        }
+        catch (AdminException error) when (error.InnerException is { } cause)
+        {
+            // This route responds with the errors of S3: after a 503, mc retries through a switch of sites.
+            throw cause;
+        }
     }
 
     private static async Task<Quota> ReadAsync(IamCall call, string bucket)

@@ -38,5 +38,6 @@ public sealed class ClockJumpSpecs
         Assert.Contains("Nothing is paused", await store.AdminAsync("recovery accept-clock"));
         await StoreUnderTest.WaitAsync(async () => !await store.HasAsync("second"), "lifecycle follows the accepted clock");
         Assert.Contains("admin recovery/accept-clock", await store.AdminAsync("audit --json"));
+        Assert.Contains("\"timestampsReset\": true", await store.AdminAsync("recovery accept-clock --reset-timestamps --json"));
     }
 }

@@ -20,6 +20,7 @@ public sealed class RewindCommandSpecs : IDisposable
     private RewindCounts _planned = OneKey;
     private RewindRestore _result = Running with { State = RewindRestore.Done };
     private bool _isLeaderLost;
+    private string? _nextPage;
 
     private string Output => $"{_runner.Out}{_runner.Error}";
 
@@ -61,6 +62,13 @@ public sealed class RewindCommandSpecs : IDisposable
     }
 
     [Fact]
+    public Task Status_should_outlast_an_election_between_its_pages()
+    {
+        _nextPage = "2a";
+        return RunAsync("status", ExitCode.Ok, "one");
+    }
+
+    [Fact]
     public Task Purge_should_warn_of_versions_that_are_left()
         => RunAsync("purge --bucket one --key a --yes", ExitCode.Ok, "still has");
 
@@ -85,7 +93,9 @@ public sealed class RewindCommandSpecs : IDisposable
     {
         int polls = 0;
         await using RealDoor door = await RealDoor.StartAsync(
-            RewindActions.Status.By(_ => Task.FromResult(Status())),
+            RewindActions.Status.By((request, _) => request.After is not null && polls++ == 0
+                ? throw new AdminException(AdminFault.Unavailable, "No leader.")
+                : Task.FromResult(Status() with { Next = request.After is null ? _nextPage : null })),
             RewindActions.Set.By((request, _) => ChangeAsync(request, Status())),
             RewindActions.Purge.By((request, _) => ChangeAsync(request, new RewindPurged(1, 5, null, true))),
             RewindActions.Plan.By(_ => Task.FromResult(

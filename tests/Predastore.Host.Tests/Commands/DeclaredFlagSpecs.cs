@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Predastore.Host.Commands.Admin;
+using Predastore.Host.Config;
 using Predastore.Http.Admin;
 
 namespace Predastore.Host.Tests.Commands;
@@ -10,6 +11,8 @@ namespace Predastore.Host.Tests.Commands;
 /// <summary>The flags that the admin actions declare.</summary>
 public sealed class DeclaredFlagSpecs : IDisposable
 {
+    private const string Ldap = "ldap set --url u --user-base b --user-filter f";
+
     private readonly TempFolder _temp = new();
 
     public void Dispose() => _temp.Dispose();
@@ -41,6 +44,22 @@ public sealed class DeclaredFlagSpecs : IDisposable
         JsonNode? request = JsonSerializer.SerializeToNode(declared.Read<object>(result), action.RequestForm);
         Assert.All(expected.Split(' ').Select(pair => pair.Split('=')), pair => Assert.Equal(
             pair[1], string.Concat($"{pair[0].Split('.').Aggregate(request, (node, key) => node![key])}".Split())));
+    }
+
+    [Theory]
+    [InlineData(Ldap + " --skip-test --bind-dn d --bind-password-file FILE", "is empty")]
+    [InlineData(Ldap + " --tls ", "--tls")]
+    [InlineData("migrate limit --remote old --bytes-per-second 0", "or none")]
+    public async Task Wrong_value_should_be_a_usage_error(string line, string text)
+    {
+        string blank = _temp.Write("blank", "  \r\n");
+        using var runner = new CommandRunner();
+        (runner.Environment["AWS_ACCESS_KEY_ID"], runner.Environment["AWS_SECRET_ACCESS_KEY"]) = ("id", "secret");
+        string[] words = [.. line.Split(' ').Select(word => word == "FILE" ? blank : word)];
+
+        string error = await runner.FailAsync(ExitCode.Usage, ["admin", .. words, "--endpoint", "http://127.0.0.1:1"]);
+
+        Assert.Contains(text, error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using Predastore.Http.Identity;
 using Predastore.Http.Minio.Mc;
 using Predastore.Http.Protocol;
 using Predastore.Http.Tests.Iam;
+using Predastore.Http.Tests.Wire;
 using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Minio;
@@ -49,6 +50,22 @@ public sealed class McAdminSpecs(IamDoor iam) : IClassFixture<IamDoor>
         Assert.Equal(new Quota { Bytes = bytes, Objects = 3 }, found.Usage.Buckets[0].Quota);
         AuditRow audit = (await iam.Door.Store.QueryAsync(new Query { ListAudit = new() { Limit = 1 } }, default)).Audit[0];
         Assert.Equal(("SetQuota", $"bucket {bucket}"), (audit.Action, audit.Target));
+    }
+
+    [Theory]
+    [InlineData(404, "NoSuchBucket")]
+    [InlineData(409, "OutcomeUnknown")]
+    public async Task Quota_that_the_store_does_not_set_should_get_the_error_of_S3(int status, string code)
+    {
+        string bucket = await iam.Door.BucketAsync();
+        iam.Door.Store.BeforeCommand = () => status == 404
+            ? iam.Door.Store.ExecuteAsync(new Command { DeleteBucket = new() { Name = bucket } }, default)
+            : throw new StoreException(StoreFailure.Unknown, "No response.");
+
+        RawAnswer response = await iam.Door.Mc($"PUT set-bucket-quota?bucket={bucket}", "{'size': 1}").SendAsync();
+
+        Assert.Equal(status, response.Status);
+        Assert.Contains(code, response.Body, StringComparison.Ordinal);
     }
 
     [Theory]

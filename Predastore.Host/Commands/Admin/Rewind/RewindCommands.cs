@@ -13,7 +13,9 @@ internal static class RewindCommands
     public static Command Create(CommandContext context)
         => new("rewind", "Undo deletions and overwrites: restore objects and buckets to a point in time.")
         {
-            context.Verb(RewindActions.Status, (_, status) => RewindLines.Status(context, status)),
+            RewindRun.Command(context, RewindActions.Status, [], async (run, request, _) => run.Print(
+                RewindActions.Status, await run.AllPagesAsync(await run.AskAsync(RewindActions.Status, request), request),
+                RewindLines.Status)),
             RewindLogCommand.Create(context),
             RewindUndoCommand.Create(context),
             RewindRestoreCommand.Create(context),
