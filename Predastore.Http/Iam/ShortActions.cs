@@ -6,6 +6,7 @@ using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 using Predastore.Http.Settings;
+using Predastore.Shards;
 
 namespace Predastore.Http.Iam;
 
@@ -150,8 +151,10 @@ internal static class ShortActions
         key.Description = call.Description();
         if (Buckets(call) is { } policy)
             key.Document = policy;
+        await KeyLimits.ApplyAsync(call, key, old: null);
         await KeyActions.PutAsync(call, key);
-        return Secret(owner.Name, key, secret);
+        return [.. Secret(owner.Name, key, secret), key.ExpiresMs == 0 ? null : IamXml.List(
+            "Remarks", [TimeText.Format(key.ExpiresMs)], end => $"The key expires at {end}, like the one that created it.")];
     }
 
     private static object?[] Secret(string user, IdentityRow key, string secret)

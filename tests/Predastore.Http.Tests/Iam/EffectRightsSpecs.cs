@@ -223,6 +223,19 @@ public sealed partial class EffectRightsSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Key_that_inherits_an_expiry_should_say_so()
+    {
+        await _door.RequireAsync(
+            "AddUser UserName=eve Policies.member.1=ClusterAdministrator",
+            $"ImportAccessKey UserName=eve AccessKeyId=eve-short SecretAccessKey={Secret} Expires=2099-01-31T00:00:00Z");
+        var expiring = new AccessKey("eve-short", Secret, WireDoor.Main.Account);
+
+        RawAnswer added = await _door.Request(expiring, "AddKey UserName=eve").SendAsync();
+
+        Assert.Contains("The key expires at 2099-01-31", added.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Enabling_users_should_not_bring_back_a_revoked_key()
     {
         (_, AccessKey caller) = await _door.UserWithAsync(Statement("Allow", "admin:EnableUser"));
