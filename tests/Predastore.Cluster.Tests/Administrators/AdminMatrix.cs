@@ -47,7 +47,7 @@ internal sealed class AdminMatrix(Person root)
         Set("plain", await root.RunAsync(node, "AddUser", "UserName=plain", "MayRead.member.1=data"));
         Set("account root", await root.RunAsync(node, "AddKey"));
         Set("limited root key", await root.RunAsync(node, "AddKey", "MayRead.member.1=data"));
-        Set("root session", await root.SessionAsync(node, "&Policy=" + Uri.EscapeDataString(Allow("* admin:*"))));
+        await AddRootSessionAsync(node);
         await AddUserAsync(node, "star", "AdministratorAccess");
         await root.RunAsync(
             node, "SetPolicy", "PolicyName=not", "PolicyDocument=" + Allow("s3:*").Replace("Action", "NotAction"));
@@ -60,9 +60,21 @@ internal sealed class AdminMatrix(Person root)
         await AddUserAsync(node, "operator", "ClusterOperator", Operating);
         await AddUserAsync(node, "ann", "ClusterAdministrator", Everything);
         Set("limited key", await root.RunAsync(node, "AddKey", "UserName=ann", "MayRead.member.1=data"));
-        Set("session", await this["operator"].SessionAsync(node), Operating);
-        string bound = "&Policy=" + Uri.EscapeDataString(Allow("* admin:StorageInfo admin:CreateUser"));
-        Set("limited session", await this["operator"].SessionAsync(node, bound), "storage/list");
+        await AddOperatorSessionsAsync(node);
+    }
+
+    /// <summary>The end of the upgrade to level 6 ends all sessions. Checks that, and replaces them.</summary>
+    public async Task SignInAgainAsync(HttpClient node)
+    {
+        foreach (Person session in _rows.Values.Select(row => row.Caller).Where(caller => caller.Token is not null))
+        {
+            Assert.Contains("<Code>InvalidToken</Code>", (await session.SendAsync(node, "GET", "/data/object")).Body);
+            Assert.Equal(403, (await session.SendAsync(node, "POST", "/_/admin/storage/list", "{}")).Status);
+        }
+
+        await AddRootSessionAsync(node);
+        if (_rows.ContainsKey("operator"))
+            await AddOperatorSessionsAsync(node);
     }
 
     public async Task AddUserAsync(HttpClient node, string name, string policy, params string[] open)
@@ -92,4 +104,14 @@ internal sealed class AdminMatrix(Person root)
     /// <summary>A user with all permissions of the account must not get a key of an administrator.</summary>
     public async Task CheckGuardAsync(HttpClient node) => Assert.Contains(
         AdminRoutes.ManageAdministrators, await this["star"].FormAsync(node, "iam", "Action=CreateAccessKey&UserName=ann"));
+
+    private async Task AddRootSessionAsync(HttpClient node)
+        => Set("root session", await root.SessionAsync(node, "&Policy=" + Uri.EscapeDataString(Allow("* admin:*"))));
+
+    private async Task AddOperatorSessionsAsync(HttpClient node)
+    {
+        Set("session", await this["operator"].SessionAsync(node), Operating);
+        string bound = "&Policy=" + Uri.EscapeDataString(Allow("* admin:StorageInfo admin:CreateUser"));
+        Set("limited session", await this["operator"].SessionAsync(node, bound), "storage/list");
+    }
 }

@@ -95,6 +95,7 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
             }
 
             await new ClusterAdmin(cluster).FinishUpgradeAsync();
+            await matrix.SignInAgainAsync(cluster.Http(1));
             await matrix.CheckAsync(cluster.Http(1));
             Assert.Equal(Readers + ", ann, limited key", await matrix.ReadersAsync(cluster.Http(2)));
 
@@ -126,6 +127,7 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
             }
 
             await new ClusterAdmin(cluster).FinishUpgradeAsync();
+            await matrix.SignInAgainAsync(cluster.Http(1));
             await CheckAsync(1);
             await new Administrator(cluster).AdminAsync("policy", "enable-admin", "--name", "old");
             matrix.Set("old", matrix["old"], AdminMatrix.Everything);
