@@ -66,13 +66,17 @@ public sealed class TargetLink(SinkOpener open, TimeProvider time) : IAsyncDispo
     {
         using var late = new CancellationTokenSource(timeout, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
+
+        // A library can throw from its cancellation callback, which on the timer's thread would end the process. So it gets its own token.
+        using var ofLibrary = new CancellationTokenSource();
         try
         {
-            await run(limit.Token).WaitAsync(limit.Token).ConfigureAwait(false);
+            await run(ofLibrary.Token).WaitAsync(limit.Token).ConfigureAwait(false);
             return null;
         }
         catch (Exception error)
         {
+            await ofLibrary.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancel.ThrowIfCancellationRequested();
             return late.IsCancellationRequested ? $"the target did not respond within {timeout.TotalSeconds} s" : Describe(error);
         }

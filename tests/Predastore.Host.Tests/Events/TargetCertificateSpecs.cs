@@ -44,15 +44,22 @@ public sealed class TargetCertificateSpecs
         bool heard = await HearAsync(listener, shown, greets: kind == TargetKind.Nats, limit.Token);
         listener.Stop();
         await limit.CancelAsync();
-        await Assert.ThrowsAnyAsync<Exception>(() => sending);
+        await sending;
         return heard;
     }
 
     private static async Task SendAsync(TargetRow row, CancellationToken cancel)
     {
         var masters = new MasterKeys(new MasterKey(new byte[MasterKey.SizeBytes]));
-        await using IEventSink sink = await TargetAccess.Opener(masters)(row, cancel);
-        await sink.SendAsync(new EventMessage("id", "bucket/key", "{}"u8.ToArray()), cancel);
+        await using var link = new TargetLink(TargetAccess.Opener(masters), TimeProvider.System);
+        try
+        {
+            Assert.NotNull(Assert.Single(await link.SendAsync(row, [new("id", "bucket/key", "{}"u8.ToArray())], cancel)));
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        {
+            // The library was still trying when the server went away.
+        }
     }
 
     private static async Task<bool> HearAsync(
