@@ -274,7 +274,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         {
             WriteId = writeId,
             Size = (ulong)staged.Size,
-            Sealed = ByteString.CopyFrom(InlineSealer.Seal(key, hash, writeId, staged.Body)),
+            Sealed = UnsafeByteOperations.UnsafeWrap(InlineSealer.Seal(key, hash, writeId, staged.Body)),
             Key = parts.Keys.Wrap(staged.Bucket, key),
         };
     }

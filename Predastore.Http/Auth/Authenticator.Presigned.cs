@@ -14,7 +14,7 @@ public sealed partial class Authenticator
         S3Error malformed = S3Error.AuthorizationQueryParametersError;
         foreach (string name in (ReadOnlySpan<string>)["X-Amz-Algorithm", "X-Amz-Credential", "X-Amz-Date", "X-Amz-Expires", "X-Amz-SignedHeaders", "X-Amz-Signature"])
         {
-            if (string.IsNullOrEmpty(target[name]) || target.Parameters.Count(parameter => parameter.Name == name) != 1)
+            if (string.IsNullOrEmpty(target[name]) || target.Repeats(name))
                 throw malformed.Because(
                     "Query-string authentication version 4 requires the X-Amz-Algorithm, X-Amz-Credential, X-Amz-Signature, X-Amz-Date, X-Amz-SignedHeaders, and X-Amz-Expires parameters.");
         }

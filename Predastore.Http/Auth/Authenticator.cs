@@ -104,7 +104,7 @@ public sealed partial class Authenticator(FixedAccounts accounts, string region,
         bool matches = false;
         bool rawPlus = target.Parameters.Any(parameter => parameter.RawName.Contains('+') || parameter.RawValue.Contains('+'));
         bool nonAscii = CanonicalRequest.HasNonAscii(headers, signedHeaders);
-        bool repeats = target.Parameters.Count > 1 && target.Parameters.DistinctBy(parameter => parameter.Name).Count() < target.Parameters.Count;
+        bool repeats = target.Parameters.Any(parameter => target.Repeats(parameter.Name));
         string sentHost = headers.Host.ToString();
         foreach (string host in SignedHost.Readings(sentHost))
         {

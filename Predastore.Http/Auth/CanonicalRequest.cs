@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Predastore.Http.Protocol;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Auth;
 
@@ -13,7 +14,7 @@ public static class CanonicalRequest
     /// bytes they send or as UTF-8 of those characters: <paramref name="headersAsUtf8"/>.
     /// </summary>
     public static string Hash(string canonicalRequest, bool headersAsUtf8)
-        => Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData(
+        => Convert.ToHexStringLower(ThreadHashes.Sha256(
             (headersAsUtf8 ? Encoding.UTF8 : Encoding.Latin1).GetBytes(canonicalRequest)));
 
     /// <summary>The canonical request, one character per byte.</summary>
@@ -53,16 +54,16 @@ public static class CanonicalRequest
 
     private static void AppendQuery(StringBuilder text, RawTarget target, char plus, bool sortsValues)
     {
-        var pairs = new List<(string Name, string Value)>(target.Parameters.Count);
+        var pairs = new List<(string Name, string Value, int Place)>(target.Parameters.Length);
         foreach (QueryParameter parameter in target.Parameters)
         {
             if (parameter.Name != "X-Amz-Signature")
                 pairs.Add((PercentCoding.Canonicalize(parameter.RawName, keepSlash: false, plus),
-                    PercentCoding.Canonicalize(parameter.RawValue, keepSlash: false, plus)));
+                    PercentCoding.Canonicalize(parameter.RawValue, keepSlash: false, plus), pairs.Count));
         }
 
-        if (pairs.Count > 1)
-            pairs = [.. pairs.OrderBy(pair => pair.Name, StringComparer.Ordinal).ThenBy(pair => sortsValues ? pair.Value : "", StringComparer.Ordinal)];
+        pairs.Sort((one, other) => string.CompareOrdinal(one.Name, other.Name) is not 0 and var byName ? byName
+            : sortsValues ? string.CompareOrdinal(one.Value, other.Value) : one.Place - other.Place);
         for (int i = 0; i < pairs.Count; i++)
         {
             if (i > 0)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Auth;
 
@@ -33,7 +34,7 @@ public static class SigV4
 
     /// <summary>Lower-case hex of the signature.</summary>
     public static string Sign(byte[] signingKey, string stringToSign)
-        => Convert.ToHexStringLower(HMACSHA256.HashData(signingKey, Encoding.UTF8.GetBytes(stringToSign)));
+        => Convert.ToHexStringLower(ThreadHashes.HmacSha256(signingKey, Encoding.UTF8.GetBytes(stringToSign)));
 
     /// <summary>Lower-case hex SHA-256 of UTF-8 text.</summary>
     public static string Sha256Hex(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));

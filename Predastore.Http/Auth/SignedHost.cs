@@ -9,24 +9,24 @@ internal static class SignedHost
     private static readonly string[] DefaultPorts = [":443", ":80"];
 
     /// <summary>What the client may have signed, as it was sent first.</summary>
-    public static IReadOnlyList<string> Readings(string sent)
+    public static IEnumerable<string> Readings(string sent)
     {
+        // Nearly every request ends here.
+        yield return sent;
         int colon = sent.LastIndexOf(':');
         bool hasPort = colon >= 0 && !sent.EndsWith(']');
         string name = hasPort ? sent[..colon] : sent;
         string port = hasPort ? sent[colon..] : "";
         string[] ports = port.Length == 0 ? ["", .. DefaultPorts] : DefaultPorts.Contains(port) ? [port, ""] : [port];
         string bare = name.TrimEnd('.');
-        var readings = new List<string>(ports.Length);
-        foreach (string form in (ReadOnlySpan<string>)[name, bare, name.ToLowerInvariant(), bare.ToLowerInvariant()])
+        var readings = new HashSet<string> { sent };
+        foreach (string form in (string[])[name, bare, name.ToLowerInvariant(), bare.ToLowerInvariant()])
         {
             foreach (string end in ports)
             {
-                if (!readings.Contains(form + end))
-                    readings.Add(form + end);
+                if (readings.Add(form + end))
+                    yield return form + end;
             }
         }
-
-        return readings;
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 
 namespace Predastore.Http.Protocol;
@@ -6,6 +7,9 @@ namespace Predastore.Http.Protocol;
 public static class PercentCoding
 {
     private const string HexDigits = "0123456789ABCDEF";
+
+    private static readonly SearchValues<char> Unreserved =
+        SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~");
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
@@ -82,8 +86,10 @@ public static class PercentCoding
     /// </summary>
     /// <param name="keepSlash">True for paths.</param>
     /// <param name="plus">What a raw '+' stands for: itself or, in a form-encoded query, a space.</param>
-    public static string Canonicalize(ReadOnlySpan<char> raw, bool keepSlash, char plus = '+')
+    public static string Canonicalize(string raw, bool keepSlash, char plus = '+')
     {
+        if (!raw.ContainsAnyExcept(Unreserved))
+            return raw;
         var result = new StringBuilder(raw.Length + 16);
         Span<byte> utf8 = stackalloc byte[4];
         for (int i = 0; i < raw.Length; i++)
@@ -101,7 +107,7 @@ public static class PercentCoding
             else
             {
                 int width = char.IsHighSurrogate(c) && i + 1 < raw.Length ? 2 : 1;
-                int length = Encoding.UTF8.GetBytes(raw.Slice(i, width), utf8);
+                int length = Encoding.UTF8.GetBytes(raw.AsSpan(i, width), utf8);
                 foreach (byte b in utf8[..length])
                     Append(result, b, keepSlash);
                 i += width - 1;
@@ -128,5 +134,5 @@ public static class PercentCoding
             result.Append('%').Append(HexDigits[value >> 4]).Append(HexDigits[value & 15]);
     }
 
-    private static bool IsUnreserved(char c) => char.IsAsciiLetterOrDigit(c) || c is '-' or '.' or '_' or '~';
+    private static bool IsUnreserved(char c) => Unreserved.Contains(c);
 }

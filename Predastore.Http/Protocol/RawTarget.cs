@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Predastore.Http.Protocol;
 
 /// <summary>One query parameter: as it came, and decoded once. <paramref name="Value"/> is "" without '='.</summary>
@@ -16,7 +18,7 @@ public sealed class RawTarget
     /// <summary>Parameters in one query; more are refused.</summary>
     public const int ParametersMax = 64;
 
-    private RawTarget(string path, IReadOnlyList<QueryParameter> parameters)
+    private RawTarget(string path, ImmutableArray<QueryParameter> parameters)
     {
         Path = path;
         Parameters = parameters;
@@ -26,7 +28,7 @@ public sealed class RawTarget
     public string Path { get; }
 
     /// <summary>The query in its order, duplicates included.</summary>
-    public IReadOnlyList<QueryParameter> Parameters { get; }
+    public ImmutableArray<QueryParameter> Parameters { get; }
 
     /// <summary>Reads origin-form, or absolute-form, whose authority is ignored.</summary>
     /// <exception cref="S3Exception">InvalidURI.</exception>
@@ -49,7 +51,7 @@ public sealed class RawTarget
         int query = rest.IndexOf('?');
         return query < 0
             ? new RawTarget(rest.ToString(), [])
-            : new RawTarget(rest[..query].ToString(), ParseQuery(rest[(query + 1)..]));
+            : new RawTarget(rest[..query].ToString(), [.. ParseQuery(rest[(query + 1)..])]);
     }
 
     /// <summary>The decoded value of the first parameter of that name; null if there is none.</summary>
@@ -69,6 +71,15 @@ public sealed class RawTarget
 
     /// <summary>True if the parameter is there, with or without a value.</summary>
     public bool Has(string name) => this[name] is not null;
+
+    /// <summary>True if more than one parameter has that name.</summary>
+    public bool Repeats(string name)
+    {
+        int count = 0;
+        foreach (QueryParameter parameter in Parameters)
+            count += parameter.Name == name ? 1 : 0;
+        return count > 1;
+    }
 
     private static List<QueryParameter> ParseQuery(ReadOnlySpan<char> query)
     {

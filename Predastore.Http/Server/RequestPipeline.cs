@@ -159,7 +159,7 @@ internal sealed class RequestPipeline
 
         // These requests read no row of a bucket that could have rules of its own.
         if (headers.Origin.Count > 0 && !HttpMethods.IsOptions(http.Request.Method)
-            && (name.Bucket.Length == 0 || (name.Key.Length == 0 && target.Parameters.Count == 0 && HttpMethods.IsPut(http.Request.Method))))
+            && (name.Bucket.Length == 0 || (name.Key.Length == 0 && target.Parameters.IsEmpty && HttpMethods.IsPut(http.Request.Method))))
             CorsHeaders.WriteDefault(http, _gate);
         // Browsers do not sign a preflight request. If its URL is presigned, the signature is for another method.
         AuthResult auth = HttpMethods.IsOptions(http.Request.Method)

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 namespace Predastore.Shards.Crypto;
 
 /// <summary>
-/// AES for one key wrap. The library's RFC 5649 asks for 24 single blocks, and the ordinary <see cref="Aes"/> sets up a native cipher for each of
+/// AES for the key wraps of one key, one at a time. The library's RFC 5649 asks for 24 single blocks, and the ordinary <see cref="Aes"/> sets up a native cipher for each of
 /// them. That takes as long as a whole small request of a web server. This class sets up one. Wrap and cipher remain the library's.
 /// </summary>
 [SuppressMessage("Security", "CA5358", Justification = "A key wrap is built from single blocks")]
@@ -39,7 +39,6 @@ internal sealed class BlockAes : Aes
 
     protected override void Dispose(bool disposing)
     {
-        CryptographicOperations.ZeroMemory(_block);
         _encryptor?.Dispose();
         _decryptor?.Dispose();
         _cipher.Dispose();
@@ -51,6 +50,8 @@ internal sealed class BlockAes : Aes
         ArgumentOutOfRangeException.ThrowIfNotEqual(block.Length, BlockBytes, nameof(block));
         block.CopyTo(_block);
         bytesWritten = transform.TransformBlock(_block, 0, BlockBytes, _block, 0);
-        return _block.AsSpan().TryCopyTo(destination);
+        bool fits = _block.AsSpan().TryCopyTo(destination);
+        CryptographicOperations.ZeroMemory(_block);
+        return fits;
     }
 }

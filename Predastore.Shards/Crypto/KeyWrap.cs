@@ -5,8 +5,8 @@ using System.Text;
 namespace Predastore.Shards.Crypto;
 
 /// <summary>
-/// Wraps short secrets by RFC 5649 (AES key wrap with padding) under a key derived from another for one purpose. Immutable and safe
-/// from any thread until disposed, which zeroes the derived key.
+/// Wraps short secrets by RFC 5649 (AES key wrap with padding) under a key derived from another for one purpose. Safe from any
+/// thread until disposed, which zeroes the derived key.
 /// <code>
 /// wrapped blob
 ///   0   1  format   1
@@ -25,6 +25,9 @@ public sealed class KeyWrap : IDisposable
     private const int PrefixBytes = 9;
     private const int CipherBytesMin = 16;
     private readonly SecretBytes _key = new(32);
+
+    // Setting up a cipher costs more than a wrap, so one is kept between calls.
+    private BlockAes? _idle;
 
     /// <summary>Derives a wrapping key.</summary>
     /// <param name="key">Key to derive from; at least 16 bytes. Not kept.</param>
@@ -50,9 +53,16 @@ public sealed class KeyWrap : IDisposable
         byte[] blob = new byte[PrefixBytes + WrappedLength(secret.Length)];
         blob[0] = Format;
         BinaryPrimitives.WriteUInt64BigEndian(blob.AsSpan(1), KeyId);
-        using var aes = new BlockAes(_key.Span);
-        aes.EncryptKeyWrapPadded(secret, blob.AsSpan(PrefixBytes));
-        return blob;
+        BlockAes aes = Rent();
+        try
+        {
+            aes.EncryptKeyWrapPadded(secret, blob.AsSpan(PrefixBytes));
+            return blob;
+        }
+        finally
+        {
+            Return(aes);
+        }
     }
 
     /// <summary>Unwraps a blob.</summary>
@@ -65,7 +75,7 @@ public sealed class KeyWrap : IDisposable
         ulong id = KeyIdOf(blob);
         if (id != KeyId)
             throw new KeyUnwrapException(KeyUnwrapFailure.UnknownKey, $"Wrapped under key {id:x16}, not under {KeyId:x16}.");
-        using var aes = new BlockAes(_key.Span);
+        BlockAes aes = Rent();
         try
         {
             if (!aes.TryDecryptKeyWrapPadded(blob[PrefixBytes..], destination, out int written))
@@ -76,6 +86,10 @@ public sealed class KeyWrap : IDisposable
         {
             CryptographicOperations.ZeroMemory(destination);
             throw new KeyUnwrapException(KeyUnwrapFailure.Damaged, $"A key wrapped under {id:x16} fails its integrity check.");
+        }
+        finally
+        {
+            Return(aes);
         }
     }
 
@@ -94,7 +108,25 @@ public sealed class KeyWrap : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _key.Dispose();
+    public void Dispose()
+    {
+        _key.Dispose();
+        Interlocked.Exchange(ref _idle, null)?.Dispose();
+    }
+
+    private BlockAes Rent()
+    {
+        // This throws once the key is disposed.
+        ReadOnlySpan<byte> key = _key.Span;
+        return Interlocked.Exchange(ref _idle, null) ?? new BlockAes(key);
+    }
+
+    private void Return(BlockAes aes)
+    {
+        Interlocked.Exchange(ref _idle, aes)?.Dispose();
+        if (_key.IsDisposed)
+            Dispose();
+    }
 
     private static int WrappedLength(int secret) => (secret + 7) / 8 * 8 + 8;
 }

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 
 namespace Predastore.Shards.Crypto;
 
@@ -33,9 +32,7 @@ public readonly struct ObjectHash : IEquatable<ObjectHash>, IComparable<ObjectHa
         Span<byte> input = stackalloc byte[24];
         clusterId.TryWriteBytes(input, bigEndian: true, out _);
         BinaryPrimitives.WriteUInt64BigEndian(input[16..], writeId);
-        Span<byte> hash = stackalloc byte[SizeBytes];
-        SHA256.HashData(input, hash);
-        return new ObjectHash(hash);
+        return new ObjectHash(ThreadHashes.Sha256(input));
     }
 
     /// <summary>The lowest hash: 32 zero bytes.</summary>

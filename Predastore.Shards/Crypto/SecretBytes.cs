@@ -19,6 +19,8 @@ internal sealed class SecretBytes : IDisposable
         return secret;
     }
 
+    public bool IsDisposed => _disposed;
+
     /// <summary>The bytes.</summary>
     /// <exception cref="ObjectDisposedException">They are zeroed: sealing with a key of zeros would give the data away.</exception>
     public Span<byte> Span

@@ -127,6 +127,9 @@ public sealed class KvBatch
         return this;
     }
 
+    /// <summary>Sets a key, or removes it if the value is null, without a copy. Nobody may change the arrays afterwards.</summary>
+    public void Take(byte[] key, byte[]? value) => _operations.Add((key, value));
+
     /// <summary>Empties the batch.</summary>
     public void Clear() => _operations.Clear();
 }

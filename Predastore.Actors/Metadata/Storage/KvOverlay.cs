@@ -31,11 +31,7 @@ internal sealed class KvOverlay(IKvView below) : IKvView
     {
         var batch = new KvBatch();
         foreach (byte[] key in _keys)
-        {
-            if (_values[key] is { } value) batch.Put(key, value);
-            else batch.Delete(key);
-        }
-
+            batch.Take(key, _values[key]);
         return batch;
     }
 

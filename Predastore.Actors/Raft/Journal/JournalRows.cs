@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using System.Text;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Raft.Journal;
 
@@ -95,13 +95,7 @@ internal static class JournalRows
     public static ReadOnlySpan<byte> PayloadOf(ReadOnlySpan<byte> value)
         => value[(FixedBytes + BinaryPrimitives.ReadUInt16BigEndian(value[(ChainBytes + 4)..]))..];
 
-    private static byte[] Chain(ReadOnlySpan<byte> before, ReadOnlySpan<byte> rest)
-    {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        hash.AppendData(before);
-        hash.AppendData(rest);
-        return hash.GetHashAndReset()[..ChainBytes];
-    }
+    private static byte[] Chain(ReadOnlySpan<byte> before, ReadOnlySpan<byte> rest) => ThreadHashes.Sha256(before, rest)[..ChainBytes];
 }
 
 /// <summary>What the journal remembers of a persistence id apart from its events.</summary>
