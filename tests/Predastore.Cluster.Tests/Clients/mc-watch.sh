@@ -21,4 +21,8 @@ minio-mc cp file "node2/$S3_BUCKET/second"
 minio-mc rm "node3/$S3_BUCKET/second"
 eventually grep s3:ObjectRemoved:Delete events
 [[ $(grep -c 'second.*s3:ObjectCreated:Put' events) == 1 ]] || fail "one upload is not one event: $(cat events)"
+
+# The removal of the bucket would end the listener, and there might be no process left to stop.
+kill $!
+trap - EXIT
 minio-mc rb --force "node1/$S3_BUCKET"
