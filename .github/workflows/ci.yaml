@@ -7,7 +7,7 @@ on:
   workflow_call:
     inputs:
       release:
-        description: Also audit the packages, and search for all planted bugs.
+        description: Also audit the packages.
         type: boolean
         default: false
       long:
@@ -54,14 +54,6 @@ jobs:
       - name: Audit the NuGet packages
         if: inputs.release
         run: dotnet restore Predastore.Host --force -p:NuGetAudit=true -p:NuGetAuditMode=all
-      - name: Search for all planted bugs in a release, or if the simulation has changed
-        env:
-          RELEASE: ${{ inputs.release }}
-          BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
-        run: |
-          if [[ $RELEASE == true ]] || ! git diff --quiet "$BASE" -- tests/Predastore.Simulation.Tests tests/Predastore.Testing; then
-            echo PREDA_ALL_BUGS=1 >> "$GITHUB_ENV"
-          fi
       - run: .ci/run
         if: ${{ !inputs.long }}
       - name: Run the long tests

@@ -14,7 +14,6 @@ namespace Predastore.Simulation.Tests;
 /// <summary>
 /// Every planted bug is found, because a simulation that misses them proves nothing. A change of timing moves the seeds that find
 /// a bug, so the test searches for one. With <c>PREDA_HUNT=1</c> it counts the seeds of PREDA_SEEDS that find each bug.
-/// CI searches for a quarter of the bugs, which the commit chooses. The long run and <c>PREDA_ALL_BUGS=1</c> search for all.
 /// </summary>
 [Collection("seeds")]
 [Trait("Tier", "CI")]
@@ -23,7 +22,6 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     // Far more seeds than the rarest bug needs on average, so that no search ends by bad luck.
     private const ulong RaftSeedsMax = 20_000;
     private const ulong ClusterSeedsMax = 500;
-    private const int SampleEvery = 4;
 
     /// <summary>Where a search begins, if not at 1. An outdated hint only costs time.</summary>
     private static readonly Dictionary<string, ulong> Hints = new()
@@ -32,33 +30,37 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
         [nameof(RaftFault.OverlappingMembership)] = 79,
         [nameof(RaftFault.LeaseRead)] = 75,
         [nameof(RaftFault.MembershipBeforeOwnTerm)] = 511,
-        [nameof(PlantedBug.ClosedSessionApplied)] = 16,
-        [nameof(PlantedBug.NonceKept)] = 6,
-        [nameof(PlantedBug.CopyWithOldKey)] = 23,
-        [nameof(PlantedBug.HeadersNotReadAgain)] = 6,
+        [nameof(PlantedBug.ClosedSessionApplied)] = 19,
+        [nameof(PlantedBug.NonceKept)] = 9,
+        [nameof(PlantedBug.CopyWithOldKey)] = 27,
+        [nameof(PlantedBug.HeadersNotReadAgain)] = 8,
         [nameof(PlantedBug.UnknownLockIgnored)] = 2,
-        [nameof(PlantedBug.StaleListingMerged)] = 47,
+        [nameof(PlantedBug.StaleListingMerged)] = 50,
         [nameof(PlantedBug.HealedUnseen)] = 69,
-        [nameof(PlantedBug.LoneMarkerExpiredEarly)] = 7,
-        [nameof(PlantedBug.FailedSyncIgnored)] = 12,
+        [nameof(PlantedBug.LoneMarkerExpiredEarly)] = 8,
+        [nameof(PlantedBug.FailedSyncIgnored)] = 18,
         [nameof(PlantedBug.CopyNotCounted)] = 3,
+        [nameof(PlantedBug.LateWriteApplied)] = 5,
+        [nameof(PlantedBug.HostsNotCounted)] = 8,
     };
 
     private static readonly Dictionary<string, ulong> LinkHints = new()
     {
-        [nameof(PlantedBug.NewTargetNotWalked)] = 6,
+        [nameof(PlantedBug.NewTargetNotWalked)] = 9,
         [nameof(PlantedBug.LostWriteNotCopied)] = 6,
-        [nameof(PlantedBug.ReplacedNullForgotten)] = 24,
-        [nameof(PlantedBug.ClockNotRaised)] = 8,
-        [nameof(PlantedBug.SettingsNotAwaited)] = 345,
+        [nameof(PlantedBug.ReplacedNullForgotten)] = 41,
+        [nameof(PlantedBug.ClockNotRaised)] = 10,
+        [nameof(PlantedBug.SettingsNotAwaited)] = 353,
         [nameof(PlantedBug.RollbackNotDetected)] = 7,
-        [nameof(PlantedBug.LinkIgnoresLock)] = 10,
-        [nameof(PlantedBug.OwnProtectionForgotten)] = 13,
-        [nameof(PlantedBug.LinkedMarkerExpiredEarly)] = 62,
+        [nameof(PlantedBug.LinkIgnoresLock)] = 11,
+        [nameof(PlantedBug.OwnProtectionForgotten)] = 15,
+        [nameof(PlantedBug.LinkedMarkerExpiredEarly)] = 137,
         [nameof(PlantedBug.PendingVersionExpired)] = 3,
+        [nameof(PlantedBug.NoFloor)] = 11,
+        [nameof(PlantedBug.ForbiddenDeletionTaken)] = 11,
     };
 
-    public static TheoryData<string> Bugs => [.. Sample(Names.Where(name => !IsOfLinks(name)))];
+    public static TheoryData<string> Bugs => [.. Names.Where(name => !IsOfLinks(name))];
 
     /// <summary>The floor hides these bugs from nearly all seeds of two clusters. The laws have no floor.</summary>
     private static readonly string[] OfLaws = [nameof(PlantedBug.NoGrave), nameof(PlantedBug.RetentionByLastWrite)];
@@ -70,8 +72,7 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
 
     public static TheoryData<string> BugsOfLaws => [.. OfLaws];
 
-    public static TheoryData<string> BugsOfLinks
-        => [.. Sample(Names.Where(IsOfLinks).Except(OfLaws).Append(nameof(PlantedBug.ClockNotRaised)))];
+    public static TheoryData<string> BugsOfLinks => [.. Names.Where(IsOfLinks).Except(OfLaws).Append(nameof(PlantedBug.ClockNotRaised))];
 
     private static IEnumerable<string> Names
         => Enum.GetNames<RaftFault>().Concat(Enum.GetNames<PlantedBug>()).Except([nameof(PlantedBug.None), .. OfRewind]);
@@ -104,12 +105,8 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     public void Planted_bug_of_rewind_should_be_found(string bug)
         => Hunt(bug, 1, (seed, planted) => RewindSimulation.Run(seed, planted ? Enum.Parse<PlantedBug>(bug) : PlantedBug.None));
 
-    private static IEnumerable<string> Sample(IEnumerable<string> bugs)
-        => (SeedRunner.Number("PREDA_ALL_BUGS") ?? SeedRunner.Number("PREDA_HUNT") ?? SeedRunner.Number("CHAOS_LONG")) == 1
-            ? bugs
-            : bugs.Where((_, index) => (FreshSeeds.Current.First + (ulong)index) % SampleEvery == 0);
-
-    private static bool IsOfLinks(string bug) => Enum.TryParse(bug, out PlantedBug planted) && planted >= PlantedBug.CompleteNotDue;
+    private static bool IsOfLinks(string bug)
+        => Enum.TryParse(bug, out PlantedBug planted) && planted is >= PlantedBug.CompleteNotDue and <= PlantedBug.RollbackNotDetected;
 
     private void Hunt(string bug, ulong hint, Action<ulong, bool> run)
     {
