@@ -18,12 +18,10 @@ public sealed class AuditSpecs(ITestOutputHelper output)
     private const string Bucket = "audited";
 
     [Fact]
-    public async Task Every_admin_action_that_changes_something_should_leave_a_row()
-    {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three with { DisksPerNode = 2 }, output);
-        await cluster.RunAsync(async () =>
+    public Task Every_admin_action_that_changes_something_should_leave_a_row()
+        => ServerHosts.RunAsync(ClusterShape.Three with { DisksPerNode = 2, HasKeyFile = true }, output, async cluster =>
         {
-            var admin = new Administrator(cluster);
+            Administrator admin = cluster.Admin;
             await cluster.Client().PutBucketAsync(Bucket);
             await new ClusterAdmin(cluster).UsageAsync();
             Assert.True((await new ClusterAdmin(cluster).CompressionAsync()).OnByDefault);
@@ -32,7 +30,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
 
             foreach (string unknown in (string[])["disk scrub --id 1 99", "disk drain --id 1 99", "node remove --node 99"])
             {
-                CommandResult refused = await admin.TryAsync(["admin", .. unknown.Split(' '), .. admin.Target]);
+                CommandResult refused = await admin.TryAdminAsync([.. unknown.Split(' ')]);
                 Assert.Matches("no (disk|node) 99", refused.Error);
             }
 
@@ -61,21 +59,19 @@ public sealed class AuditSpecs(ITestOutputHelper output)
             // The reconciler may have added rows since.
             Assert.Equal(whole, paged.SkipWhile(entry => entry.Number > whole[0].Number));
         });
-    }
 
-    private static IEnumerable<(string, string, Func<Task>)> Settings(S3Cluster cluster, Administrator admin)
+    private static IEnumerable<(string, string, Func<Task>)> Settings(ServerHosts cluster, Administrator admin)
     {
         string policy = cluster.Files["policy.json"];
         File.WriteAllText(policy, """
             {"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::audited/*"}]}
             """);
-        var target = new TargetChange(new EventTarget("hook", "webhook", $"http://{cluster.Host(1)}:1/"), SkipTest: true);
+        var target = new TargetChange(new EventTarget("hook", "webhook", $"http://{cluster.Address(1)}:1/"), SkipTest: true);
         var events = new ClusterAdmin(cluster);
         yield return ("identity/change", "AddUser", Type(admin, "user add --name ann"));
         yield return ("identity/change", $"bucket {Bucket}", Type(admin, $"limit bucket --name {Bucket} --requests 900"));
-        yield return ("identity/import", "new bucket imported", () => new AdminClient(TimeProvider.System).RunAsync(
-            TargetOf(cluster), IdentityActions.Import, new ImportRequest { Items = [new ImportedBucket { Name = "imported" }] },
-            AdminClient.ActionTimeout, default));
+        yield return ("identity/import", "new bucket imported", () => admin.CallAsync(
+            IdentityActions.Import, new ImportRequest { Items = [new ImportedBucket { Name = "imported" }] }));
         yield return ("bucket/policy", "PutBucketPolicy",
             () => admin.AdminAsync("bucket-policy", "set", "--bucket", Bucket, "--file", policy));
         yield return ("bucket/policy", "DeleteBucketPolicy", Type(admin, $"bucket-policy remove --bucket {Bucket}"));
@@ -102,15 +98,15 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         }
     }
 
-    private static IEnumerable<(string, string, Func<Task>)> Members(S3Cluster cluster, Administrator admin)
+    private static IEnumerable<(string, string, Func<Task>)> Members(ServerHosts cluster, Administrator admin)
     {
         yield return ("storage/scrub", "admin storage/scrub", Type(admin, "storage scrub --id 1"));
         yield return ("code/set", "admin code/set", Type(admin, "code set --data 1 --parity 1"));
         yield return ("node/maintenance", "admin node/maintenance", Type(admin, "node maintenance --node 2 --end"));
-        yield return ("storage/drain", "admin storage/drain ids=101", Type(admin, "storage drain --id 101"));
+        yield return ("storage/drain", "admin storage/drain ids=2", Type(admin, "storage drain --id 2"));
         yield return (
-            "storage/replace", "admin storage/replace old=102 by=101", Type(admin, "storage replace --id 102 --by 101"));
-        yield return ("storage/add", "admin storage/add ids=102", Type(admin, "storage add --id 102"));
+            "storage/replace", "admin storage/replace old=4 by=2", Type(admin, "storage replace --id 4 --by 2"));
+        yield return ("storage/add", "admin storage/add ids=4", Type(admin, "storage add --id 4"));
         yield return ("replica/remove", "admin replica/remove node=3", Type(admin, "replica remove --node 3 --fewer"));
         yield return ("replica/add", "admin replica/add node=3", AddAsync);
         yield return ("replica/promote", "admin replica/promote node=3", Type(admin, "replica promote --node 3"));
@@ -118,19 +114,19 @@ public sealed class AuditSpecs(ITestOutputHelper output)
 
         // It is not waited for, and so ends with the code for a change that is under way.
         yield return ("node/remove", "admin node/remove node=3",
-            () => admin.TryAsync(["admin", "node", "remove", "--node", "3", "--fewer", "--timeout", "0", .. admin.Target]));
+            () => admin.TryAdminAsync("node", "remove", "--node", "3", "--fewer", "--timeout", "0"));
 
         async Task AddAsync()
         {
             await cluster.KillAsync(3);
-            CommandResult partial = await admin.TryAsync(["admin", "disk", "scrub", "--id", "1", "3", .. admin.Target]);
-            Assert.Contains("did not start on disk 3. It runs on disk 1.", partial.Error);
+            CommandResult partial = await admin.TryAdminAsync("disk", "scrub", "--id", "1", "5");
+            Assert.Contains("did not start on disk 5. It runs on disk 1.", partial.Error);
             Directory.Delete(cluster.Files.DbFolder(3), recursive: true);
             cluster.StartNode(3, "--new-replica");
             await cluster.WaitReadyAsync(3);
 
             // Node 3 may know before node 1 that it is a member.
-            await S3Cluster.WaitUntilAsync(
+            await Wait.UntilAsync(
                 async () => (await admin.AdminAsync("replica", "list")).Contains("waiting", StringComparison.Ordinal),
                 TimeSpan.FromMinutes(1), "the new replica in the list");
             await admin.AdminAsync("replica", "add", "--node", "3");
@@ -138,7 +134,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
 
         async Task AddNodeAsync()
         {
-            await admin.AdminAsync("storage", "drain", "--id", "102");
+            await admin.AdminAsync("storage", "drain", "--id", "4");
             await admin.AdminAsync("node", "add", "--node", "2");
         }
     }
@@ -149,11 +145,8 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         => JsonSerializer.Deserialize(
             await admin.AdminAsync(["audit", "--json", .. flags]), IdentityAdminJson.Default.AuditAnswer)!;
 
-    internal static StatusTarget TargetOf(S3Cluster cluster)
-        => StatusTarget.Resolve(ClusterFile.Load(cluster.Files.ConfigFile), null, cluster.Files.CaFile, _ => null);
-
     // A node names its actions when it is asked for an unknown one.
-    private static async Task<string[]> ServedActionsAsync(S3Cluster cluster)
+    private static async Task<string[]> ServedActionsAsync(ServerHosts cluster)
     {
         using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(cluster.Endpoint(1), "/_/admin/none"));
         RequestSigner.Sign(request, ClusterFolder.AccessKeyId, ClusterFolder.SecretAccessKey, ClusterFolder.Region,

@@ -14,7 +14,7 @@ public sealed class AwsSdkSpecs(SharedCluster shared)
     private const string Bucket = "sdk";
     private const int PartBytes = 5 << 20;
 
-    private S3Cluster Cluster => shared.Cluster;
+    private ServerHosts Cluster => shared.Cluster;
 
     [Fact]
     public Task Ordinary_work_should_run_unchanged() => Cluster.RunAsync(async () =>

@@ -14,26 +14,23 @@ public sealed class BackgroundJobSpecs(ITestOutputHelper output)
     [Fact]
     public async Task Failing_job_should_show_in_log_status_and_metrics_and_go_on_once_it_can()
     {
-        var shape = new ClusterShape(1, 1, 0)
-        {
-            Hocon = "predastore.count-interval = 300ms", MoreToml = "[metrics]",
-        };
-        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
+        ClusterShape shape = ClusterShape.One with { Hocon = "predastore.count-interval = 300ms", HasMetrics = true };
+        using ServerHosts cluster = await ServerHosts.StartAsync(shape, output);
         await cluster.RunAsync(async () =>
         {
             cluster.Logs.Expect($"'{Job}' failed");
 
             // The node writes its new identity file under this name first, and a folder is in the way.
             string obstacle = ClusterFolder.Identity(cluster.Files.DbFolder(1)) + ".new";
-            await S3Cluster.WaitUntilAsync(() => Task.FromResult(TryCreate(obstacle)), Limit, "a moment between two counts");
+            await Wait.UntilAsync(() => TryCreate(obstacle), Limit, "a moment between two counts");
 
-            await S3Cluster.WaitUntilAsync(WarnsAsync, Limit, "a warning of the job");
-            Assert.True(cluster.Files.HasLogged(1, $"The background job '{Job}' failed"));
-            Assert.Matches($"predastore_job_failing{{.*{Job}.*}} 1", await MetricsAsync());
+            await Wait.UntilAsync(WarnsAsync, Limit, "a warning of the job");
+            Assert.True(cluster.HasLogged(1, $"The background job '{Job}' failed"));
+            Assert.Matches($"predastore_job_failing{{.*{Job}.*}} 1", await cluster.MetricsAsync());
 
             Directory.Delete(obstacle);
-            await S3Cluster.WaitUntilAsync(async () => !await WarnsAsync(), Limit, "the end of the warning");
-            Assert.Matches($"predastore_job_faults_total{{.*{Job}.*}} [1-9]", await MetricsAsync());
+            await Wait.UntilAsync(async () => !await WarnsAsync(), Limit, "the end of the warning");
+            Assert.Matches($"predastore_job_faults_total{{.*{Job}.*}} [1-9]", await cluster.MetricsAsync());
             IReadOnlyList<JobStatus> jobs = (await cluster.StatusAsync()).Nodes[0].Jobs ?? [];
             Assert.Contains(".new", jobs.Single(job => job.Name == Job).LastFault, StringComparison.Ordinal);
             Assert.Contains(jobs, job => job is { Name: "sender of events", Place: "leader" });
@@ -46,10 +43,6 @@ public sealed class BackgroundJobSpecs(ITestOutputHelper output)
             => (await cluster.StatusAsync())
                 .Warnings.Any(warning => warning.StartsWith("Node 1: the "
                     + $"background job '{Job}' is failing", StringComparison.Ordinal));
-
-        Task<string> MetricsAsync()
-            => cluster.Http()
-                .GetStringAsync(MetricsAddress.Pages(ClusterFile.Load(cluster.Files.ConfigFile), _ => null).Single());
     }
 
     private static bool TryCreate(string folder) => Record.Exception(() => Directory.CreateDirectory(folder)) is null;

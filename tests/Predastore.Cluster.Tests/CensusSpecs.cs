@@ -16,7 +16,7 @@ public sealed class CensusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
     public Task Census_should_count_shards_against_rows() => Cluster.RunAsync(async () =>
     {
         AmazonS3Client s3 = Cluster.Client(1);
-        await Cluster.SetRewindAsync(keepSeconds: 0);
+        await Cluster.Admin.SetRewindAsync(keepSeconds: 0);
         await s3.PutBucketAsync("census");
         foreach (int i in Enumerable.Range(0, Objects))
             await s3.PutObjectAsync(
@@ -27,7 +27,7 @@ public sealed class CensusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
 
         // A write that found a node not joined yet is narrow until it is rewritten.
         CensusResult whole = await Cluster.CensusAsync();
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (whole = await Cluster.CensusAsync()) is { Exact: true, Named: 3 * Objects }
                 && whole.Disks.Sum(disk => disk.Listed) == 3 * Objects,
             TimeSpan.FromSeconds(60), "full width");
@@ -37,17 +37,16 @@ public sealed class CensusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         CensusResult without = await Cluster.CensusAsync();
         Assert.Equal((2 * Objects, Objects), (without.Present, without.Unreachable));
         Assert.False(without.Complete);
-        CommandResult shown = await S3dProcess.RunAsync(
-            ["admin", "census", "--config", Cluster.Files.ConfigFile, "--tls-ca", Cluster.Files.CaFile, "--endpoint", Cluster.Endpoint(2).ToString()]);
+        CommandResult shown = await Cluster.TryAsync(2, "admin", "census");
         Assert.Equal(1, shown.ExitCode);
         Assert.StartsWith("NOT COMPLETE", shown.Output);
 
         Cluster.StartNode(3);
         await Cluster.WaitReadyAsync();
-        await S3Cluster.WaitUntilAsync(async () => (await Cluster.CensusAsync()).Exact, TimeSpan.FromSeconds(30), "a census without gaps");
+        await Wait.UntilAsync(async () => (await Cluster.CensusAsync()).Exact, TimeSpan.FromSeconds(30), "a census without gaps");
         foreach (int i in Enumerable.Range(0, Objects))
             await s3.DeleteObjectAsync("census", $"{i}");
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => await Cluster.CensusAsync() is { Rows: 0, Exact: true } left && left.Disks.All(disk => disk.Listed == 0),
             TimeSpan.FromSeconds(60), "empty disks after everything was deleted");
     });

@@ -21,39 +21,17 @@ public sealed class ClusterLifeSpecs(ITestOutputHelper output) : ClusterSpecs(ou
         await s3.PutBucketAsync("life");
         await s3.PutObjectAsync(new PutObjectRequest { BucketName = "life", Key = "a/b", InputStream = new MemoryStream(content) });
         foreach (int node in Cluster.Nodes)
-            Assert.Equal(content, await ReadAsync(Cluster.Client(node)));
+            Assert.Equal(content, await Cluster.Client(node).BytesAsync("life", "a/b"));
 
         await Cluster.KillAsync(3);
         Assert.False(Cluster.IsRunning(3));
-        Assert.Equal(content, await ReadAsync(s3));
-        await S3Cluster.WaitUntilAsync(() => TryPutAsync(s3), FailoverTimeout, "a PUT with one node dead");
+        Assert.Equal(content, await s3.BytesAsync("life", "a/b"));
+        await Wait.UntilAsync(() => s3.TryPutAsync("life", "c"), FailoverTimeout, "a PUT with one node dead");
 
         Cluster.StartNode(3);
         await Cluster.WaitReadyAsync();
-        Assert.Equal(content, await ReadAsync(Cluster.Client(3)));
+        Assert.Equal(content, await Cluster.Client(3).BytesAsync("life", "a/b"));
 
-        int[] codes = await Task.WhenAll(Cluster.Nodes.Select(node => Cluster.Process(node).TerminateAsync()));
-        Assert.Equal([0, 0, 0], codes);
+        await Cluster.StopAsync([.. Cluster.Nodes]);
     });
-
-    private static async Task<byte[]> ReadAsync(AmazonS3Client s3)
-    {
-        using GetObjectResponse response = await s3.GetObjectAsync("life", "a/b");
-        using var copy = new MemoryStream();
-        await response.ResponseStream.CopyToAsync(copy);
-        return copy.ToArray();
-    }
-
-    private static async Task<bool> TryPutAsync(AmazonS3Client s3)
-    {
-        try
-        {
-            await s3.PutObjectAsync(new PutObjectRequest { BucketName = "life", Key = "c", ContentBody = "x" });
-            return true;
-        }
-        catch (AmazonS3Exception e) when (e.StatusCode == System.Net.HttpStatusCode.ServiceUnavailable)
-        {
-            return false;
-        }
-    }
 }

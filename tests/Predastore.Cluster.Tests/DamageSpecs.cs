@@ -36,7 +36,7 @@ public sealed class DamageSpecs(DamageSpecs.Fixture fixture) : IClassFixture<Dam
 
     private readonly string _bucket = $"damage-{Guid.NewGuid():n}";
 
-    private S3Cluster Cluster => fixture.Cluster;
+    private ServerHosts Cluster => fixture.Cluster;
 
     public Task InitializeAsync() => Cluster.Client(1).PutBucketAsync(_bucket);
 
@@ -112,7 +112,7 @@ public sealed class DamageSpecs(DamageSpecs.Fixture fixture) : IClassFixture<Dam
                 extent.Flip(extent.FragmentAt(extent.Fragments - 2) + 100);
         }
 
-        using GetObjectResponse response = await Client(1).GetObjectAsync(_bucket, "late");
+        using GetObjectResponse response = await Cluster.OnceClient().GetObjectAsync(_bucket, "late");
         using var got = new MemoryStream();
         await Assert.ThrowsAnyAsync<IOException>(() => response.ResponseStream.CopyToAsync(got));
 
@@ -128,7 +128,7 @@ public sealed class DamageSpecs(DamageSpecs.Fixture fixture) : IClassFixture<Dam
             string[] keys = [$"swapped-{size}-a", $"swapped-{size}-b"];
             byte[] first = await PutAsync(keys[0], size);
             byte[] second = await PutAsync(keys[1], size);
-            await S3Cluster.WaitUntilAsync(() => Task.FromResult(Cluster.Nodes.All(node => ExtentsOn(node, size).Count() == 2)), HealTimeout, "both on every node");
+            await Wait.UntilAsync(() => Cluster.Nodes.All(node => ExtentsOn(node, size).Count() == 2), HealTimeout, "both on every node");
             LiveExtent[] extents = [.. ExtentsOn(1, size)];
             if (extents.Any(extent => extent.Header.Shard.Key.ShardIndex >= Cluster.Shape.Data))
                 continue;
@@ -137,8 +137,6 @@ public sealed class DamageSpecs(DamageSpecs.Fixture fixture) : IClassFixture<Dam
                 ("the place of another object's shard", item.Second, item.Third, $"shard {item.First.Header.Shard.Key.ShardIndex} of {item.First.Header.Shard.Key.ObjectHash}"));
         }
     }
-
-    private AmazonS3Client Client(int node) => Cluster.Client(node, config => config.MaxErrorRetry = 0);
 
     private async Task ReadsAsync(string key, byte[] content, string name)
     {
@@ -156,18 +154,12 @@ public sealed class DamageSpecs(DamageSpecs.Fixture fixture) : IClassFixture<Dam
         await Cluster.Client(1).PutObjectAsync(new PutObjectRequest { BucketName = _bucket, Key = key, InputStream = new MemoryStream(content) });
 
         // A write that found a node not joined yet is narrow at first, with shards of another size.
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(Cluster.Nodes.All(node => ExtentsOn(node, size).Any())), HealTimeout, $"a shard of {key} on every node");
+        await Wait.UntilAsync(
+            () => Cluster.Nodes.All(node => ExtentsOn(node, size).Any()), HealTimeout, $"a shard of {key} on every node");
         return content;
     }
 
-    private async Task<byte[]> GetAsync(int node, string key)
-    {
-        using GetObjectResponse response = await Client(node).GetObjectAsync(_bucket, key);
-        using var copy = new MemoryStream();
-        await response.ResponseStream.CopyToAsync(copy);
-        return copy.ToArray();
-    }
+    private Task<byte[]> GetAsync(int node, string key) => Cluster.OnceClient(node).BytesAsync(_bucket, key);
 
     // Sizes of objects tell them apart: the newest extent with a shard of that size.
     private LiveExtent ExtentOn(int node, int size) => ExtentsOn(node, size).Last();
@@ -178,10 +170,10 @@ public sealed class DamageSpecs(DamageSpecs.Fixture fixture) : IClassFixture<Dam
         return LiveExtents.Of(Cluster.Files.StorageFolder(node)).Where(extent => extent.Header.Shard.Length == sealedBytes);
     }
 
-    private Task LoggedAsync(string[] anyOf, string name, Func<Task> again) => S3Cluster.WaitUntilAsync(
+    private Task LoggedAsync(string[] anyOf, string name, Func<Task> again) => Wait.UntilAsync(
         async () =>
         {
-            if (Cluster.Nodes.Any(node => anyOf.Any(words => Cluster.Files.HasLogged(node, words))))
+            if (Cluster.Nodes.Any(node => anyOf.Any(words => Cluster.HasLogged(node, words))))
                 return true;
             await again();
             return false;

@@ -8,7 +8,7 @@ namespace Predastore.Cluster.Tests;
 
 /// <summary>The keys of the cluster file that change how objects are stored and fetched reach the nodes.</summary>
 public sealed class DataPathSpecs(ITestOutputHelper output)
-    : ClusterSpecs(output, ClusterShape.Three with { PlainReadsPort = PlainPort, CopiesUpToKib = 16 })
+    : ClusterSpecs(output, ClusterShape.ThreeOfFile with { PlainReadsPort = PlainPort, S3Settings = "copies_up_to_kib = 16" })
 {
     private const int PlainPort = 6661;
     private const string Bucket = "data-path";
@@ -19,8 +19,6 @@ public sealed class DataPathSpecs(ITestOutputHelper output)
         await Cluster.Client(1).PutBucketAsync(Bucket);
         foreach (int node in Cluster.Nodes)
             await Cluster.WaitStoppableAsync(node, System.Net.HttpStatusCode.OK);
-        await S3Cluster.WaitUntilAsync(
-            async () => await Cluster.StatusAsync() is { FeatureLevel: >= 3 }, TimeSpan.FromSeconds(30), "feature level 3");
         byte[][] objects = [await PutAsync(16 << 10), await PutAsync((16 << 10) + 1), await PutAsync(3 << 20)];
 
         await ReadAllAsync(objects, Cluster.Nodes);
@@ -30,7 +28,7 @@ public sealed class DataPathSpecs(ITestOutputHelper output)
         Assert.Equal([1, 1, 2, 2, 2, 2, 2, 2], dataShards);
         Assert.Contains(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections(), connection =>
             connection is { State: TcpState.Established, RemoteEndPoint.Port: PlainPort }
-            && Cluster.Nodes.Any(node => Cluster.Host(node) == connection.RemoteEndPoint.Address.MapToIPv4().ToString()));
+            && Cluster.Nodes.Any(node => Cluster.Address(node) == connection.RemoteEndPoint.Address.MapToIPv4().ToString()));
 
         await Cluster.KillAsync(3);
         await ReadAllAsync(objects, [1, 2]);
@@ -48,10 +46,8 @@ public sealed class DataPathSpecs(ITestOutputHelper output)
     {
         foreach ((int node, byte[] content) in nodes.SelectMany(node => objects.Select(content => (node, content))))
         {
-            using GetObjectResponse response = await Cluster.Client(node).GetObjectAsync(Bucket, $"{content.Length}");
-            using var got = new MemoryStream();
-            await response.ResponseStream.CopyToAsync(got);
-            Assert.True(content.AsSpan().SequenceEqual(got.ToArray()), $"{content.Length} bytes through node {node}");
+            byte[] got = await Cluster.Client(node).BytesAsync(Bucket, $"{content.Length}");
+            Assert.True(content.AsSpan().SequenceEqual(got), $"{content.Length} bytes through node {node}");
         }
     }
 }

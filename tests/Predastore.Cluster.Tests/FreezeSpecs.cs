@@ -22,20 +22,18 @@ public sealed class FreezeSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         await s3.PutBucketAsync("frozen");
         await s3.PutObjectAsync(new PutObjectRequest { BucketName = "frozen", Key = "key", ContentBody = "before" });
 
-        Cluster.Process(frozen).Freeze();
+        Cluster[frozen].Freeze();
         long since = Stopwatch.GetTimestamp();
-        await S3Cluster.WaitUntilAsync(() => TryPutAsync(s3, "during"), TimeSpan.FromSeconds(20), "a PUT without the frozen leader");
+        await Wait.UntilAsync(() => s3.TryPutAsync("frozen", "key", "during"), TimeSpan.FromSeconds(20), "a PUT without the frozen leader");
         Output.WriteLine($"writable {Stopwatch.GetElapsedTime(since).TotalSeconds:0.0} s after the freeze");
-        await S3Cluster.WaitUntilAsync(
-            async () => StateOf(await Cluster.StatusAsync(other), frozen) == "down", BackTimeout, "the frozen node being removed");
-        await S3Cluster.WaitUntilAsync(() => TryPutAsync(s3, "after"), TimeSpan.FromSeconds(20), "another PUT");
-        Cluster.Process(frozen).Thaw();
+        await Cluster.StatusAsync(other, status => StateOf(status, frozen) == "down", BackTimeout);
+        await Wait.UntilAsync(() => s3.TryPutAsync("frozen", "key", "after"), TimeSpan.FromSeconds(20), "another PUT");
+        Cluster[frozen].Thaw();
         since = Stopwatch.GetTimestamp();
 
         // Thawed, it believes for a moment that it leads: what it answers must be what was written meanwhile.
-        await S3Cluster.WaitUntilAsync(() => TryReadAsync(frozen, "after"), BackTimeout, "a read from the thawed node");
-        await S3Cluster.WaitUntilAsync(
-            async () => StateOf(await Cluster.StatusAsync(other), frozen) == "up", BackTimeout, "the thawed node being a member again");
+        await Wait.UntilAsync(() => TryReadAsync(frozen, "after"), BackTimeout, "a read from the thawed node");
+        await Cluster.StatusAsync(other, status => StateOf(status, frozen) == "up", BackTimeout);
         await Cluster.WaitReadyAsync(frozen);
         Output.WriteLine($"back {Stopwatch.GetElapsedTime(since).TotalSeconds:0.0} s after the thaw");
         Assert.True(Stopwatch.GetElapsedTime(since) < BackTimeout);
@@ -43,25 +41,12 @@ public sealed class FreezeSpecs(ITestOutputHelper output) : ClusterSpecs(output)
 
     private static string StateOf(ClusterStatus status, int node) => status.Nodes.Single(row => row.Node == node).State;
 
-    private static async Task<bool> TryPutAsync(AmazonS3Client s3, string content)
-    {
-        try
-        {
-            await s3.PutObjectAsync(new PutObjectRequest { BucketName = "frozen", Key = "key", ContentBody = content });
-            return true;
-        }
-        catch (AmazonS3Exception e) when (e.StatusCode == System.Net.HttpStatusCode.ServiceUnavailable)
-        {
-            return false;
-        }
-    }
-
     /// <summary>False while the node answers 503; a stale answer fails the test.</summary>
     private async Task<bool> TryReadAsync(int node, string expected)
     {
         try
         {
-            using GetObjectResponse got = await Cluster.Client(node, config => config.MaxErrorRetry = 0).GetObjectAsync("frozen", "key");
+            using GetObjectResponse got = await Cluster.OnceClient(node).GetObjectAsync("frozen", "key");
             Assert.Equal(expected, await new StreamReader(got.ResponseStream).ReadToEndAsync());
             return true;
         }

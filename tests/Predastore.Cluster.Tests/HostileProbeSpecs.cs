@@ -8,6 +8,8 @@ using System.Text;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Host.Deployment.Keys;
+using Predastore.Http.Outbound;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
 
@@ -17,23 +19,25 @@ namespace Predastore.Cluster.Tests;
 [Collection(SharedCluster.Name)]
 public sealed class HostileProbeSpecs(SharedCluster shared)
 {
-    private const int Target = 1;
+    private const int Target = 1, DataPort = 9991;
     private const int Rounds = 32;
     private const int AtOnce = 8;
     private const long GrowthMax = 300 << 20;
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(20);
 
-    private S3Cluster Cluster => shared.Cluster;
+    private readonly ClusterAuthority _authority = MemberKeys.Open([shared.Cluster.Files.Drive(Target)], []).Authority;
+
+    private ServerHosts Cluster => shared.Cluster;
 
     private (IPEndPoint At, SslApplicationProtocol Protocol)[] Ports =>
-        [(At(ClusterFolder.ControlPort), AlpnVersions.Control.Names[0]), (At(Cluster.DataPort(Target)), AlpnVersions.Shard.Names[0])];
+        [(At(ClusterFolder.ControlPort), AlpnVersions.Control.Names[0]), (At(DataPort), AlpnVersions.Shard.Names[0])];
 
     [Fact]
     public Task Strangers_should_be_refused_by_both_planes() => Cluster.RunAsync(async () =>
     {
         using DevelopmentCa ours = Ca();
         using DevelopmentCa other = DevelopmentCa.Create("another cluster");
-        string[] hosts = [Cluster.Host(Target)];
+        string[] hosts = [Cluster.Address(Target)];
         DateTimeOffset now = DateTimeOffset.UtcNow;
         using X509Certificate2 foreign = Certificate(other.IssueNode(2, hosts));
         using X509Certificate2 unknown = Certificate(ours.IssueNode(77, hosts));
@@ -54,9 +58,9 @@ public sealed class HostileProbeSpecs(SharedCluster shared)
     public Task Node_that_breaks_the_protocol_should_hurt_only_itself() => Cluster.RunAsync(async () =>
     {
         using DevelopmentCa ours = Ca();
-        using X509Certificate2 member = Certificate(ours.IssueNode(3, [Cluster.Host(3)]));
+        using X509Certificate2 member = Certificate(ours.IssueNode(3, [Cluster.Address(3)]));
 
-        long before = Cluster.Process(Target).ResidentBytes;
+        long before = Cluster[Target].ResidentBytes;
 
         // The probe itself is sound: the same certificate and a true request are answered.
         Assert.True(await IsLetInAsync(Ports[1].At, member, Ping(), AlpnVersions.Shard.Names[0], ProbeTimeout));
@@ -69,13 +73,12 @@ public sealed class HostileProbeSpecs(SharedCluster shared)
             await RepeatAsync(() => IsLetInAsync(port, member, LyingFrames(), protocol));
         }
         await StillServesAsync("members");
-        Assert.InRange(Cluster.Process(Target).ResidentBytes - before, long.MinValue, GrowthMax);
+        Assert.InRange(Cluster[Target].ResidentBytes - before, long.MinValue, GrowthMax);
     });
 
-    private IPEndPoint At(int port) => new(IPAddress.Parse(Cluster.Host(Target)), port);
+    private IPEndPoint At(int port) => new(IPAddress.Parse(Cluster.Address(Target)), port);
 
-    private DevelopmentCa Ca() => DevelopmentCa.Import(
-        File.ReadAllText(Cluster.Files.CaFile), File.ReadAllText(Cluster.Files["certs/ca-key.pem"]));
+    private DevelopmentCa Ca() => _authority.Open(TimeProvider.System);
 
     private static X509Certificate2 Certificate(IssuedCertificate issued) =>
         X509Certificate2.CreateFromPem(issued.CertificatePem, issued.KeyPem);
@@ -106,10 +109,7 @@ public sealed class HostileProbeSpecs(SharedCluster shared)
         await s3.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = "a", InputStream = new MemoryStream(content) });
         foreach (int node in Cluster.Nodes)
         {
-            using GetObjectResponse response = await Cluster.Client(node).GetObjectAsync(bucket, "a");
-            using var copy = new MemoryStream();
-            await response.ResponseStream.CopyToAsync(copy);
-            Assert.Equal(content, copy.ToArray());
+            Assert.Equal(content, await Cluster.Client(node).BytesAsync(bucket, "a"));
             Assert.True(Cluster.IsRunning(node));
         }
     }
@@ -145,7 +145,7 @@ public sealed class HostileProbeSpecs(SharedCluster shared)
             {
                 TargetHost = NodeName.Of(Target),
                 ApplicationProtocols = [protocol],
-                CertificateChainPolicy = TrustedHttp.Trust(Cluster.Files.CaFile),
+                CertificateChainPolicy = HttpHandlers.TrustOnly([X509Certificate2.CreateFromPem(_authority.Listener.Pem)], downloadsIssuers: false),
                 ClientCertificateContext = shown is null ? null : SslStreamCertificateContext.Create(shown, null, offline: true),
             });
             await tls.WriteAsync(bytes);

@@ -8,20 +8,20 @@ namespace Predastore.Cluster.Tests;
 /// Mistakes that only the rest of a running cluster can see: a node with the wrong key or the wrong disk is refused in one line, and
 /// the cluster goes on without it.
 /// </summary>
-public sealed class IdentityErrorSpecs(ITestOutputHelper output) : ClusterSpecs(output)
+public sealed class IdentityErrorSpecs(ITestOutputHelper output) : ClusterSpecs(output, ClusterShape.ThreeOfFile)
 {
     private const int Node = 3;
 
     [Fact]
     public Task Node_that_is_not_itself_should_be_refused() => Cluster.RunAsync(async () =>
     {
-        Assert.Equal(0, await Cluster.Process(Node).TerminateAsync());
+        await Cluster.StopAsync(Node);
         ClusterFolder files = Cluster.Files;
 
         string key = files["other.key"];
         CommandResult made = await S3dProcess.RunAsync(["keygen", "--out", key]);
         Assert.Equal(0, made.ExitCode);
-        await RefusedAsync("master key", [.. files.NodeArgs(Node, Cluster.Shape).Select(arg => arg == files.KeyFile ? key : arg)]);
+        await RefusedAsync("master key", [.. files.NodeArgs(Node).Select(arg => arg == files.KeyFile ? key : arg)]);
 
         string foreign = ClusterFolder.Identity(files.StorageFolder(Node));
         await WithAsync(foreign, _ => File.Copy(ClusterFolder.Identity(files.StorageFolder(1)), foreign), "belongs to data disk 1");
@@ -37,7 +37,7 @@ public sealed class IdentityErrorSpecs(ITestOutputHelper output) : ClusterSpecs(
         replace(path);
         try
         {
-            await RefusedAsync(words, Cluster.Files.NodeArgs(Node, Cluster.Shape));
+            await RefusedAsync(words, Cluster.Files.NodeArgs(Node));
         }
         finally
         {

@@ -28,7 +28,7 @@ public sealed class ImportSpecs(SharedCluster shared)
         ("from-minio/versioning.xml", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"),
     ];
 
-    private S3Cluster Cluster => shared.Cluster;
+    private ServerHosts Cluster => shared.Cluster;
 
     [Fact]
     public Task Programs_should_go_on_with_their_keys_on_every_node() => Cluster.RunAsync(async () =>
@@ -50,16 +50,8 @@ public sealed class ImportSpecs(SharedCluster shared)
         }
     });
 
-    private async Task<string> ImportAsync(params string[] more)
-    {
-        CommandResult result = await S3dProcess.RunAsync(
-        [
-            "admin", "import", "minio", "--iam", Write("iam.zip", Iam), "--buckets", Write("buckets.zip", Buckets), .. more,
-            "--config", Cluster.Files.ConfigFile, "--tls-ca", Cluster.Files.CaFile,
-        ]);
-        Assert.True(result.ExitCode == 0, result.Error + result.Output);
-        return result.Output;
-    }
+    private Task<string> ImportAsync(params string[] more)
+        => Cluster.AdminAsync(1, ["import", "minio", "--iam", Write("iam.zip", Iam), "--buckets", Write("buckets.zip", Buckets), .. more]);
 
     private string Write(string name, (string File, string Text)[] files)
     {

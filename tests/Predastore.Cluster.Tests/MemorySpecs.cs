@@ -78,7 +78,7 @@ public sealed class MemorySpecs(SharedCluster shared, ITestOutputHelper output)
     // Most bytes that the gate has resident meanwhile.
     private async Task<long> PeakAsync(Func<Task> load)
     {
-        S3dProcess gate = shared.Cluster.Process(1);
+        S3dProcess gate = shared.Cluster[1];
         long peak = 0;
         Task loading = load();
         while (!loading.IsCompleted)

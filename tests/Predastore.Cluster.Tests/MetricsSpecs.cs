@@ -18,9 +18,6 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
     [Fact]
     public Task Every_name_in_alerts_dashboard_and_manual_should_be_on_a_page() => Cluster.RunAsync(async () =>
     {
-        using var http = new HttpClient();
-        Uri[] pages = [.. MetricsAddress.Pages(ClusterFile.Load(Cluster.Files.ConfigFile), _ => null)];
-        Assert.Equal(3, pages.Length);
         await UseAsync();
 
         string[] monitoring = ["config/monitoring/alerts.yml", "config/monitoring/alerts_test.yml", "config/monitoring/grafana.json", "docs/reference/metrics.md"];
@@ -32,10 +29,10 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
         string[] missing = [];
         try
         {
-            await S3Cluster.WaitUntilAsync(
+            await Wait.UntilAsync(
                 async () =>
                 {
-                    texts = await Task.WhenAll(pages.Select(page => http.GetStringAsync(page)));
+                    texts = await Task.WhenAll(Cluster.Nodes.Select(Cluster.MetricsAsync));
                     HashSet<string> shown = [.. texts.SelectMany(Samples), .. texts.SelectMany(Families)];
                     missing = [.. named.SelectMany(file => file.Value.Except(shown).Select(name => $"{file.Key}: {name}"))];
                     return missing.Length == 0;
@@ -49,7 +46,7 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
 
         Assert.Matches(@"\npredastore_cluster_objects\{.*\} 1\b", string.Concat(texts));
         Assert.Empty(texts.SelectMany(Families).Where(name => name.StartsWith("predastore_", StringComparison.Ordinal)).Except(named["docs/reference/metrics.md"]).Order());
-        await CheckRedundancyAsync(http, pages);
+        await CheckRedundancyAsync();
     });
 
     private static string Root()
@@ -68,23 +65,22 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
     private static IEnumerable<string> Families(string page) => Family().Matches(page).Select(match => match.Groups[1].Value);
 
     // The cluster has one object with 2+1. Another one, written without a host, gets fewer shards and waits for a rewrite.
-    private async Task CheckRedundancyAsync(HttpClient http, Uri[] pages)
+    private async Task CheckRedundancyAsync()
     {
         const string Objects = "predastore_redundancy_objects", Left = "predastore_work_left";
         const string Remaining = "predastore_work_remaining_seconds";
-        await ShowsAsync(pages, (Objects, "1", "1"), (Objects, "0", "0"), (Left, "rewriting", "0"), (Remaining, "rewriting", "0"));
+        await ShowsAsync([1, 2, 3], (Objects, "1", "1"), (Objects, "0", "0"), (Left, "rewriting", "0"), (Remaining, "rewriting", "0"));
 
         await Cluster.KillAsync(3);
-        await ShowsAsync(pages[..2], (Objects, "1", "0"), (Objects, "0", "1"), (Objects, "-1", "0"));
-        await S3Cluster.WaitUntilAsync(
-            async () => await Cluster.TryStatusAsync() is { Nodes: [_, _, { State: not "up" }] }, Limit, "node 3 is away");
+        await ShowsAsync([1, 2], (Objects, "1", "0"), (Objects, "0", "1"), (Objects, "-1", "0"));
+        await Cluster.StatusAsync(1, status => status.Nodes is [_, _, { State: not "up" }], Limit);
         await Cluster.Client().PutObjectAsync(
             new PutObjectRequest { BucketName = "metrics", Key = "b", InputStream = new MemoryStream(Noise.Bytes(1 << 20)) });
-        await ShowsAsync(pages[..2], (Left, "rewriting", "1"), (Remaining, "rewriting", ""));
+        await ShowsAsync([1, 2], (Left, "rewriting", "1"), (Remaining, "rewriting", ""));
 
         // A metric without a value must be missing.
-        Task ShowsAsync(Uri[] living, params (string Name, string Label, string Value)[] wanted) => S3Cluster.WaitUntilAsync(
-            async () => string.Concat(await Task.WhenAll(living.Select(http.GetStringAsync))) is var text && wanted.All(one
+        Task ShowsAsync(int[] living, params (string Name, string Label, string Value)[] wanted) => Wait.UntilAsync(
+            async () => string.Concat(await Task.WhenAll(living.Select(Cluster.MetricsAsync))) is var text && wanted.All(one
                 => Regex.Match(text, $@"\n{one.Name}\{{.*(hosts|work)=""{one.Label}"".*\}} (\S+)").Groups[2].Value == one.Value),
             Limit, string.Join(", ", wanted));
     }
@@ -100,19 +96,17 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
         await answer.ResponseStream.CopyToAsync(Stream.Null);
         AmazonS3Client stranger = Cluster.Client(credentials: new BasicAWSCredentials("AKIANOBODY", "some other secret"));
         await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => stranger.ListBucketsAsync());
-        CommandResult scrub = await S3dProcess.RunAsync(["admin", "storage", "scrub", "--config", Cluster.Files.ConfigFile, "--tls-ca", Cluster.Files.CaFile]);
-        Assert.True(scrub.ExitCode == 0, scrub.Error);
+        await Cluster.AdminAsync(1, "storage", "scrub");
 
         // No bucket uses the target, so nothing is sent to it.
-        var admin = new ClusterAdmin(Cluster);
-        await admin.UsageAsync();
-        await admin.CommandAsync("events", "set", "--name", "idle", "--kind", "webhook", "--address", $"{Cluster.Endpoint(1)}", "--skip-test");
+        await new ClusterAdmin(Cluster).UsageAsync();
+        await Cluster.AdminAsync(1, "events", "set", "--name", "idle", "--kind", "webhook", "--address", $"{Cluster.Endpoint(1)}", "--skip-test");
         await File.WriteAllTextAsync(Cluster.Files["old.secret"], "secret");
-        await admin.CommandAsync(
-            "remote", "set", "--name", "old", "--address", $"{Cluster.Endpoint(1)}", "--key-id", "key",
+        await Cluster.AdminAsync(
+            1, "remote", "set", "--name", "old", "--address", $"{Cluster.Endpoint(1)}", "--key-id", "key",
             "--secret-file", Cluster.Files["old.secret"], "--skip-test");
-        await admin.CommandAsync("remote", "accept", "--name", "other", "--bucket", "metrics");
-        Assert.Contains("25 % of 4.0 MiB", await admin.CommandAsync("quota", "set", "--bucket", "metrics", "--bytes", "4MiB"), StringComparison.Ordinal);
+        await Cluster.AdminAsync(1, "remote", "accept", "--name", "other", "--bucket", "metrics");
+        Assert.Contains("25 % of 4.0 MiB", await Cluster.AdminAsync(1, "quota", "set", "--bucket", "metrics", "--bytes", "4MiB"), StringComparison.Ordinal);
     }
 
     [GeneratedRegex(@"\b(predastore|dotnet|kestrel)_[a-z0-9_]+")]

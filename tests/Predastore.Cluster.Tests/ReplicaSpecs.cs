@@ -13,7 +13,7 @@ namespace Predastore.Cluster.Tests;
 /// </summary>
 public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<ReplicaSpecs.Fixture>
 {
-    private S3Cluster Cluster => fixture.Cluster;
+    private ServerHosts Cluster => fixture.Cluster;
 
     [Fact]
     public Task Wiped_replica_should_be_replaced_while_the_cluster_serves() => Cluster.RunAsync(async () =>
@@ -38,7 +38,7 @@ public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<R
         // What it is filled with is over 32 KiB: its data plane takes that.
         Cluster.StartNode(1);
         await Cluster.WaitReadyAsync(1);
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (await ListAsync()).Replicas.All(replica => replica is { Member: "voter", Role: not "unreachable" }),
             TimeSpan.FromMinutes(1), "the new voter");
 
@@ -55,8 +55,8 @@ public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<R
 
         // The new vote counts: without node 2 it and node 3 go on.
         await Cluster.KillAsync(2);
-        await S3Cluster.WaitUntilAsync(
-            async () => await TryPutAsync(s3, "after"), TimeSpan.FromSeconds(30), "a PUT with the new replica's vote");
+        await Wait.UntilAsync(
+            async () => await s3.TryPutAsync("kept", "after"), TimeSpan.FromSeconds(30), "a PUT with the new replica's vote");
         using GetObjectResponse got = await Cluster.Client(1).GetObjectAsync("kept", "before/99");
         Assert.Equal(2_000, (await new StreamReader(got.ResponseStream).ReadToEndAsync()).Length);
         Cluster.StartNode(2);
@@ -97,7 +97,7 @@ public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<R
         Cluster.StartNode(1, "--new-replica");
 
         // The command runs in this process, so it arrives before the node has started.
-        string said = await new Administrator(Cluster).AdminAsync("replica", "replace", "--node", "1", "--timeout", "60");
+        string said = await Cluster.Admin.AdminAsync("replica", "replace", "--node", "1", "--timeout", "60");
 
         Assert.Contains("is now a voter", said);
         await Cluster.WaitReadyAsync();
@@ -111,29 +111,15 @@ public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<R
             : throw new InvalidOperationException(result.Error);
     }
 
-    private Task<CommandResult> AdminAsync(params string[] verb) => S3dProcess.RunAsync(
-        ["admin", "replica", .. verb, "--config", Cluster.Files.ConfigFile, "--tls-ca", Cluster.Files.CaFile]);
+    private Task<CommandResult> AdminAsync(params string[] verb) => S3dProcess.RunAsync(["admin", "replica", .. verb, .. Cluster.Admin.Target]);
 
     private static async Task<int> WriteAsync(AmazonS3Client s3, CancellationToken stop)
     {
         int written = 0;
         while (!stop.IsCancellationRequested)
-            written += await TryPutAsync(s3, $"during/{written}") ? 1 : 0;
+            written += await s3.TryPutAsync("kept", $"during/{written}") ? 1 : 0;
         return written;
     }
 
-    private static async Task<bool> TryPutAsync(AmazonS3Client s3, string key)
-    {
-        try
-        {
-            await s3.PutObjectAsync(new PutObjectRequest { BucketName = "kept", Key = key, ContentBody = "x" });
-            return true;
-        }
-        catch (AmazonS3Exception e) when (e.StatusCode == System.Net.HttpStatusCode.ServiceUnavailable)
-        {
-            return false;
-        }
-    }
-
-    public sealed class Fixture() : ClusterFixture(new ClusterShape(4, 2, 1) { Replicas = 3, FirstStorageNode = 2 });
+    public sealed class Fixture() : ClusterFixture(new ClusterShape(4, 2, 1) { Replicas = 3, FirstStorageNode = 2, HasFile = true });
 }

@@ -25,10 +25,8 @@ public sealed partial class SecretSpecs(ITestOutputHelper output)
     private const int PieceChars = 24;
 
     [Fact]
-    public async Task Files_and_finest_logs_should_hold_no_secret()
-    {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three with { LogLevel = "Trace" }, output);
-        await cluster.RunAsync(async () =>
+    public Task Files_and_finest_logs_should_hold_no_secret()
+        => ServerHosts.RunAsync(ClusterShape.Three with { LogLevel = "Trace", HasKeyFile = true }, output, async cluster =>
         {
             var sent = new ConcurrentBag<string>();
             await cluster.Client().PutBucketAsync(Bucket);
@@ -36,27 +34,26 @@ public sealed partial class SecretSpecs(ITestOutputHelper output)
             await cluster.RestartAsync(2);
             await cluster.WaitReadyAsync();
             await WorkAsync(cluster, sent);
-            await Task.WhenAll(cluster.Nodes.Select(node => cluster.Process(node).TerminateAsync()));
+            await Task.WhenAll(cluster.Nodes.Select(node => cluster[node].TerminateAsync()));
 
             Assert.True(sent.Count > 20, "requests were captured");
             foreach (int node in cluster.Nodes)
-                Assert.Contains(" trace ", File.ReadAllText(cluster.Files.LogFile(node)));
+                Assert.Contains(" trace ", File.ReadAllText(cluster.LogFile(node)));
             List<(string Name, byte[] Bytes)> inLogs = [.. Secrets(cluster, sent)];
             var canaries = new[] { ("canary", Encoding.UTF8.GetBytes(Canary)), ("canary in UTF-16", Encoding.Unicode.GetBytes(Canary)) };
             byte[] master = File.ReadAllBytes(cluster.Files.KeyFile);
             foreach (int node in cluster.Nodes)
             {
-                AssertWithout(cluster.Files.LogFile(node), [.. inLogs, .. canaries]);
+                AssertWithout(cluster.LogFile(node), [.. inLogs, .. canaries]);
                 string[] files = Directory.GetFiles(cluster.Files.NodeFolder(node), "*", SearchOption.AllDirectories);
                 Assert.True(files.Length > 5, "there is data");
                 foreach (string file in files)
                     AssertWithout(file, [.. canaries, ("master key", master)]);
             }
         });
-    }
 
     // Objects in the row, in shards and in parts; good, bad and presigned requests.
-    private static async Task WorkAsync(S3Cluster cluster, ConcurrentBag<string> sent)
+    private static async Task WorkAsync(ServerHosts cluster, ConcurrentBag<string> sent)
     {
         AmazonS3Client s3 = cluster.Client(1, config => config.HttpClientFactory = new TrustedHttp(cluster.Files.CaFile, sent.Add));
         foreach (int count in new[] { 1, 100, 20_000, 300_000 })
@@ -111,13 +108,14 @@ public sealed partial class SecretSpecs(ITestOutputHelper output)
     private static Task PutAsync(AmazonS3Client s3, string key, string content) =>
         s3.PutObjectAsync(new PutObjectRequest { BucketName = Bucket, Key = key, ContentBody = content });
 
-    private static IEnumerable<(string Name, byte[] Bytes)> Secrets(S3Cluster cluster, IEnumerable<string> sent)
+    private static IEnumerable<(string Name, byte[] Bytes)> Secrets(ServerHosts cluster, IEnumerable<string> sent)
     {
         byte[] master = File.ReadAllBytes(cluster.Files.KeyFile);
         yield return ("master key", master);
         yield return ("master key in hex", Encoding.ASCII.GetBytes(Convert.ToHexStringLower(master)));
         yield return ("master key in upper hex", Encoding.ASCII.GetBytes(Convert.ToHexString(master)));
         yield return ("master key in base64", Encoding.ASCII.GetBytes(Convert.ToBase64String(master)[..^2]));
+        yield return ("cluster secret", Encoding.ASCII.GetBytes(ServerHosts.Secret));
         yield return ("secret access key", Encoding.ASCII.GetBytes(ClusterFolder.SecretAccessKey));
         byte[] signing = Encoding.UTF8.GetBytes("AWS4" + ClusterFolder.SecretAccessKey);
         foreach (string part in new[] { DateTime.UtcNow.ToString("yyyyMMdd", CultureInfo.InvariantCulture), ClusterFolder.Region, "s3", "aws4_request" })

@@ -8,11 +8,15 @@ namespace Predastore.Cluster.Tests;
 /// <summary>What an operator got wrong is one line on stderr of the real program, and an exit code that is not 0.</summary>
 public sealed class StartupErrorSpecs : IAsyncLifetime
 {
-    private S3Cluster _cluster = null!;
+    private ServerHosts _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await S3Cluster.CreateAsync(ClusterShape.Three);
+    public async Task InitializeAsync() => _cluster = await ServerHosts.CreateAsync(ClusterShape.ThreeOfFile);
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public Task DisposeAsync()
+    {
+        _cluster.Dispose();
+        return Task.CompletedTask;
+    }
 
     [Fact]
     public async Task Key_file_should_be_32_private_bytes()
@@ -44,25 +48,25 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
         File.WriteAllText(file, "akka { loglevel = ${ }");
 
         AssertRefused(
-            await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1, _cluster.Shape), prefix: ["env", $"S3D_HOCON={file}"]), $"{file}, named by S3D_HOCON");
+            await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1), prefix: ["env", $"S3D_HOCON={file}"]), $"{file}, named by S3D_HOCON");
     }
 
     [Fact]
     public async Task Port_in_use_should_be_named()
     {
-        using var taken = new TcpListener(IPAddress.Parse(_cluster.Host(1)), ClusterFolder.S3Port);
+        using var taken = new TcpListener(IPAddress.Parse(_cluster.Address(1)), ClusterFolder.S3Port);
         taken.Start();
 
-        await RefusedAsync($"port {_cluster.Host(1)}:{ClusterFolder.S3Port} (S3) is in use");
+        await RefusedAsync($"port {_cluster.Address(1)}:{ClusterFolder.S3Port} (S3) is in use");
     }
 
     [Fact]
     public async Task Data_port_in_use_should_be_named()
     {
-        using var taken = new TcpListener(IPAddress.Parse(_cluster.Host(1)), _cluster.DataPort(1));
+        using var taken = new TcpListener(IPAddress.Parse(_cluster.Address(1)), _cluster.Network.DataPort(1));
         taken.Start();
 
-        await RefusedAsync($"port {_cluster.Host(1)}:{_cluster.DataPort(1)} (data) is in use");
+        await RefusedAsync($"port {_cluster.Address(1)}:{_cluster.Network.DataPort(1)} (data) is in use");
     }
 
     [SkippableFact]
@@ -70,7 +74,7 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
     {
         string[] mounted = await SmallDisk.OfOneProcessAsync(_cluster.Files.NodeFolder(1), 4 << 20);
 
-        CommandResult result = await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1, _cluster.Shape), prefix: mounted);
+        CommandResult result = await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1), prefix: mounted);
 
         AssertRefused(result, "no space for");
         Assert.Contains("free some", result.Error);
@@ -101,7 +105,7 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
 
     private async Task RefusedAsync(string words)
     {
-        AssertRefused(await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1, _cluster.Shape)), words);
+        AssertRefused(await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1)), words);
     }
 
     private static void AssertRefused(CommandResult result, string words)

@@ -15,7 +15,7 @@ public sealed class TraceSpecs(SharedCluster shared)
     [Fact]
     public Task Trace_should_show_requests_of_another_gate_with_the_disks_of_other_nodes() => shared.Cluster.RunAsync(async () =>
     {
-        var admin = new Administrator(shared.Cluster);
+        Administrator admin = shared.Cluster.Admin;
         AmazonS3Client s3 = shared.Cluster.Client(2);
         await s3.PutBucketAsync("traced");
         HashSet<string> missing =
@@ -51,7 +51,7 @@ public sealed class TraceSpecs(SharedCluster shared)
     [Fact]
     public Task Trace_should_name_the_denied_caller_and_statement_and_apply_filters() => shared.Cluster.RunAsync(async () =>
     {
-        var admin = new Administrator(shared.Cluster);
+        Administrator admin = shared.Cluster.Admin;
         await admin.RunAsync(["bucket", "create", "denials", .. admin.Target]);
         AmazonS3Client root = shared.Cluster.Client(2);
         AmazonS3Client unknown = shared.Cluster.Client(2, credentials: new BasicAWSCredentials("typo", "secret"));
@@ -68,7 +68,7 @@ public sealed class TraceSpecs(SharedCluster shared)
         await ExpectAsync("--operation deleteobjects", "DeleteObjects", " 403 ");
         Assert.Contains(
             "such as GetObject.",
-            (await admin.TryAsync(["admin", "trace", "--operation", "GetObjekt", "--for", "1s", .. admin.Target])).Error);
+            (await admin.TryAdminAsync("trace", "--operation", "GetObjekt", "--for", "1s")).Error);
 
         async Task ExpectAsync(string filters, string shown, string hidden)
         {

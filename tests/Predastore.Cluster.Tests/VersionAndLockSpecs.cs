@@ -10,7 +10,7 @@ public sealed class VersionAndLockSpecs(SharedCluster shared)
 {
     private const int PartBytes = 5 << 20;
 
-    private S3Cluster Cluster => shared.Cluster;
+    private ServerHosts Cluster => shared.Cluster;
 
     [Fact]
     public Task Version_written_through_one_node_should_be_locked_at_every_other() => Cluster.RunAsync(async () =>

@@ -74,7 +74,7 @@ internal sealed class ClusterAuthority
         return authority.CertificatePem;
     }
 
-    private DevelopmentCa Open(TimeProvider time)
+    public DevelopmentCa Open(TimeProvider time)
     {
         using ECDsa key = SigningKey();
         return DevelopmentCa.Create($"Predastore cluster {KeyId}", key, time);

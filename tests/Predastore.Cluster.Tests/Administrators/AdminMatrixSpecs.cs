@@ -81,8 +81,7 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
     public async Task Rolling_upgrade_should_change_no_decision()
     {
         ClusterShape shape = ClusterShape.Three with { Program = OlderPrograms.Require(OlderPrograms.Last) };
-        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(shape, output, async cluster =>
         {
             await cluster.WaitLevelAsync();
             var matrix = new AdminMatrix(Root);
@@ -109,9 +108,8 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
     [SkippableFact]
     public async Task Upgrade_from_level_4_should_make_nobody_an_administrator()
     {
-        ClusterShape shape = ClusterShape.Three with { Program = OlderPrograms.RequireLong(OlderPrograms.LevelFour) };
-        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
-        await cluster.RunAsync(async () =>
+        ClusterShape shape = ClusterShape.ThreeOfFile with { Program = OlderPrograms.RequireLong(OlderPrograms.LevelFour) };
+        await ServerHosts.RunAsync(shape, output, async cluster =>
         {
             var matrix = new AdminMatrix(Root);
             await matrix.AddOrdinaryAsync(cluster.Http());
@@ -129,7 +127,7 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
             await new ClusterAdmin(cluster).FinishUpgradeAsync();
             await matrix.SignInAgainAsync(cluster.Http(1));
             await CheckAsync(1);
-            await new Administrator(cluster).AdminAsync("policy", "enable-admin", "--name", "old");
+            await cluster.Admin.AdminAsync("policy", "enable-admin", "--name", "old");
             matrix.Set("old", matrix["old"], AdminMatrix.Everything);
             await matrix.AddAdministratorsAsync(cluster.Http(1));
             await matrix.CheckAsync(cluster.Http(2));
@@ -188,7 +186,7 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
             Assert.Equal(Readers, await matrix.ReadersAsync(standby));
 
             await UpgradeAsync(sites.There.Cluster);
-            await S3Cluster.WaitUntilAsync(
+            await Wait.UntilAsync(
                 async () => (await Root.TryAsync(primary, "EnableAdminPolicy", "PolicyName=not")).Status == 200,
                 Site.Limit, "the primary knows the level of the standby");
             await matrix.AddAdministratorsAsync(primary);
@@ -196,7 +194,7 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
             await matrix.CheckAsync(standby);
         });
 
-    private static ClusterShape OneNodeOf(string program) => new(1, 1, 0) { Program = program };
+    private static ClusterShape OneNodeOf(string program) => new(1, 1, 0) { Program = program, HasFile = true };
 
     private static async Task ReplicateAsync(Site primary, Site standby, string key)
     {
@@ -212,7 +210,7 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
             => [.. (await ClusterPicture.TakeAsync(site.S3)).Where(line => line.Contains(" mixed/"))];
     }
 
-    private static async Task UpgradeAsync(S3Cluster cluster)
+    private static async Task UpgradeAsync(ServerHosts cluster)
     {
         await UpgradeSpecs.StepAsync(cluster, new UpgradeStep(1, Stop.Orderly, IsNew: true));
         await new ClusterAdmin(cluster).FinishUpgradeAsync();

@@ -46,7 +46,7 @@ public sealed class ServerPair : IAsyncLifetime, IDisposable
         string status = "";
         try
         {
-            await S3Cluster.WaitUntilAsync(
+            await Wait.UntilAsync(
                 async () =>
                 {
                     status = await Source.TypeAsync($"admin replication status --bucket {bucket} --json");

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Server;
 using Xunit.Abstractions;

@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Chaos;
 
 /// <summary>A cluster, its ledger, its writers and their judge. Figures go to the test's output and to the report file.</summary>
-public sealed class ChaosCluster : IAsyncDisposable
+public sealed class ChaosCluster : IDisposable
 {
     private const string Probes = "probes";
 
@@ -16,7 +16,7 @@ public sealed class ChaosCluster : IAsyncDisposable
     private readonly ITestOutputHelper _output;
     private readonly ChaosOptions _options;
 
-    private ChaosCluster(S3Cluster nodes, ChaosOptions options, ITestOutputHelper output)
+    private ChaosCluster(ServerHosts nodes, ChaosOptions options, ITestOutputHelper output)
     {
         (Nodes, _options, _output) = (nodes, options, output);
         Clients = [.. nodes.Nodes.Select(node => nodes.Client(node, config =>
@@ -31,7 +31,7 @@ public sealed class ChaosCluster : IAsyncDisposable
         Say($"seed {options.Seed}, {nodes.Shape.Nodes} nodes, RS({nodes.Shape.Data},{nodes.Shape.Parity}), {options.Writers} writers");
     }
 
-    public S3Cluster Nodes { get; }
+    public ServerHosts Nodes { get; }
 
     /// <summary>One client for each gate; they send every request once.</summary>
     public IReadOnlyList<AmazonS3Client> Clients { get; }
@@ -50,13 +50,13 @@ public sealed class ChaosCluster : IAsyncDisposable
     {
         ChaosCluster chaos = await StartAsync(shape, options, output);
         await chaos.Nodes.WaitLevelAsync();
-        await chaos.Nodes.SetRewindAsync(Deletions.WindowSeconds);
+        await chaos.Nodes.Admin.SetRewindAsync(Deletions.WindowSeconds);
         return chaos;
     }
 
     public static async Task<ChaosCluster> StartAsync(ClusterShape shape, ChaosOptions options, ITestOutputHelper output)
     {
-        S3Cluster nodes = await S3Cluster.StartAsync(WithOrphans(shape, options), output);
+        ServerHosts nodes = await ServerHosts.StartAsync(WithOrphans(shape, options), output);
         var chaos = new ChaosCluster(nodes, options, output);
         await chaos.Clients[0].PutBucketAsync(Workload.Bucket);
         await chaos.Clients[0].PutBucketAsync(Probes);
@@ -95,10 +95,20 @@ public sealed class ChaosCluster : IAsyncDisposable
     public async Task<TimeSpan> StartAllAsync()
     {
         long started = Stopwatch.GetTimestamp();
-        foreach (int node in Nodes.Nodes.Where(node => !Nodes.IsRunning(node)))
-            Nodes.StartNode(node);
-        await Nodes.WaitReadyAsync();
+        await Nodes.StartAllAsync();
         return Stopwatch.GetElapsedTime(started);
+    }
+
+    /// <summary>Lets the writers work during something, and until so many more of their operations are acknowledged.</summary>
+    public async Task LoadAsync(int acked, TimeSpan limit, Func<Task>? meanwhile = null)
+    {
+        long before = Workload.Acked;
+        using var stop = new CancellationTokenSource();
+        Task load = Workload.RunAsync(stop.Token);
+        await (meanwhile?.Invoke() ?? Task.CompletedTask);
+        await Wait.UntilAsync(() => load.IsCompleted || Workload.Acked >= before + acked, limit, $"{acked} acknowledged writes");
+        await stop.CancelAsync();
+        await load;
     }
 
     /// <summary>Compares the cluster with the ledger and fails with what is wrong.</summary>
@@ -112,7 +122,7 @@ public sealed class ChaosCluster : IAsyncDisposable
     /// <summary>Deletes all objects and aborts all uploads; afterwards no row and no shard may be left.</summary>
     public async Task<TimeSpan> EmptyAsync(TimeSpan limit)
     {
-        await Nodes.SetRewindAsync(keepSeconds: 0);
+        await Nodes.Admin.SetRewindAsync(keepSeconds: 0);
         foreach (string key in Ledger.Replay().Keys)
             await Clients[0].DeleteObjectAsync(Workload.Bucket, key);
         ListMultipartUploadsResponse uploads = await Clients[0].ListMultipartUploadsAsync(new ListMultipartUploadsRequest { BucketName = Workload.Bucket });
@@ -121,9 +131,9 @@ public sealed class ChaosCluster : IAsyncDisposable
         return await Nodes.WaitExactAsync(limit, census => census is { Rows: 0, GarbageBacklog: 0 } && census.Disks.All(disk => disk.Listed == 0));
     }
 
-    public async ValueTask DisposeAsync()
+    public void Dispose()
     {
         Ledger.Dispose();
-        await Nodes.DisposeAsync();
+        Nodes.Dispose();
     }
 }

@@ -41,7 +41,7 @@ internal sealed class Deletions(ChaosCluster chaos)
     public async Task WaitFreedAsync()
     {
         long? before = null, now = null;
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (now = await CollectedAsync()) > (before ??= now), Limit, "shards are freed under load");
         Freed += (now - before).GetValueOrDefault();
     }

@@ -31,55 +31,43 @@ public sealed class DiskErrorSpecs(ITestOutputHelper output)
     public async Task Failed_call_should_lose_nothing(string call, string where)
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
+        using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
         chaos.Nodes.Logs.ExpectDiskErrors();
-        S3Cluster cluster = chaos.Nodes;
+        ServerHosts cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
-            await LoadAsync(chaos, acked: 40, () => Task.CompletedTask);
+            await chaos.LoadAsync(acked: 40, GoOnLimit);
             // A store that was opened begins a segment with its next write: only then is a directory synced.
             await cluster.RestartAsync(Victim);
             await cluster.WaitReadyAsync();
             // Calls are chosen by the names of files: the segment must be there that the next write goes to.
             int segments = FilesOf(cluster.Files, "segments").Count();
             if (call == "pwrite64")
-                await LoadAsync(chaos, acked: 0, () => S3Cluster.WaitUntilAsync(
-                    () => Task.FromResult(FilesOf(cluster.Files, "segments").Count() > segments), GoOnLimit, "a new segment"));
-            string log = cluster.Files["logs/strace.log"];
-            using FailingCalls failing = await FailingCalls.AttachAsync(cluster.Process(Victim).Pid, call, log, FilesOf(cluster.Files, where));
+                await chaos.LoadAsync(acked: 0, GoOnLimit, () => Wait.UntilAsync(
+                    () => FilesOf(cluster.Files, "segments").Count() > segments, GoOnLimit, "a new segment"));
+            string log = cluster.Files["strace.log"];
+            using FailingCalls failing = await FailingCalls.AttachAsync(cluster[Victim].Pid, call, log, FilesOf(cluster.Files, where));
             // Bytes that cannot be read come from elsewhere.
             if (call.StartsWith("pread", StringComparison.Ordinal))
                 await chaos.CheckAsync($"while {call} of node {Victim} fails", settle: false);
             else
-                await LoadAsync(chaos, acked: 0, () => Task.Delay(InjectTime));
+                await chaos.LoadAsync(acked: 0, GoOnLimit, () => Task.Delay(InjectTime));
             await failing.DetachAsync();
             IReadOnlyList<string> failed = failing.Files();
             Assert.True(failed.Count > 0, $"no {call} failed: nothing was tried");
             if (call.EndsWith("sync", StringComparison.Ordinal))
                 AssertNotRepeated(failed);
 
-            await LoadAsync(chaos, acked: 5, () => Task.CompletedTask);
+            await chaos.LoadAsync(acked: 5, GoOnLimit);
             await chaos.CheckAsync($"{call} of node {Victim} failed", settle: false);
-            string state = cluster.IsRunning(Victim) ? "runs" : $"ended with exit code {cluster.Process(Victim).ExitCode}";
-            await cluster.KillAsync([.. cluster.Nodes]);
+            string state = cluster.IsRunning(Victim) ? "runs" : $"ended with exit code {cluster[Victim].ExitCode}";
+            await cluster.KillAllAsync();
             await chaos.StartAllAsync();
             await chaos.CheckAsync("after a restart of all", settle: true);
             TimeSpan exact = await chaos.Nodes.WaitExactAsync(_options.OrphanLimit);
             chaos.Say($"disk errors: {failed.Count} calls of {call} on {where} of node {Victim} failed with EIO, it {state}; "
                 + $"{chaos.Workload.Acked} acknowledged, 0 lost, census exact after {exact.TotalSeconds:0} s");
         });
-    }
-
-    // Writes for as long as something goes on, and until so many are acknowledged.
-    private static async Task LoadAsync(ChaosCluster chaos, int acked, Func<Task> meanwhile)
-    {
-        long before = chaos.Workload.Acked;
-        using var stop = new CancellationTokenSource();
-        Task load = chaos.Workload.RunAsync(stop.Token);
-        await meanwhile();
-        await S3Cluster.WaitUntilAsync(() => Task.FromResult(chaos.Workload.Acked >= before + acked), GoOnLimit, $"{acked} acknowledged writes");
-        await stop.CancelAsync();
-        await load;
     }
 
     private static void AssertNotRepeated(IEnumerable<string> failed)

@@ -45,7 +45,7 @@ public sealed partial class FailingCalls : IDisposable
             Skip.If(true, $"failing system calls need strace: {e.Message}");
         }
 
-        await S3Cluster.WaitUntilAsync(() => Task.FromResult(strace!.HasExited || IsTraced(pid)), AttachLimit, "strace attached to the node");
+        await Wait.UntilAsync(() => strace!.HasExited || IsTraced(pid), AttachLimit, "strace attached to the node");
         Skip.If(strace!.HasExited, "strace may not attach here");
         return new FailingCalls(strace, log);
     }

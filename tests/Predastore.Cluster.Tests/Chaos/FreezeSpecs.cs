@@ -34,8 +34,8 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
     public async Task Frozen_node_should_stop_nobody_and_come_back(bool leader)
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
-        S3Cluster cluster = chaos.Nodes;
+        using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
+        ServerHosts cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
             (int victim, int[] others, AmazonS3Client[] gates) = await ChooseAsync();
@@ -44,7 +44,7 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
             await objects.PutAllAsync(gates);
             using var stop = new CancellationTokenSource();
             Task load = chaos.Workload.RunAsync(stop.Token);
-            await S3Cluster.WaitUntilAsync(() => Task.FromResult(chaos.Workload.Acked > 20), BackLimit, "a load that runs");
+            await Wait.UntilAsync(() => chaos.Workload.Acked > 20, BackLimit, "a load that runs");
             double undisturbed;
             await using (var quiet = new Foreground(gates, objects, 2, Pause))
             {
@@ -55,20 +55,20 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
 
             // The load may have moved the leadership.
             (victim, others, gates) = await ChooseAsync();
-            ulong led = ReplicaLogs.LedTerm(cluster.Files, cluster.Nodes);
-            cluster.Process(victim).Freeze();
+            ulong led = ReplicaLogs.LedTerm(cluster, cluster.Nodes);
+            cluster[victim].Freeze();
             long frozen = Stopwatch.GetTimestamp();
             long before = chaos.Workload.Acked;
             TimeSpan elected = TimeSpan.Zero;
             if (leader)
             {
-                await S3Cluster.WaitUntilAsync(
-                    () => Task.FromResult(ReplicaLogs.LedTerm(cluster.Files, others) > led), LeaderLimit, "a new leader after the old one was frozen");
+                await Wait.UntilAsync(
+                    () => ReplicaLogs.LedTerm(cluster, others) > led, LeaderLimit, "a new leader after the old one was frozen");
                 elected = Stopwatch.GetElapsedTime(frozen);
             }
 
-            await S3Cluster.WaitUntilAsync(
-                () => Task.FromResult(chaos.Workload.Acked > before + 5), ResumeLimit, "writes that go on past a frozen node");
+            await Wait.UntilAsync(
+                () => chaos.Workload.Acked > before + 5, ResumeLimit, "writes that go on past a frozen node");
             TimeSpan resumed = Stopwatch.GetElapsedTime(frozen);
             if (SettleTime > resumed)
                 await Task.Delay(SettleTime - resumed);
@@ -85,7 +85,7 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
 
             long during = chaos.Workload.Acked - before;
             ulong commit = (await cluster.StatusAsync(others[0])).Raft.CommitIndex;
-            cluster.Process(victim).Thaw();
+            cluster[victim].Thaw();
             Task<TimeSpan> back = BackAsync(cluster, victim, commit);
             // It is read right after it woke: an answer may be late or an error, never an old one.
             await stop.CancelAsync();
@@ -112,10 +112,10 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
     }
 
     // Seen by itself it is up, as all others are, and has applied what was committed before it woke.
-    private static async Task<TimeSpan> BackAsync(S3Cluster cluster, int victim, ulong commit)
+    private static async Task<TimeSpan> BackAsync(ServerHosts cluster, int victim, ulong commit)
     {
         long thawed = Stopwatch.GetTimestamp();
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => await cluster.TryStatusAsync(victim) is { } status && status.Nodes.All(node => node.State == "up")
                 && status.Nodes.Any(node => node.Node == victim && node.Replica is { } replica && replica.AppliedIndex >= commit),
             BackLimit, "the node that was frozen caught up");

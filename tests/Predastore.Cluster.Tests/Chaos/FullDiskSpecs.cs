@@ -63,7 +63,7 @@ public sealed class FullDiskSpecs(ITestOutputHelper output)
             await chaos.Clients[i % 3].DeleteObjectAsync(Bucket, deleted[i]);
         long freed = Stopwatch.GetTimestamp();
         int next = 0;
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => await RefusalAsync(chaos.Clients[next++ % 3], "again", Content.Of(_options.Seed, -1, ObjectBytes)) is null, RoomLimit, "a write after half was deleted");
         TimeSpan again = Stopwatch.GetElapsedTime(freed);
 
@@ -81,22 +81,22 @@ public sealed class FullDiskSpecs(ITestOutputHelper output)
     [SkippableFact]
     public Task Last_block_taken_by_others_should_lose_nothing() => RunAsync(async chaos =>
     {
-        S3Cluster cluster = chaos.Nodes;
+        ServerHosts cluster = chaos.Nodes;
         using var stop = new CancellationTokenSource();
         Task load = chaos.Workload.RunAsync(stop.Token);
-        await S3Cluster.WaitUntilAsync(() => Task.FromResult(chaos.Workload.Acked > 20), ResumeLimit, "a load that runs");
+        await Wait.UntilAsync(() => chaos.Workload.Acked > 20, ResumeLimit, "a load that runs");
 
         int victim = await cluster.LeaderAsync();
         cluster.Files.Disk(victim).FillUp();
         long filled = Stopwatch.GetTimestamp();
         long before = chaos.Workload.Acked;
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(load.IsCompleted || chaos.Workload.Acked > before + 5), ResumeLimit, "writes that go on while the leader's disk is full");
+        await Wait.UntilAsync(
+            () => load.IsCompleted || chaos.Workload.Acked > before + 5, ResumeLimit, "writes that go on while the leader's disk is full");
         TimeSpan resumed = Stopwatch.GetElapsedTime(filled);
         await Task.Delay(FullTime);
         long during = chaos.Workload.Acked - before;
         // What was allocated ahead takes some writes more, and so would the room that eviction makes.
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 foreach (int node in cluster.Nodes)
@@ -112,10 +112,10 @@ public sealed class FullDiskSpecs(ITestOutputHelper output)
             cluster.Files.Disk(node).Free();
         long freed = Stopwatch.GetTimestamp();
         foreach (AmazonS3Client s3 in chaos.Clients)
-            await S3Cluster.WaitUntilAsync(() => ChaosCluster.TakesWriteAsync(s3), RoomLimit - Stopwatch.GetElapsedTime(freed), "every gate takes writes again");
+            await Wait.UntilAsync(() => ChaosCluster.TakesWriteAsync(s3), RoomLimit - Stopwatch.GetElapsedTime(freed), "every gate takes writes again");
         TimeSpan again = Stopwatch.GetElapsedTime(freed);
         await chaos.CheckAsync("after there was room again", settle: false);
-        await cluster.KillAsync([.. cluster.Nodes]);
+        await cluster.KillAllAsync();
         await chaos.StartAllAsync();
         await chaos.CheckAsync("after a restart of all", settle: true);
         TimeSpan exact = await chaos.Nodes.WaitExactAsync(_options.OrphanLimit);
@@ -128,7 +128,7 @@ public sealed class FullDiskSpecs(ITestOutputHelper output)
         ChaosOptions.RequireLong();
         string? why = SmallDisk.WhyNot();
         Skip.If(why is not null, $"a file system of a chosen size needs the right to mount: {why}");
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(ClusterShape.Three with { NodeDiskBytes = NodeDiskBytes }, _options, output);
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(ClusterShape.Three with { NodeDiskBytes = NodeDiskBytes }, _options, output);
         chaos.Nodes.Logs.ExpectDiskErrors();
         await chaos.Nodes.RunAsync(() => body(chaos));
     }

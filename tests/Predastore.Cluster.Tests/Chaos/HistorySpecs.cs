@@ -23,8 +23,9 @@ public sealed class HistorySpecs(ITestOutputHelper output)
     [Fact]
     public async Task Races_should_be_linearizable_under_kills_freezes_and_partitions()
     {
-        await using ChaosCluster chaos =
-            await ChaosCluster.StartCollectingAsync(ClusterShape.Three with { Relayed = true }, _options, output);
+        // Only links need a relay, and with it a cluster file. The first history is a kill.
+        using ChaosCluster chaos =
+            await ChaosCluster.StartCollectingAsync(ClusterShape.Three with { Relayed = _options.Histories > 1 }, _options, output);
         await chaos.Nodes.RunAsync(async () =>
         {
             await chaos.Clients[0].PutBucketAsync(Racers.Bucket);
@@ -42,7 +43,7 @@ public sealed class HistorySpecs(ITestOutputHelper output)
                 await stop.CancelAsync();
                 await racing;
                 foreach (AmazonS3Client s3 in chaos.Clients)
-                    await S3Cluster.WaitUntilAsync(() => ChaosCluster.TakesWriteAsync(s3), HealLimit, "every gate serves again");
+                    await Wait.UntilAsync(() => ChaosCluster.TakesWriteAsync(s3), HealLimit, "every gate serves again");
                 await racers.ReadAllAsync();
 
                 string? wrong = racers.History.Judge();
@@ -56,7 +57,7 @@ public sealed class HistorySpecs(ITestOutputHelper output)
         });
     }
 
-    private static async Task TroubleAsync(S3Cluster cluster, string kind, int victim)
+    private static async Task TroubleAsync(ServerHosts cluster, string kind, int victim)
     {
         switch (kind)
         {
@@ -66,14 +67,14 @@ public sealed class HistorySpecs(ITestOutputHelper output)
                 cluster.StartNode(victim);
                 break;
             case "kill-all":
-                await cluster.KillAsync([.. cluster.Nodes]);
+                await cluster.KillAllAsync();
                 foreach (int node in cluster.Nodes)
                     cluster.StartNode(node);
                 break;
             case "freeze":
-                cluster.Process(victim).Freeze();
+                cluster[victim].Freeze();
                 await Task.Delay(Trouble);
-                cluster.Process(victim).Thaw();
+                cluster[victim].Thaw();
                 break;
             default:
                 cluster.Links!.SetAll(victim, kind == "deaf" ? default : Link.Dead, kind == "mute" ? default : Link.Dead);

@@ -31,26 +31,25 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
     [InlineData("cut off at the end")]
     public Task Damaged_replica_should_say_so_and_not_vote(string damage) => RunAsync(async (chaos, keys) =>
     {
-        S3Cluster cluster = chaos.Nodes;
+        ServerHosts cluster = chaos.Nodes;
         await cluster.KillAsync(1, Victim);
         Damage(cluster.Files, Victim, damage);
-        ulong before = ReplicaLogs.LedTerm(cluster.Files, [Victim]);
+        ulong before = ReplicaLogs.LedTerm(cluster, [Victim]);
         cluster.StartNode(Victim);
 
         string said = "";
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (said = await WarningAsync(cluster)).Contains("The Raft journal is damaged", StringComparison.Ordinal), SaidLimit, "a warning that names the damaged journal");
 
         // One whole replica and the damaged one are no majority.
         AmazonS3Client left = cluster.Client(2, config => (config.MaxErrorRetry, config.Timeout) = (0, TimeSpan.FromSeconds(5)));
         await NeverWritableAsync(left);
-        Assert.Equal(before, ReplicaLogs.LedTerm(cluster.Files, [Victim]));
+        Assert.Equal(before, ReplicaLogs.LedTerm(cluster, [Victim]));
         cluster.StartNode(1);
-        await S3Cluster.WaitUntilAsync(() => ChaosCluster.TakesWriteAsync(left), ServeLimit, "a write when two whole replicas are there again");
+        await Wait.UntilAsync(() => ChaosCluster.TakesWriteAsync(left), ServeLimit, "a write when two whole replicas are there again");
         await ReadAllAsync(cluster.Client(2), keys);
 
-        await S3Cluster.WaitUntilAsync(
-            async () => await cluster.TryStatusAsync(2) is { Raft.VotersReachable: 3 }, ServeLimit, "a new replica votes");
+        await cluster.StatusAsync(2, status => status.Raft.VotersReachable == 3, ServeLimit);
         await cluster.WaitReadyAsync();
         await ReadAllAsync(cluster.Client(Victim), keys);
         chaos.Say($"journal, {damage}: {said}");
@@ -59,8 +58,8 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
     [SkippableFact]
     public Task Damage_of_all_journals_should_halt_the_cluster() => RunAsync(async (chaos, keys) =>
     {
-        S3Cluster cluster = chaos.Nodes;
-        await cluster.KillAsync([.. cluster.Nodes]);
+        ServerHosts cluster = chaos.Nodes;
+        await cluster.KillAllAsync();
         string kept = cluster.Files["kept"];
         foreach (int node in cluster.Nodes)
         {
@@ -71,11 +70,11 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
 
         foreach (int node in cluster.Nodes)
             cluster.StartNode(node);
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(cluster.Nodes.All(node => cluster.Files.HasLogged(node, "Corruption"))), SaidLimit, "every node says that its journal is damaged");
+        await Wait.UntilAsync(
+            () => cluster.Nodes.All(node => cluster.HasLogged(node, "Corruption")), SaidLimit, "every node says that its journal is damaged");
         await NeverWritableAsync(cluster.Client(1, config => (config.MaxErrorRetry, config.Timeout) = (0, TimeSpan.FromSeconds(5))));
 
-        await cluster.KillAsync([.. cluster.Nodes]);
+        await cluster.KillAllAsync();
         foreach (int node in cluster.Nodes)
             File.Copy(kept + node, Log(cluster.Files, node), overwrite: true);
         await chaos.StartAllAsync();
@@ -86,7 +85,7 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
     private async Task RunAsync(Func<ChaosCluster, IReadOnlyList<string>, Task> body)
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(ClusterShape.Three, _options, output);
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(ClusterShape.Three, _options, output);
         chaos.Nodes.Logs.ExpectDiskErrors();
         await chaos.Nodes.RunAsync(async () =>
         {
@@ -100,7 +99,7 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
     }
 
     // What the others say of the damaged replica; nothing while no node answers.
-    private static async Task<string> WarningAsync(S3Cluster cluster) =>
+    private static async Task<string> WarningAsync(ServerHosts cluster) =>
         (await cluster.TryStatusAsync(2))?.Warnings.FirstOrDefault(line => line.Contains($"replica of node {Victim} is", StringComparison.Ordinal)) ?? "";
 
     private static async Task ReadAllAsync(AmazonS3Client s3, IReadOnlyList<string> keys)

@@ -31,7 +31,7 @@ public sealed class KillSpecs(ITestOutputHelper output)
 
     private async Task KillRoundsAsync(ClusterShape shape)
     {
-        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(shape, _options, output);
+        using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(shape, _options, output);
         await chaos.Nodes.RunAsync(async () =>
         {
             var random = new Random(_options.Seed);
@@ -45,7 +45,7 @@ public sealed class KillSpecs(ITestOutputHelper output)
 
             TimeSpan rounds = Stopwatch.GetElapsedTime(started);
             int[] before = Descriptors(chaos.Nodes);
-            await LoadAsync(chaos, LeakOperations);
+            await chaos.LoadAsync(LeakOperations, LeakLimit);
             if (shape.Transport == "quic")
                 await QuicOnly.WaitConnectedAsync(chaos.Nodes);
             TimeSpan exact = await chaos.Nodes.WaitExactAsync(_options.OrphanLimit);
@@ -53,8 +53,8 @@ public sealed class KillSpecs(ITestOutputHelper output)
             TimeSpan empty = await chaos.EmptyAsync(_options.OrphanLimit);
             int[] after = [];
             // Connections that nobody uses any more are closed after a while.
-            await S3Cluster.WaitUntilAsync(
-                () => Task.FromResult((after = Descriptors(chaos.Nodes)).Zip(before).All(count => count.First <= count.Second + DescriptorsMax)), LeakLimit,
+            await Wait.UntilAsync(
+                () => (after = Descriptors(chaos.Nodes)).Zip(before).All(count => count.First <= count.Second + DescriptorsMax), LeakLimit,
                 $"at most {DescriptorsMax} open descriptors more than {string.Join(' ', before)}, as there were before a load");
             chaos.Say($"kill: {_options.Rounds} rounds in {rounds.TotalSeconds:0} s, {chaos.Workload.Acked} acknowledged, {chaos.Workload.Unknown} unknown, "
                 + $"at least {chaos.Deletions.Freed} objects freed between the kills, "
@@ -75,7 +75,7 @@ public sealed class KillSpecs(ITestOutputHelper output)
             Program = program,
             Environment = new Dictionary<string, string> { ["PLANTED_BUG"] = "RewindReferenceMissing" },
         };
-        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(shape, _options, output);
+        using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(shape, _options, output);
         var random = new Random(_options.Seed);
 
         InvalidOperationException noticed = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
@@ -100,7 +100,7 @@ public sealed class KillSpecs(ITestOutputHelper output)
         int victim = random.Next(1, chaos.Nodes.Shape.Nodes + 1);
         if (all)
         {
-            await Task.WhenAll(chaos.Nodes.KillAsync([.. chaos.Nodes.Nodes]), stop.CancelAsync());
+            await Task.WhenAll(chaos.Nodes.KillAllAsync(), stop.CancelAsync());
         }
         else
         {
@@ -116,22 +116,12 @@ public sealed class KillSpecs(ITestOutputHelper output)
         return ready;
     }
 
-    private static int[] Descriptors(S3Cluster cluster) => [.. cluster.Nodes.Select(node => cluster.Process(node).OpenDescriptors)];
-
-    private static async Task LoadAsync(ChaosCluster chaos, int operations)
-    {
-        long before = chaos.Workload.Acked;
-        using var stop = new CancellationTokenSource();
-        Task load = chaos.Workload.RunAsync(stop.Token);
-        await S3Cluster.WaitUntilAsync(() => Task.FromResult(load.IsCompleted || chaos.Workload.Acked >= before + operations), LeakLimit, "a load that runs");
-        await stop.CancelAsync();
-        await load;
-    }
+    private static int[] Descriptors(ServerHosts cluster) => [.. cluster.Nodes.Select(node => cluster[node].OpenDescriptors)];
 
     private static async Task ResumeAsync(ChaosCluster chaos, Task load)
     {
         long before = chaos.Workload.Acked;
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(load.IsCompleted || chaos.Workload.Acked >= before + 3), ResumeLimit, "acknowledged writes after one node was killed");
+        await Wait.UntilAsync(
+            () => load.IsCompleted || chaos.Workload.Acked >= before + 3, ResumeLimit, "acknowledged writes after one node was killed");
     }
 }

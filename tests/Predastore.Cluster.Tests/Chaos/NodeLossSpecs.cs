@@ -28,8 +28,8 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
     public async Task Kill_of_any_node_should_lose_nothing_and_stop_nobody()
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
-        S3Cluster cluster = chaos.Nodes;
+        using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
+        ServerHosts cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
             await Client(cluster, 1).PutBucketAsync(Bucket);
@@ -39,7 +39,7 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
         });
     }
 
-    private async Task FillAsync(S3Cluster cluster)
+    private async Task FillAsync(ServerHosts cluster)
     {
         int mean = (int)(_options.Bytes / _options.Objects);
         var random = new Random(_options.Seed);
@@ -50,7 +50,7 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
 
     private async Task LoseAsync(ChaosCluster chaos, int victim, int second)
     {
-        S3Cluster cluster = chaos.Nodes;
+        ServerHosts cluster = chaos.Nodes;
         int[] left = [.. cluster.Nodes.Where(node => node != victim)];
         await cluster.KillAsync(victim);
         Task<(TimeSpan First, TimeSpan Longest)> puts = PutOnAsync(cluster, left, $"meanwhile/{victim}");
@@ -75,7 +75,7 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
     }
 
     // Small objects one after the other over the gates that are left, with the SDK's own retries, for as long as one may have to wait.
-    private async Task<(TimeSpan First, TimeSpan Longest)> PutOnAsync(S3Cluster cluster, int[] gates, string prefix)
+    private async Task<(TimeSpan First, TimeSpan Longest)> PutOnAsync(ServerHosts cluster, int[] gates, string prefix)
     {
         long started = Stopwatch.GetTimestamp();
         long last = started;
@@ -102,13 +102,13 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
             _written[key] = Content.Name(body);
     }
 
-    private AmazonS3Client Client(S3Cluster cluster, int node)
+    private AmazonS3Client Client(ServerHosts cluster, int node)
     {
         lock (_gate)
             return _clients.TryGetValue(node, out AmazonS3Client? client) ? client : _clients[node] = cluster.Client(node);
     }
 
-    private async Task<TimeSpan> ReadAllAsync(S3Cluster cluster, int[] gates)
+    private async Task<TimeSpan> ReadAllAsync(ServerHosts cluster, int[] gates)
     {
         KeyValuePair<string, string>[] expected;
         lock (_gate)

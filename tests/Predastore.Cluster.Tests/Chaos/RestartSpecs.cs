@@ -28,8 +28,8 @@ public sealed class RestartSpecs(ITestOutputHelper output)
     public async Task Cluster_should_serve_soon_after_every_restart_of_all_nodes()
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
-        S3Cluster cluster = chaos.Nodes;
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
+        ServerHosts cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
             await chaos.Clients[0].PutBucketAsync(Bucket);
@@ -40,9 +40,9 @@ public sealed class RestartSpecs(ITestOutputHelper output)
             for (int round = 1; round <= _options.Rounds; round++)
             {
                 if (round % 2 == 0)
-                    await cluster.KillAsync([.. cluster.Nodes]);
+                    await cluster.KillAllAsync();
                 else
-                    Assert.All(await Task.WhenAll(cluster.Nodes.Select(node => cluster.Process(node).TerminateAsync())), code => Assert.Equal(0, code));
+                    await cluster.StopAsync([.. cluster.Nodes]);
                 TimeSpan took = await chaos.StartAllAsync();
                 ready.Add(took.TotalSeconds);
                 SpeedGoal.Check(took <= ReadyMax, $"round {round}: ready after {took.TotalSeconds:0.0} s");
@@ -60,8 +60,8 @@ public sealed class RestartSpecs(ITestOutputHelper output)
     public async Task Rolling_restart_should_fail_no_request_of_the_other_gates()
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
-        S3Cluster cluster = chaos.Nodes;
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
+        ServerHosts cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
             AmazonS3Client[] gates = [.. cluster.Nodes.Select(node => cluster.Client(node))];
@@ -72,7 +72,7 @@ public sealed class RestartSpecs(ITestOutputHelper output)
             foreach (int node in Enumerable.Repeat(cluster.Nodes, RollingTurns).SelectMany(nodes => nodes))
             {
                 await using var load = new Foreground([.. gates.Where((_, gate) => gate != node - 1)], objects, 2, Pause);
-                Assert.Equal(0, await cluster.Process(node).TerminateAsync());
+                await cluster.StopAsync(node);
                 cluster.StartNode(node);
                 await cluster.WaitReadyAsync(node);
                 Assert.True(load.Failures.IsEmpty, $"node {node}: {string.Join(Environment.NewLine, load.Failures.Take(10))}");

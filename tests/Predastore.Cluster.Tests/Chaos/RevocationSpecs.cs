@@ -24,8 +24,8 @@ public sealed class RevocationSpecs(ITestOutputHelper output)
     public async Task Request_that_begins_after_a_revocation_should_be_refused_on_every_node()
     {
         int rounds = ChaosOptions.IsLong ? _options.Rounds : RoundsMin;
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
-        S3Cluster cluster = chaos.Nodes;
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
+        ServerHosts cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
             await chaos.Clients[0].PutBucketAsync(Bucket);
@@ -34,20 +34,20 @@ public sealed class RevocationSpecs(ITestOutputHelper output)
             for (int round = 1; round <= rounds; round++)
             {
                 string user = $"user-{round}";
-                var added = await cluster.IdentityAsync("AddUser", ("UserName", user), ("MayWrite.member.1", Bucket));
+                var added = await cluster.Admin.IdentityAsync("AddUser", ("UserName", user), ("MayWrite.member.1", Bucket));
                 var credentials = new BasicAWSCredentials($"{added["AccessKeyId"]}", $"{added["SecretAccessKey"]}");
                 await using var load = new Load(cluster, credentials);
-                await S3Cluster.WaitUntilAsync(() => Task.FromResult(load.AllHave(served: 2)), Limit, "requests of all clients");
+                await Wait.UntilAsync(() => load.AllHave(served: 2), Limit, "requests of all clients");
                 await RevokeAsync(cluster, round, user, credentials.GetCredentials().AccessKey);
                 long answered = Stopwatch.GetTimestamp();
                 load.Forget();
-                await S3Cluster.WaitUntilAsync(() => Task.FromResult(load.AllHave(refused: 3)), Limit, "refusals of all clients");
+                await Wait.UntilAsync(() => load.AllHave(refused: 3), Limit, "refusals of all clients");
                 await load.DisposeAsync();
                 long[] late = [.. load.Served.Where(begun => begun > answered)];
                 Assert.True(late.Length == 0, $"round {round}: {late.Length} requests were served that began up to "
                     + $"{late.DefaultIfEmpty().Max(begun => Stopwatch.GetElapsedTime(answered, begun).TotalMilliseconds):0} ms after the answer");
                 (before, after) = (before + load.Served.Count, after + load.Refused);
-                await cluster.IdentityAsync("RemoveUser", ("UserName", user));
+                await cluster.Admin.IdentityAsync("RemoveUser", ("UserName", user));
             }
 
             chaos.Say($"revocation: {rounds} times, {Clients} clients on {cluster.Shape.Nodes} nodes; {before} requests served before, {after} refused after, none served that began after the answer");
@@ -55,13 +55,13 @@ public sealed class RevocationSpecs(ITestOutputHelper output)
     }
 
     // The key, the rights of its user, or a Deny: each in its turn.
-    private static Task RevokeAsync(S3Cluster cluster, int round, string user, string key) => (round % 4) switch
+    private static Task RevokeAsync(ServerHosts cluster, int round, string user, string key) => (round % 4) switch
     {
-        0 => cluster.IdentityAsync("RemoveKey", ("AccessKeyId", key)),
-        1 => cluster.IdentityAsync("RevokePolicy", ("UserName", user), ("PolicyName", "bucket-rights")),
-        2 => cluster.IdentityAsync("PutUserPolicy", ("UserName", user), ("PolicyName", "none"),
+        0 => cluster.Admin.IdentityAsync("RemoveKey", ("AccessKeyId", key)),
+        1 => cluster.Admin.IdentityAsync("RevokePolicy", ("UserName", user), ("PolicyName", "bucket-rights")),
+        2 => cluster.Admin.IdentityAsync("PutUserPolicy", ("UserName", user), ("PolicyName", "none"),
             ("PolicyDocument", """{"Statement": {"Effect": "Deny", "Action": "*", "Resource": "*"}}""")),
-        _ => cluster.IdentityAsync("SetKeyStatus", ("AccessKeyId", key), ("Status", "Inactive")),
+        _ => cluster.Admin.IdentityAsync("SetKeyStatus", ("AccessKeyId", key), ("Status", "Inactive")),
     };
 
     /// <summary>Clients that read or write again and again, each at one node.</summary>
@@ -73,7 +73,7 @@ public sealed class RevocationSpecs(ITestOutputHelper output)
         private readonly List<long> _begun = [];
         private readonly Task _running;
 
-        public Load(S3Cluster cluster, AWSCredentials credentials)
+        public Load(ServerHosts cluster, AWSCredentials credentials)
         {
             AmazonS3Client[] clients = [.. cluster.Nodes.Select(node => cluster.Client(node, config => config.MaxErrorRetry = 0, credentials))];
             _running = Task.WhenAll(Enumerable.Range(0, Clients).Select(client => Task.Run(() => SendAsync(client, clients[client % clients.Length]))));

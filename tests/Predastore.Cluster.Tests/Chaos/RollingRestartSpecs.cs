@@ -18,8 +18,8 @@ public sealed class RollingRestartSpecs(ITestOutputHelper output)
     public async Task Rolling_restart_should_fail_no_request()
     {
         int rounds = ChaosOptions.IsLong ? _options.Rounds : 1;
-        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(_options.Shape, _options, output);
-        S3Cluster cluster = chaos.Nodes;
+        using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(_options.Shape, _options, output);
+        ServerHosts cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
             await chaos.Clients[0].PutBucketAsync(SteadyLoad.Bucket);
@@ -30,7 +30,7 @@ public sealed class RollingRestartSpecs(ITestOutputHelper output)
                 {
                     long started = Stopwatch.GetTimestamp();
                     string when = $"round {round}, node {node}, stopped at {DateTime.UtcNow:HH:mm:ss.fff}";
-                    Assert.Equal(0, await cluster.Process(node).TerminateAsync());
+                    await cluster.StopAsync(node);
                     stops.Add(Stopwatch.GetElapsedTime(started).TotalSeconds);
                     when += $", gone at {DateTime.UtcNow:HH:mm:ss.fff}";
                     cluster.StartNode(node);

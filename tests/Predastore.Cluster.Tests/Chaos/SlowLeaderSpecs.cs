@@ -12,11 +12,8 @@ public sealed class SlowLeaderSpecs(ITestOutputHelper output)
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     [Fact]
-    public async Task Slow_leader_should_be_reported_and_replaced_and_later_used_again()
-    {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(
-            ClusterShape.Three with { Hocon = "predastore.slow { warm-up = 1s, recover-after = 3s }" }, output);
-        await cluster.RunAsync(async () =>
+    public Task Slow_leader_should_be_reported_and_replaced_and_later_used_again()
+        => ServerHosts.RunAsync(ClusterShape.Three with { Hocon = "predastore.slow { warm-up = 1s, recover-after = 3s }" }, output, async cluster =>
         {
             int slow = (int)(await cluster.StatusAsync()).Raft.Leader!, gateway = (slow % 3) + 1;
             AmazonS3Client[] clients = [cluster.Client(gateway)];
@@ -25,7 +22,7 @@ public sealed class SlowLeaderSpecs(ITestOutputHelper output)
             await objects.PutAllAsync(clients);
             await using (var load = new Foreground(clients, objects, 1, TimeSpan.FromMilliseconds(20)))
             {
-                await StallDuringAsync(cluster.Process(slow), async () =>
+                await StallDuringAsync(cluster[slow], async () =>
                 {
                     await AwaitOtherLeaderAsync(isReported: true);
                     await objects.PutAllAsync(clients);
@@ -38,12 +35,9 @@ public sealed class SlowLeaderSpecs(ITestOutputHelper output)
             await cluster.KillAsync(gateway);
             await objects.ReadAllAsync([cluster.Client(slow)]);
 
-            Task AwaitOtherLeaderAsync(bool isReported) => S3Cluster.WaitUntilAsync(
-                async () => await cluster.TryStatusAsync(gateway) is { Raft.Leader: { } leader } status && leader != slow
-                    && status.Warnings.Any(warning => warning.Contains($"Node {slow} is slow")) == isReported,
-                Limit, $"another leader, {(isReported ? "with" : "without")} a warning about node {slow}");
+            Task AwaitOtherLeaderAsync(bool isReported) => cluster.StatusAsync(
+                gateway, now => now.Raft.Leader is { } leader && leader != slow && now.Warns($"Node {slow} is slow") == isReported, Limit);
         });
-    }
 
     private static async Task StallDuringAsync(S3dProcess node, Func<Task> work)
     {

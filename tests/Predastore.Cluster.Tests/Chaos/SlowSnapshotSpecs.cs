@@ -26,23 +26,21 @@ public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
     {
         ChaosOptions.RequireLong();
         const string Hocon = "predastore.count-interval = 300ms, predastore.raft-history.bytes-max = 0";
-        await using S3Cluster cluster =
-            await S3Cluster.StartAsync(ClusterShape.Three with { Hocon = Hocon, Relayed = true, Transport = "tls" }, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(ClusterShape.Three with { Hocon = Hocon, Relayed = true, Transport = "tls" }, output, async cluster =>
         {
             string state = Path.Combine(cluster.Files.DbFolder(Away), "state");
             await cluster.KillAsync(Away);
             await FillAsync(cluster.Client());
             cluster.StartNode(Away);
-            await S3Cluster.WaitUntilAsync(() => Task.FromResult(Folders().Length > 1), Limit, "the beginning of the transfer");
+            await Wait.UntilAsync(() => Folders().Length > 1, Limit, "the beginning of the transfer");
 
             // Not sooner: at this count interval, the boot count of a delayed offer would be out of date.
             cluster.Links!.SetAll(Away, outgoing: default, incoming: Slow);
             await Task.Delay(Transfer);
-            Assert.False(cluster.Files.HasLogged(Away, "by a received snapshot"), "the transfer was not slow");
+            Assert.False(cluster.HasLogged(Away, "by a received snapshot"), "the transfer was not slow");
             cluster.Links.Heal();
-            await S3Cluster.WaitUntilAsync(
-                () => Task.FromResult(Folders() is not ["state-0" or "state-0.deleting", "state-1"]),
+            await Wait.UntilAsync(
+                () => Folders() is not ["state-0" or "state-0.deleting", "state-1"],
                 Limit, "the end of the transfer");
             Assert.Equal(["state-1"], Folders());
             await cluster.WaitReadyAsync();
@@ -56,8 +54,7 @@ public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
     public async Task Replica_that_was_away_should_need_no_snapshot_while_the_history_reaches_back()
     {
         ChaosOptions.RequireLong();
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
             await cluster.KillAsync(Away);
             await FillAsync(cluster.Client());
@@ -65,8 +62,8 @@ public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
             await cluster.WaitReadyAsync();
 
             string history = Path.Combine(cluster.Files.DbFolder(Away), "history");
-            await S3Cluster.WaitUntilAsync(() => Task.FromResult(Directory.Exists(history)), Limit, "a cut of its journal");
-            Assert.False(cluster.Files.HasLogged(Away, "by a received snapshot"));
+            await Wait.UntilAsync(() => Directory.Exists(history), Limit, "a cut of its journal");
+            Assert.False(cluster.HasLogged(Away, "by a received snapshot"));
         });
     }
 

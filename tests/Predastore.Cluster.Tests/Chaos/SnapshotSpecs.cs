@@ -40,9 +40,9 @@ public sealed class SnapshotSpecs(ITestOutputHelper output)
     public async Task F13_replica_that_was_away_should_be_filled_while_the_others_serve()
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(
             ClusterShape.Three with { Hocon = "predastore.raft-history.bytes-max = 0" }, _options, output);
-        S3Cluster cluster = chaos.Nodes;
+        ServerHosts cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
             int count = (int)(_options.Bytes / CharsEach);
@@ -64,23 +64,23 @@ public sealed class SnapshotSpecs(ITestOutputHelper output)
                 ulong commit = (await cluster.StatusAsync()).Raft.CommitIndex;
                 long started = Stopwatch.GetTimestamp();
                 cluster.StartNode(Away);
-                await S3Cluster.WaitUntilAsync(() => HasAppliedAsync(cluster, commit), FilledLimit, "the replica that was away has all metadata");
+                await cluster.StatusAsync(1, status => status.Nodes.Any(node => node.Node == Away && node.Replica?.AppliedIndex >= commit), FilledLimit);
                 took = Stopwatch.GetElapsedTime(started);
                 (during, requests) = (load.Percentile(0.99), load.Milliseconds.Count);
                 Assert.True(load.Failures.IsEmpty, string.Join(Environment.NewLine, load.Failures.Take(10)));
             }
 
             await cluster.WaitReadyAsync();
-            long[] resident = [.. cluster.Nodes.Select(node => cluster.Process(node).ResidentBytesMax)];
+            long[] resident = [.. cluster.Nodes.Select(node => cluster[node].ResidentBytesMax)];
             chaos.Say($"snapshot: {count} keys, {_options.Bytes >> 20} MiB of names, metadata and tags; filled {took.TotalSeconds:0.0} s after the start; "
                 + $"p99 {during:0} ms of {requests} requests meanwhile, {before:0} ms before; "
                 + $"at most {string.Join(", ", resident.Select(bytes => bytes >> 20))} MiB resident");
-            Assert.True(cluster.Files.HasLogged(Away, "by a received snapshot"), "it was filled by the log");
+            Assert.True(cluster.HasLogged(Away, "by a received snapshot"), "it was filled by the log");
             Assert.All(resident, bytes => Assert.InRange(bytes, 1, ResidentMax));
 
             // Half of the majority now, and what its gate answers comes from its own rows.
             await cluster.KillAsync(1);
-            await S3Cluster.WaitUntilAsync(() => ChaosCluster.TakesWriteAsync(chaos.Clients[Away - 1]), LeaderLimit, "a write with the filled replica's vote");
+            await Wait.UntilAsync(() => ChaosCluster.TakesWriteAsync(chaos.Clients[Away - 1]), LeaderLimit, "a write with the filled replica's vote");
             await CheckAsync(cluster.Client(Away), count);
         });
     }
@@ -92,10 +92,6 @@ public sealed class SnapshotSpecs(ITestOutputHelper output)
         Assert.Empty(quiet.Failures);
         return quiet.Percentile(0.99);
     }
-
-    private static async Task<bool> HasAppliedAsync(S3Cluster cluster, ulong commit) =>
-        await cluster.TryStatusAsync(1) is { } status
-        && status.Nodes.Any(node => node.Node == Away && node.Replica is { } replica && replica.AppliedIndex >= commit);
 
     private async Task CheckAsync(AmazonS3Client s3, int count)
     {

@@ -15,12 +15,12 @@ internal sealed class SteadyLoad : IAsyncDisposable
     // In the row, in one batch, and in many.
     private static readonly int[] Sizes = [2_000, 20_000, 300_000, 2_000, 20_000, 6 << 20];
 
-    private readonly S3Cluster _cluster;
+    private readonly ServerHosts _cluster;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task[] _running;
     private readonly TimeSpan _pause;
 
-    public SteadyLoad(S3Cluster cluster, int clients, TimeSpan pause)
+    public SteadyLoad(ServerHosts cluster, int clients, TimeSpan pause)
     {
         (_cluster, _pause) = (cluster, pause);
         _running = [.. Enumerable.Range(0, clients).Select(client => Task.Run(() => LoopAsync(client)))];

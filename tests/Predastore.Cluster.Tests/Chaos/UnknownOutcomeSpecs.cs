@@ -21,15 +21,14 @@ public sealed class UnknownOutcomeSpecs(ITestOutputHelper output)
         ChaosOptions.RequireLong();
 
         // With a second disk, the node would go on with the copy of its metadata there, and answer in time.
-        await using S3Cluster cluster = await S3Cluster.StartAsync(new ClusterShape(1, 1, 0), output);
-        cluster.Logs.ExpectDiskErrors();
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(ClusterShape.One, output, async cluster =>
         {
+            cluster.Logs.ExpectDiskErrors();
             await cluster.Client().PutBucketAsync("any");
             await new ClusterAdmin(cluster).UsageAsync();
-            await cluster.IdentityAsync("CreateUser", ("UserName", "ann"));
+            await cluster.Admin.IdentityAsync("CreateUser", ("UserName", "ann"));
             using FailingCalls stall = await FailingCalls.AttachAsync(
-                cluster.Process(1).Pid, "fdatasync", cluster.Files["strace.log"],
+                cluster[1].Pid, "fdatasync", cluster.Files["strace.log"],
                 Directory.GetFiles(Path.Combine(cluster.Files.DbFolder(1), "journal"), "*.log"),
                     $"delay_enter={Limit.TotalSeconds}s");
 
@@ -38,24 +37,22 @@ public sealed class UnknownOutcomeSpecs(ITestOutputHelper output)
             await stall.DetachAsync();
             var error = await adding as StartupException;
 
-            await S3Cluster.WaitUntilAsync(async () => await KeysAsync(cluster) > 0, Limit, "the key that was in doubt");
+            await Wait.UntilAsync(async () => await KeysAsync(cluster) > 0, Limit, "the key that was in doubt");
             Assert.Equal((ExitCode.Refused, 1), (error?.ExitCode, await KeysAsync(cluster)));
             Assert.Contains("check 's3d admin audit'", error!.Message, StringComparison.Ordinal);
         });
     }
 
     // The node is named twice, so that the client has a next one to ask.
-    private static Task<IdentityAnswer> AddKeyAsync(S3Cluster cluster)
+    private static Task<IdentityAnswer> AddKeyAsync(ServerHosts cluster)
     {
-        StatusTarget target = StatusTarget.Resolve(
-            ClusterFile.Load(cluster.Files.ConfigFile), null, cluster.Files.CaFile, _ => null);
         var user = new Dictionary<string, string> { ["UserName"] = "ann" };
         var call = new IdentityCall { Action = "CreateAccessKey", Parameters = user };
         return new AdminClient(TimeProvider.System).RunAsync(
-            target with { Endpoints = [.. target.Endpoints, .. target.Endpoints] }, IdentityActions.Change, call,
+            cluster.TargetOf(1, 1), IdentityActions.Change, call,
             AdminClient.ActionTimeout, default);
     }
 
-    private static async Task<int> KeysAsync(S3Cluster cluster)
-        => ((await cluster.IdentityAsync("ListAccessKeys", ("UserName", "ann")))["AccessKeyMetadata"] as JsonArray)?.Count ?? 0;
+    private static async Task<int> KeysAsync(ServerHosts cluster)
+        => ((await cluster.Admin.IdentityAsync("ListAccessKeys", ("UserName", "ann")))["AccessKeyMetadata"] as JsonArray)?.Count ?? 0;
 }

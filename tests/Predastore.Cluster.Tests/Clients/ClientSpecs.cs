@@ -37,7 +37,7 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
             (int code, string said) = await RunAsync(interpreter, [Path.Combine(AppContext.BaseDirectory, "Clients", script)], folder, environment);
             output.WriteLine($"{client}: {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s");
             if (code != 0)
-                cluster.Cluster.DumpLogs();
+                output.WriteLine(cluster.Cluster.Tails);
             Assert.True(code == 0, $"{client} ended with {code}:{System.Environment.NewLine}{said}");
         }
         finally
@@ -46,7 +46,7 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
         }
     }
 
-    internal static Dictionary<string, string> Environment(S3Cluster cluster, string client, string folder)
+    internal static Dictionary<string, string> Environment(ServerHosts cluster, string client, string folder)
         => Environment(cluster.Endpoint(1), cluster.Files.CaFile, client, folder);
 
     internal static Dictionary<string, string> Environment(Uri endpoint, string caFile, string client, string folder)

@@ -31,14 +31,14 @@ public sealed class IdleConnectionSpecs(SharedCluster shared, ITestOutputHelper 
         await WellBehaved.PrepareAsync(s3, Bucket);
         await WellBehaved.P99Async(s3, Bucket, Reads);
         TimeSpan alone = await WellBehaved.P99Async(s3, Bucket, Reads);
-        S3dProcess gate = shared.Cluster.Process(1);
+        S3dProcess gate = shared.Cluster[1];
         long before = gate.ResidentBytes;
         var idle = new SslStream?[Connections];
         try
         {
             var wire = new TlsWire(shared.Cluster.Files.CaFile);
             await Parallel.ForAsync(0, Connections, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (i, _) =>
-                idle[i] = await wire.ConnectAsync(shared.Cluster.Host(1), ClusterFolder.S3Port));
+                idle[i] = await wire.ConnectAsync(shared.Cluster.Address(1), ClusterFolder.S3Port));
             long held = gate.ResidentBytes - before;
             TimeSpan beside = await WellBehaved.P99Async(s3, Bucket, Reads);
 

@@ -16,7 +16,7 @@ public sealed class RenameSizeSpecs(SharedCluster shared)
     public Task Rename_should_keep_the_bytes_at_any_size() => RunAsync(shared.Cluster, 2 * PartBytes);
 
     /// <summary>Returns the median time of a rename in milliseconds.</summary>
-    internal static async Task<double> RunAsync(S3Cluster cluster, long bytes)
+    internal static async Task<double> RunAsync(ServerHosts cluster, long bytes)
     {
         AmazonS3Client s3 = cluster.KeepAliveClient();
         await s3.PutBucketAsync(Bucket);

@@ -48,7 +48,7 @@ public sealed class SlowReaderSpecs(SharedCluster shared, ITestOutputHelper outp
         });
         await WellBehaved.P99Async(s3, Bucket, Reads);
         TimeSpan alone = await WellBehaved.P99Async(s3, Bucket, Reads);
-        S3dProcess gate = shared.Cluster.Process(1);
+        S3dProcess gate = shared.Cluster[1];
         long before = gate.ResidentBytes;
         int descriptors = gate.OpenDescriptors;
         var wire = new TlsWire(shared.Cluster.Files.CaFile);
@@ -83,8 +83,8 @@ public sealed class SlowReaderSpecs(SharedCluster shared, ITestOutputHelper outp
             // Those who go away cut no connection between nodes: reads of others would find none, or fail.
             int refused = RefusedByPeers();
             Close(readers);
-            await S3Cluster.WaitUntilAsync(
-                () => Task.FromResult(gate.OpenDescriptors < descriptors + (Readers / 2)), Patience, "the gate has let go of readers that went away");
+            await Wait.UntilAsync(
+                () => gate.OpenDescriptors < descriptors + (Readers / 2), Patience, "the gate has let go of readers that went away");
             await WellBehaved.P99Async(s3, Bucket, Reads);
             Assert.Equal(refused, RefusedByPeers());
         }
@@ -95,7 +95,7 @@ public sealed class SlowReaderSpecs(SharedCluster shared, ITestOutputHelper outp
     });
 
     private int RefusedByPeers()
-        => new[] { 2, 3 }.Sum(node => shared.Cluster.Files.LogOf(node).Split("Refused a data connection").Length);
+        => new[] { 2, 3 }.Sum(node => shared.Cluster.LogOf(node).Split("Refused a data connection").Length);
 
     private static void Close(IEnumerable<SslStream?> readers)
     {

@@ -36,7 +36,7 @@ public sealed partial class StalledUploadSpecs(SharedCluster shared)
         await s3.PutBucketAsync(Bucket);
         await s3.PutObjectAsync(new PutObjectRequest { BucketName = Bucket, Key = "old", ContentBody = "what must stay" });
         Uri target = await TlsWire.PresignedAsync(s3, HttpVerb.PUT, Bucket, "old");
-        S3dProcess gate = shared.Cluster.Process(1);
+        S3dProcess gate = shared.Cluster[1];
         long before = gate.ResidentBytes;
         long started = Stopwatch.GetTimestamp();
         var wire = new TlsWire(shared.Cluster.Files.CaFile);

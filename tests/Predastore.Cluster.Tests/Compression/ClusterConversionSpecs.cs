@@ -20,10 +20,9 @@ public sealed class ClusterConversionSpecs(ITestOutputHelper output)
             Hocon = "predastore.maintenance { bytes-per-second-idle = 1MiB, bytes-per-second-busy = 1MiB }",
             Environment = new Dictionary<string, string> { ["MINIO_COMPRESSION_ENABLE"] = "off" },
         };
-        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(shape, output, async cluster =>
         {
-            (var admin, var objects) = (new Administrator(cluster), new RangedObjects());
+            (var admin, var objects) = (cluster.Admin, new RangedObjects());
             AmazonS3Client[] clients = [.. cluster.Nodes.Select(cluster.KeepAliveClient)];
             await objects.PutAsync(clients[0], 96);
             await objects.CheckAsync(clients[1], Ranges);
@@ -48,7 +47,7 @@ public sealed class ClusterConversionSpecs(ITestOutputHelper output)
             output.WriteLine($"{during} ranges during the conversion. {await admin.AdminAsync("compression", "status")}");
             await Holds.DivergedReplicaSpecs.RequireAgreementAsync(cluster);
 
-            Task ReadUntilAsync(int node, Func<ConversionStatus, bool> isReached) => S3Cluster.WaitUntilAsync(
+            Task ReadUntilAsync(int node, Func<ConversionStatus, bool> isReached) => Wait.UntilAsync(
                 async () =>
                 {
                     await objects.CheckAsync(clients[node - 1], Batch);

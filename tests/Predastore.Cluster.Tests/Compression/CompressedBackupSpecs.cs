@@ -1,4 +1,5 @@
 using Amazon.S3;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Compression;

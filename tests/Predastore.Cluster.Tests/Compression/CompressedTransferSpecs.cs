@@ -15,10 +15,8 @@ public sealed class CompressedTransferSpecs(ITestOutputHelper output)
 {
     private const string Bucket = "logs";
 
-    private static readonly ClusterShape OneNode = new(1, 1, 0);
-
     [Fact]
-    public Task Clients_replicas_and_migrations_should_get_logical_bytes() => TwoSites.RunAsync(OneNode, output, async sites =>
+    public Task Clients_replicas_and_migrations_should_get_logical_bytes() => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
     {
         (Site source, Site target) = (sites.Here, sites.There);
         await source.AdminAsync("rewind set --default --keep 2d");
@@ -45,7 +43,7 @@ public sealed class CompressedTransferSpecs(ITestOutputHelper output)
     });
 
     [Fact]
-    public Task Standby_should_apply_its_own_setting() => TwoSites.RunAsync(OneNode, output, async sites =>
+    public Task Standby_should_apply_its_own_setting() => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
     {
         await sites.Here.AdminAsync("compression set --mode off");
         await sites.Here.BucketAsync(Bucket);

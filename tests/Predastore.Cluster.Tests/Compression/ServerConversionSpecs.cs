@@ -33,7 +33,7 @@ public sealed class ServerConversionSpecs : IDisposable
         ConversionEstimate estimate = JsonSerializer.Deserialize(
             await TypeAsync("estimate --json"), CompressionActions.Estimate.Answer)!;
         Assert.Matches("(?s)Estimate.* 13 objects.*metadata-only backups", await TypeAsync("convert --yes --no-wait"));
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 await _objects.CheckAsync(before, 5);

@@ -27,24 +27,22 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
     public Task Loaded_cluster_should_come_back_from_its_disks()
     {
         ChaosOptions.RequireLong();
-        return LoseAndRestoreAsync(ClusterShape.Three, changes: false);
+        return LoseAndRestoreAsync(ClusterShape.ThreeOfFile, changes: false);
     }
 
     [Fact]
     public Task Cluster_should_come_back_after_a_change_of_erasure_code_and_master_key()
-        => LoseAndRestoreAsync(new ClusterShape(3, 1, 1), changes: true);
+        => LoseAndRestoreAsync(ClusterShape.ThreeOfFile with { Data = 1 }, changes: true);
 
     [Fact]
-    public async Task Nodes_without_a_replica_should_hold_the_copies_for_one_without_disks()
-    {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(new(3, 1, 1) { Replicas = 1, FirstStorageNode = 2 }, output);
-        var admin = new Administrator(cluster);
-        await cluster.RunAsync(async () =>
+    public Task Nodes_without_a_replica_should_hold_the_copies_for_one_without_disks()
+        => ServerHosts.RunAsync(ClusterShape.ThreeOfFile with { Data = 1, Replicas = 1, FirstStorageNode = 2 }, output, async cluster =>
         {
+            Administrator admin = cluster.Admin;
             await WaitForCopiesAsync(cluster);
             await cluster.Client().PutBucketAsync(ObjectSet.Bucket);
             await _objects.PutAllAsync([cluster.Client()]);
-            Assert.Equal(0, await cluster.Process(3).TerminateAsync());
+            await cluster.StopAsync(3);
             await cluster.KillAsync(1, 2);
             Directory.Delete(cluster.Files.DbFolder(1), recursive: true);
 
@@ -52,31 +50,28 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
             Assert.Contains("--copy DIRECTORY", (await admin.TryAsync(Restore(cluster, 3, "--accept-loss"))).Error);
             string copy = Assert.Single(Directory.GetDirectories(Path.Combine(cluster.Files.StorageFolder(3), "metadata-copy")));
             Assert.Contains("NOT checked", await admin.RunAsync(Restore(cluster, 1, "--accept-loss", "--copy", copy)));
-            foreach (int node in cluster.Nodes)
-                cluster.StartNode(node);
-            await cluster.WaitReadyAsync();
+            await cluster.StartAllAsync();
             await _objects.ReadAllAsync([cluster.Client(2)]);
         });
-    }
 
-    private static string[] Restore(S3Cluster cluster, int node, params string[] more) =>
+    private static string[] Restore(ServerHosts cluster, int node, params string[] more) =>
     [
         "restore", "--from-disks", "--config", cluster.Files.ConfigFile, "--node", $"{node}", "--base-path", cluster.Files.Path,
         "--encryption-key-file", cluster.Files.KeyFile, .. more,
     ];
 
-    private static Task WaitForCopiesAsync(S3Cluster cluster) => S3Cluster.WaitUntilAsync(
+    private static Task WaitForCopiesAsync(ServerHosts cluster) => Wait.UntilAsync(
         async () => (await cluster.TryStatusAsync())?.Nodes.SelectMany(node => node.Jobs ?? [])
             .Count(job => job.Progress?.StartsWith("up to date on disk", StringComparison.Ordinal) == true) == 2,
         Limit, "two nodes have a copy");
 
-    private static async Task<BasicAWSCredentials> AddReaderAsync(S3Cluster cluster)
+    private static async Task<BasicAWSCredentials> AddReaderAsync(ServerHosts cluster)
     {
         const string Policy =
             """{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"*"}]}""";
-        await cluster.IdentityAsync("CreateUser", ("UserName", "ann"));
-        await cluster.IdentityAsync("PutUserPolicy", ("UserName", "ann"), ("PolicyName", "read"), ("PolicyDocument", Policy));
-        JsonNode key = (await cluster.IdentityAsync("CreateAccessKey", ("UserName", "ann")))["AccessKey"]!;
+        await cluster.Admin.IdentityAsync("CreateUser", ("UserName", "ann"));
+        await cluster.Admin.IdentityAsync("PutUserPolicy", ("UserName", "ann"), ("PolicyName", "read"), ("PolicyDocument", Policy));
+        JsonNode key = (await cluster.Admin.IdentityAsync("CreateAccessKey", ("UserName", "ann")))["AccessKey"]!;
         return new BasicAWSCredentials((string)key["AccessKeyId"]!, (string)key["SecretAccessKey"]!);
     }
 
@@ -84,7 +79,7 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
     private static string BodyOf(int number) => $"{number}".PadRight(number % 2 * 9000, 'x');
 
     // Kills all nodes under load, and returns the objects that were acknowledged long enough before.
-    private static async Task<int[]> KillUnderLoadAsync(S3Cluster cluster)
+    private static async Task<int[]> KillUnderLoadAsync(ServerHosts cluster)
     {
         ConcurrentQueue<(int Number, long At)> acknowledged = [];
         using var ending = new CancellationTokenSource();
@@ -99,10 +94,10 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
                 acknowledged.Enqueue((number, Stopwatch.GetTimestamp()));
             }
         });
-        await S3Cluster.WaitUntilAsync(() => Task.FromResult(load.IsCompleted || Due().Length >= 20), Limit, "the load has run");
+        await Wait.UntilAsync(() => load.IsCompleted || Due().Length >= 20, Limit, "the load has run");
         Assert.False(load.IsCompleted, load.Exception?.ToString());
         int[] due = Due();
-        await cluster.KillAsync([.. cluster.Nodes]);
+        await cluster.KillAllAsync();
         await ending.CancelAsync();
         await load.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return due;
@@ -113,12 +108,10 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
     [GeneratedRegex(@"entry (\d+)")]
     private static partial Regex Entry();
 
-    private async Task LoseAndRestoreAsync(ClusterShape shape, bool changes)
-    {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
-        var admin = new Administrator(cluster);
-        await cluster.RunAsync(async () =>
+    private Task LoseAndRestoreAsync(ClusterShape shape, bool changes)
+        => ServerHosts.RunAsync(shape, output, async cluster =>
         {
+            Administrator admin = cluster.Admin;
             AmazonS3Client s3 = cluster.Client();
             await s3.PutBucketAsync(ObjectSet.Bucket);
             await _objects.PutAllAsync([s3]);
@@ -132,8 +125,7 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
             {
                 await admin.AdminAsync("code", "set", "--data", "2", "--parity", "1");
                 await admin.ChangeMasterKeyAsync();
-                await S3Cluster.WaitUntilAsync(
-                    async () => (await cluster.TryStatusAsync())?.Redundancy is { Irregular: 0 }, Limit, "all is re-encoded");
+                await cluster.StatusAsync(1, status => status.Redundancy is { Irregular: 0 });
                 await cluster.WaitExactAsync(Limit);
             }
 
@@ -159,10 +151,9 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
 
             await WaitForCopiesAsync(cluster);
         });
-    }
 
     // The steps that the command prints.
-    private async Task RestoreNewestAsync(S3Cluster cluster, Administrator admin)
+    private async Task RestoreNewestAsync(ServerHosts cluster, Administrator admin)
     {
         List<(long Entry, int Node)> copies = [];
         foreach (int node in cluster.Nodes)

@@ -23,9 +23,9 @@ internal static class DiskCluster
     }
 
     /// <summary>Starts the node, and writes some objects.</summary>
-    public static async Task<ObjectSet> StartFilledAsync(this S3Cluster cluster, int count = 12)
+    public static async Task<ObjectSet> StartFilledAsync(this ServerHosts cluster, int count = 12)
     {
-        await cluster.StartReadyAsync();
+        await cluster.FormAsync();
         AmazonS3Client s3 = cluster.Client();
         await s3.PutBucketAsync(ObjectSet.Bucket);
         var objects = new ObjectSet(count, 64 << 10);
@@ -33,27 +33,12 @@ internal static class DiskCluster
         return objects;
     }
 
-    public static Task StartReadyAsync(this S3Cluster cluster, params string[] flags)
-    {
-        foreach (int node in cluster.Nodes)
-            cluster.StartNode(node, flags);
-        return cluster.WaitReadyAsync();
-    }
-
-    public static async Task<StorageStatus> DiskAsync(this S3Cluster cluster, int storageId)
+    public static async Task<StorageStatus> DiskAsync(this ServerHosts cluster, int storageId)
         => (await cluster.StatusAsync()).Storages.Single(disk => disk.Id == storageId);
 
-    public static async Task<bool> WarnsAsync(this S3Cluster cluster, string words)
-        => (await cluster.StatusAsync()).Warnings.Any(line => line.Contains(words, StringComparison.Ordinal));
+    public static async Task<bool> WarnsAsync(this ServerHosts cluster, string words)
+        => (await cluster.StatusAsync()).Warns(words);
 
-    public static Task WaitForStateAsync(this S3Cluster cluster, int storageId, string state) => S3Cluster.WaitUntilAsync(
-        async () => (await cluster.DiskAsync(storageId)).State == state, Limit, $"storage {storageId} is {state}");
-
-    /// <summary>Waits until a node ends by itself with an error, and returns its last lines.</summary>
-    public static async Task<string> FailureAsync(this S3Cluster cluster, int node = 1)
-    {
-        await cluster.Process(node).WaitForExitAsync();
-        Assert.NotEqual(0, cluster.Process(node).ExitCode);
-        return cluster.Process(node).Tail;
-    }
+    public static Task WaitForStateAsync(this ServerHosts cluster, int storageId, string state)
+        => cluster.StatusAsync(1, status => status.Storages.Single(disk => disk.Id == storageId).State == state, Limit);
 }

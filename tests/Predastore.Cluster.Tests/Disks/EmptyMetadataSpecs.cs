@@ -14,7 +14,7 @@ public sealed class EmptyMetadataSpecs(ITestOutputHelper output)
     [InlineData(2)]
     public async Task Empty_metadata_beside_a_used_disk_should_found_no_cluster(int nodes)
     {
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(new ClusterShape(nodes, 1, nodes - 1), output);
+        using ServerHosts cluster = await ServerHosts.CreateAsync(new ClusterShape(nodes, 1, nodes - 1) { HasFile = true }, output);
         await cluster.RunAsync(async () =>
         {
             var used = new DiskIdentity(

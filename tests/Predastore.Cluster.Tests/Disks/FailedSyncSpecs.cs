@@ -19,18 +19,18 @@ public sealed class FailedSyncSpecs(ITestOutputHelper output)
     [SkippableFact]
     public async Task Write_whose_sync_fails_should_be_refused_and_cost_no_other_object()
     {
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(1), output);
+        using ServerHosts cluster = await ServerHosts.CreateAsync(DiskCluster.Shape(1), output);
         cluster.Logs.ExpectDiskErrors();
         await cluster.RunAsync(async () =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();
-            AmazonS3Client once = cluster.Client(1, config => config.MaxErrorRetry = 0);
+            AmazonS3Client once = cluster.OnceClient();
 
             // The gate tries a failed shard again, in a new segment. So the syncs of the next segments fail too.
             string folder = Path.Combine(cluster.Files.StorageFolder(1), SegmentStore.SegmentsFolder);
             IEnumerable<string> segments = Enumerable.Range(0, SegmentsMax).Select(n => Path.Combine(folder, $"{n:x8}.segment"));
             using FailingCalls failing = await FailingCalls.AttachAsync(
-                cluster.Process(1).Pid, "fdatasync", cluster.Files["logs/strace.log"], segments);
+                cluster[1].Pid, "fdatasync", cluster.Files["strace.log"], segments);
             AmazonS3Exception refused = await Assert.ThrowsAsync<AmazonS3Exception>(() => PutAsync(once, "refused"));
             Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.StatusCode);
             await failing.DetachAsync();
@@ -40,7 +40,7 @@ public sealed class FailedSyncSpecs(ITestOutputHelper output)
             Assert.Distinct(failing.Files());
 
             await cluster.KillAsync(1);
-            await cluster.StartReadyAsync();
+            await cluster.StartAllAsync();
             await objects.ReadAllAsync([cluster.Client()]);
             Assert.Equal(objects.Count, (await cluster.Client().ListObjectsAsync(ObjectSet.Bucket)).S3Objects.Count);
             await objects.PutAsync(cluster.Client(), objects.Count);

@@ -6,12 +6,12 @@ namespace Predastore.Cluster.Tests.Disks;
 /// <summary>
 /// What <c>s3d status</c> says about the things that a disaster needs: the metadata, and the copies of the master key.
 /// </summary>
-public sealed class KeyCopySpecs(ITestOutputHelper output) : ClusterSpecs(output, DiskCluster.Shape(3))
+public sealed class KeyCopySpecs(ITestOutputHelper output) : ClusterSpecs(output, DiskCluster.Shape(3) with { HasFile = true })
 {
     [Fact]
     public Task Status_should_name_outdated_keys_and_the_copies_of_the_metadata() => Cluster.RunAsync(async () =>
     {
-        var admin = new Administrator(Cluster);
+        Administrator admin = Cluster.Admin;
         string config = Cluster.Files["kept/cluster.toml"];
         string[] copies = [Cluster.Files["kept/master.key"], Cluster.Files["kept/hosts/a/master.key"]];
         Directory.CreateDirectory(Cluster.Files["kept/hosts/a"]);

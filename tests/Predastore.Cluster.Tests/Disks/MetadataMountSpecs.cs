@@ -15,7 +15,7 @@ public sealed class MetadataMountSpecs(ITestOutputHelper output)
     {
         ChaosOptions.RequireLong();
         Skip.If(SmallDisk.WhyNot() is not null, "it needs the right to mount");
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(ClusterShape.Three, output);
+        using ServerHosts cluster = await ServerHosts.CreateAsync(ClusterShape.ThreeOfFile, output);
         cluster.Logs.ExpectDiskErrors();
         string db = cluster.Files.DbFolder(3);
         await cluster.RunAsync(async () =>
@@ -23,27 +23,24 @@ public sealed class MetadataMountSpecs(ITestOutputHelper output)
             using (SmallDisk.Mount(db, DriveBytes))
             {
                 Array.ForEach([1, 2, 3], node => cluster.StartNode(node));
-                await UntilAsync("the note", _ => File.Exists(Path.Combine(cluster.Files.StorageFolder(3), "metadata.place")));
+                await UntilAsync(_ => File.Exists(Path.Combine(cluster.Files.StorageFolder(3), "metadata.place")));
             }
 
-            await UntilAsync("the loss of the drive", status => Warns(status, "until this drive or a new one works"));
+            await UntilAsync(status => status.Warns("until this drive or a new one works"));
             await cluster.KillAsync(3);
             cluster.StartNode(3);
             await cluster.WaitReadyAsync();
             await cluster.Client(3).PutBucketAsync("without-a-replica");
-            await UntilAsync("the advice", status => Warns(status, $"mount it at {db}"));
+            await UntilAsync(status => status.Warns($"mount it at {db}"));
             Assert.Empty(Directory.GetFileSystemEntries(db));
 
             using (SmallDisk.Mount(db, DriveBytes))
             {
-                await UntilAsync("the new voter", status => status.Raft.VotersReachable == 3);
+                await UntilAsync(status => status.Raft.VotersReachable == 3);
                 await cluster.KillAsync(3);
             }
         });
 
-        Task UntilAsync(string what, Func<ClusterStatus, bool> holds) => S3Cluster.WaitUntilAsync(
-            async () => await cluster.TryStatusAsync(1) is { } status && holds(status), TimeSpan.FromMinutes(2), what);
+        Task UntilAsync(Func<ClusterStatus, bool> holds) => cluster.StatusAsync(1, holds, TimeSpan.FromMinutes(2));
     }
-
-    private static bool Warns(ClusterStatus status, string text) => status.Warnings.Any(warning => warning.Contains(text));
 }

@@ -10,7 +10,7 @@ namespace Predastore.Cluster.Tests.Disks;
 
 public sealed class OneFullDiskSpecs(ITestOutputHelper output)
 {
-    private const int Full = 101;
+    private const int Full = 2;
     private const int RelocateSeconds = 2;
     private const int PutsPerSecond = 20;
 
@@ -18,10 +18,10 @@ public sealed class OneFullDiskSpecs(ITestOutputHelper output)
     public async Task Full_disk_should_keep_its_shards_and_serve_reads_and_deletes()
     {
         DiskCluster.RequireMounts();
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(
+        using ServerHosts cluster = await ServerHosts.CreateAsync(
             DiskCluster.Shape(4) with { Hocon = $"predastore.maintenance.relocate-after = {RelocateSeconds}s" }, output);
         cluster.Logs.ExpectDiskErrors();
-        using SmallDisk disk = SmallDisk.Mount(cluster.Files.StorageFolder(Full), DiskCluster.DiskBytes);
+        using SmallDisk disk = SmallDisk.Mount(cluster.Files.Drive(Full), DiskCluster.DiskBytes);
         await cluster.RunAsync(async () =>
         {
             ObjectSet objects = await cluster.StartFilledAsync(40);
@@ -51,10 +51,10 @@ public sealed class OneFullDiskSpecs(ITestOutputHelper output)
             await objects.ReadAllAsync([s3]);
 
             // No write needs the room, so the rewind history would keep the shards.
-            await cluster.SetRewindAsync(keepSeconds: 0);
+            await cluster.Admin.SetRewindAsync(keepSeconds: 0);
             for (int number = 0; number < objects.Count; number++)
                 await s3.DeleteObjectAsync(ObjectSet.Bucket, ObjectSet.Key(number));
-            await S3Cluster.WaitUntilAsync(
+            await Wait.UntilAsync(
                 async () => (await cluster.DiskAsync(Full)).Shards < held, DiskCluster.Limit, "the full disk deletes shards");
         });
     }

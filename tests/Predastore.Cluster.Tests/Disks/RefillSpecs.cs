@@ -54,7 +54,7 @@ public sealed class RefillSpecs(ITestOutputHelper output)
         await ReadAsync(s3, _sizes.Keys);
 
         others.Delete(recursive: true);
-        await S3Cluster.WaitUntilAsync(async () => await PutAsync(s3, 1 << 20) is null, OneServer.Limit, "an upload");
+        await Wait.UntilAsync(async () => await PutAsync(s3, 1 << 20) is null, OneServer.Limit, "an upload");
     }
 
     private async Task RefillAsync(int size, long diskBytes, int rounds)
@@ -80,7 +80,7 @@ public sealed class RefillSpecs(ITestOutputHelper output)
             }
 
             // Space returns in the background, and in steps.
-            await S3Cluster.WaitUntilAsync(
+            await Wait.UntilAsync(
                 async () =>
                 {
                     await ReadAsync(s3, _sizes.Keys.Take(2));

@@ -29,8 +29,8 @@ public sealed class ServerFromDisksSpecs : IDisposable
         string scrubbed = Copies[0];
         Flip(Path.Combine(scrubbed, "rows-000001"));
         await _server.TypeAsync("admin storage scrub");
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(!Directory.Exists(scrubbed)), OneServer.Limit, "the copy is replaced");
+        await Wait.UntilAsync(
+            () => !Directory.Exists(scrubbed), OneServer.Limit, "the copy is replaced");
         await PutAndStopAsync();
 
         // Both logs are damaged, so only the journal has the objects, also after the first run has set it aside.
@@ -149,8 +149,8 @@ public sealed class ServerFromDisksSpecs : IDisposable
         await _objects.ReadAllAsync([s3]);
         await _server.TypeAsync("admin recovery resume");
         await _server.TypeAsync("admin recovery release-shards --yes");
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(Copies.Length == 2), OneServer.Limit, "the other histories are gone");
+        await Wait.UntilAsync(
+            () => Copies.Length == 2, OneServer.Limit, "the other histories are gone");
     }
 
     [Theory]
@@ -181,8 +181,8 @@ public sealed class ServerFromDisksSpecs : IDisposable
     private async Task StartAsync(int copies = 2)
     {
         await _server.StartAsync(Data);
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(Directory.GetFiles(Data, "manifest", SearchOption.AllDirectories).Length == copies),
+        await Wait.UntilAsync(
+            () => Directory.GetFiles(Data, "manifest", SearchOption.AllDirectories).Length == copies,
             OneServer.Limit, $"the disk has {copies} copies");
     }
 

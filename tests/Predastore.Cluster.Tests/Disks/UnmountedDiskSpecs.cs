@@ -6,8 +6,8 @@ namespace Predastore.Cluster.Tests.Disks;
 
 public sealed class UnmountedDiskSpecs(ITestOutputHelper output)
 {
-    private const int Id = 101;
-    private const string Replaced = "Disk 101 was replaced";
+    private const int Id = 2;
+    private const string Replaced = "Disk 2 was replaced";
 
     [SkippableFact]
     public async Task Mount_point_should_become_a_disk_only_on_request_and_the_old_disk_should_come_back()
@@ -15,9 +15,9 @@ public sealed class UnmountedDiskSpecs(ITestOutputHelper output)
         DiskCluster.RequireMounts();
 
         // Without copies, each object has a shard on each disk.
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(3) with { CopiesUpToKib = 0 }, output);
+        using ServerHosts cluster = await ServerHosts.CreateAsync(DiskCluster.Shape(3) with { S3Settings = "copies_up_to_kib = 0" }, output);
         cluster.Logs.ExpectDiskErrors();
-        string folder = cluster.Files.StorageFolder(Id);
+        string folder = cluster.Files.Drive(Id);
         using SmallDisk disk = SmallDisk.Mount(cluster.Files["disk"], DiskCluster.DiskBytes);
         await cluster.RunAsync(async () =>
         {
@@ -28,7 +28,7 @@ public sealed class UnmountedDiskSpecs(ITestOutputHelper output)
                 await cluster.KillAsync(1);
             }
 
-            await cluster.StartReadyAsync();
+            await cluster.StartAllAsync();
             Assert.Empty(Directory.GetFileSystemEntries(folder));
             Assert.True(await cluster.WarnsAsync($"no longer mounted at {folder}"));
             await objects.ReadAllAsync([cluster.Client()]);
@@ -39,15 +39,15 @@ public sealed class UnmountedDiskSpecs(ITestOutputHelper output)
                 await cluster.KillAsync(1);
             }
 
-            Assert.False(cluster.Files.HasLogged(1, Replaced));
-            await cluster.StartReadyAsync("--new-disk", $"{Id}");
-            Assert.True(cluster.Files.HasLogged(1, Replaced));
+            Assert.False(cluster.HasLogged(1, Replaced));
+            await cluster.StartAllAsync("--new-disk", $"{Id}");
+            Assert.True(cluster.HasLogged(1, Replaced));
             await objects.PutAsync(cluster.Client(), objects.Count);
             await cluster.KillAsync(1);
 
             using (disk.MountAt(folder))
             {
-                await cluster.StartReadyAsync();
+                await cluster.StartAllAsync();
                 await cluster.WaitExactAsync(DiskCluster.Limit);
                 Assert.Equal(objects.Count + 1, (await cluster.DiskAsync(Id)).Shards);
             }

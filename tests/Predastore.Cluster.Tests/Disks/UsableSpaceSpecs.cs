@@ -58,7 +58,7 @@ public sealed class UsableSpaceSpecs(ITestOutputHelper output)
     private static async Task<ClusterStatus> StatusAsync(OneServer server)
     {
         ClusterStatus? status = null;
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 string json = await server.AskAsync("status", "--json");

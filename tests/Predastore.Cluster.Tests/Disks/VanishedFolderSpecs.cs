@@ -16,12 +16,12 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
     [Fact]
     public async Task Vanished_disk_should_fail_take_no_write_and_serve_again_when_it_is_back()
     {
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(1) with { MoreToml = "[metrics]" }, output);
+        using ServerHosts cluster = await ServerHosts.CreateAsync(DiskCluster.Shape(1) with { HasMetrics = true }, output);
         cluster.Logs.ExpectDiskErrors();
         await cluster.RunAsync(async () =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();
-            AmazonS3Client once = cluster.Client(1, config => config.MaxErrorRetry = 0);
+            AmazonS3Client once = cluster.OnceClient();
             string folder = cluster.Files.StorageFolder(1);
             Directory.Move(folder, folder + ".away");
             Directory.CreateDirectory(folder);
@@ -29,14 +29,13 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
             AmazonS3Exception refused = await Assert.ThrowsAsync<AmazonS3Exception>(() => objects.PutAsync(once, objects.Count));
             Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.StatusCode);
             Directory.Delete(folder, recursive: true);
-            await S3Cluster.WaitUntilAsync(() => cluster.WarnsAsync("disappeared"), DiskCluster.Limit, "a warning");
+            await Wait.UntilAsync(() => cluster.WarnsAsync("disappeared"), DiskCluster.Limit, "a warning");
             ClusterStatus status = await cluster.StatusAsync();
             Assert.Equal((ClusterHealth.Down, "fenced"), (status.Health, status.Storages[0].State));
             Assert.Equal(objects.Count, (await cluster.CensusAsync()).Unreachable);
-            using var http = new HttpClient();
             Assert.Matches(
                 @"predastore_disk_state\{[^}]*state=""failed""[^}]*\} 1\b",
-                await http.GetStringAsync(MetricsAddress.Pages(ClusterFile.Load(cluster.Files.ConfigFile), _ => null).Single()));
+                await cluster.MetricsAsync());
 
             Directory.Move(folder + ".away", folder);
             await cluster.WaitForStateAsync(1, "ok");
@@ -48,19 +47,19 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
     [Fact]
     public async Task Node_should_acknowledge_nothing_and_end_when_its_metadata_vanishes()
     {
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(1), output);
+        using ServerHosts cluster = await ServerHosts.CreateAsync(DiskCluster.Shape(1), output);
         cluster.Logs.ExpectDiskErrors();
         await cluster.RunAsync(async () =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();
-            AmazonS3Client once = cluster.Client(1, config => config.MaxErrorRetry = 0);
+            AmazonS3Client once = cluster.OnceClient();
             string folder = cluster.Files.DbFolder(1);
             Directory.Move(folder, folder + ".away");
 
             using var ended = new CancellationTokenSource();
             Task put = once.PutBucketAsync("late", ended.Token);
-            await S3Cluster.WaitUntilAsync(
-                () => Task.FromResult(put.IsCompletedSuccessfully || cluster.Files.HasLogged(1, Vanished)),
+            await Wait.UntilAsync(
+                () => put.IsCompletedSuccessfully || cluster.HasLogged(1, Vanished),
                 DiskCluster.Limit, "an end");
             await ended.CancelAsync();
             Assert.False(put.IsCompletedSuccessfully, "a change was acknowledged into a folder that is gone");
@@ -69,7 +68,7 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
             await cluster.KillAsync(1);
             Assert.False(Directory.Exists(folder));
             Directory.Move(folder + ".away", folder);
-            await cluster.StartReadyAsync();
+            await cluster.StartAllAsync();
             await objects.ReadAllAsync([cluster.Client()]);
         });
     }

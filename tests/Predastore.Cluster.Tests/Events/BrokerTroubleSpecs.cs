@@ -40,14 +40,14 @@ public sealed class BrokerTroubleSpecs : IAsyncLifetime
         Assert.Equal(1, Connections());
 
         await broker.LimitMemoryAsync("0.9");
-        await S3Cluster.WaitUntilAsync(async () => await SendAsync(broker.Target, "a") is null, Limit, "the end of the alarm");
+        await Wait.UntilAsync(async () => await SendAsync(broker.Target, "a") is null, Limit, "the end of the alarm");
         Assert.Null(await SendAsync(broker.Target, "b"));
         Assert.Equal(["a", "b"], (await broker.ReadAsync()).Select(arrival => arrival.Key));
 
         await broker.LimitMemoryAsync("0");
         Assert.Contains("low on memory", await SendAsync(broker.Target, "c"));
         await _link.DisconnectAsync();
-        await S3Cluster.WaitUntilAsync(() => Task.FromResult(Connections() == 0), TimeSpan.FromSeconds(10), "a closed socket");
+        await Wait.UntilAsync(() => Connections() == 0, TimeSpan.FromSeconds(10), "a closed socket");
 
         int Connections() => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections().Count(
             one => one.State == TcpState.Established && $"{one.RemoteEndPoint}" == new Uri(broker.Target.Address!).Authority);

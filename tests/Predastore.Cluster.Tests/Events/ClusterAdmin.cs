@@ -12,20 +12,12 @@ using Predastore.Http.Admin.Quotas;
 namespace Predastore.Cluster.Tests.Events;
 
 /// <summary>What tests of events and quotas ask of a cluster. The first node that answers carries it out.</summary>
-internal sealed class ClusterAdmin(S3Cluster cluster)
+internal sealed class ClusterAdmin(ServerHosts cluster)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
-    /// <summary>Runs <c>s3d admin</c>, which must succeed, and returns what it printed.</summary>
-    public async Task<string> CommandAsync(params string[] words)
-    {
-        CommandResult result = await TryAsync(words);
-        Assert.True(result.ExitCode == 0, result.Error);
-        return result.Output;
-    }
-
     /// <summary>Asks until it is done, because a node that is slow to answer is in the way.</summary>
-    public Task FinishUpgradeAsync() => S3Cluster.WaitUntilAsync(async () => (await TryAsync(["upgrade", "finish"])).ExitCode == 0, Limit, "the end of the upgrade");
+    public Task FinishUpgradeAsync() => Wait.UntilAsync(async () => (await cluster.TryAsync(cluster.Gateway, "admin", "upgrade", "finish")).ExitCode == 0, Limit, "the end of the upgrade");
 
     public Task SetAsync(TargetChange change) => RunAsync(EventActions.Set, change);
 
@@ -42,7 +34,7 @@ internal sealed class ClusterAdmin(S3Cluster cluster)
     public async Task<TargetStatus> WaitForAsync(string? target, Func<TargetStatus, bool> wanted)
     {
         TargetStatus? status = null;
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => wanted(status = (await RunAsync(EventActions.List, new NoArguments())).Targets.Single(one => one.Target.Name == target)),
             Limit, $"the outbox of {target}");
         return status!;
@@ -52,7 +44,7 @@ internal sealed class ClusterAdmin(S3Cluster cluster)
     public async Task<UsageList> UsageAsync()
     {
         UsageList? usage = null;
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 try
@@ -96,11 +88,7 @@ internal sealed class ClusterAdmin(S3Cluster cluster)
         return usage;
     }
 
-    private Task<CommandResult> TryAsync(string[] words) => S3dProcess.RunAsync(["admin", .. words, "--config", cluster.Files.ConfigFile, "--tls-ca", cluster.Files.CaFile]);
-
     // Tests kill nodes, and their changes can be repeated.
     private Task<TAnswer> RunAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> action, TRequest request)
-        => new AdminClient(TimeProvider.System).RunAsync(
-            StatusTarget.Resolve(ClusterFile.Load(cluster.Files.ConfigFile), null, cluster.Files.CaFile, _ => null),
-            action with { Effect = AdminEffect.Converges }, request, AdminClient.ActionTimeout, default);
+        => cluster.Admin.CallAsync(action with { Effect = AdminEffect.Converges }, request);
 }

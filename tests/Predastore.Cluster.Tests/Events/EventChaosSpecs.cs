@@ -28,7 +28,7 @@ public sealed class EventChaosSpecs(ITestOutputHelper output)
         ChaosOptions.RequireLong();
         await using Receiver webhook = await Receiver.StartAsync("webhook"), nats = await Receiver.StartAsync("nats"), kafka = await Receiver.StartAsync("kafka");
         Receiver[] receivers = [webhook, nats, kafka];
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
         var admin = new ClusterAdmin(chaos.Nodes);
         await chaos.Nodes.RunAsync(async () =>
         {
@@ -55,7 +55,7 @@ public sealed class EventChaosSpecs(ITestOutputHelper output)
             }
 
             // A write without an answer could still take effect while it is judged. A restart ends its session.
-            await chaos.Nodes.KillAsync([.. chaos.Nodes.Nodes]);
+            await chaos.Nodes.KillAllAsync();
             await chaos.StartAllAsync();
             chaos.Say($"usage equals the listings: {(await admin.CheckUsageAsync()).Buckets.Single(bucket => bucket.Name == Bucket).Used}");
             List<S3ObjectVersion> listed = await admin.VersionsAsync(Bucket);
@@ -74,7 +74,7 @@ public sealed class EventChaosSpecs(ITestOutputHelper output)
         const int Size = 1 << 20;
         AmazonS3Client[] gates = [.. chaos.Nodes.Nodes.Select(node => chaos.Nodes.Client(node))];
         await gates[0].PutBucketAsync(Raced);
-        await admin.CommandAsync("quota", "set", "--bucket", Raced, "--bytes", "100MiB");
+        await chaos.Nodes.AdminAsync(1, "quota", "set", "--bucket", Raced, "--bytes", "100MiB");
         await Task.WhenAll(Enumerable.Range(0, QuotaLoad.Clients).Select(async client => Assert.Equal("QuotaExceeded", (await Assert.ThrowsAsync<AmazonS3Exception>(async () =>
         {
             for (int i = 0; i <= QuotaBytes / Size; i++)
@@ -111,7 +111,7 @@ public sealed class EventChaosSpecs(ITestOutputHelper output)
         for (int round = 1; round <= _options.Rounds && !trouble.IsCompleted && !late.IsCancellationRequested; round++)
         {
             int wanted = load.Acknowledged.Count + random.Next(10, 60);
-            await S3Cluster.WaitUntilAsync(() => Task.FromResult(load.Acknowledged.Count >= wanted), Limit, "acknowledged writes");
+            await Wait.UntilAsync(() => load.Acknowledged.Count >= wanted, Limit, "acknowledged writes");
             int[] victims = round % 10 == 0 ? [.. chaos.Nodes.Nodes] : [random.Next(1, chaos.Nodes.Shape.Nodes + 1)];
             await chaos.Nodes.KillAsync(victims);
             load.IsLight = true;

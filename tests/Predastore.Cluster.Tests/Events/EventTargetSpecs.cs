@@ -16,7 +16,7 @@ public sealed class EventTargetSpecs(SharedCluster shared)
     public async Task Target_should_get_what_was_written_while_it_failed(string kind)
     {
         await using Receiver receiver = await Receiver.StartAsync(kind);
-        S3Cluster cluster = shared.Cluster;
+        ServerHosts cluster = shared.Cluster;
         var admin = new ClusterAdmin(cluster);
         string bucket = "events-" + kind;
         await cluster.RunAsync(async () =>

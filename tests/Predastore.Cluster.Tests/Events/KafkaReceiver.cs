@@ -83,7 +83,7 @@ internal sealed class KafkaReceiver : Receiver
         return Task.CompletedTask;
     }
 
-    protected override Task CatchUpAsync() => S3Cluster.WaitUntilAsync(() => Task.FromResult(HasReadAll()), Limit, "a consumer that has read all");
+    protected override Task CatchUpAsync() => Wait.UntilAsync(() => HasReadAll(), Limit, "a consumer that has read all");
 
     private bool HasReadAll()
     {

@@ -29,9 +29,9 @@ public sealed class DirectoryChangeSpecs : IDisposable
         await RestartAsync(all, _hosts.PathOf("typo/d4"));
         await _hosts.StatusAsync(1, status
             => status is { Raft.Copies: 2, Ring.Parity: 1, Maintenance.Work: [] }
-            && status.Warnings.Any(warning => warning.Contains("typo/d4 does not exist")));
+            && status.Warns("typo/d4 does not exist"));
         Assert.False(Path.Exists(_hosts.PathOf("typo")));
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (await _hosts.AdminAsync(1, "erasure", "show")).Contains("All objects use this scheme"),
             TimeSpan.FromMinutes(2), "the old objects have parity");
 
@@ -51,7 +51,7 @@ public sealed class DirectoryChangeSpecs : IDisposable
         StartBoth("d1");
         await _hosts.FormedAsync(1, 2);
         await WriteAndCheckAsync("two hosts");
-        await Task.WhenAll(_hosts[1].KillAsync(), _hosts[2].KillAsync());
+        await _hosts.KillAsync(1, 2);
 
         StartBoth("d{1...2}", "--weight", "3");
         await _hosts.ReadyAsync(1, 2);
@@ -94,8 +94,7 @@ public sealed class DirectoryChangeSpecs : IDisposable
     private async Task WriteAndCheckAsync(string step)
     {
         await _hosts.ReadyAsync(1);
-        _load.Use(_hosts.Client(1));
-        await _load.DuringAsync(() => _load.AckedAsync(10));
+        await _load.WriteAsync(10, _hosts.Client(1));
         await _load.CheckAsync(step);
     }
 }

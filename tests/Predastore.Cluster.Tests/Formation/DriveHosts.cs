@@ -62,7 +62,7 @@ internal sealed class DriveHosts : IDisposable
     /// <summary>Applies the changes of its usual command, or of the cluster file.</summary>
     public async Task RestartAsync(int host)
     {
-        Assert.Equal(0, await Hosts[host].TerminateAsync());
+        await Hosts.StopAsync(host);
         if (HasFile)
             WriteFile();
         Start(host);

@@ -1,4 +1,5 @@
 using Predastore.Cluster.Tests.Growing;
+using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Formation;
@@ -69,8 +70,7 @@ public sealed class FormationFaultSpecs(ITestOutputHelper output) : IDisposable
         Array.ForEach(all, one => _hosts.Start(one, line));
         await _hosts.ReadyAsync(all);
         using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
-        load.Use(all.Select(_hosts.Client));
-        await load.DuringAsync(() => load.AckedAsync(20));
+        await load.WriteAsync(20, all.Select(_hosts.Client));
 
         // This cluster has no secret, and the root password has done its only job.
         await _hosts.WipeAsync(1);

@@ -19,6 +19,7 @@ public sealed class ImportedFileSpecs(ITestOutputHelper output) : ClusterSpecs(o
     private static readonly ClusterShape Shape = new(2, 1, 1)
     {
         Replicas = 1,
+        HasFile = true,
         MoreToml = $"[[auth]]\naccess_key_id = \"{SecondKey}\"\nsecret_access_key = \"{SecondSecret}\"\n"
             + "account_id = \"123456789012\"\ndisplay_name = \"test\"\n",
     };
@@ -31,40 +32,37 @@ public sealed class ImportedFileSpecs(ITestOutputHelper output) : ClusterSpecs(o
         await Cluster.Client().PutBucketAsync("kept");
         await Cluster.Client().PutObjectAsync(new() { BucketName = "kept", Key = "key", ContentBody = "content" });
         string original = await File.ReadAllTextAsync(Files.ConfigFile);
-        await File.AppendAllTextAsync(Files.ConfigFile, $"[[storage]]\nid = 102\nnode = 2\nhost = \"{Cluster.Host(2)}\"\n"
-            + $"port = {Cluster.DataPort(2)}\npath = \"storage-102\"\n");
+        await File.AppendAllTextAsync(Files.ConfigFile, ClusterFileText.Disk(102, node: 2, Cluster.Network));
         await StatusAsync(status => Serves(status, disks: 3));
 
         // Only the file of node 2 has its new address, and that file omits the new disk.
-        string before = Cluster.Host(2);
-        await Cluster.Process(2).TerminateAsync();
-        Cluster.Move(2);
-        await File.WriteAllTextAsync(Files.OwnConfigFile(2), original.Replace($"\"{before}\"", $"\"{Cluster.Host(2)}\""));
+        string before = Cluster.Address(2);
+        await Cluster[2].TerminateAsync();
+        Cluster.Addresses[2] = Cluster.Network.HiddenHost(2);
+        await File.WriteAllTextAsync(Files.OwnConfigFile(2), original.Replace($"\"{before}\"", $"\"{Cluster.Address(2)}\""));
         Cluster.StartNode(2);
         await StatusAsync(status => Serves(status, disks: 3)
-            && Warns(status, "omits disk 102") && Warns(status, "that node runs at"));
+            && status.Warns("omits disk 102") && status.Warns("that node runs at"));
 
         await JoinAsync();
     });
 
     private static bool Serves(ClusterStatus status, int disks) => status.Storages.Count(disk => disk.State == "ok") == disks;
 
-    private static bool Warns(ClusterStatus status, string words) => status.Warnings.Any(warning => warning.Contains(words));
-
     private async Task JoinAsync()
     {
         Assert.DoesNotContain(
-            IPEndPoint.Parse($"{Cluster.Host(1)}:6661"), IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners());
-        var admin = new Administrator(Cluster);
+            IPEndPoint.Parse($"{Cluster.Address(1)}:6661"), IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners());
+        Administrator admin = Cluster.Admin;
         string[] ask = ["token", "--config", Files.ConfigFile, "--node", "1", "--base-path", Files.Path, "--encryption-key-file"];
         await admin.RunAsync("keygen", "--out", Files["other.key"]);
         Assert.Contains("not the master key", (await admin.TryAsync([.. ask, Files["other.key"]])).Error);
         string token = (await admin.RunAsync([.. ask, Files.KeyFile])).Trim();
 
         using var hosts = new ServerHosts();
-        hosts.Start(3, [hosts.Data(3), "--join", Cluster.Host(1), "--token", token], variables: []);
-        await hosts.ServesAsync(3);
-        await StatusAsync(status => Serves(status, disks: 4) && !Warns(status, "differ") && !Warns(status, "its own file"));
+        hosts.Start(3, [hosts.Data(3), "--join", Cluster.Address(1), "--token", token], variables: []);
+        await hosts.WaitReadyAsync(3);
+        await StatusAsync(status => Serves(status, disks: 4) && !status.Warns("differ") && !status.Warns("its own file"));
         using AmazonS3Client client = OneServer.ClientOf(hosts.Url(3), SecondKey, SecondSecret);
         using var reader = new StreamReader((await client.GetObjectAsync("kept", "key")).ResponseStream);
         Assert.Equal("content", await reader.ReadToEndAsync());
@@ -76,21 +74,11 @@ public sealed class ImportedFileSpecs(ITestOutputHelper output) : ClusterSpecs(o
         await File.WriteAllTextAsync(Files["shared.toml"], "[s3]\nslow_request_ms = 60000\n");
         await admin.AdminAsync("settings", "set", "--file", Files["shared.toml"], "--encryption-key-file", Files.KeyFile);
         await hosts.PrintsAsync(3, "This node restarts");
-        await StatusAsync(status => Serves(status, disks: 4) && !Warns(status, "restarts") && !Warns(status, "differ"));
-        await hosts.ServesAsync(3);
+        await StatusAsync(status => Serves(status, disks: 4) && !status.Warns("restarts") && !status.Warns("differ"));
+        await hosts.WaitReadyAsync(3);
         AmazonS3Exception refused = await Assert.ThrowsAsync<AmazonS3Exception>(() => client.GetObjectAsync("kept", "key"));
         Assert.Equal("SignatureDoesNotMatch", refused.ErrorCode);
     }
 
-    private async Task StatusAsync(Func<ClusterStatus, bool> condition)
-    {
-        ClusterStatus? status = null;
-        await Poll.UntilAsync(
-            async () => (status = await Cluster.TryStatusAsync()) is not null && condition(status), Limit, Describe,
-            TimeSpan.FromMilliseconds(300));
-        Output.WriteLine(Describe());
-
-        string Describe()
-            => string.Join('\n', status?.Storages.Select(disk => $"{disk.Id}: {disk.State}").Concat(status.Warnings) ?? []);
-    }
+    private Task StatusAsync(Func<ClusterStatus, bool> condition) => Cluster.StatusAsync(1, condition, Limit);
 }

@@ -28,7 +28,7 @@ public sealed class Ipv6Specs
         await hosts.ReadyAsync(3);
         await VotesAsync("[fd77::3]:6660");
 
-        Assert.Equal(0, await hosts[3].TerminateAsync());
+        await hosts.StopAsync(3);
         Start(3, hosts.Data(3), "--peer-port", "7100");
         await hosts.ReadyAsync(3);
         await VotesAsync("[fd77::3]:7100");

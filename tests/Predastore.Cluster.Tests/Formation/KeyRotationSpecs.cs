@@ -106,7 +106,7 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
 
     private async Task RefusedAsync(string reason, params string[] words)
     {
-        CommandResult result = await S3dProcess.RunAsync(["admin", .. words, "--endpoint", _hosts.Url(1)], _hosts.Variables);
+        CommandResult result = await _hosts.TryAsync(1, ["admin", .. words]);
         output.WriteLine(result.Output + result.Error);
         Assert.NotEqual(0, result.ExitCode);
         Assert.Contains(reason, result.Output + result.Error);

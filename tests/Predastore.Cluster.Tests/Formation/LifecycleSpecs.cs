@@ -111,8 +111,7 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
         {
             // With this scheme, one of the three remaining hosts has every object.
             await AdminAsync("erasure", "set", "--data", "1", "--parity", "2", "--allow-reduced-redundancy");
-            CommandResult begun = await S3dProcess.RunAsync(
-                ["admin", "node", "remove", "--node", "1", "--timeout", "1", "--endpoint", Hosts.Url(2)], Hosts.Variables);
+            CommandResult begun = await Hosts.TryAsync(2, "admin", "node", "remove", "--node", "1", "--timeout", "1");
             Assert.True(begun.ExitCode is 0 or 6, begun.Error);
             await Hosts.UntilAsync(() => Hosts[1].HasExited, "the end of the founder");
             await HealthyAsync(2, 3, 4);
@@ -205,7 +204,7 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
     private async Task<ClusterStatus> HealthyAsync(params int[] hosts)
     {
         int voters = Math.Min(3, hosts.Length), disks = hosts.Sum(host => _rack.Disks[host].Length);
-        await Task.WhenAll(hosts.Select(Hosts.ServesAsync));
+        await Hosts.WaitReadyAsync(hosts);
         return await Hosts.StatusAsync(hosts[0], status
             => status is { Health: "ok" or "warning", Maintenance.HealBacklog: 0 }
             && (status.Nodes.Count, status.Raft.Voters, status.Raft.VotersReachable) == (hosts.Length, voters, voters)

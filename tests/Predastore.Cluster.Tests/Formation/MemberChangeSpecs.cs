@@ -18,8 +18,7 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
         Array.ForEach([1, 2, 3], host => _hosts.Start(host, [.. line, .. KeyOf(host)]));
         await _hosts.ReadyAsync(1, 2, 3);
         using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
-        load.Use(_hosts.Client(1));
-        await load.DuringAsync(() => load.AckedAsync(20));
+        await load.WriteAsync(20, _hosts.Client(1));
 
         string outdated = await TokenAsync();
         await RotateMasterKeyAsync(1, 2, 3);
@@ -40,13 +39,12 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
         await _hosts.SettledAsync(4, nodes: 3);
 
         _hosts.Variables["S3D_ROOT_PASSWORD"] = "the-new-password";
-        await Task.WhenAll(_hosts[1].KillAsync(), _hosts[2].KillAsync());
+        await _hosts.KillAsync(1, 2);
         Array.ForEach([1, 2], host => _hosts.Start(host, [.. line, .. KeyOf(host)]));
         await _hosts.SettledAsync(4, nodes: 3);
 
         await _hosts[1].KillAsync();
-        load.Use(_hosts.Client(2), _hosts.Client(4));
-        await load.DuringAsync(() => load.AckedAsync(5));
+        await load.WriteAsync(5, _hosts.Client(2), _hosts.Client(4));
         await load.CheckAsync("with only the two new replicas");
         Assert.Empty(Directory.GetFiles(_hosts.Data(1), "master.key*", SearchOption.AllDirectories));
     }
@@ -58,15 +56,13 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
         Array.ForEach([1, 2, 3], host => _hosts.Start(host, _hosts.Line(1, 2, 3)));
         await _hosts.ReadyAsync(1, 2, 3);
         using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
-        load.Use(_hosts.Client(1));
-        await load.DuringAsync(() => load.AckedAsync(20));
+        await load.WriteAsync(20, _hosts.Client(1));
 
         Array.ForEach([4, 5], host => _hosts.Start(host, _hosts.Line(1, 2, 3, 4, 5)));
         await _hosts.ReadyAsync(4, 5);
         await _hosts.SettledAsync(5, nodes: 5);
         await _hosts[1].KillAsync();
-        load.Use(_hosts.Client(4), _hosts.Client(5));
-        await load.DuringAsync(() => load.AckedAsync(5));
+        await load.WriteAsync(5, _hosts.Client(4), _hosts.Client(5));
         await load.CheckAsync("without the first host");
 
         // Only with the new hosts as voters is there still a quorum.
@@ -83,7 +79,7 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
     private Task RepeatAsync(params string[] words) => Poll.UntilAsync(
         async () =>
         {
-            CommandResult result = await S3dProcess.RunAsync(["admin", .. words, "--endpoint", _hosts.Url(1)], _hosts.Variables);
+            CommandResult result = await _hosts.TryAsync(1, ["admin", .. words]);
             output.WriteLine(result.Output + result.Error);
             return result.ExitCode == 0;
         },

@@ -1,4 +1,5 @@
 using Predastore.Cluster.Tests.Growing;
+using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Formation;
@@ -20,8 +21,7 @@ public sealed class MirroredVoterSpecs(ITestOutputHelper output) : IDisposable
         await _hosts.StatusAsync(3, status => status.Raft.DisksSpared == 2);
         Assert.Equal([1, 2], Mirrored());
         using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
-        load.Use(_hosts.Client(3));
-        await load.DuringAsync(() => load.AckedAsync(20));
+        await load.WriteAsync(20, _hosts.Client(3));
         await _hosts.SettledAsync(3, nodes: 3);
 
         await Task.WhenAll(All.Select(host => _hosts[host].KillAsync()));

@@ -75,14 +75,13 @@ public sealed class NodeRemovalSpecs(ITestOutputHelper output) : IDisposable
         await _hosts.ReadyAsync(4);
         await _hosts.SettledAsync(4, nodes: 4);
         var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
-        load.Use(_hosts.Client(4));
-        await load.DuringAsync(() => load.AckedAsync(20));
+        await load.WriteAsync(20, _hosts.Client(4));
         return load;
     }
 
     private async Task BeginAsync(params string[] words)
     {
-        CommandResult result = await S3dProcess.RunAsync(["admin", .. words, "--endpoint", _hosts.Url(2)], _hosts.Variables);
+        CommandResult result = await _hosts.TryAsync(2, ["admin", .. words]);
         output.WriteLine(result.Output + result.Error);
         Assert.Contains("without another command", (result.Output + result.Error).ReplaceLineEndings(" "));
         Assert.Equal(6, result.ExitCode);

@@ -18,12 +18,8 @@ public sealed class OwnAddressSpecs
         using var hosts = new ServerHosts();
         hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
         string[] words = ["server", .. Enumerable.Range(1, 3).Select(host => $"http://192.0.2.{host}{hosts.Data(host)}")];
-        var logs = new LogCheck();
-
-        using var server = S3dProcess.Start(logs, words, hosts.Data(4), hosts.Variables, prefix: isolated);
-
-        await Poll.UntilAsync(() => server.HasExited || Directory.Exists(hosts.Data(2)), TimeSpan.FromSeconds(90));
-        Assert.False(server.HasExited, server.Tail);
-        logs.AssertClean();
+        hosts.StartLine(2, words, null, isolated);
+        await hosts.UntilAsync(() => hosts[2].HasExited || Directory.Exists(hosts.Data(2)), "its directory");
+        Assert.False(hosts[2].HasExited, hosts.Tails);
     }
 }

@@ -22,7 +22,7 @@ public sealed class RecoverSpecs : IDisposable
         await FormAsync(1, 2, 3);
         foreach (int host in (int[])[1, 2])
         {
-            await _hosts.SnapshotAsync(host, _hosts.PathOf($"snapshot{host}"));
+            await _hosts[host].SnapshotAsync(_hosts.Data(host), _hosts.PathOf($"snapshot{host}"));
 
             // A slow snapshot of the leader causes an election.
             await _hosts.SettledAsync(3, nodes: 3);
@@ -121,8 +121,7 @@ public sealed class RecoverSpecs : IDisposable
 
     private async Task WriteAndCheckAsync(int host)
     {
-        _load.Use(_hosts.Client(host));
-        await _load.DuringAsync(() => _load.AckedAsync(10));
+        await _load.WriteAsync(10, _hosts.Client(host));
         await _load.CheckAsync($"at host {host}");
     }
 }

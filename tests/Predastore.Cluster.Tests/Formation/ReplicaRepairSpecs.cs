@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Predastore.Cluster.Tests.Growing;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Testing.Disk;
 using Xunit.Abstractions;
 
@@ -20,11 +21,11 @@ public sealed class ReplicaRepairSpecs : IDisposable
         await _hosts.WipeAsync(1);
         TemporaryFolder.Copy(_hosts.PathOf("snapshot"), _hosts.Data(1));
         Start(1);
-        await _hosts.ServesAsync(1);
+        await _hosts.WaitReadyAsync(1);
         await WriteAndCheckAsync(1, "as soon as the rolled-back founder is ready");
         await ReplacedAsync(1, "/set-aside-");
 
-        await Task.WhenAll(_hosts[2].KillAsync(), _hosts[3].KillAsync());
+        await _hosts.KillAsync(2, 3);
         await File.WriteAllTextAsync(_hosts.Own(3, "node-3/db/identity"), "damaged");
         Start(3);
         await _hosts.UntilAsync(() => _hosts.LogOf(3).Contains("stop all nodes and run 's3d recover"), "the advice");
@@ -54,7 +55,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
         _hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
         Start(1);
         await _hosts.ReadyAsync(1);
-        await _hosts.SnapshotAsync(1, _hosts.PathOf("snapshot"));
+        await _hosts[1].SnapshotAsync(_hosts.Data(1), _hosts.PathOf("snapshot"));
         Start(2);
         await _hosts.UntilAsync(() => File.Exists(_hosts.Own(2, "member")), "host 2 becomes node 2");
         Start(3);
@@ -64,8 +65,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
 
     private async Task WriteAndCheckAsync(int host, string when)
     {
-        _load.Use(_hosts.Client(host));
-        await _load.DuringAsync(() => _load.AckedAsync(10));
+        await _load.WriteAsync(10, _hosts.Client(host));
         await _load.CheckAsync(when);
     }
 

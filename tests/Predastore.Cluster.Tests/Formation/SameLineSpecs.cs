@@ -12,25 +12,6 @@ public sealed class SameLineSpecs(ITestOutputHelper output)
     private static readonly string Prefix = BridgedHosts.Prefix;
 
     [SkippableFact]
-    public async Task Leader_that_is_cut_off_should_acknowledge_nothing_and_return()
-    {
-        await using BridgedHosts bridge = await BridgedHosts.MakeAsync();
-        ServerHosts hosts = bridge.Hosts;
-        foreach (int host in (int[])[1, 2, 3])
-            await bridge.StartAsync(host, [$"http://{Prefix}{{1...3}}{bridge.Mount}/data"]);
-        await hosts.ReadyAsync(1, 2, 3);
-        int leader = (int)(await hosts.SettledAsync(1, nodes: 3)).Raft.Leader!;
-        using var load = new LedgerLoad(hosts.PathOf("ledger"), output);
-        load.Use(hosts.Client(1), hosts.Client(2), hosts.Client(3));
-
-        await load.DuringAsync(() => PartitionSpecs.CutOffAsync(
-            leader, hosts.Client, isCut => isCut ? bridge.DropAsync(LinkFault.Host.At(leader)) : bridge.RepairAsync()));
-
-        await hosts.SettledAsync(leader, nodes: 3);
-        await load.CheckAsync("after the partition");
-    }
-
-    [SkippableFact]
     public async Task Hosts_should_form_grow_rejoin_and_move_without_losing_a_write()
     {
         await using BridgedHosts bridge = await BridgedHosts.MakeAsync();
@@ -76,8 +57,7 @@ public sealed class SameLineSpecs(ITestOutputHelper output)
 
         // Without the only untouched voter, the quorum and the data must come from the other three.
         await hosts[3].KillAsync();
-        load.Use(hosts.Client(1), hosts.Client(2), hosts.Client(4));
-        await load.DuringAsync(() => load.AckedAsync(10));
+        await load.WriteAsync(10, hosts.Client(1), hosts.Client(2), hosts.Client(4));
         await load.CheckAsync("after a join, a wipe and a new address");
     }
 }

@@ -21,8 +21,7 @@ public sealed class ServerGrowthSpecs : IDisposable
         File.WriteAllText(settings, "[backup]\nrepository = \"backups\"\nevery = \"6h\"\n");
         _hosts.Start(1, [_hosts.Data(1), "--config", settings]);
         await _hosts.ReadyAsync(1);
-        _load.Use(_hosts.Client(1));
-        await _load.DuringAsync(() => _load.AckedAsync(20));
+        await _load.WriteAsync(20, _hosts.Client(1));
         await _hosts[1].TerminateAsync();
         _hosts.Start(
             1, [_hosts.Data(1), "--config", settings, "--advertise", _hosts.Address(1)],
@@ -44,7 +43,7 @@ public sealed class ServerGrowthSpecs : IDisposable
         await _hosts.SettledAsync(3, nodes: 3);
         Assert.Contains("7200", await _hosts.AdminAsync(3, "backup", "status", "--json"));
 
-        await _hosts.StatusAsync(3, status => status.Warnings.Any(warning => warning.Contains("confirm-saved")));
+        await _hosts.StatusAsync(3, status => status.Warns("confirm-saved"));
         File.Copy(_hosts.Own(2, "master.key"), _hosts.PathOf("saved.key"));
         await _hosts.AdminAsync(3, "master-key", "confirm-saved", "--file", _hosts.PathOf("saved.key"));
         await _hosts.StatusAsync(3, status => status.Warnings.Count == 0);
@@ -60,8 +59,7 @@ public sealed class ServerGrowthSpecs : IDisposable
             => status.Health == "warning" && status.Warnings.Count(warning => warning.Contains("previous settings")) == 3);
 
         await _hosts[1].KillAsync();
-        _load.Use(_hosts.Client(2), _hosts.Client(3));
-        await _load.DuringAsync(() => _load.AckedAsync(5));
+        await _load.WriteAsync(5, _hosts.Client(2), _hosts.Client(3));
         await _load.CheckAsync("without the first server");
     }
 
@@ -71,8 +69,7 @@ public sealed class ServerGrowthSpecs : IDisposable
         string file = _hosts.PathOf("cluster.toml"), key = _hosts.Own(1, "master.key");
         Array.ForEach([1, 2], host => _hosts.Start(host, _hosts.Line(1, 2)));
         await _hosts.ReadyAsync(1, 2);
-        _load.Use(_hosts.Client(1));
-        await _load.DuringAsync(() => _load.AckedAsync(20));
+        await _load.WriteAsync(20, _hosts.Client(1));
         await _hosts.AdminAsync(1, "backup", "--repository", _hosts.PathOf("backups"));
 
         string[] from = ["--from", _hosts.PathOf("backups"), "--encryption-key-file", key];
@@ -90,7 +87,7 @@ public sealed class ServerGrowthSpecs : IDisposable
         }
 
         await _hosts.ReadyAsync(5, 6);
-        await _hosts.StatusAsync(6, status => !status.Warnings.Any(warning => warning.Contains("joining")));
+        await _hosts.StatusAsync(6, status => !status.Warns("joining"));
         _load.Use(_hosts.Client(5), _hosts.Client(6));
         await _load.CheckAsync("restored");
         Assert.DoesNotContain(_hosts.Address(5), File.ReadAllText(_hosts.Own(2, "cluster.toml")));

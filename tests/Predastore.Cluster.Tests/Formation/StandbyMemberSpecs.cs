@@ -1,4 +1,5 @@
 using Predastore.Cluster.Tests.Growing;
+using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Formation;
@@ -42,9 +43,8 @@ public sealed class StandbyMemberSpecs(ITestOutputHelper output) : IDisposable
         Assert.DoesNotContain("6h", await _hosts.AdminAsync(Primary, "settings", "show"));
         Assert.Contains("6h", await _hosts.AdminAsync(4, "settings", "show"));
 
-        await Task.WhenAll(_hosts[Primary].KillAsync(), _hosts[Standby].KillAsync());
-        load.Use(_hosts.Client(3), _hosts.Client(4));
-        await load.DuringAsync(() => load.AckedAsync(5));
+        await _hosts.KillAsync(Primary, Standby);
+        await load.WriteAsync(5, _hosts.Client(3), _hosts.Client(4));
         await load.CheckAsync("on the hosts that joined the standby");
     }
 

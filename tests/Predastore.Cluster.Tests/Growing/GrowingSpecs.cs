@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Amazon.Runtime;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin;
 using Xunit;
@@ -14,12 +15,13 @@ namespace Predastore.Cluster.Tests.Growing;
 public sealed class GrowingSpecs : IDisposable
 {
     private readonly OneServer _server = new();
-    private readonly Hosts _hosts;
+    private readonly ServerHosts _hosts = new();
+    private readonly SetupFolder _folder;
     private readonly LedgerLoad _load;
 
     public GrowingSpecs(ITestOutputHelper output)
     {
-        (_hosts, _load) = (new Hosts(_server[""]), new LedgerLoad(_server["ledger"], output));
+        (_folder, _load) = (new SetupFolder(_hosts), new LedgerLoad(_server["ledger"], output));
         _server.Variables["S3D_BUCKETS"] = Workload.Bucket;
     }
 
@@ -28,17 +30,15 @@ public sealed class GrowingSpecs : IDisposable
     public async Task Grow_finish_should_let_three_hosts_survive_the_loss_of_the_first()
     {
         await _server.StartAsync(_server["data"]);
-        _load.Use(_server.Client());
-        await _load.DuringAsync(() => _load.AckedAsync(30));
-        await _hosts.MakeAsync(
-            _server.Variables, "grow", "--server", _server["data"], "--as", _hosts[1], "--host", _hosts[2], _hosts[3]);
+        await _load.WriteAsync(30, _server.Client());
+        await GrowAsync(_server["data"], "--host", _hosts.Address(2), _hosts.Address(3));
         await _server.Process.KillAsync();
 
-        _hosts.Start(1, 2, 3);
-        await _hosts.FinishAsync("2+1");
+        Array.ForEach([1, 2, 3], node => _folder.Start(node));
+        await GrowFinishAsync("2+1");
         await SettledAsync(data: 2, parity: 1);
         await _hosts.KillAsync(1);
-        await _hosts.ReadyAsync(2);
+        await _folder.ReadyAsync(2);
         _load.Use(_hosts.Client(2), _hosts.Client(3));
         await _load.CheckAsync("three hosts, the first one killed");
     }
@@ -50,20 +50,19 @@ public sealed class GrowingSpecs : IDisposable
         await _server.StartAsync(_server["data"]);
         string user = await _server.AskAsync("admin", "user", "add", "--name", "ann", "--may-write", Workload.Bucket);
         var ann = new BasicAWSCredentials(Regex.Match(user, @"\b[A-Z0-9]{20}\b").Value, Regex.Match(user, @"[\w+/]{40}").Value);
-        await ServeAndGrowAsync(_server["data"], "--host", _hosts[2], _hosts[3]);
+        await ServeAndGrowAsync(_server["data"], "--host", _hosts.Address(2), _hosts.Address(3));
 
         await FinishAsync([1, 2, 3], data: 2, parity: 1);
         await _hosts.KillAsync(1);
-        _load.Use(_hosts.Client(2), _hosts.Client(3, ann));
+        _load.Use(_hosts.Client(2), _hosts.Client(3, credentials: ann));
         await _load.CheckAsync("three hosts, the first one killed");
         _server.Launch(_server["data"]);
-        await _server.Process.WaitForExitAsync();
-        Assert.Contains("this store is part of a cluster now", _server.Process.Tail);
+        Assert.Contains("this store is part of a cluster now", await _server.Hosts.FailureAsync(1));
 
-        await _hosts.MakeAsync(null, "grow", "--host", _hosts[4], _hosts[5]);
+        await _folder.MakeAsync(null, "grow", "--host", _hosts.Address(4), _hosts.Address(5));
         await FinishAsync([1, 4, 5], data: 3, parity: 2);
         await _hosts.KillAsync(2, 3);
-        _load.Use(_hosts.Client(1), _hosts.Client(4), _hosts.Client(5, ann));
+        _load.Use(_hosts.Client(1), _hosts.Client(4), _hosts.Client(5, credentials: ann));
         await _load.CheckAsync("five hosts, two of the old ones killed");
     }
 
@@ -72,10 +71,10 @@ public sealed class GrowingSpecs : IDisposable
     {
         ChaosOptions.RequireLong();
         await _server.StartAsync(_server["d{1...2}"]);
-        await ServeAndGrowAsync(_server["d{1...2}"], "--host", _hosts[2], "--voter", _hosts[3]);
+        await ServeAndGrowAsync(_server["d{1...2}"], "--host", _hosts.Address(2), "--voter", _hosts.Address(3));
 
         await FinishAsync([1, 2, 3], data: 1, parity: 1);
-        await _hosts.UntilAsync("no copies are left", _ => !Directory.Exists(_server["d2/_predastore/disk/metadata"]));
+        await _hosts.StatusAsync(1, _ => !Directory.Exists(_server["d2/_predastore/disk/metadata"]));
         await _hosts.KillAsync(1);
         _load.Use(_hosts.Client(2), _hosts.Client(3));
         await _load.CheckAsync("two hosts and a voter, the first host killed");
@@ -88,13 +87,16 @@ public sealed class GrowingSpecs : IDisposable
         _server.Dispose();
     }
 
+    private Task GrowAsync(string folders, params string[] flags)
+        => _folder.MakeAsync(_server.Variables, ["grow", "--server", folders, "--as", _hosts.Address(1), .. flags]);
+
     private async Task ServeAndGrowAsync(string folders, params string[] flags)
     {
         _load.Use(_server.Client());
         await _load.DuringAsync(async () =>
         {
             await _load.AckedAsync(200);
-            await _hosts.MakeAsync(_server.Variables, ["grow", "--server", folders, "--as", _hosts[1], .. flags]);
+            await GrowAsync(folders, flags);
         });
         await _load.CheckAsync("one machine");
         await _server.Process.KillAsync();
@@ -102,19 +104,27 @@ public sealed class GrowingSpecs : IDisposable
 
     private async Task FinishAsync(int[] fresh, int data, int parity)
     {
-        _hosts.Start(fresh);
-        await _hosts.ReadyAsync(1);
+        Array.ForEach(fresh, node => _folder.Start(node));
+        await _folder.ReadyAsync(1);
         _load.Use(_hosts.Client(1));
         await _load.DuringAsync(async () =>
         {
-            await _hosts.FinishAsync($"{data}+{parity}");
+            await GrowFinishAsync($"{data}+{parity}");
             await _load.AckedAsync(100);
             await SettledAsync(data, parity);
         });
     }
 
+    // It may take longer than an ordinary command may.
+    private async Task GrowFinishAsync(string shards)
+    {
+        _hosts.StartLine(0, ["grow", "finish", "--config", _folder.Config, "--shards", shards, "--timeout", "120"], null, null, []);
+        await _hosts.UntilAsync(() => _hosts[0].HasExited, "the end of the command");
+        Assert.True(_hosts[0].ExitCode == 0, _hosts.Tails);
+    }
+
     private Task SettledAsync(int data, int parity)
-        => _hosts.UntilAsync("nothing is left to do", status => (status.Ring.Data, status.Ring.Parity) == (data, parity)
+        => _hosts.StatusAsync(_hosts.Gateway, status => (status.Ring.Data, status.Ring.Parity) == (data, parity)
             && status is { Health: ClusterHealth.Ok, Maintenance.Work: [], Redundancy.Levels: [var worst, ..] }
             && worst.Hosts == parity);
 }

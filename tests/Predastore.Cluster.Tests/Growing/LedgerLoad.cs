@@ -52,7 +52,14 @@ internal sealed class LedgerLoad : IDisposable
     public Task AckedAsync(int more)
     {
         long wanted = _workload.Acked + more;
-        return S3Cluster.WaitUntilAsync(() => Task.FromResult(_workload.Acked >= wanted), Limit, $"{more} acknowledged writes");
+        return Wait.UntilAsync(() => _workload.Acked >= wanted, Limit, $"{more} acknowledged writes");
+    }
+
+    /// <summary>Writes through other clients until so many operations are acknowledged.</summary>
+    public Task WriteAsync(int operations, params IEnumerable<AmazonS3Client> clients)
+    {
+        Use(clients);
+        return DuringAsync(() => AckedAsync(operations));
     }
 
     /// <summary>Reads every key, and compares it with the ledger.</summary>

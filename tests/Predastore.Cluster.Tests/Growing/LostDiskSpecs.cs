@@ -62,23 +62,23 @@ public sealed class LostDiskSpecs : IDisposable
     public async Task Host_of_setup_should_lose_nothing_with_its_system_disk_or_any_two_others()
     {
         ChaosOptions.RequireLong();
-        using var hosts = new Hosts(_server[""]);
-        await hosts.MakeAsync(
-            null, ["setup", "--host", hosts[1], "--disk", .. Enumerable.Range(1, 4).Select(n => _server[$"d{n}"])]);
-        hosts.Start(1);
-        await hosts.ReadyAsync(1);
-        using (Amazon.S3.AmazonS3Client s3 = hosts.Client(1))
-            await s3.PutBucketAsync(Workload.Bucket);
+        ServerHosts hosts = _server.Hosts;
+        var folder = new SetupFolder(hosts);
+        await folder.MakeAsync(
+            null, ["setup", "--host", hosts.Address(1), "--disk", .. Enumerable.Range(1, 4).Select(n => _server[$"d{n}"])]);
+        folder.Start(1);
+        await folder.ReadyAsync(1);
+        await hosts.Client(1).PutBucketAsync(Workload.Bucket);
         _load.Use(hosts.Client(1));
 
         foreach (string[] lost in Pairs.Select(pair => new[] { $"d{pair.Item1}", $"d{pair.Item2}" }).Prepend(["node-1"]))
         {
             await WriteUntilKilledAsync(() => hosts.KillAsync(1));
             Wipe(lost);
-            hosts.Start(1);
-            await hosts.ReadyAsync(1);
+            folder.Start(1);
+            await folder.ReadyAsync(1);
             await _load.CheckAsync($"{string.Join(" and ", lost)} wiped");
-            await hosts.UntilAsync("all is healed", status => status is { Health: ClusterHealth.Ok, Maintenance.Work: [] });
+            await hosts.StatusAsync(1, status => status is { Health: ClusterHealth.Ok, Maintenance.Work: [] });
         }
     }
 
@@ -94,7 +94,7 @@ public sealed class LostDiskSpecs : IDisposable
         _load.Use(_server.Client());
     }
 
-    private Task ServerIsWholeAsync() => S3Cluster.WaitUntilAsync(
+    private Task ServerIsWholeAsync() => Wait.UntilAsync(
         async () => await _server.AskAsync("status") is var status
             && status.Contains("health: ok", StringComparison.Ordinal)
                 && status.Contains("3 of 3 copies", StringComparison.Ordinal),

@@ -33,7 +33,7 @@ public sealed class FileSystemSpecs : IDisposable
         foreach (int key in Enumerable.Range(0, Objects).Where(key => key % 3 != 0))
             await s3.DeleteObjectAsync("files", $"{key}");
 
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => await drives.FreeBytesAsync(1) - before > Objects / 2L * _body.Length, OneServer.Limit, "space is free");
         await _server.Process.TerminateAsync();
     }

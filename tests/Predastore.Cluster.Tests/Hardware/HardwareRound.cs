@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Amazon.S3;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Nodes;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin;
 using Predastore.Testing;
 
@@ -73,7 +74,7 @@ internal sealed class HardwareRound(HardwareCase test, HardwareStore store, Hard
     {
         Assert.False(
             status.Storages.Any(disk => disk.State == DiskStates.Fenced && (test.IsFull || disk.Id != _disk)),
-            $"a working disk is shown as failed: {HardwareStore.Describe(status)}");
+            $"a working disk is shown as failed: {status.Describe()}");
         string state = test.IsFull ? DiskStates.Full : DiskStates.Fenced;
         return status.Storages.All(disk => disk.State == (disk.Id == _disk ? state : DiskStates.Ok))
             && ClusterHealth.IsAtLeast(status.Health, ClusterHealth.Degraded)

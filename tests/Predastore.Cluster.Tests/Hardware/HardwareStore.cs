@@ -2,6 +2,7 @@ using Amazon.S3;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Nodes;
 using Predastore.Cluster.Tests.Formation;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
@@ -41,8 +42,7 @@ internal sealed class HardwareStore : IDisposable
 
     public IReadOnlyList<AmazonS3Client> Clients { get; }
 
-    public string Log => string.Concat(_hosts.Where(host => File.Exists(PathOf($"{host}.log")))
-        .Select(host => $"-- host {host}\n{File.ReadAllText(PathOf($"{host}.log"))}"));
+    public string Log => string.Concat(_hosts.Select(host => $"-- host {host}\n{_servers.LogOf(host)}"));
 
     public static bool IsWhole(ClusterStatus status)
         => status is { Health: ClusterHealth.Ok or ClusterHealth.Warning, Maintenance.Work.Count: 0, Redundancy.Exact: true }
@@ -64,7 +64,7 @@ internal sealed class HardwareStore : IDisposable
         await _servers.ReadyAsync(_hosts);
     }
 
-    public Task KillAsync() => Task.WhenAll(_hosts.Select(host => _servers[host].KillAsync()));
+    public Task KillAsync() => _servers.KillAllAsync();
 
     public bool HasReplica(int disk) => Drives.HasDirectory(disk, $"node-{_layout.HostOf(disk)}/db");
 
@@ -81,8 +81,7 @@ internal sealed class HardwareStore : IDisposable
             Assert.Fail($"host {host} exited with {_servers[host].ExitCode}: {_servers[host].Tail.Split('\n')[^1]}");
     }
 
-    public Task<CensusResult> CensusAsync()
-        => new AdminClient(TimeProvider.System).RunAsync(TargetOf(1), CensusActions.Count, new(), Limit, default);
+    public Task<CensusResult> CensusAsync() => _servers.CensusAsync();
 
     /// <summary>Waits until every host reports such a status.</summary>
     public async Task<ClusterStatus> WaitForAsync(Func<ClusterStatus, bool> wanted, TimeSpan? limit = null)
@@ -95,41 +94,21 @@ internal sealed class HardwareStore : IDisposable
         async Task<bool> HoldsAsync()
         {
             AssertRunning();
-            try
+            foreach (int host in _hosts)
             {
-                foreach (int host in _hosts)
-                {
-                    status = await new StatusClient(TimeProvider.System).GetAsync(TargetOf(host), default);
-                    seen = Describe(status);
-                    if (!wanted(status))
-                        return false;
-                }
+                seen = (status = await _servers.TryStatusAsync(host))?.Describe() ?? $"host {host} does not respond";
+                if (status is null || !wanted(status))
+                    return false;
+            }
 
-                return true;
-            }
-            catch (StartupException e)
-            {
-                seen = e.Message;
-                return false;
-            }
+            return true;
         }
     }
-
-    public static string Describe(ClusterStatus status)
-        => $"host {status.AnsweredBy} reports {status.Health}, "
-        + $"disks {string.Join('/', status.Storages.Select(disk => disk.State))}, "
-        + $"{status.Redundancy?.DisksSpared} may fail, {status.Raft}, {string.Join(' ', status.Maintenance.Work)} "
-        + string.Join(' ', status.Warnings.Where(warning => !warning.Contains("confirm-saved")));
 
     public void Dispose()
     {
         // First the drives: a process that waits for a frozen file system cannot be killed.
         Drives.Dispose();
         _servers.Dispose();
-        foreach (AmazonS3Client client in Clients)
-            client.Dispose();
     }
-
-    private StatusTarget TargetOf(int host)
-        => StatusTarget.Resolve(null, _servers.Url(host), null, _servers.Variables.GetValueOrDefault);
 }

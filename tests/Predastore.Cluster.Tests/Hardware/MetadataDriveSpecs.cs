@@ -1,5 +1,6 @@
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Formation;
+using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Hardware;
 
@@ -23,7 +24,7 @@ public sealed class MetadataDriveSpecs : IDisposable
 
         await _hosts.UntilAsync(() => (_hosts.LogOf(1) + _hosts.LogOf(2)).Contains(Settings), "the first restart");
         Assert.DoesNotContain(Settings, _hosts.LogOf(1));
-        await _hosts.ServesAsync(1);
+        await _hosts.WaitReadyAsync(1);
         await drives.EndAsync(1, DriveFault.Hang);
         await _hosts.PrintsAsync(1, Settings);
     }
@@ -38,7 +39,7 @@ public sealed class MetadataDriveSpecs : IDisposable
 
         await _hosts.PrintsAsync(1, "until this drive or a new one works");
         Assert.DoesNotContain(Restart + "repair", _hosts.LogOf(1));
-        await _hosts.ServesAsync(1);
+        await _hosts.WaitReadyAsync(1);
     }
 
     public void Dispose()

@@ -53,7 +53,7 @@ public sealed class SleepingDriveSpecs
         {
             foreach (int host in All)
             {
-                await hosts.ServesAsync(host);
+                await hosts.WaitReadyAsync(host);
                 await hosts.StatusAsync(host, status => status.Health is "ok" or "warning");
                 await http.GetStringAsync(new Uri($"http://{hosts.Address(host)}:9464/metrics"));
             }

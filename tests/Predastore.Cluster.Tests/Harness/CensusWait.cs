@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Predastore.Actors.Maintenance;
 using Predastore.Host.Config;
+using Predastore.Http.Admin.Census;
 
 namespace Predastore.Cluster.Tests.Harness;
 
@@ -9,10 +10,15 @@ public static class CensusWait
 {
     private static readonly TimeSpan CensusPoll = TimeSpan.FromSeconds(1);
 
+    /// <summary>What <c>s3d admin fsck</c> shows.</summary>
+    /// <exception cref="StartupException">No node responds, or can count now.</exception>
+    public static Task<CensusResult> CensusAsync(this ServerHosts cluster)
+        => cluster.Admin.CallAsync(CensusActions.Count, new(), Administrator.Limit);
+
     /// <summary>Waits until every shard of every row is there and the disks have nothing else.</summary>
     /// <returns>How long that took.</returns>
     public static async Task<TimeSpan> WaitExactAsync(
-        this S3Cluster cluster, TimeSpan limit, Func<CensusResult, bool>? more = null)
+        this ServerHosts cluster, TimeSpan limit, Func<CensusResult, bool>? more = null)
     {
         long started = Stopwatch.GetTimestamp();
         CensusResult? census = null;

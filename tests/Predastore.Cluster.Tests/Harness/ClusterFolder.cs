@@ -1,69 +1,36 @@
-using System.Globalization;
-using System.Text;
+using Predastore.Host.Config;
 using Predastore.Shards.Disk;
+using Predastore.Shards.Transport;
 
 namespace Predastore.Cluster.Tests.Harness;
 
-/// <summary>The files of a test cluster: cluster file, certificates, master key, and below <c>node-N/</c> the data.</summary>
-public sealed class ClusterFolder : IDisposable
+/// <summary>The files and command lines of a <see cref="ClusterShape"/>. The data of a node is below <c>node-N/</c>.</summary>
+public sealed class ClusterFolder(ServerHosts hosts)
 {
-    /// <summary>Access key of every test cluster.</summary>
-    public const string AccessKeyId = "AKIAIOSFODNN7EXAMPLE";
-
-    /// <summary>Secret of <see cref="AccessKeyId"/>.</summary>
-    public const string SecretAccessKey = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
+    /// <summary>The root key of every shape.</summary>
+    public const string AccessKeyId = "AKIAIOSFODNN7EXAMPLE", SecretAccessKey = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
 
     public const string Region = "ap-southeast-2";
 
-    public const int S3Port = 8443;
+    public const int S3Port = 8443, ControlPort = 6660;
 
-    public const int ControlPort = 6660;
-
+    private readonly ClusterShape _shape = hosts.Shape;
     private readonly Dictionary<int, SmallDisk> _disks = [];
-    private readonly string? _program;
 
-    public ClusterFolder(ClusterShape shape, LoopbackNetwork network)
-    {
-        _program = shape.Program;
-        Path = Directory.CreateTempSubdirectory("predastore-cluster-").FullName;
-        ConfigFile = this["cluster.toml"];
-        string toml = Toml(shape, network);
-        File.WriteAllText(ConfigFile, toml);
-        for (int node = 1; shape.Relayed && node <= shape.Nodes; node++)
-            File.WriteAllText(NodeConfigFile(node, shape), toml
-                .Replace("[cluster]", $"[cluster]\nbind = \"{network.HiddenHost(node)}\"", StringComparison.Ordinal)
-                .Replace($"port = {network.DataPort(node)}\n", $"port = {network.HiddenDataPort(node)}\n", StringComparison.Ordinal));
-        Directory.CreateDirectory(this["logs"]);
-        File.WriteAllText(HoconFile, shape.Hocon);
-        for (int node = 1; shape.NodeDiskBytes > 0 && node <= shape.Nodes; node++)
-            _disks[node] = SmallDisk.Mount(NodeFolder(node), shape.NodeDiskBytes);
-    }
+    public string Path { get; } = hosts.PathOf("");
 
-    public string Path { get; }
-
-    public string ConfigFile { get; }
+    /// <summary>The cluster file, or the settings with which a cluster forms.</summary>
+    public string ConfigFile => this["cluster.toml"];
 
     public string CaFile => this["certs/ca.pem"];
 
-    public string HoconFile => this["node.conf"];
+    /// <summary>The master key of node 1.</summary>
+    public string KeyFile => _shape.HasFile || _shape.HasKeyFile ? this["master.key"] : $"{Home(1)}/master.key";
 
-    public string KeyFile => this["master.key"];
+    public string this[string name] => hosts.PathOf(name);
 
-    public string this[string name] => System.IO.Path.Combine(Path, name);
-
-    public string LogFile(int node) => this[$"logs/node-{node}.log"];
-
-    /// <summary>True if a node has written these words, in this life or an earlier one.</summary>
-    public bool HasLogged(int node, string words) => LogOf(node).Contains(words, StringComparison.Ordinal);
-
-    /// <summary>All that a node has written so far.</summary>
-    public string LogOf(int node)
-    {
-        if (!File.Exists(LogFile(node)))
-            return "";
-        using var text = new StreamReader(new FileStream(LogFile(node), FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
-        return text.ReadToEnd();
-    }
+    /// <summary>The file that says whose a data path is.</summary>
+    public static string Identity(string folder) => System.IO.Path.Combine(folder, IdentityFile.Name);
 
     /// <summary>Everything of one node.</summary>
     public string NodeFolder(int node) => this[$"node-{node}"];
@@ -71,119 +38,104 @@ public sealed class ClusterFolder : IDisposable
     /// <summary>The file system of a node's data; only with <see cref="ClusterShape.NodeDiskBytes"/>.</summary>
     public SmallDisk Disk(int node) => _disks[node];
 
-    /// <summary>The metadata replica of a node.</summary>
-    public string DbFolder(int node) => this[$"node-{node}/db"];
+    /// <summary>The metadata replica of a node, unless it has moved.</summary>
+    public string DbFolder(int node) => _shape.HasFile ? $"{NodeFolder(node)}/db" : $"{Home(node)}/node-{node}/db";
 
-    /// <summary>The disk with a storage id, which belongs to node id % 100.</summary>
-    public string StorageFolder(int storageId) => this[$"node-{storageId % 100}/storage-{storageId}"];
+    /// <summary>Where an operator would mount the drive of a disk.</summary>
+    public string Drive(int disk) => NodeFolder(_shape.NodeOf(disk))
+        + (_shape.HasFile ? $"/storage-{disk}" : _shape.DisksPerNode > 1 ? $"/d{disk}" : "");
 
-    /// <summary>The file that says whose a data path is.</summary>
-    public static string Identity(string folder) => System.IO.Path.Combine(folder, IdentityFile.Name);
+    /// <summary>The shards of a disk.</summary>
+    public string StorageFolder(int disk) => _shape.HasFile ? Drive(disk) : $"{Drive(disk)}/_predastore/disk";
 
-    /// <summary>The command line of a node.</summary>
-    public IReadOnlyList<string> NodeArgs(int node, ClusterShape shape) =>
-    [
-        "--config", NodeConfigFile(node, shape), "--node", $"{node}", "--base-path", Path, "--tls-ca", CaFile,
-        "--tls-cert", this[$"certs/node-{node}.pem"], "--tls-key", this[$"certs/node-{node}-key.pem"],
-        "--encryption-key-file", KeyFile, "--log-level", shape.LogLevel,
-    ];
-
-    /// <summary>The command line of a host of a cluster that <c>s3d server</c> forms.</summary>
-    public IReadOnlyList<string> ServerArgs(int node, ClusterShape shape, Func<int, string> hostOf) =>
-    [
-        "server", .. Enumerable.Range(1, shape.Nodes).Select(one => $"https://{hostOf(one)}{NodeFolder(one)}/d{{1...2}}"),
-        "--address", $"{hostOf(node)}:{S3Port}", "--log-level", shape.LogLevel,
-        "--tls-cert", this[$"certs/node-{node}.pem"], "--tls-key", this[$"certs/node-{node}-key.pem"],
-    ];
+    public IEnumerable<string> DrivesOf(int node) => _shape.Disks.Where(disk => _shape.NodeOf(disk) == node).Select(Drive);
 
     /// <summary>A cluster file that only this node reads, from its next start on, if it exists.</summary>
     public string OwnConfigFile(int node) => this[$"cluster-{node}.toml"];
 
-    // Behind relays every node listens elsewhere than where it is dialled, so each has a file of its own.
-    private string NodeConfigFile(int node, ClusterShape shape) => shape.Relayed || File.Exists(OwnConfigFile(node)) ? OwnConfigFile(node) : ConfigFile;
+    /// <summary>The usual command line of a node.</summary>
+    public string[] NodeArgs(int node) =>
+    [
+        .. _shape.HasFile ? FileArgs(node) : ServerArgs(node),
+        "--tls-cert", this[$"certs/node-{node}.pem"], "--tls-key", this[$"certs/node-{node}-key.pem"],
+        .. _shape.HasFile || _shape.HasKeyFile ? ["--encryption-key-file", KeyFile] : (string[])[], "--log-level", _shape.LogLevel,
+    ];
 
-    /// <summary>Makes certificates and key with the program's own commands.</summary>
-    public async Task FillAsync()
+    public Dictionary<string, string> VariablesOf(int node)
     {
-        foreach (string[] args in new[] { ["certs", "--config", ConfigFile, "--out", this["certs"]], new[] { "keygen", "--out", KeyFile } })
+        Dictionary<string, string> all = _shape.HasFile ? [] : new(hosts.Variables);
+        if (_shape.Hocon.Length > 0)
+            all["S3D_HOCON"] = this["node.conf"];
+        if (_shape.HasMetrics)
+            all[MetricsAddress.Variable] = $"{hosts.Address(node)}:{MetricsAddress.DefaultPort}";
+        foreach ((string name, string value) in _shape.Environment.Concat(_shape.NodeEnvironment?.Invoke(this, node) ?? all.Take(0)))
+            all[name] = value;
+        return all;
+    }
+
+    /// <summary>The key that a single server has generated.</summary>
+    internal RootKey ReadRootKey() => RootKey.Find(File.ReadLines($"{Home(1)}/root.key")
+        .Select(line => line.Split('=')).ToDictionary(pair => pair[0], pair => pair[1]).GetValueOrDefault)!;
+
+    internal async Task FillAsync()
+    {
+        Directory.CreateDirectory(this["certs"]);
+        File.WriteAllText(this["node.conf"], _shape.Hocon);
+        foreach (int node in hosts.Nodes.Where(_ => _shape.NodeDiskBytes > 0))
+            _disks[node] = hosts.Keep(SmallDisk.Mount(NodeFolder(node), _shape.NodeDiskBytes));
+        if (_shape.HasFile)
+            await WriteClusterFileAsync();
+        else
+            WriteServerFiles();
+        if (_shape.HasFile || _shape.HasKeyFile)
+            await MakeAsync("keygen", "--out", KeyFile);
+    }
+
+    private string Home(int node) => $"{DrivesOf(node).First()}/_predastore";
+
+    private string[] FileArgs(int node) =>
+    [
+        "--config", File.Exists(OwnConfigFile(node)) ? OwnConfigFile(node) : ConfigFile, "--node", $"{node}",
+        "--base-path", Path, "--tls-ca", CaFile,
+    ];
+
+    private string[] ServerArgs(int node) =>
+    [
+        "server",
+        .. _shape.Disks.Select(disk => (_shape.Nodes > 1 ? $"https://{hosts.Address(_shape.NodeOf(disk))}" : "") + Drive(disk)),
+        "--address", $"{hosts.Address(node)}:{S3Port}", .. File.Exists(ConfigFile) ? ["--config", ConfigFile] : (string[])[],
+    ];
+
+    private void WriteServerFiles()
+    {
+        if (_shape.S3Settings + _shape.MoreToml != "")
+            File.WriteAllText(ConfigFile, $"[s3]\n{_shape.S3Settings}\n{_shape.MoreToml}\n");
+        using var ca = DevelopmentCa.Create("clients of the tests");
+        File.WriteAllText(CaFile, ca.CertificatePem);
+        foreach (int node in hosts.Nodes)
         {
-            CommandResult result = await S3dProcess.RunAsync(args, program: _program);
-            if (result.ExitCode != 0)
-                throw new InvalidOperationException($"s3d {args[0]}: exit code {result.ExitCode}: {result.Error}");
+            IssuedCertificate issued = ca.IssueNode((uint)node, [hosts.Address(node)]);
+            File.WriteAllText(this[$"certs/node-{node}.pem"], issued.CertificatePem);
+            Administrator.Replace(this[$"certs/node-{node}-key.pem"], System.Text.Encoding.ASCII.GetBytes(issued.KeyPem));
         }
     }
 
-    public void Dispose()
+    private Task WriteClusterFileAsync()
     {
-        foreach (SmallDisk disk in _disks.Values)
-            disk.Dispose();
-        try
-        {
-            Directory.Delete(Path, recursive: true);
-        }
-        catch (IOException)
-        {
-            // A node that was killed this moment may still have had a file in the making; once more, then the folder stays.
-            Directory.Delete(Path, recursive: true);
-        }
+        LoopbackNetwork network = hosts.Network;
+        string toml = ClusterFileText.Of(_shape, network);
+        File.WriteAllText(ConfigFile, toml);
+        // Behind relays every node listens elsewhere than where it is dialled, so each has a file of its own.
+        foreach (int node in hosts.Nodes.Where(_ => _shape.Relayed))
+            File.WriteAllText(OwnConfigFile(node), toml
+                .Replace("[cluster]", $"[cluster]\nbind = \"{network.HiddenHost(node)}\"", StringComparison.Ordinal)
+                .Replace($"port = {network.DataPort(node)}\n", $"port = {network.HiddenDataPort(node)}\n", StringComparison.Ordinal));
+        return MakeAsync("certs", "--config", ConfigFile, "--out", this["certs"]);
     }
 
-    private static string Toml(ClusterShape shape, LoopbackNetwork network)
+    private async Task MakeAsync(params string[] words)
     {
-        var text = new StringBuilder();
-        text.Append(CultureInfo.InvariantCulture,
-            $"""
-            version = 1
-            region = "{Region}"
-
-            [rs]
-            data = {shape.Data}
-            parity = {shape.Parity}
-
-            [s3]
-            port = {S3Port}
-            {(shape.CopiesUpToKib is { } copies ? $"copies_up_to_kib = {copies}" : "")}
-
-            [cluster]
-            name = "test"
-            port = {ControlPort}
-
-            [transport]
-            kind = "{shape.Transport}"
-            {(shape.PlainReadsPort is { } reads ? $"plain_reads_port = {reads}" : "")}
-
-            [[auth]]
-            access_key_id = "{AccessKeyId}"
-            secret_access_key = "{SecretAccessKey}"
-            account_id = "123456789012"
-            display_name = "test"
-
-            """);
-        for (int node = 1; node <= shape.Replicas; node++)
-            text.Append(CultureInfo.InvariantCulture,
-                $"""
-
-                [[db]]
-                id = {node}
-                host = "{network.Host(node)}"
-                port = {ControlPort}
-                path = "db"
-                {(node < shape.FirstStorageNode ? $"data_port = {network.DataPort(node)}" : "")}
-
-                """);
-        for (int disk = 0; disk < shape.DisksPerNode; disk++)
-            for (int node = shape.FirstStorageNode; node <= shape.Nodes; node++)
-                text.Append(CultureInfo.InvariantCulture,
-                    $"""
-
-                    [[storage]]
-                    id = {node + (100 * disk)}
-                    node = {node}
-                    host = "{network.Host(node)}"
-                    port = {network.DataPort(node)}
-                    path = "storage-{node + (100 * disk)}"
-
-                    """);
-        return text.Append('\n').Append(shape.MoreToml).Append('\n').ToString();
+        CommandResult result = await S3dProcess.RunAsync(words, program: _shape.Program);
+        Assert.True(result.ExitCode == 0, result.Error);
     }
 }

@@ -14,7 +14,7 @@ namespace Predastore.Cluster.Tests.Harness;
 /// <param name="cluster">The nodes.</param>
 /// <param name="home">Its node.</param>
 /// <param name="returns">True if each new connection is tried at its own node first; false if it stays where it has gone.</param>
-internal sealed class OneShotClient(S3Cluster cluster, int home, bool returns) : IDisposable
+internal sealed class OneShotClient(ServerHosts cluster, int home, bool returns) : IDisposable
 {
     private static readonly TimeSpan RequestMax = TimeSpan.FromSeconds(60);
 
@@ -78,7 +78,7 @@ internal sealed class OneShotClient(S3Cluster cluster, int home, bool returns) :
             try
             {
                 _socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-                await _socket.ConnectAsync(new IPEndPoint(IPAddress.Parse(cluster.Host(_node)), ClusterFolder.S3Port), cancel);
+                await _socket.ConnectAsync(new IPEndPoint(IPAddress.Parse(cluster.Address(_node)), ClusterFolder.S3Port), cancel);
                 break;
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused && tries < cluster.Shape.Nodes)
@@ -88,7 +88,7 @@ internal sealed class OneShotClient(S3Cluster cluster, int home, bool returns) :
             }
         }
 
-        return _tls = await _wire.EncryptAsync(new NetworkStream(_socket, ownsSocket: true), cluster.Host(_node), cancel);
+        return _tls = await _wire.EncryptAsync(new NetworkStream(_socket, ownsSocket: true), cluster.Address(_node), cancel);
     }
 
     private void Disconnect()

@@ -12,8 +12,8 @@ internal static class QuicOnly
         return shape with { Transport = "quic" };
     }
 
-    public static Task WaitConnectedAsync(S3Cluster cluster)
-        => Task.WhenAll(cluster.Nodes.Select(node => S3Cluster.WaitUntilAsync(
+    public static Task WaitConnectedAsync(ServerHosts cluster)
+        => Task.WhenAll(cluster.Nodes.Select(node => Wait.UntilAsync(
             async () => (await cluster.StatusAsync(node)).Transports.Count(row => row.Kind == "quic") == cluster.Shape.Nodes - 1,
             TimeSpan.FromMinutes(1), $"node {node} reaches all others over QUIC")));
 }

@@ -7,13 +7,13 @@ namespace Predastore.Cluster.Tests.Harness;
 public static partial class ReplicaLogs
 {
     /// <summary>The newest term that one of some nodes took part in.</summary>
-    public static ulong Term(ClusterFolder files, IEnumerable<int> nodes) => Highest(files, nodes, InTerm());
+    public static ulong Term(ServerHosts cluster, IEnumerable<int> nodes) => Highest(cluster, nodes, InTerm());
 
     /// <summary>The newest term that one of some nodes led.</summary>
-    public static ulong LedTerm(ClusterFolder files, IEnumerable<int> nodes) => Highest(files, nodes, LeadsTerm());
+    public static ulong LedTerm(ServerHosts cluster, IEnumerable<int> nodes) => Highest(cluster, nodes, LeadsTerm());
 
-    private static ulong Highest(ClusterFolder files, IEnumerable<int> nodes, Regex words) =>
-        nodes.SelectMany(node => words.Matches(files.LogOf(node))).Select(match => ulong.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)).DefaultIfEmpty().Max();
+    private static ulong Highest(ServerHosts cluster, IEnumerable<int> nodes, Regex words) =>
+        nodes.SelectMany(node => words.Matches(cluster.LogOf(node))).Select(match => ulong.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)).DefaultIfEmpty().Max();
 
     [GeneratedRegex(@"Replica \S+ is \w+ in term (\d+)")]
     private static partial Regex InTerm();

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Text;
+using Predastore.Testing;
+using Predastore.Testing.Disk;
 
 namespace Predastore.Cluster.Tests.Harness;
 
@@ -178,6 +180,29 @@ public sealed class S3dProcess : IDisposable
     {
         WasInterrupted = true;
         Signals.Send(Pid, Signals.Stop);
+    }
+
+    /// <summary>Copies a directory of this process at one instant, like the snapshot of a virtual machine.</summary>
+    public async Task SnapshotAsync(string directory, string target)
+    {
+        // The threads stop some time after the signal, and finish their system calls first.
+        Freeze();
+        await Poll.UntilAsync(() => Directory.GetDirectories($"/proc/{Pid}/task").All(HasStopped), ExitTimeout);
+        TemporaryFolder.Copy(directory, target);
+        Thaw();
+
+        static bool HasStopped(string thread)
+        {
+            try
+            {
+                return File.ReadAllText($"{thread}/status").Contains("State:\tT");
+            }
+            catch (IOException)
+            {
+                // The thread has just ended.
+                return true;
+            }
+        }
     }
 
     /// <summary>SIGCONT.</summary>

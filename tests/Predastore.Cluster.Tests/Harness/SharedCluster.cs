@@ -3,16 +3,16 @@ namespace Predastore.Cluster.Tests.Harness;
 /// <summary>One cluster for several tests: each works in buckets of its own, one after the other, and leaves all nodes well.</summary>
 public abstract class ClusterFixture(ClusterShape shape) : IAsyncLifetime
 {
-    private S3Cluster? _cluster;
+    private ServerHosts? _cluster;
 
-    public S3Cluster Cluster => _cluster!;
+    public ServerHosts Cluster => _cluster!;
 
-    public async Task InitializeAsync() => _cluster = await S3Cluster.StartAsync(shape);
+    public async Task InitializeAsync() => _cluster = await ServerHosts.StartAsync(shape);
 
-    public async Task DisposeAsync()
+    public Task DisposeAsync()
     {
-        if (_cluster is not null)
-            await _cluster.DisposeAsync();
+        _cluster?.Dispose();
+        return Task.CompletedTask;
     }
 }
 

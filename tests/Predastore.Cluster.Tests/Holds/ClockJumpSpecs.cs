@@ -17,8 +17,7 @@ public sealed class ClockJumpSpecs
 
     private static async Task JumpAsync(int nodes)
     {
-        await using StoreUnderTest store = await StoreUnderTest.CreateAsync(nodes);
-        await store.StartAsync();
+        using StoreUnderTest store = await StoreUnderTest.StartNewAsync(nodes);
         await store.S3.PutBucketAsync(StoreUnderTest.Bucket);
         await store.PutAsync("first");
         await store.ExpireAsync(3650);

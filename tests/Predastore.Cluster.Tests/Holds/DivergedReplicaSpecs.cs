@@ -21,33 +21,32 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
     [Fact]
     public async Task Diverged_replica_should_be_named_and_pause_deletions_until_it_is_replaced()
     {
-        ClusterShape shape = ClusterShape.Three with { MoreToml = "[metrics]" };
-        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
-        await cluster.RunAsync(async () =>
+        ClusterShape shape = ClusterShape.Three with { HasMetrics = true };
+        await ServerHosts.RunAsync(shape, output, async cluster =>
         {
-            var admin = new Administrator(cluster);
+            Administrator admin = cluster.Admin;
             using var s3 = new LeanClient(cluster);
-            await cluster.SetRewindAsync(0);
+            await cluster.Admin.SetRewindAsync(0);
             await cluster.Client().PutBucketAsync("data");
             Assert.True((await s3.PutAsync("data", "deleted", "text", 300_000)).IsOk);
-            await cluster.Process(3).TerminateAsync();
+            await cluster[3].TerminateAsync();
             Plant(cluster.Files.DbFolder(3));
             cluster.StartNode(3);
             await cluster.WaitReadyAsync();
 
             await admin.AdminAsync("disk", "scrub");
-            await S3Cluster.WaitUntilAsync(
-                () => Task.FromResult(cluster.Nodes.Any(node => cluster.Files.HasLogged(node, "differs from the majority"))),
+            await Wait.UntilAsync(
+                () => cluster.Nodes.Any(node => cluster.HasLogged(node, "differs from the majority")),
                 Limit, "the verdict");
 
             // The node would end the pause within seconds.
             await cluster.KillAsync(3);
-            await UntilAsync(cluster, "the alert", status => status.Raft.DivergedNodes is [3]
+            await UntilAsync(cluster, status => status.Raft.DivergedNodes is [3]
                 && status.Nodes.Any(node => node.Jobs?.Any(job => job is { Name: "rewind expiry", State: "paused" }) == true)
-                && cluster.Files.HasLogged(1, "replica of node 3 differs from the majority"));
+                && cluster.HasLogged(1, "replica of node 3 differs from the majority"));
             Assert.Contains("replaces its replica", await admin.AdminAsync("recovery", "resume"), StringComparison.Ordinal);
             await UntilMetricAsync(cluster, 1, nodes: 2);
-            await cluster.Client(1, config => config.MaxErrorRetry = 0).DeleteObjectAsync("data", "deleted");
+            await cluster.OnceClient().DeleteObjectAsync("data", "deleted");
 
             // A restart also ends the sessions, whose reads could keep the garbage too.
             await cluster.KillAsync(1, 2);
@@ -60,7 +59,7 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
             Assert.Equal(1, (long)held.Maintenance.GarbageBacklog);
 
             cluster.StartNode(3);
-            await UntilAsync(cluster, "the end of the pause",
+            await UntilAsync(cluster,
                 status => status is { FeatureLevel: not null, Raft.DivergedNodes: null, Maintenance.GarbageBacklog: 0 });
             await cluster.WaitReadyAsync();
             await UntilMetricAsync(cluster, 0, nodes: 3);
@@ -71,10 +70,9 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
     public async Task Diverged_leader_should_hand_over_and_be_replaced()
     {
         ChaosOptions.RequireLong();
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
-            await cluster.Process(3).TerminateAsync();
+            await cluster[3].TerminateAsync();
             Plant(cluster.Files.DbFolder(3));
             await cluster.KillAsync(2);
             cluster.StartNode(3);
@@ -94,29 +92,21 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
     }
 
     /// <summary>Starts a scrub, and waits until a new comparison has so many equal hashes.</summary>
-    internal static async Task RequireAgreementAsync(S3Cluster cluster, string count = "3 of 3")
+    internal static async Task RequireAgreementAsync(ServerHosts cluster, string count = "3 of 3")
     {
         ulong before = (await cluster.StatusAsync()).Raft.CommitIndex;
         string agree = $"{count} replicas agree at log index ";
-        await new Administrator(cluster).AdminAsync("disk", "scrub");
-        await UntilAsync(cluster, agree, status => status.Nodes.SelectMany(node => node.Jobs ?? []).Any(job
+        await cluster.Admin.AdminAsync("disk", "scrub");
+        await UntilAsync(cluster, status => status.Nodes.SelectMany(node => node.Jobs ?? []).Any(job
             => job.Progress?.Split(agree) is ["", var text] && ulong.TryParse(text, out ulong index) && index > before));
     }
 
-    private static Task UntilAsync(S3Cluster cluster, string what, Func<ClusterStatus, bool> holds)
-        => S3Cluster.WaitUntilAsync(async () => await cluster.TryStatusAsync() is { } status && holds(status), Limit, what);
+    private static Task UntilAsync(ServerHosts cluster, Func<ClusterStatus, bool> holds) => cluster.StatusAsync(1, holds, Limit);
 
-    private static async Task UntilMetricAsync(S3Cluster cluster, int value, int nodes)
-    {
-        using var http = new HttpClient();
-        foreach (Uri page in MetricsAddress.Pages(ClusterFile.Load(cluster.Files.ConfigFile), _ => null).Take(nodes))
-        {
-            await S3Cluster.WaitUntilAsync(
-                async () => Regex.IsMatch(
-                    await http.GetStringAsync(page), $@"\npredastore_metadata_diverged_replicas(\{{.*\}})? {value}\b"),
-                Limit, $"{page} shows {value} diverged replicas");
-        }
-    }
+    private static Task UntilMetricAsync(ServerHosts cluster, int value, int nodes) => Wait.UntilAsync(
+        async () => (await Task.WhenAll(cluster.Nodes.Take(nodes).Select(cluster.MetricsAsync)))
+            .All(page => Regex.IsMatch(page, $@"\npredastore_metadata_diverged_replicas(\{{.*\}})? {value}\b")),
+        Limit, $"{nodes} nodes show {value} diverged replicas");
 
     // No command writes this row, so the replay of the log cannot undo it.
     private static void Plant(string replica)

@@ -30,8 +30,7 @@ public sealed class QuietRestoreSpecs
 
     private static async Task RollBackAsync(int nodes)
     {
-        await using StoreUnderTest store = await StoreUnderTest.CreateAsync(nodes);
-        await store.StartAsync();
+        using StoreUnderTest store = await StoreUnderTest.StartNewAsync(nodes);
         await store.S3.PutBucketAsync(StoreUnderTest.Bucket);
         await store.StopAsync();
         store.SaveMetadata("monday");
@@ -66,8 +65,7 @@ public sealed class QuietRestoreSpecs
 
     private static async Task RestoreTwiceAsync(int nodes)
     {
-        await using StoreUnderTest store = await StoreUnderTest.CreateAsync(nodes);
-        await store.StartAsync();
+        using StoreUnderTest store = await StoreUnderTest.StartNewAsync(nodes);
         await store.S3.PutBucketAsync(StoreUnderTest.Bucket);
         await store.AdminAsync("rewind set --default --keep 0 --yes");
         await store.PutAsync("monday");

@@ -26,8 +26,7 @@ public sealed class RestoredMigrationSpecs
         using AmazonS3Client source = minio.Client();
         await source.PutBucketAsync(Bucket);
         await source.PutObjectAsync(new() { BucketName = Bucket, Key = "key", ContentBody = StoreUnderTest.BodyOf("key") });
-        await using StoreUnderTest store = await StoreUnderTest.CreateAsync(nodes);
-        await store.StartAsync();
+        using StoreUnderTest store = await StoreUnderTest.StartNewAsync(nodes);
         Administrator.Replace(store["secret"], System.Text.Encoding.UTF8.GetBytes(minio.Secret));
         await store.AdminAsync(
             $"remote set --name old --address {minio.Url} --plain-http --key-id {minio.KeyId} --secret-file {store["secret"]}");

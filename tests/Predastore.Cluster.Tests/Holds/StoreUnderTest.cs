@@ -13,87 +13,66 @@ using Predastore.Testing.Disk;
 
 namespace Predastore.Cluster.Tests.Holds;
 
-/// <summary>A single server or three nodes behind one interface, with short timers and a clock that can be set.</summary>
-internal sealed class StoreUnderTest : TimeProvider, IAsyncDisposable
+/// <summary>A single server or three hosts, with short timers and a clock that can be set.</summary>
+internal sealed class StoreUnderTest(ServerHosts hosts, Dictionary<string, string> variables) : TimeProvider, IDisposable
 {
     public const string Bucket = "data";
-    private const string ShortDays = "[s3]\nlifecycle_day_seconds = 1\n";
 
-    // With a cluster it only lends its directory and its variables.
-    private readonly OneServer _server = new();
-    private S3Cluster? _cluster;
     private TimeSpan _ahead;
 
-    public AmazonS3Client S3 { get; private set; } = null!;
+    public AmazonS3Client S3 { get; } = hosts.Shape.Nodes > 1 ? hosts.Client() : hosts.OnceClient();
 
-    public S3dProcess[] Processes => _cluster is null ? [_server.Process] : [.. _cluster.Nodes.Select(_cluster.Process)];
+    public IEnumerable<S3dProcess> Processes => hosts.Nodes.Select(node => hosts[node]);
 
-    private string[] Metadata
-        => _cluster is null ? [this["d/_predastore/node-1/db"]] : [.. _cluster.Nodes.Select(_cluster.Files.DbFolder)];
+    public string this[string name] => hosts.PathOf(name);
 
-    private string[] ServerWords => [this["d"], "--config", this["s3.toml"], "--encryption-key-file", this["key"]];
-
-    public string this[string name] => _server[name];
-
-    public static async Task<StoreUnderTest> CreateAsync(int nodes)
+    public static async Task<StoreUnderTest> StartNewAsync(int nodes)
     {
-        var store = new StoreUnderTest();
-        await File.WriteAllTextAsync(store["s3.toml"], ShortDays);
-        await File.WriteAllTextAsync(store["node.conf"], "predastore.maintenance.orphan-interval-moved = 1s");
-        store._server.Variables["S3D_HOCON"] = store["node.conf"];
-        if (nodes > 1)
+        Dictionary<string, string> variables = [];
+        ServerHosts hosts = await ServerHosts.StartAsync((nodes > 1 ? ClusterShape.Three : ClusterShape.One) with
         {
-            store._cluster = await S3Cluster.CreateAsync(ClusterShape.Three with { Environment = store._server.Variables });
-            string file = store._cluster.Files.ConfigFile;
-            await File.WriteAllTextAsync(file, File.ReadAllText(file).Replace("[s3]\n", ShortDays, StringComparison.Ordinal));
-        }
-
-        return store;
+            S3Settings = "lifecycle_day_seconds = 1",
+            Hocon = "predastore.maintenance.orphan-interval-moved = 1s",
+            HasKeyFile = true,
+            Environment = variables,
+        });
+        return (StoreUnderTest)(hosts.Admin.Time = new StoreUnderTest(hosts, variables));
     }
 
     public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + _ahead;
 
-    public void Launch(params string[] flags)
-    {
-        if (_cluster is null)
-            _server.Launch([.. ServerWords, .. flags]);
-        foreach (int node in _cluster?.Nodes ?? [])
-            _cluster!.StartNode(node, flags);
-    }
+    public void Launch() => hosts.Nodes.ToList().ForEach(node => hosts.StartNode(node));
 
     public async Task StartAsync(params string[] flags)
     {
-        if (_cluster is not null)
-            Launch(flags);
-        await (_cluster?.WaitReadyAsync() ?? _server.StartAsync([.. ServerWords, .. flags]));
-        S3 = _cluster?.Client() ?? _server.Client();
+        await hosts.StartAllAsync(flags);
         await WaitAsync(async () => (await TryAsync("admin", "upgrade", "finish")).ExitCode == 0, "the highest feature level");
     }
 
-    public Task StopAsync() => Task.WhenAll(Processes.Where(one => !one.HasExited).Select(one => one.KillAsync()));
+    public Task StopAsync() => hosts.KillAllAsync();
 
     /// <summary>Restarts all nodes with a clock that is so many days ahead. Commands and raw requests use it too.</summary>
     public async Task RestartAtAsync(int days)
     {
         await StopAsync();
         _ahead = TimeSpan.FromDays(days);
-        _server.Variables["LD_PRELOAD"] = await WrongClock.CompileAsync(this["wrongclock.so"]);
-        _server.Variables["WRONG_CLOCK_SECONDS"] = $"{(long)_ahead.TotalSeconds}";
+        variables["LD_PRELOAD"] = await WrongClock.CompileAsync(this["wrongclock.so"]);
+        variables["WRONG_CLOCK_SECONDS"] = $"{(long)_ahead.TotalSeconds}";
         await StartAsync();
     }
 
     public void SaveMetadata(string name)
     {
-        foreach ((int node, string directory) in Metadata.Index())
-            TemporaryFolder.Copy(directory, this[$"{name}-{node}"]);
+        foreach (int node in hosts.Nodes)
+            TemporaryFolder.Copy(hosts.Files.DbFolder(node), this[$"{name}-{node}"]);
     }
 
     public void PutMetadataBack(string name)
     {
-        foreach ((int node, string directory) in Metadata.Index())
+        foreach (int node in hosts.Nodes)
         {
-            Directory.Delete(directory, recursive: true);
-            TemporaryFolder.Copy(this[$"{name}-{node}"], directory);
+            Directory.Delete(hosts.Files.DbFolder(node), recursive: true);
+            TemporaryFolder.Copy(this[$"{name}-{node}"], hosts.Files.DbFolder(node));
         }
     }
 
@@ -101,28 +80,20 @@ internal sealed class StoreUnderTest : TimeProvider, IAsyncDisposable
     public async Task RestoreAsync(string backup)
     {
         await StopAsync();
-        foreach (string directory in Metadata)
-            Directory.Delete(directory, recursive: true);
-        string[] restore = ["restore", "--from", this[backup], "--accept-loss", "--encryption-key-file"];
-        if (_cluster is null)
-        {
-            Require(await RunAsync([.. restore, this["key"], "--server", this["d"]]));
-            await StartAsync();
-            return;
-        }
-
-        ClusterFolder files = _cluster.Files;
-        restore = [.. restore, files.KeyFile, "--config", files.ConfigFile, "--base-path", files.Path, "--replace-metadata"];
-        foreach (int node in _cluster.Nodes)
-            Require(await RunAsync([.. restore, "--node", $"{node}"]));
-        await new Administrator(_cluster).StartRestoredAsync();
+        foreach (int node in hosts.Nodes)
+            Directory.Delete(hosts.Files.DbFolder(node), recursive: true);
+        string[] from = ["--from", this[backup], "--encryption-key-file", hosts.Files.KeyFile];
+        await hosts.Admin.RunAsync(hosts.Shape.Nodes > 1
+            ? ["recover", hosts.Files.Drive(1), .. from, "--source", "backup", "--yes"]
+            : ["restore", .. from, "--accept-loss", "--server", hosts.Files.Drive(1)]);
+        await StartAsync();
     }
 
-    public Task<CommandResult> TryAsync(params string[] words)
-        => RunAsync([.. words, .. _cluster is null ? ["--endpoint", _server.Url] : new Administrator(_cluster).Target]);
+    public Task<CommandResult> TryAsync(params string[] words) => hosts.Admin.TryAsync([.. words, .. hosts.Admin.Target]);
 
     /// <summary>The output of an admin command that has to succeed, on one line.</summary>
-    public async Task<string> AdminAsync(string words) => Require(await TryAsync(["admin", .. words.Split(' ')]));
+    public async Task<string> AdminAsync(string words) => string.Join(
+        ' ', (await hosts.Admin.AdminAsync(words.Split(' '))).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
 
     /// <summary>Waits until a job has ended two more rounds wherever it runs, or is paused.</summary>
     public async Task LetRunAsync(string job)
@@ -157,48 +128,14 @@ internal sealed class StoreUnderTest : TimeProvider, IAsyncDisposable
 
     public async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path)
     {
-        using HttpClient http = _cluster?.Http() ?? OneServer.Http();
-        using var request = new HttpRequestMessage(method, new Uri(_cluster?.Endpoint(1) ?? new Uri(_server.Url), path));
-        if (_cluster is null)
-            RequestSigner.Sign(request, OneServer.User, OneServer.Password, "us-east-1", GetUtcNow(), []);
-        else
-            RequestSigner.Sign(
-                request, ClusterFolder.AccessKeyId, ClusterFolder.SecretAccessKey, ClusterFolder.Region, GetUtcNow(), []);
-        return await http.SendAsync(request);
+        using var request = new HttpRequestMessage(method, new Uri(hosts.Endpoint(1), path));
+        RequestSigner.Sign(request, hosts.TargetOf(1), GetUtcNow());
+        return await hosts.Http().SendAsync(request);
     }
 
-    public static Task WaitAsync(Func<Task<bool>> condition, string what)
-        => S3Cluster.WaitUntilAsync(condition, OneServer.Limit, what);
-
-    public async ValueTask DisposeAsync()
-    {
-        if (_cluster is not null)
-            await _cluster.DisposeAsync();
-        _server.Dispose();
-    }
+    public static Task WaitAsync(Func<Task<bool>> condition, string what) => Wait.UntilAsync(condition, OneServer.Limit, what);
 
     public static string BodyOf(string key) => key + Noise.Text(key.Length * 70_000);
 
-    private static string Require(CommandResult result)
-    {
-        Assert.True(result.ExitCode == 0, result.Error + result.Output);
-        return string.Join(' ', result.Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
-    }
-
-    private async Task<CommandResult> RunAsync(string[] words)
-    {
-        using var launcher = new NodeLauncher();
-        using StringWriter output = new(), error = new();
-        var context = new CommandContext
-        {
-            Out = output,
-            Error = error,
-            In = TextReader.Null,
-            Environment = name => _cluster is null ? _server.Variables.GetValueOrDefault(name) : null,
-            Launcher = launcher,
-            Time = this,
-        };
-        int code = await CommandLine.RunAsync(words, context).WaitAsync(Administrator.Limit);
-        return new CommandResult(code, output.ToString(), error.ToString());
-    }
+    public void Dispose() => hosts.Dispose();
 }

@@ -3,6 +3,7 @@ using System.Net;
 using Amazon.Runtime;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Clients;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;

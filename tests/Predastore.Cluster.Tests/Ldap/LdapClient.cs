@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Xml.Linq;
 using Amazon.Runtime;
 using Amazon.S3;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
 

@@ -42,7 +42,7 @@ public sealed class LdapGroupSpecs : SlapdSpecs
         await AdminAsync("ldap sync");
         await AdminAsync(grant);
         Assert.True(await Store.CanWriteAsync(bob));
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => !(await Store.TypeAsync("status --json")).Contains(Warning, StringComparison.Ordinal), OneServer.Limit,
             "the warning is gone");
     }

@@ -11,7 +11,7 @@ public sealed class LdapStandbySpecs(ITestOutputHelper output)
 {
     [Fact]
     public Task Standby_should_sign_known_users_in_and_take_over_the_sync()
-        => TwoSites.RunAsync(new ClusterShape(1, 1, 0), output, async sites =>
+        => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
         {
             using Slapd ldap = await Slapd.StartAsync();
             (Site primary, Site standby) = (sites.Here, sites.There);
@@ -32,7 +32,7 @@ public sealed class LdapStandbySpecs(ITestOutputHelper output)
             await primary.KillAsync();
             ldap.Remove(Slapd.DnOf("alice"));
             await standby.AdminAsync("site promote --yes");
-            await S3Cluster.WaitUntilAsync(async () => !await CanListAsync(), Site.Limit, "alice is revoked");
+            await Wait.UntilAsync(async () => !await CanListAsync(), Site.Limit, "alice is revoked");
             Assert.NotNull((await SignInAtAsync(standby, "bob")).Session);
 
             Task<bool> CanListAsync() => IsAllowedAsync(alice.ListObjectsV2Async(new() { BucketName = Bucket }));

@@ -173,6 +173,6 @@ public sealed class LdapSyncSpecs : SlapdSpecs
         await Store.StartAsync(restored);
     }
 
-    private Task WaitAsync(AWSCredentials key, bool canWrite) => S3Cluster.WaitUntilAsync(
+    private Task WaitAsync(AWSCredentials key, bool canWrite) => Wait.UntilAsync(
         async () => await Store.CanWriteAsync(key) == canWrite, OneServer.Limit, $"the key can write: {canWrite}");
 }

@@ -21,8 +21,8 @@ public sealed class BackupSpecs(ITestOutputHelper output)
     [Fact]
     public async Task Backup_in_a_bucket_should_fill_an_empty_machine()
     {
-        var shape = new ClusterShape(1, 2, 1) { DisksPerNode = 3 };
-        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output), empty = await S3Cluster.CreateAsync(shape, output);
+        var shape = new ClusterShape(1, 2, 1) { DisksPerNode = 3, HasFile = true };
+        using ServerHosts cluster = await ServerHosts.StartAsync(shape, output), empty = await ServerHosts.CreateAsync(shape, output);
         await cluster.RunAsync(() => empty.RunAsync(async () =>
         {
             ObjectSet objects = await FillAsync(cluster, 12);
@@ -37,14 +37,14 @@ public sealed class BackupSpecs(ITestOutputHelper output)
             };
             const string Place = "s3://backups/mö nday/00:00+1";
             await admin.AdminAsync("backup", "--out", Place);
-            Assert.Contains("overwrites nothing", (await admin.TryAsync(["admin", "backup", "--out", Place, .. admin.Target])).Error);
-            Assert.Contains("NoSuchBucket", (await admin.TryAsync(["admin", "backup", "--out", "s3://nowhere/a", .. admin.Target])).Error);
+            Assert.Contains("overwrites nothing", (await admin.TryAdminAsync("backup", "--out", Place)).Error);
+            Assert.Contains("NoSuchBucket", (await admin.TryAdminAsync("backup", "--out", "s3://nowhere/a")).Error);
             Assert.Contains("needs the master key", (await admin.TryAsync(Restore(Place, empty, 1))).Error);
 
             File.Copy(cluster.Files.KeyFile, empty.Files.KeyFile, overwrite: true);
             await admin.RunAsync(Restore(Place, empty, 1));
             Assert.Contains("is not empty", (await admin.TryAsync(Restore(Place, empty, 1))).Error);
-            await new Administrator(empty).StartRestoredAsync();
+            await empty.Admin.StartRestoredAsync();
             await objects.ReadAllAsync([empty.Client()]);
             Assert.True((await empty.CensusAsync()).Exact);
         }));
@@ -54,11 +54,11 @@ public sealed class BackupSpecs(ITestOutputHelper output)
     public async Task Backup_should_have_all_that_was_acknowledged_although_a_node_is_down_and_objects_are_deleted()
     {
         ChaosOptions.RequireLong();
-        ClusterShape shape = new ChaosOptions().Shape;
-        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output), empty = await S3Cluster.CreateAsync(shape, output);
+        ClusterShape shape = new ChaosOptions().Shape with { HasFile = true };
+        using ServerHosts cluster = await ServerHosts.StartAsync(shape, output), empty = await ServerHosts.CreateAsync(shape, output);
         await cluster.RunAsync(() => empty.RunAsync(async () =>
         {
-            await cluster.SetRewindAsync(keepSeconds: 0);
+            await cluster.Admin.SetRewindAsync(keepSeconds: 0);
             ObjectSet objects = await FillAsync(cluster, 200);
 
             // It ends with node 3 killed.
@@ -77,12 +77,12 @@ public sealed class BackupSpecs(ITestOutputHelper output)
                 await Task.Delay(TimeSpan.FromSeconds(100));
             });
             var writer = new BackupWriter(
-                StatusTarget.Resolve(ClusterFile.Load(cluster.Files.ConfigFile), null, cluster.Files.CaFile, _ => null), place, CommandContext.OfProcess(launcher));
+                cluster.TargetOf(cluster.Nodes), place, CommandContext.OfProcess(launcher));
             BackupNote note = await writer.WriteAsync(cluster.Files.ConfigFile, withData: true, CancellationToken.None);
             Assert.Equal(0, note.Unreadable);
-            await cluster.KillAsync([.. cluster.Nodes.Where(cluster.IsRunning)]);
+            await cluster.KillAllAsync();
 
-            var admin = new Administrator(empty);
+            Administrator admin = empty.Admin;
             File.Copy(cluster.Files.KeyFile, empty.Files.KeyFile, overwrite: true);
             foreach (int node in empty.Nodes)
                 output.WriteLine(await admin.RunAsync(Restore(place.Name, empty, node)));
@@ -100,11 +100,10 @@ public sealed class BackupSpecs(ITestOutputHelper output)
     public async Task Three_nodes_should_be_repaired_and_restored_onto_their_damaged_disks()
     {
         ChaosOptions.RequireLong();
-        ClusterShape shape = ClusterShape.Three with { MoreToml = "[backup]\nrepository = 'auto'\nevery = '1m'\nkeep_last = 1" };
-        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
-        await cluster.RunAsync(async () =>
+        ClusterShape shape = ClusterShape.ThreeOfFile with { MoreToml = "[backup]\nrepository = 'auto'\nevery = '1m'\nkeep_last = 1" };
+        await ServerHosts.RunAsync(shape, output, async cluster =>
         {
-            var admin = new Administrator(cluster);
+            Administrator admin = cluster.Admin;
             (string full, string metadata) = (cluster.Files["full"], cluster.Files["metadata"]);
             ObjectSet objects = await FillAsync(cluster, 10);
             await WaitForAsync("The last good backup is from");
@@ -112,7 +111,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
             await admin.AdminAsync("backup", "--out", metadata, "--metadata-only");
             SegmentDamage.Apply(cluster.Files.Path);
             Assert.Equal(
-                1, (await admin.TryAsync(["admin", "backup", "--repository", full, "--copy-all", .. admin.Target])).ExitCode);
+                1, (await admin.TryAdminAsync("backup", "--repository", full, "--copy-all")).ExitCode);
             await admin.RunAsync("admin", "backup", "prune", "--repository", full, "--keep-last", "1");
             await admin.RunAsync(
                 ["restore", "object", "--from", full, "--at", "1", "--bucket", ObjectSet.Bucket, "--prefix", "",
@@ -121,7 +120,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
 
             Directory.Move(cluster.Files["auto"], cluster.Files["unmounted"]);
             await WaitForAsync("mount its disk");
-            await cluster.KillAsync([.. cluster.Nodes]);
+            await cluster.KillAllAsync();
             Directory.Delete(cluster.Files.NodeFolder(2), recursive: true);
             CommandResult bare = await admin.TryAsync([.. Restore(metadata, cluster, 1), "--replace-metadata"]);
             Assert.Equal(1, bare.ExitCode);
@@ -132,13 +131,13 @@ public sealed class BackupSpecs(ITestOutputHelper output)
             await cluster.KillAsync(1);
             await objects.ReadAllAsync([cluster.Client(3)]);
 
-            Task WaitForAsync(string text) => S3Cluster.WaitUntilAsync(
-                async () => (await admin.TryAsync(["admin", "backup", "status", .. admin.Target])).Output.Contains(text),
+            Task WaitForAsync(string text) => Wait.UntilAsync(
+                async () => (await admin.TryAdminAsync("backup", "status")).Output.Contains(text),
                 Administrator.Limit, text);
         });
     }
 
-    private static async Task<ObjectSet> FillAsync(S3Cluster cluster, int count)
+    private static async Task<ObjectSet> FillAsync(ServerHosts cluster, int count)
     {
         var objects = new ObjectSet(count, 700_000, isMixed: true);
         await cluster.Client().PutBucketAsync(ObjectSet.Bucket);
@@ -146,7 +145,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
         return objects;
     }
 
-    private static string[] Restore(string place, S3Cluster to, int node) =>
+    private static string[] Restore(string place, ServerHosts to, int node) =>
     [
         "restore", "node", "--from", place, "--config", to.Files.ConfigFile, "--node", $"{node}", "--base-path", to.Files.Path,
         "--encryption-key-file", to.Files.KeyFile, "--accept-loss",

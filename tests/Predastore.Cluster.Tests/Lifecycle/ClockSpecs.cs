@@ -15,22 +15,14 @@ public sealed class ClockSpecs(ITestOutputHelper output)
     [SkippableFact]
     public async Task Clock_that_is_hours_wrong_should_be_named_in_every_log()
     {
-        using var folder = new TempFolder();
-        string library = await WrongClock.CompileAsync(folder["wrongclock.so"]);
-        ClusterShape shape = ClusterShape.Three with
+        Dictionary<string, string> wrong = [];
+        ClusterShape shape = ClusterShape.Three with { NodeEnvironment = (_, node) => node == Wrong ? wrong : [] };
+        await ServerHosts.RunAsync(shape, output, async cluster =>
         {
-            NodeEnvironment = (_, node) => node == Wrong
-                ? new Dictionary<string, string> { ["LD_PRELOAD"] = library, ["WRONG_CLOCK_SECONDS"] = "7200" }
-                : new Dictionary<string, string>(),
-        };
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(shape, output);
-
-        await cluster.RunAsync(async () =>
-        {
+            wrong["LD_PRELOAD"] = await WrongClock.CompileAsync(cluster.PathOf("wrongclock.so"));
+            wrong["WRONG_CLOCK_SECONDS"] = "7200";
             // The wrong node is ready only until it has compared the clocks, so do not wait for that.
-            foreach (int node in cluster.Nodes)
-                cluster.StartNode(node);
-            await cluster.WaitReadyAsync(1, 2);
+            await cluster.RestartAsync(Wrong);
 
             // Right to within a round trip.
             const string hours = "(01:59:5|02:00:0)[0-9]";
@@ -40,8 +32,8 @@ public sealed class ClockSpecs(ITestOutputHelper output)
                 (2, $"The clock of node 3 is {hours} ahead of the clock of this node"),
                 (Wrong, $"The clock of this node is {hours} ahead of the clocks of the other nodes"),
             })
-                await S3Cluster.WaitUntilAsync(() => Task.FromResult(Regex.IsMatch(cluster.Files.LogOf(node), words)), Within, $"node {node} says: {words}");
-            Assert.DoesNotContain("The clock of node 2", cluster.Files.LogOf(1));
+                await Wait.UntilAsync(() => Regex.IsMatch(cluster.LogOf(node), words), Within, $"node {node} says: {words}");
+            Assert.DoesNotContain("The clock of node 2", cluster.LogOf(1));
             using HttpClient http = cluster.Http(Wrong);
             Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync("/_/health/ready")).StatusCode);
         });

@@ -21,15 +21,9 @@ public sealed class ExpirySpecs(ITestOutputHelper output)
     [Fact]
     public async Task Filter_with_two_prefixes_should_delete_nothing_outside_of_either()
     {
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(new ClusterShape(1, 2, 1) { DisksPerNode = 3 }, output);
-        string file = await File.ReadAllTextAsync(cluster.Files.ConfigFile);
-        await File.WriteAllTextAsync(
-            cluster.Files.ConfigFile, file.Replace("[s3]", "[s3]\nlifecycle_day_seconds = 1", StringComparison.Ordinal));
-        cluster.StartNode(1);
-
-        await cluster.RunAsync(async () =>
+        var shape = new ClusterShape(1, 2, 1) { DisksPerNode = 3, S3Settings = "lifecycle_day_seconds = 1" };
+        await ServerHosts.RunAsync(shape, output, async cluster =>
         {
-            await cluster.WaitReadyAsync();
             AmazonS3Client s3 = cluster.Client();
             await s3.PutBucketAsync(Bucket);
             await s3.PutBucketPolicyAsync(Bucket, Policy);
@@ -37,7 +31,7 @@ public sealed class ExpirySpecs(ITestOutputHelper output)
                 await s3.PutObjectAsync(new() { BucketName = Bucket, Key = key, ContentBody = key });
 
             Assert.Equal(HttpStatusCode.OK, await PutRuleAsync(cluster, outerPrefix: "t"));
-            await S3Cluster.WaitUntilAsync(
+            await Wait.UntilAsync(
                 async () => !(await KeysAsync(s3)).Contains("tmp/old"), TimeSpan.FromSeconds(60), "tmp/old has expired");
 
             Assert.Equal(["kept", "tall"], await KeysAsync(s3));
@@ -48,7 +42,7 @@ public sealed class ExpirySpecs(ITestOutputHelper output)
     private static async Task<string[]> KeysAsync(AmazonS3Client s3)
         => [.. (await s3.ListObjectsV2Async(new() { BucketName = Bucket })).S3Objects?.Select(found => found.Key) ?? []];
 
-    private static async Task<HttpStatusCode> PutRuleAsync(S3Cluster cluster, string outerPrefix)
+    private static async Task<HttpStatusCode> PutRuleAsync(ServerHosts cluster, string outerPrefix)
     {
         byte[] document = Encoding.UTF8.GetBytes($"""
             <LifecycleConfiguration><Rule><Status>Enabled</Status><Expiration><Days>1</Days></Expiration>

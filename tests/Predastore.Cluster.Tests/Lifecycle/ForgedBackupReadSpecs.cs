@@ -20,7 +20,7 @@ public sealed class ForgedBackupReadSpecs(ITestOutputHelper output)
     [Fact]
     public async Task False_record_should_count_against_no_disk()
     {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(new ClusterShape(1, 1, 0) { MoreToml = "[metrics]" }, output);
+        using ServerHosts cluster = await ServerHosts.StartAsync(ClusterShape.One with { HasMetrics = true }, output);
         await cluster.RunAsync(async () =>
         {
             AmazonS3Client s3 = cluster.Client();
@@ -33,8 +33,7 @@ public sealed class ForgedBackupReadSpecs(ITestOutputHelper output)
 
             Assert.False(await ReadsAsync(new DataRow(item.Row) { WriteId = item.Row.WriteId + 1 }, item.Bucket));
             Assert.True(await ReadsAsync(item.Row, item.Bucket));
-            string metrics = await cluster.Http()
-                .GetStringAsync(MetricsAddress.Pages(ClusterFile.Load(cluster.Files.ConfigFile), _ => null).Single());
+            string metrics = await cluster.MetricsAsync();
             Assert.Matches("predastore_disk_errors_total{.*checksum.*} 0", metrics);
             Assert.DoesNotMatch("predastore_disk_errors_total{.*} [1-9]", metrics);
         });
@@ -50,7 +49,7 @@ public sealed class ForgedBackupReadSpecs(ITestOutputHelper output)
         async Task<HttpResponseMessage> SendAsync(AdminContract action, byte[] json)
         {
             using HttpRequestMessage request = new AdminClient(TimeProvider.System)
-                .Sign(cluster.Target(1), cluster.Endpoint(1), action, json);
+                .Sign(cluster.TargetOf(1), cluster.Endpoint(1), action, json);
             return await cluster.Http().SendAsync(request);
         }
     }

@@ -14,7 +14,7 @@ public sealed class GrowthSpecs(ITestOutputHelper output)
     [Fact]
     public async Task New_node_should_join_without_a_restart_and_leave_again()
     {
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(new ClusterShape(4, 2, 1) { Replicas = 3 }, output);
+        using ServerHosts cluster = await ServerHosts.CreateAsync(new ClusterShape(4, 2, 1) { Replicas = 3, HasFile = true }, output);
         await cluster.RunAsync(async () =>
         {
             string whole = File.ReadAllText(cluster.Files.ConfigFile);
@@ -31,9 +31,9 @@ public sealed class GrowthSpecs(ITestOutputHelper output)
 
             File.WriteAllText(cluster.Files.ConfigFile, whole);
             cluster.StartNode(4);
-            await S3Cluster.WaitUntilAsync(async () => (await NodeAsync(cluster, "add")).ExitCode == 0, Limit, "node 4 is part of the cluster");
+            await Wait.UntilAsync(async () => (await NodeAsync(cluster, "add")).ExitCode == 0, Limit, "node 4 is part of the cluster");
             await PutAsync(s3, 1);
-            await S3Cluster.WaitUntilAsync(async () => await ShardsAsync(cluster) > 0, Limit, "shards on node 4");
+            await Wait.UntilAsync(async () => await ShardsAsync(cluster) > 0, Limit, "shards on node 4");
 
             CommandResult gone = await NodeAsync(cluster, "remove");
             Assert.True(gone.ExitCode == 0, gone.Error + gone.Output);
@@ -46,12 +46,8 @@ public sealed class GrowthSpecs(ITestOutputHelper output)
     private static Task PutAsync(AmazonS3Client s3, int round) => Task.WhenAll(Enumerable.Range(0, 20).Select(
         i => s3.PutObjectAsync(new PutObjectRequest { BucketName = "kept", Key = $"{round}/{i}", ContentBody = new string('x', 100_000) })));
 
-    private static async Task<long> ShardsAsync(S3Cluster cluster)
+    private static async Task<long> ShardsAsync(ServerHosts cluster)
         => (await cluster.TryStatusAsync())?.Storages.FirstOrDefault(storage => storage.Id == 4) is { Shards: long shards } ? shards : 0;
 
-    private static Task<CommandResult> NodeAsync(S3Cluster cluster, string verb)
-    {
-        var admin = new Administrator(cluster);
-        return admin.TryAsync(["admin", "node", verb, "--node", "4", .. admin.Target]);
-    }
+    private static Task<CommandResult> NodeAsync(ServerHosts cluster, string verb) => cluster.Admin.TryAdminAsync("node", verb, "--node", "4");
 }

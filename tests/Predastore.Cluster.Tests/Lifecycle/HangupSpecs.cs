@@ -11,25 +11,23 @@ public sealed class HangupSpecs(ITestOutputHelper output)
     // A process inherits ignored signals: nohup ignores SIGHUP, and a script's background job ignores SIGQUIT.
     private const string DefaultSignals = "--default-signal=HUP,QUIT";
 
-    private static readonly ClusterShape OneNode = new(1, 1, 0);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     [Fact]
     public async Task Hangup_without_a_terminal_should_end_nobody_and_quit_should_stop_in_order()
     {
         // setsid takes away the terminal from which the tests may have been started.
-        ClusterShape shape = OneNode with { Prefix = ["setsid", "env", DefaultSignals] };
-        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
-        await cluster.RunAsync(async () =>
+        ClusterShape shape = ClusterShape.One with { Prefix = ["setsid", "env", DefaultSignals] };
+        await ServerHosts.RunAsync(shape, output, async cluster =>
         {
-            Signals.Send(cluster.Process(1).Pid, Signals.Hangup);
-            await UntilAsync(() => cluster.Files.HasLogged(1, "SIGHUP is ignored"), "the node says what SIGHUP does");
+            Signals.Send(cluster[1].Pid, Signals.Hangup);
+            await Wait.UntilAsync(() => cluster.HasLogged(1, "SIGHUP is ignored"), Patience, "the node says what SIGHUP does");
             await cluster.WaitReadyAsync(1);
 
-            Signals.Send(cluster.Process(1).Pid, Signals.Quit);
-            await cluster.Process(1).WaitForExitAsync();
-            Assert.Equal(0, cluster.Process(1).ExitCode);
-            Assert.Contains("stopping", cluster.Files.LogOf(1));
+            Signals.Send(cluster[1].Pid, Signals.Quit);
+            await cluster[1].WaitForExitAsync();
+            Assert.Equal(0, cluster[1].ExitCode);
+            Assert.Contains("stopping", cluster.LogOf(1));
         });
     }
 
@@ -38,11 +36,11 @@ public sealed class HangupSpecs(ITestOutputHelper output)
     {
         Skip.IfNot(
             await S3dProcess.CanRunAsync(["script", "--version"]), "this machine has no program 'script', which makes terminals");
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(OneNode, output);
+        using ServerHosts cluster = await ServerHosts.CreateAsync(ClusterShape.One, output);
         string code = cluster.Files["exit-code"], pid = cluster.Files["pid"];
 
         // What a shell does whose terminal is closed: it hands the signal on to its jobs.
-        string inside = $"{S3dProcess.ShellCommand} {string.Join(' ', cluster.Files.NodeArgs(1, OneNode))} & p=$!; "
+        string inside = $"{S3dProcess.ShellCommand} {string.Join(' ', cluster.Files.NodeArgs(1))} & p=$!; "
             + $"echo $p > {pid}; trap \"kill -HUP $p\" HUP; wait $p; wait $p; echo $? > {code}";
         using Process terminal = Process.Start(new ProcessStartInfo("env", [DefaultSignals, "script", "-qc", inside, "/dev/null"])
         {
@@ -54,9 +52,9 @@ public sealed class HangupSpecs(ITestOutputHelper output)
         try
         {
             HttpClient http = cluster.Http(1);
-            await S3Cluster.WaitUntilAsync(() => IsReadyAsync(http), Patience, "the node in the terminal is ready");
+            await Wait.UntilAsync(() => IsReadyAsync(http), Patience, "the node in the terminal is ready");
             terminal.Kill();
-            await UntilAsync(() => File.Exists(code) && File.ReadAllText(code).Length > 0, "the node has ended");
+            await Wait.UntilAsync(() => File.Exists(code) && File.ReadAllText(code).Length > 0, Patience, "the node has ended");
             Assert.Equal("0", File.ReadAllText(code).Trim());
         }
         finally
@@ -66,9 +64,6 @@ public sealed class HangupSpecs(ITestOutputHelper output)
                 Signals.Send(int.Parse(File.ReadAllText(pid), CultureInfo.InvariantCulture), Signals.Kill);
         }
     }
-
-    private static Task UntilAsync(Func<bool> condition, string what) =>
-        S3Cluster.WaitUntilAsync(() => Task.FromResult(condition()), Patience, what);
 
     private static async Task<bool> IsReadyAsync(HttpClient http)
     {

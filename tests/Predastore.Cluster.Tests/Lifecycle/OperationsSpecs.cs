@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Lifecycle;
 
 /// <summary>What an administrator does to a cluster that serves: a new master key, a backup, and a new start of a group that lost its majority.</summary>
-public sealed class OperationsSpecs(ITestOutputHelper output) : ClusterSpecs(output)
+public sealed class OperationsSpecs(ITestOutputHelper output) : ClusterSpecs(output, ClusterShape.ThreeOfFile)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
@@ -20,13 +20,12 @@ public sealed class OperationsSpecs(ITestOutputHelper output) : ClusterSpecs(out
 
         // A new key, without a restart.
         string next = Cluster.Files["new.key"], file = Cluster.Files.KeyFile;
-        await RunAsync("keygen", "--out", next);
+        await Cluster.RunAsync("keygen", "--out", next);
         byte[] old = File.ReadAllBytes(file), one = File.ReadAllBytes(next);
         File.WriteAllBytes(file, [.. old, .. one]);
-        string id = (await RunAsync("check", "--config", Cluster.Files.ConfigFile, "--encryption-key-file", next)).Split('(', ')')[^2];
-        await S3Cluster.WaitUntilAsync(async () => (await AdminAsync("master-key", "use", "--key", id)).ExitCode == 0, Limit, "all nodes have both keys");
-        await S3Cluster.WaitUntilAsync(
-            async () => (await Cluster.TryStatusAsync())?.MasterKeys?.Keys.Any(key => key.State == "retired") == true, Limit, "the old key is not needed any more");
+        string id = (await Cluster.RunAsync("check", "--config", Cluster.Files.ConfigFile, "--encryption-key-file", next)).Split('(', ')')[^2];
+        await Wait.UntilAsync(async () => (await AdminAsync("master-key", "use", "--key", id)).ExitCode == 0, Limit, "all nodes have both keys");
+        await Cluster.StatusAsync(1, status => status.MasterKeys?.Keys.Any(key => key.State == "retired") == true, Limit);
         File.WriteAllBytes(file, one);
 
         string backup = Cluster.Files["backup"];
@@ -35,36 +34,25 @@ public sealed class OperationsSpecs(ITestOutputHelper output) : ClusterSpecs(out
 
         // Two replicas are enough for the answer, so node 3 may not have this write yet.
         ulong? committed = null;
-        await S3Cluster.WaitUntilAsync(
-            async () => await Cluster.TryStatusAsync() is { } status
-                && (committed ??= status.Raft.CommitIndex) <= status.Nodes[2].Replica?.AppliedIndex,
-            Limit, "node 3 has the last write");
+        await Cluster.StatusAsync(1, status => (committed ??= status.Raft.CommitIndex) <= status.Nodes[2].Replica?.AppliedIndex, Limit);
 
         // From now on nobody has the old key. Two of three replicas are lost.
         await BeginAnewAsync(Cluster.Files.DbFolder(3));
         Assert.Equal("before", await GetAsync("before"));
         Assert.Equal("after", await GetAsync("after"));
         await PutAsync("again");
-        Assert.Contains(Cluster.Files["node-9"], await RunAsync("restore", "--from", backup, "--out", Cluster.Files["node-9"], "--node", "1", "--accept-loss"));
+        Assert.Contains(Cluster.Files["node-9"], await Cluster.RunAsync("restore", "--from", backup, "--out", Cluster.Files["node-9"], "--node", "1", "--accept-loss"));
     });
 
     private async Task BeginAnewAsync(string source)
     {
-        await Cluster.KillAsync([.. Cluster.Nodes]);
+        await Cluster.KillAllAsync();
         string made = Cluster.Files["made"];
-        await RunAsync("restore", "--from", source, "--out", made, "--node", "1", "--accept-loss");
+        await Cluster.RunAsync("restore", "--from", source, "--out", made, "--node", "1", "--accept-loss");
         foreach (int node in Cluster.Nodes)
             Directory.Delete(Cluster.Files.DbFolder(node), recursive: true);
         Directory.Move(made, Cluster.Files.DbFolder(1));
-        Cluster.StartNode(1);
-        Cluster.StartNode(2, "--new-replica");
-        Cluster.StartNode(3, "--new-replica");
-        await Cluster.WaitReadyAsync();
-        foreach (string node in (string[])["2", "3"])
-        {
-            CommandResult joined = await AdminAsync("replica", "replace", "--node", node);
-            Assert.True(joined.ExitCode == 0, joined.Error);
-        }
+        await Cluster.Admin.StartRestoredAsync("replica");
     }
 
     private Task PutAsync(string key) => Cluster.Client().PutObjectAsync(new PutObjectRequest { BucketName = "kept", Key = key, ContentBody = key });
@@ -75,13 +63,5 @@ public sealed class OperationsSpecs(ITestOutputHelper output) : ClusterSpecs(out
         return await new StreamReader(answer.ResponseStream).ReadToEndAsync();
     }
 
-    private Task<CommandResult> AdminAsync(params string[] verb)
-        => S3dProcess.RunAsync(["admin", .. verb, "--config", Cluster.Files.ConfigFile, "--tls-ca", Cluster.Files.CaFile]);
-
-    private static async Task<string> RunAsync(params string[] args)
-    {
-        CommandResult result = await S3dProcess.RunAsync(args);
-        Assert.True(result.ExitCode == 0, result.Error);
-        return result.Output;
-    }
+    private Task<CommandResult> AdminAsync(params string[] verb) => Cluster.TryAsync(1, ["admin", .. verb]);
 }

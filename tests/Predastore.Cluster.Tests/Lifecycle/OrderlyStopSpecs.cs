@@ -20,15 +20,17 @@ public sealed class OrderlyStopSpecs(ITestOutputHelper output) : ClusterSpecs(ou
     [Fact]
     public Task Load_balancer_should_hear_of_a_stop_before_the_door_closes() => Cluster.RunAsync(async () =>
     {
-        await RestartAsync(1, "--stop-grace", $"{GraceSeconds}");
+        await Cluster.StopAsync(1);
+        Cluster.StartNode(1, "--stop-grace", $"{GraceSeconds}");
+        await Cluster.WaitReadyAsync(1);
         await Cluster.Client(2).PutBucketAsync(Bucket);
         using HttpClient balancer = Cluster.Http(1);
         for (int look = 0; look < 3; look++)
             Assert.Equal(HttpStatusCode.OK, await AskAsync(balancer));
 
         long asked = Stopwatch.GetTimestamp();
-        Task<int> stopped = Cluster.Process(1).TerminateAsync();
-        await S3Cluster.WaitUntilAsync(async () => await AskAsync(balancer) == HttpStatusCode.ServiceUnavailable, Patience, "readiness turns");
+        Task<int> stopped = Cluster[1].TerminateAsync();
+        await Wait.UntilAsync(async () => await AskAsync(balancer) == HttpStatusCode.ServiceUnavailable, Patience, "readiness turns");
 
         // Most of the grace time is left, and the node serves as before, new connections too.
         int served = 0;
@@ -71,8 +73,8 @@ public sealed class OrderlyStopSpecs(ITestOutputHelper output) : ClusterSpecs(ou
         }
 
         await Task.Delay(TimeSpan.FromSeconds(1));
-        Task<int> stopped = Cluster.Process(1).TerminateAsync();
-        await S3Cluster.WaitUntilAsync(async () => await ConnectAsync(1) == SocketError.ConnectionRefused, Patience, "the door is closed");
+        Task<int> stopped = Cluster[1].TerminateAsync();
+        await Wait.UntilAsync(async () => await ConnectAsync(1) == SocketError.ConnectionRefused, Patience, "the door is closed");
         Assert.False(stopped.IsCompleted, "the node did not wait for its requests");
         foreach (Stream upload in uploads)
         {
@@ -84,22 +86,10 @@ public sealed class OrderlyStopSpecs(ITestOutputHelper output) : ClusterSpecs(ou
         }
 
         Assert.Equal(0, await stopped);
-        Assert.DoesNotContain("Load balancers are told", Cluster.Files.LogOf(1));
+        Assert.DoesNotContain("Load balancers are told", Cluster.LogOf(1));
         foreach (string key in new[] { "here", "there" })
-        {
-            using GetObjectResponse response = await two.GetObjectAsync(Bucket, key);
-            using var copy = new MemoryStream();
-            await response.ResponseStream.CopyToAsync(copy);
-            Assert.Equal(body, copy.ToArray());
-        }
+            Assert.Equal(body, await two.BytesAsync(Bucket, key));
     });
-
-    private async Task RestartAsync(int node, params string[] more)
-    {
-        Assert.Equal(0, await Cluster.Process(node).TerminateAsync());
-        Cluster.StartNode(node, more);
-        await Cluster.WaitReadyAsync(node);
-    }
 
     private static async Task<HttpStatusCode> AskAsync(HttpClient client)
     {
@@ -113,7 +103,7 @@ public sealed class OrderlyStopSpecs(ITestOutputHelper output) : ClusterSpecs(ou
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await socket.ConnectAsync(IPAddress.Parse(Cluster.Host(node)), ClusterFolder.S3Port);
+            await socket.ConnectAsync(IPAddress.Parse(Cluster.Address(node)), ClusterFolder.S3Port);
             return SocketError.Success;
         }
         catch (SocketException e)

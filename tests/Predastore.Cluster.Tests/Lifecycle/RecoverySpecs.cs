@@ -16,10 +16,9 @@ public sealed class RecoverySpecs(ITestOutputHelper output)
     public async Task Objects_should_survive_another_master_key_and_the_loss_of_most_metadata()
     {
         ChaosOptions.RequireLong();
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        var admin = new Administrator(cluster);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(ClusterShape.ThreeOfFile, output, async cluster =>
         {
+            Administrator admin = cluster.Admin;
             var objects = new ObjectSet(40, 100_000, isMixed: true);
             AmazonS3Client s3 = cluster.Client();
             await s3.PutBucketAsync(ObjectSet.Bucket);
@@ -45,8 +44,8 @@ public sealed class RecoverySpecs(ITestOutputHelper output)
     public async Task Serving_majority_should_follow_a_node_that_was_recovered_while_it_was_off()
     {
         ChaosOptions.RequireLong();
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        var admin = new Administrator(cluster);
+        using ServerHosts cluster = await ServerHosts.StartAsync(ClusterShape.ThreeOfFile, output);
+        Administrator admin = cluster.Admin;
         await cluster.RunAsync(async () =>
         {
             var objects = new ObjectSet(6, 100_000, isMixed: true);
@@ -54,7 +53,7 @@ public sealed class RecoverySpecs(ITestOutputHelper output)
             await objects.PutAllAsync([cluster.Client(3)]);
             await cluster.KillAsync(3);
             string[] recover =
-                ["recover", .. cluster.Files.NodeArgs(3, ClusterShape.Three).TakeWhile(word => word != "--log-level"), "--yes"];
+                ["recover", .. cluster.Files.NodeArgs(3).TakeWhile(word => word != "--log-level"), "--yes"];
             Assert.Contains("quorum, ", (await admin.TryAsync(recover)).Error);
             await cluster.KillAsync(1, 2);
             output.WriteLine(await admin.RunAsync(recover));
@@ -69,21 +68,19 @@ public sealed class RecoverySpecs(ITestOutputHelper output)
             Assert.All([1, 2, 3], node => Assert.Single(Directory.GetDirectories(cluster.Files.DbFolder(node), "set-aside*")));
         });
 
-        Task UntilVotersAsync(int count) => S3Cluster.WaitUntilAsync(
-            async () => (await cluster.TryStatusAsync())?.Raft is { Leader: not null } raft && raft.VotersReachable == count,
-            TimeSpan.FromMinutes(3), $"{count} voters");
+        Task UntilVotersAsync(int count) => cluster.StatusAsync(1, now => now.Raft.Leader is not null && now.Raft.VotersReachable == count);
     }
 
     private static string[] Fingerprint(string folder) => [.. Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
         .Select(file => $"{file} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))}")];
 
-    private async Task BeginAnewAsync(S3Cluster cluster, string source, string oldFolder)
+    private async Task BeginAnewAsync(ServerHosts cluster, string source, string oldFolder)
     {
-        await cluster.KillAsync([.. cluster.Nodes]);
+        await cluster.KillAllAsync();
         Directory.CreateDirectory(cluster.Files[oldFolder]);
         foreach (int node in cluster.Nodes)
             Directory.Move(cluster.Files.DbFolder(node), cluster.Files[$"{oldFolder}/node-{node}"]);
-        var admin = new Administrator(cluster);
+        Administrator admin = cluster.Admin;
         string[] before = Fingerprint(source), restore = ["restore", "--from", source, "--out", cluster.Files.DbFolder(1), "--node", "1"];
         Assert.Contains("is lost", (await admin.TryAsync(restore)).Output);
         Assert.False(Path.Exists(cluster.Files.DbFolder(1)), "it has not waited for consent");

@@ -4,50 +4,42 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Lifecycle;
 
 /// <summary>Starts that cannot go well: the cause is named in one line, and nobody else notices.</summary>
-public sealed class StartSpecs(ITestOutputHelper output) : ClusterSpecs(output)
+public sealed class StartSpecs(ITestOutputHelper output) : ClusterSpecs(output, ClusterShape.One)
 {
     [Fact]
     public Task Second_process_on_the_same_disks_should_name_the_first_and_leave_it_alone() => Cluster.RunAsync(async () =>
     {
         // With addresses of its own: no port in use would stop it.
-        using LoopbackNetwork elsewhere = LoopbackNetwork.Claim();
-        string toml = File.ReadAllText(Cluster.Files.ConfigFile).Replace(Cluster.Host(1)[..^1], elsewhere.Prefix, StringComparison.Ordinal);
-        foreach (int node in Cluster.Nodes)
-            toml = toml.Replace($"port = {Cluster.DataPort(node)}", $"port = {elsewhere.DataPort(node)}", StringComparison.Ordinal);
-        string config = Cluster.Files["second.toml"];
-        File.WriteAllText(config, toml);
-        string[] args = [.. Cluster.Files.NodeArgs(1, Cluster.Shape)];
-        args[Array.IndexOf(args, "--config") + 1] = config;
-
-        CommandResult second = await S3dProcess.RunAsync(args);
+        CommandResult second = await S3dProcess.RunAsync(
+            ["server", Cluster.Files.Drive(1), "--address", $"{Cluster.Address(2)}:9000"], Cluster.Variables);
 
         Assert.Equal(3, second.ExitCode);
         string line = second.OnlyError();
-        Assert.Contains($"{Cluster.Files.DbFolder(1)} of node 1 is in use by process {Cluster.Process(1).Pid} (", line);
-        Assert.DoesNotContain("was closed", Cluster.Files.LogOf(1));
+        Assert.Contains(Cluster.Files.Drive(1), line);
+        Assert.Contains($"is in use by process {Cluster[1].Pid} (", line);
+        Assert.DoesNotContain("was closed", Cluster.LogOf(1));
         await Cluster.Client(1).PutBucketAsync("unharmed");
     });
 
     [Fact]
     public Task Node_that_runs_already_should_be_named_and_not_its_port() => Cluster.RunAsync(async () =>
     {
-        CommandResult second = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(2, Cluster.Shape));
+        CommandResult second = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(1));
 
         Assert.Equal(3, second.ExitCode);
-        Assert.Contains($"is in use by process {Cluster.Process(2).Pid} (", second.OnlyError());
+        Assert.Contains($"is in use by process {Cluster[1].Pid} (", second.OnlyError());
     });
 
     [Fact]
     public Task Limit_of_open_files_should_be_raised_or_refused_with_the_number_that_is_needed() => Cluster.RunAsync(async () =>
     {
-        Assert.Equal(0, await Cluster.Process(3).TerminateAsync());
-        CommandResult few = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(3, Cluster.Shape), prefix: Limited("ulimit -n 256"));
+        // A soft limit is a default; the node takes what the hard one allows.
+        CommandResult soft = await S3dProcess.RunAsync([.. Cluster.Files.NodeArgs(1)], prefix: Limited("ulimit -Sn 256"));
+        Assert.Contains("is in use by process", soft.Error);
+        await Cluster.StopAsync(1);
+        CommandResult few = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(1), prefix: Limited("ulimit -n 256"));
         Assert.Equal(3, few.ExitCode);
         Assert.Matches(@"^s3d: this process may open 256 files and sockets, and needs at least \d+; raise the limit to \d+: 'ulimit -n \d+'", few.OnlyError());
-
-        // A soft limit is a default; the node takes what the hard one allows.
-        CommandResult soft = await S3dProcess.RunAsync([.. Cluster.Files.NodeArgs(1, Cluster.Shape)], prefix: Limited("ulimit -Sn 256"));
-        Assert.Contains("is in use by process", soft.Error);
     });
 
     [SkippableFact]
@@ -56,18 +48,16 @@ public sealed class StartSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         // In a network of its own, where nobody else is: no name server is asked.
         string[] alone = ["unshare", "--user", "--map-root-user", "--net"];
         Skip.IfNot(await S3dProcess.CanRunAsync([.. alone, "true"]), "this machine lets nobody make a network namespace");
-        string config = Cluster.Files["unknown.toml"];
+        using ServerHosts named = await ServerHosts.CreateAsync(ClusterShape.ThreeOfFile);
+        string config = named.Files.ConfigFile;
 
         // The example credentials are refused wherever an address is not loopback.
-        File.WriteAllText(config, File.ReadAllText(Cluster.Files.ConfigFile)
-            .Replace(Cluster.Host(3), "node-3.invalid", StringComparison.Ordinal)
+        File.WriteAllText(config, File.ReadAllText(config)
+            .Replace(named.Address(3), "node-3.invalid", StringComparison.Ordinal)
             .Replace(ClusterFolder.AccessKeyId, "AKIANOTANEXAMPLE", StringComparison.Ordinal)
             .Replace(ClusterFolder.SecretAccessKey, "secret/of/nobody", StringComparison.Ordinal));
-        Assert.Equal(0, await Cluster.Process(3).TerminateAsync());
-        string[] args = [.. Cluster.Files.NodeArgs(3, Cluster.Shape)];
-        args[Array.IndexOf(args, "--config") + 1] = config;
 
-        CommandResult result = await S3dProcess.RunAsync(args, prefix: alone);
+        CommandResult result = await S3dProcess.RunAsync(named.Files.NodeArgs(3), prefix: alone);
 
         Assert.Equal(3, result.ExitCode);
         string line = result.OnlyError();

@@ -16,7 +16,7 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
     private static readonly int[] Founders = [1, 2, 3];
 
     private readonly ChaosOptions _options = new();
-    private S3Cluster _cluster = null!;
+    private ServerHosts _cluster = null!;
     private string _allNodes = "";
 
     private Administrator Admin => new(_cluster);
@@ -27,8 +27,8 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
     public async Task No_request_should_fail_while_everything_is_exchanged()
     {
         string old = OlderPrograms.RequireLong(OlderPrograms.Last);
-        var shape = new ClusterShape(5, 2, 1) { Program = old, Hocon = "predastore.maintenance.orphan-interval = 30s" };
-        await using S3Cluster cluster = _cluster = await S3Cluster.CreateAsync(shape, output);
+        var shape = new ClusterShape(5, 2, 1) { Program = old, HasFile = true, Hocon = "predastore.maintenance.orphan-interval = 30s" };
+        using ServerHosts cluster = _cluster = await ServerHosts.CreateAsync(shape, output);
         await cluster.RunAsync(async () =>
         {
             IReadOnlyList<string> picture = await FoundAsync();
@@ -58,7 +58,7 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
         });
     }
 
-    private static Task UntilAsync(Func<bool> condition, string what) => S3Cluster.WaitUntilAsync(() => Task.FromResult(condition()), Administrator.Limit, what);
+    private static Task UntilAsync(Func<bool> condition, string what) => Wait.UntilAsync(() => condition(), Administrator.Limit, what);
 
     private async Task<IReadOnlyList<string>> FoundAsync()
     {
@@ -78,7 +78,6 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
         await CertsAsync("next");
         byte[] old = File.ReadAllBytes(Files.CaFile);
         TrustBoth();
-        _cluster.ReadCaAgain();
         OrdinaryClients clients = await OrdinaryClients.StartAsync(_cluster, _options.Seed, largeEvery: 100);
         Administrator.Replace(Files.CaFile, old);
         return clients;
@@ -90,7 +89,7 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
             _cluster.UseProgram(node, null);
         foreach (int node in Founders)
         {
-            Assert.Equal(0, await _cluster.Process(node).TerminateAsync());
+            await _cluster.StopAsync(node);
             await StartAsync(node);
         }
 
@@ -117,7 +116,7 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
     private async Task ExchangeDiskAsync()
     {
         await HealedAsync();
-        Assert.Equal(0, await _cluster.Process(2).TerminateAsync());
+        await _cluster.StopAsync(2);
         Directory.Delete(Files.StorageFolder(2), recursive: true);
         await StartAsync(2);
         await HealedAsync();
@@ -127,9 +126,9 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
     {
         await _cluster.KillAsync(3);
         Directory.Delete(Files.NodeFolder(3), recursive: true);
-        string lost = _cluster.Host(3);
-        _cluster.Move(3);
-        _allNodes = _allNodes.Replace($"\"{lost}\"", $"\"{_cluster.Host(3)}\"", StringComparison.Ordinal);
+        string lost = _cluster.Address(3);
+        _cluster.Addresses[3] = _cluster.Network.HiddenHost(3);
+        _allNodes = _allNodes.Replace($"\"{lost}\"", $"\"{_cluster.Address(3)}\"", StringComparison.Ordinal);
         await TakenAsync("reloaded the cluster file", () => WriteFile(Founders));
         await CertsAsync("certs");
         await StartAsync(3, "--new-replica");
@@ -148,7 +147,7 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
     private async Task RetireAsync()
     {
         await Admin.AdminAsync("node", "remove", "--node", "1", "--fewer");
-        Assert.Equal(0, await _cluster.Process(1).TerminateAsync());
+        await _cluster.StopAsync(1);
         await TakenAsync("reloaded the cluster file", () => WriteFile([2, 3, 4, 5]));
     }
 
@@ -158,7 +157,7 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
         return _cluster.WaitReadyAsync(node);
     }
 
-    private Task HealedAsync() => S3Cluster.WaitUntilAsync(
+    private Task HealedAsync() => Wait.UntilAsync(
         async () =>
         {
             await Task.Delay(TimeSpan.FromSeconds(2));
@@ -170,10 +169,10 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
     // Changes files, and waits until every running node has logged that it has taken them.
     private Task TakenAsync(string words, Action change)
     {
-        Dictionary<int, int> read = _cluster.Nodes.Where(_cluster.IsRunning).ToDictionary(node => node, node => Files.LogOf(node).Length);
+        Dictionary<int, int> read = _cluster.Nodes.Where(_cluster.IsRunning).ToDictionary(node => node, node => _cluster.LogOf(node).Length);
         change();
-        return S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(read.All(log => Files.LogOf(log.Key)[log.Value..].Contains(words, StringComparison.Ordinal))), TimeSpan.FromMinutes(1), words);
+        return Wait.UntilAsync(
+            () => read.All(log => _cluster.LogOf(log.Key)[log.Value..].Contains(words, StringComparison.Ordinal)), TimeSpan.FromMinutes(1), words);
     }
 
     private Task<string> CertsAsync(string folder) => Admin.RunAsync("certs", "--config", Files.ConfigFile, "--out", Files[folder]);

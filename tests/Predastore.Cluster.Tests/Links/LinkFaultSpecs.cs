@@ -40,7 +40,7 @@ public sealed class LinkFaultSpecs(ITestOutputHelper output)
         await ObserveAsync(hosts, LinkFault.DataPort, roles, TimeSpan.Zero);
         Assert.False(await hosts.IsReadyAsync(roles[0]));
         await bridge.RepairAsync();
-        await hosts.ServesAsync(roles[0]);
+        await hosts.WaitReadyAsync(roles[0]);
         await hosts.StatusAsync(roles[1], status => status.BrokenLinks is null);
     }
 
@@ -78,7 +78,7 @@ public sealed class LinkFaultSpecs(ITestOutputHelper output)
                 if (stalled > Goal)
                     misses.Add(report);
             });
-            await Task.WhenAll(roles.Select(hosts.ServesAsync));
+            await hosts.WaitReadyAsync(roles);
         }
 
         await hosts.SettledAsync(1, count);
@@ -140,7 +140,7 @@ public sealed class LinkFaultSpecs(ITestOutputHelper output)
 
     private static bool NamesDataPort(ClusterStatus status, uint node)
         => status is { Raft.Leader: not null, BrokenLinks: { } links }
-            && !status.Warnings.Any(warning => warning.Contains("quorum"))
+            && !status.Warns("quorum")
             && links.All(link => link.Port == BrokenLinkStatus.Data && (link.From == node || link.To == node));
 
     // The gateway is cut off once it has admitted the request. Its client then leaves, and writes through another host.
@@ -163,7 +163,7 @@ public sealed class LinkFaultSpecs(ITestOutputHelper output)
 
         await second.PutObjectAsync(new() { BucketName = Workload.Bucket, Key = "key", ContentBody = "newer" });
         await bridge.RepairAsync();
-        await bridge.Hosts.ServesAsync(gateway);
+        await bridge.Hosts.WaitReadyAsync(gateway);
         await bridge.Hosts.SettledAsync(gateway, nodes: 3);
         await first.PutObjectAsync(new() { BucketName = Workload.Bucket, Key = "barrier", ContentBody = "" });
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Links;
 
@@ -17,6 +18,17 @@ public sealed class LinkRelay(LinkTable links, Func<IEnumerable<(int Node, int P
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentBag<IDisposable> _open = [];
+
+    /// <summary>Relays the control and data ports of the nodes of a cluster file.</summary>
+    public void Serve(LoopbackNetwork network, IEnumerable<int> nodes)
+    {
+        foreach (int node in nodes)
+        {
+            IPAddress dialled = IPAddress.Parse(network.Host(node)), listening = IPAddress.Parse(network.HiddenHost(node));
+            Serve(node, new(dialled, ClusterFolder.ControlPort), new(listening, ClusterFolder.ControlPort), datagrams: false);
+            Serve(node, new(dialled, network.DataPort(node)), new(listening, network.HiddenDataPort(node)), datagrams: true);
+        }
+    }
 
     /// <summary>Relays one port of a node.</summary>
     /// <param name="node">Its number.</param>

@@ -147,7 +147,7 @@ public sealed class LinkSpecs(ITestOutputHelper output)
         int other = Others(victim)[0];
         long started = Stopwatch.GetTimestamp();
         links.SetAll(victim, slow, slow);
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (await chaos.Nodes.TryStatusAsync(other))?.Raft.Leader is { } next && next != 0 && next != victim, HandOverLimit, "another leader");
         TimeSpan handedOver = Stopwatch.GetElapsedTime(started);
         TimeSpan healed = await HealedAsync(chaos, links);
@@ -174,22 +174,22 @@ public sealed class LinkSpecs(ITestOutputHelper output)
     private async Task RunAsync(ClusterShape shape, bool leader, ulong termsMax, Func<ChaosCluster, LinkTable, int, Task<string>> body)
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos =
+        using ChaosCluster chaos =
             await ChaosCluster.StartCollectingAsync(shape with { Relayed = true }, _options, output);
         await chaos.Nodes.RunAsync(async () =>
         {
             using var stop = new CancellationTokenSource();
             Task load = chaos.Workload.RunAsync(stop.Token);
-            await S3Cluster.WaitUntilAsync(() => Task.FromResult(chaos.Workload.Acked > 20), HealLimit, "a load that runs");
+            await Wait.UntilAsync(() => chaos.Workload.Acked > 20, HealLimit, "a load that runs");
             int first = await chaos.Nodes.LeaderAsync();
-            ulong term = ReplicaLogs.Term(chaos.Nodes.Files, chaos.Nodes.Nodes);
+            ulong term = ReplicaLogs.Term(chaos.Nodes, chaos.Nodes.Nodes);
             chaos.Nodes.AllowRetries();
             string figures = await body(chaos, chaos.Nodes.Links!, leader ? first : (first % shape.Nodes) + 1);
             await stop.CancelAsync();
             await load;
             await chaos.CheckAsync(figures, settle: false);
             TimeSpan exact = await chaos.Nodes.WaitExactAsync(_options.OrphanLimit, census => census.HealBacklog == 0);
-            ulong terms = ReplicaLogs.Term(chaos.Nodes.Files, chaos.Nodes.Nodes) - term;
+            ulong terms = ReplicaLogs.Term(chaos.Nodes, chaos.Nodes.Nodes) - term;
             chaos.Say($"links: {figures}; {terms} new terms; {chaos.Workload.Acked} acknowledged, 0 lost, census exact after {exact.TotalSeconds:0} s");
             Assert.True(terms <= termsMax, $"{figures}: {terms} new terms");
         });
@@ -213,13 +213,13 @@ public sealed class LinkSpecs(ITestOutputHelper output)
     private static string Name(bool leader) => leader ? "leader" : "follower";
 
     /// <returns>When the last of some gates has acknowledged a write that was sent to it from now on.</returns>
-    private static async Task<TimeSpan> WritableAsync(S3Cluster cluster, int[] gates)
+    private static async Task<TimeSpan> WritableAsync(ServerHosts cluster, int[] gates)
     {
         long started = Stopwatch.GetTimestamp();
         await Task.WhenAll(gates.Select(gate =>
         {
             AmazonS3Client s3 = cluster.Client(gate, config => (config.MaxErrorRetry, config.Timeout) = (0, ProbeTimeout));
-            return S3Cluster.WaitUntilAsync(() => ChaosCluster.TakesWriteAsync(s3), ResumeLimit, $"the gate of node {gate} takes a write");
+            return Wait.UntilAsync(() => ChaosCluster.TakesWriteAsync(s3), ResumeLimit, $"the gate of node {gate} takes a write");
         }));
         return Stopwatch.GetElapsedTime(started);
     }
@@ -230,7 +230,7 @@ public sealed class LinkSpecs(ITestOutputHelper output)
         long healed = Stopwatch.GetTimestamp();
         foreach (int node in chaos.Nodes.Nodes)
         {
-            await S3Cluster.WaitUntilAsync(
+            await Wait.UntilAsync(
                 async () => await ChaosCluster.TakesWriteAsync(chaos.Clients[node - 1]) && (await chaos.Nodes.TryStatusAsync(node))?.Nodes.All(seen => seen.State == "up") == true,
                 HealLimit - Stopwatch.GetElapsedTime(healed), $"node {node} serves and sees all others");
         }

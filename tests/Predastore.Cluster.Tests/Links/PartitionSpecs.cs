@@ -1,12 +1,15 @@
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Formation;
+using Predastore.Cluster.Tests.Growing;
 using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Links;
 
 /// <summary>The partition that every run has time for. It measures no time; <see cref="LinkSpecs"/> does, under load.</summary>
-public sealed class PartitionSpecs(ITestOutputHelper output) : ClusterSpecs(output, ClusterShape.Three with { Relayed = true })
+[Collection(HostInterfaces.Name)]
+public sealed class PartitionSpecs(ITestOutputHelper output)
 {
     private const string Bucket = "partition";
     private const string Key = "key";
@@ -14,19 +17,26 @@ public sealed class PartitionSpecs(ITestOutputHelper output) : ClusterSpecs(outp
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan RefusalTime = TimeSpan.FromSeconds(3);
 
-    [Fact]
-    public Task Leader_that_is_cut_off_should_serve_nothing_while_the_others_go_on() => Cluster.RunAsync(async () =>
+    [SkippableFact]
+    public async Task Leader_that_is_cut_off_should_acknowledge_nothing_and_return()
     {
-        int leader = await Cluster.LeaderAsync();
-        await CutOffAsync(leader, Client, isCut =>
-        {
-            Cluster.Links!.SetAll(leader, new Link(isCut), new Link(isCut));
-            return Task.CompletedTask;
-        });
-    });
+        await using BridgedHosts bridge = await BridgedHosts.MakeAsync();
+        ServerHosts hosts = bridge.Hosts;
+        foreach (int host in (int[])[1, 2, 3])
+            await bridge.StartAsync(host, [$"http://{BridgedHosts.Prefix}{{1...3}}{bridge.Mount}/data"]);
+        await hosts.ReadyAsync(1, 2, 3);
+        int leader = (int)(await hosts.SettledAsync(1, nodes: 3)).Raft.Leader!;
+        using var load = new LedgerLoad(hosts.PathOf("ledger"), output);
+        load.Use(hosts.Client(1), hosts.Client(2), hosts.Client(3));
 
-    /// <summary>The scenario, for any cluster of three nodes.</summary>
-    internal static async Task CutOffAsync(int leader, Func<int, AmazonS3Client> client, Func<bool, Task> setCut)
+        await load.DuringAsync(() => CutOffAsync(
+            leader, hosts.Client, isCut => isCut ? bridge.DropAsync(LinkFault.Host.At(leader)) : bridge.RepairAsync()));
+
+        await hosts.SettledAsync(leader, nodes: 3);
+        await load.CheckAsync("after the partition");
+    }
+
+    private static async Task CutOffAsync(int leader, Func<int, AmazonS3Client> client, Func<bool, Task> setCut)
     {
         using AmazonS3Client alone = client(leader), second = client((leader % 3) + 1), third = client(((leader + 1) % 3) + 1);
         await alone.PutBucketAsync(Bucket);
@@ -46,8 +56,6 @@ public sealed class PartitionSpecs(ITestOutputHelper output) : ClusterSpecs(outp
         await UntilAnsweredAsync(() => PutAsync(alone, "other", "after"), "the old leader's gate takes a write again");
     }
 
-    private AmazonS3Client Client(int node) => Cluster.Client(node, config => config.MaxErrorRetry = 0);
-
     private static async Task<string> PutAsync(AmazonS3Client s3, string key, string body, CancellationToken cancel = default) =>
         (await s3.PutObjectAsync(new PutObjectRequest { BucketName = Bucket, Key = key, ContentBody = body }, cancel)).ETag;
 
@@ -61,7 +69,7 @@ public sealed class PartitionSpecs(ITestOutputHelper output) : ClusterSpecs(outp
     private static async Task<string?> UntilAnsweredAsync(Func<Task<string>> request, string what)
     {
         string? answer = null;
-        await S3Cluster.WaitUntilAsync(async () => (answer = await TryAsync(request)) is not null, Patience, what);
+        await Wait.UntilAsync(async () => (answer = await TryAsync(request)) is not null, Patience, what);
         return answer;
     }
 

@@ -31,8 +31,7 @@ public sealed class DiskHealSpecs(ITestOutputHelper output)
     {
         if (!Measured)
             ChaosOptions.RequireLong();
-        await using S3Cluster cluster = await S3Cluster.StartAsync(Measured ? ClusterShape.Five : ClusterShape.Three, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(Measured ? ClusterShape.Five : ClusterShape.Three, output, async cluster =>
         {
             var objects = new ObjectSet(_objects, _meanKib << 10);
             AmazonS3Client[] clients = [cluster.Client(1), cluster.Client(3)];
@@ -75,7 +74,7 @@ public sealed class DiskHealSpecs(ITestOutputHelper output)
             int[] dead = Measured ? [1, 3] : [3];
             await cluster.KillAsync(dead);
             AmazonS3Client[] rest = [cluster.Client(2), cluster.Client(Measured ? 4 : 1)];
-            await S3Cluster.WaitUntilAsync(() => TryReadAsync(objects, rest[0]), TimeSpan.FromSeconds(60), "a read with other nodes dead");
+            await Wait.UntilAsync(() => TryReadAsync(objects, rest[0]), TimeSpan.FromSeconds(60), "a read with other nodes dead");
             await objects.ReadAllAsync(rest, 4);
 
             // One more than parity makes up for: an error that says so, never bytes. Nodes take that many new disks only where somebody says so.
@@ -99,7 +98,7 @@ public sealed class DiskHealSpecs(ITestOutputHelper output)
     }
 
     // The same two disks once more, with nothing else to do, beside what the work costs at least.
-    private async Task<double> IdleAsync(S3Cluster cluster, ObjectSet objects)
+    private async Task<double> IdleAsync(ServerHosts cluster, ObjectSet objects)
     {
         long before = (await cluster.StatusAsync()).Maintenance.Nodes.Where(node => !_wiped.Contains((int)node.Node)).Sum(node => node.HealedBytes);
         await WipeAsync(cluster, _wiped);
@@ -116,7 +115,7 @@ public sealed class DiskHealSpecs(ITestOutputHelper output)
     }
 
     // Kills those that run, removes their data and waits until all are ready again.
-    private static async Task WipeAsync(S3Cluster cluster, int[] nodes, bool confirmed = false)
+    private static async Task WipeAsync(ServerHosts cluster, int[] nodes, bool confirmed = false)
     {
         await cluster.KillAsync([.. nodes.Where(cluster.IsRunning)]);
         foreach (int node in nodes)
@@ -128,9 +127,9 @@ public sealed class DiskHealSpecs(ITestOutputHelper output)
         await cluster.WaitReadyAsync(nodes);
     }
 
-    private async Task HealedAsync(S3Cluster cluster)
+    private async Task HealedAsync(ServerHosts cluster)
     {
-        await S3Cluster.WaitUntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             ClusterStatus status = await cluster.StatusAsync();
             await Task.Delay(2000);

@@ -5,6 +5,7 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Shards.Disk;
+using Predastore.Testing.Disk;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Maintenance;
@@ -29,23 +30,20 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
     public async Task Old_disk_should_serve_nothing_stale_and_be_healed_and_an_old_replica_be_refused()
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(
             ClusterShape.Three with { Hocon = "predastore.count-interval = 1s" }, _options, output);
-        S3Cluster cluster = chaos.Nodes;
+        ServerHosts cluster = chaos.Nodes;
         ClusterFolder files = cluster.Files;
         await cluster.RunAsync(async () =>
         {
             AmazonS3Client s3 = cluster.Client(1);
-            await cluster.SetRewindAsync(keepSeconds: 0);
+            await cluster.Admin.SetRewindAsync(keepSeconds: 0);
             await s3.PutBucketAsync(Bucket);
             for (int i = 0; i < Objects; i++)
                 await PutAsync(s3, i);
             await chaos.Nodes.WaitExactAsync(_options.OrphanLimit, IsWhole);
 
-            S3dProcess running = cluster.Process(Node);
-            running.Freeze();
-            Copy(files.NodeFolder(Node), files["image"]);
-            running.Thaw();
+            await cluster[Node].SnapshotAsync(files.NodeFolder(Node), files["image"]);
             (ulong boots, ulong dbBoots) = (Boots(files.StorageFolder(Node)), Boots(files.DbFolder(Node)));
             for (int i = 0; i < Objects; i++)
             {
@@ -57,7 +55,7 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
             }
 
             // The count after the next is written when the next one is recorded. That of a disk grows only after a change.
-            await S3Cluster.WaitUntilAsync(
+            await Wait.UntilAsync(
                 async () =>
                 {
                     await PutAsync(s3, 0);
@@ -65,8 +63,8 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
                 },
                 CountLimit, "boot counts do not grow");
             await chaos.Nodes.WaitExactAsync(_options.OrphanLimit, IsWhole);
-            Assert.Equal(0, await cluster.Process(Node).TerminateAsync());
-            Replace(files.StorageFolder(Node), Path.Combine(files["image"], Path.GetFileName(files.StorageFolder(Node))));
+            await cluster.StopAsync(Node);
+            PutBack(files, files.StorageFolder(Node));
             cluster.StartNode(Node);
             await cluster.WaitReadyAsync();
 
@@ -78,10 +76,10 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
             cluster.StartNode(2);
             await cluster.WaitReadyAsync();
 
-            Assert.Equal(0, await cluster.Process(Node).TerminateAsync());
-            Replace(files.DbFolder(Node), Path.Combine(files["image"], Path.GetFileName(files.DbFolder(Node))));
+            await cluster.StopAsync(Node);
+            PutBack(files, files.DbFolder(Node));
             cluster.StartNode(Node);
-            await S3Cluster.WaitUntilAsync(
+            await Wait.UntilAsync(
                 async () => File.Exists(Path.Combine(files.DbFolder(Node), "quarantine/1/identity"))
                     && await cluster.TryStatusAsync(1) is { Raft.VotersReachable: 3 },
                 _options.OrphanLimit, "a new replica votes");
@@ -108,7 +106,7 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
         _expected[$"{number}"] = null;
     }
 
-    private async Task ReadAllAsync(S3Cluster cluster, IEnumerable<int> gates)
+    private async Task ReadAllAsync(ServerHosts cluster, IEnumerable<int> gates)
     {
         foreach (int gate in gates)
         {
@@ -131,18 +129,9 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
         }
     }
 
-    private static void Replace(string folder, string image)
+    private static void PutBack(ClusterFolder files, string folder)
     {
         Directory.Delete(folder, recursive: true);
-        Copy(image, folder);
-    }
-
-    private static void Copy(string from, string to)
-    {
-        Directory.CreateDirectory(to);
-        foreach (string folder in Directory.GetDirectories(from, "*", SearchOption.AllDirectories))
-            Directory.CreateDirectory(folder.Replace(from, to, StringComparison.Ordinal));
-        foreach (string file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
-            File.Copy(file, file.Replace(from, to, StringComparison.Ordinal));
+        TemporaryFolder.Copy(folder.Replace(files.NodeFolder(Node), files["image"], StringComparison.Ordinal), folder);
     }
 }

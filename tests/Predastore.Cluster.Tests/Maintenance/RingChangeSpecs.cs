@@ -24,9 +24,9 @@ public sealed class RingChangeSpecs(ITestOutputHelper output)
     {
         if (!Measured)
             ChaosOptions.RequireLong();
-        ClusterShape shape = Measured ? new ClusterShape(7, 3, 2) { Replicas = 5 } : new ClusterShape(5, 2, 1) { Replicas = 3 };
+        ClusterShape shape = Measured ? new ClusterShape(7, 3, 2) { Replicas = 5, HasFile = true } : new ClusterShape(5, 2, 1) { Replicas = 3, HasFile = true };
         int first = shape.Replicas;
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(shape, output);
+        using ServerHosts cluster = await ServerHosts.CreateAsync(shape, output);
         await cluster.RunAsync(async () =>
         {
             // The cluster begins without its last two nodes: their addresses come with a later file.
@@ -44,7 +44,7 @@ public sealed class RingChangeSpecs(ITestOutputHelper output)
             await File.WriteAllTextAsync(cluster.Files.ConfigFile, whole);
             foreach (int node in Enumerable.Range(1, first))
             {
-                await cluster.Process(node).TerminateAsync();
+                await cluster[node].TerminateAsync();
                 cluster.StartNode(node);
                 await cluster.WaitReadyAsync(node);
             }
@@ -63,7 +63,7 @@ public sealed class RingChangeSpecs(ITestOutputHelper output)
                 await SettledAsync(cluster, "storage id 1 empty, the others even",
                     status => status.Maintenance.Storages is [{ DataRows: 0 }] && IsEven(status, shape.Nodes - 1, without: 1));
                 Assert.True(Moved(await cluster.StatusAsync()) > moved);
-                await S3Cluster.WaitUntilAsync(
+                await Wait.UntilAsync(
                     async () => await TryAdminAsync(cluster, "remove", 1), TimeSpan.FromSeconds(30), "storage id 1 removed");
                 Say(cluster, "drained", await cluster.StatusAsync());
                 Assert.True(load.Failures.IsEmpty, string.Join(Environment.NewLine, load.Failures.Take(10)));
@@ -88,7 +88,7 @@ public sealed class RingChangeSpecs(ITestOutputHelper output)
         return live.All(bytes => Math.Abs(bytes - even) <= tolerance * even);
     }
 
-    private void Say(S3Cluster cluster, string what, ClusterStatus status)
+    private void Say(ServerHosts cluster, string what, ClusterStatus status)
     {
         long total = status.Storages.Sum(storage => storage.BytesLive ?? 0);
         string line = $"{what}: " + string.Join(", ", status.Storages.Select(storage => string.Create(
@@ -97,10 +97,10 @@ public sealed class RingChangeSpecs(ITestOutputHelper output)
         output.WriteLine(line);
     }
 
-    private Task SettledAsync(S3Cluster cluster, string what, Func<ClusterStatus, bool> settled)
+    private Task SettledAsync(ServerHosts cluster, string what, Func<ClusterStatus, bool> settled)
     {
         long started = Stopwatch.GetTimestamp();
-        return S3Cluster.WaitUntilAsync(async () =>
+        return Wait.UntilAsync(async () =>
         {
             ClusterStatus status = await cluster.StatusAsync(2);
             await Task.Delay(2000);
@@ -110,20 +110,17 @@ public sealed class RingChangeSpecs(ITestOutputHelper output)
         }, TimeSpan.FromSeconds(_seconds), what);
     }
 
-    private static async Task AdminAsync(S3Cluster cluster, string verb, params int[] ids)
+    private static async Task AdminAsync(ServerHosts cluster, string verb, params int[] ids)
     {
         CommandResult result = await RunAsync(cluster, verb, ids);
         Assert.True(result.ExitCode == 0, result.Error);
     }
 
-    private static async Task<bool> TryAdminAsync(S3Cluster cluster, string verb, params int[] ids)
+    private static async Task<bool> TryAdminAsync(ServerHosts cluster, string verb, params int[] ids)
         => (await RunAsync(cluster, verb, ids)).ExitCode == 0;
 
-    private static Task<CommandResult> RunAsync(S3Cluster cluster, string verb, int[] ids) => S3dProcess.RunAsync(
-    [
-        "admin", "storage", verb, "--id", .. ids.Select(id => id.ToString(CultureInfo.InvariantCulture)),
-        "--config", cluster.Files.ConfigFile, "--tls-ca", cluster.Files.CaFile, "--endpoint", cluster.Endpoint(2).ToString(),
-    ]);
+    private static Task<CommandResult> RunAsync(ServerHosts cluster, string verb, int[] ids)
+        => cluster.TryAsync(2, ["admin", "storage", verb, "--id", .. ids.Select(id => $"{id}")]);
 
     private static string Without(string toml, IEnumerable<int> storageIds)
     {

@@ -14,40 +14,33 @@ public sealed class SeveralDisksSpecs(ITestOutputHelper output)
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     [Fact]
-    public async Task Objects_written_without_one_host_should_survive_the_loss_of_another()
-    {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(Shape, output);
-        await cluster.RunAsync(async () =>
+    public Task Objects_written_without_one_host_should_survive_the_loss_of_another()
+        => ServerHosts.RunAsync(Shape, output, async cluster =>
         {
-            Assert.Equal(0, await cluster.Process(3).TerminateAsync());
+            await cluster.StopAsync(3);
             await WriteAsync(cluster);
             cluster.StartNode(3);
             await cluster.WaitReadyAsync();
 
             await ReadWithoutSecondAsync(cluster);
 
-            await S3Cluster.WaitUntilAsync(async () => (await cluster.TryStatusAsync())?.Health == ClusterHealth.Critical, Limit, "a cluster that is critical");
+            await cluster.StatusAsync(1, status => status.Health == ClusterHealth.Critical);
         });
-    }
 
     [SkippableFact]
     public async Task Shards_should_go_back_to_a_host_that_was_lost_and_replaced()
     {
         ChaosOptions.RequireLong();
         // Two copies never crowd a host.
-        await using S3Cluster cluster = await S3Cluster.StartAsync(
-            Shape with { CopiesUpToKib = 0, Hocon = "predastore.maintenance.relocate-after = 5s" }, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(Shape with { S3Settings = "copies_up_to_kib = 0", Hocon = "predastore.maintenance.relocate-after = 5s" }, output, async cluster =>
         {
             await WriteAsync(cluster);
             await cluster.WaitExactAsync(Limit, census => census.HealBacklog == 0);
-            Assert.Equal(0, await cluster.Process(3).TerminateAsync());
-            await S3Cluster.WaitUntilAsync(async () => (await cluster.CensusAsync()).Crowded == Objects.Count, Limit, "all shards on two hosts");
+            await cluster.StopAsync(3);
+            await Wait.UntilAsync(async () => (await cluster.CensusAsync()).Crowded == Objects.Count, Limit, "all shards on two hosts");
 
             Directory.Delete(cluster.Files.NodeFolder(3), recursive: true);
-            cluster.StartNode(3, "--new-replica", "--new-disk", "3", "--new-disk", "103");
-            await cluster.WaitReadyAsync();
-            await new Administrator(cluster).AdminAsync("node", "replace", "--node", "3");
+            await cluster.StartAllAsync();
             await cluster.WaitStoppableAsync(2, HttpStatusCode.OK);
 
             Assert.Equal(0, (await cluster.CensusAsync()).Crowded);
@@ -55,15 +48,15 @@ public sealed class SeveralDisksSpecs(ITestOutputHelper output)
         });
     }
 
-    private static async Task WriteAsync(S3Cluster cluster)
+    private static async Task WriteAsync(ServerHosts cluster)
     {
         await cluster.Client().PutBucketAsync(ObjectSet.Bucket);
         await Objects.PutAllAsync([cluster.Client()], atOnce: 1);
     }
 
-    private static async Task ReadWithoutSecondAsync(S3Cluster cluster)
+    private static async Task ReadWithoutSecondAsync(ServerHosts cluster)
     {
-        Assert.Equal(0, await cluster.Process(2).TerminateAsync());
+        await cluster.StopAsync(2);
         await Objects.ReadAllAsync([cluster.Client()], atOnce: 1);
     }
 }

@@ -14,7 +14,7 @@ public sealed partial class FailoverGuideSpecs(ITestOutputHelper output)
 
     [Fact]
     public Task Commands_of_the_guide_should_fail_over_and_back_without_loss()
-        => TwoSites.RunAsync(new ClusterShape(1, 1, 0), output, async sites =>
+        => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
         {
             (Site main, Site dr) = (sites.Here, sites.There);
             using var page = new PageRunner("guides/failover.md", output);

@@ -5,6 +5,7 @@ using System.Text.Json;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin.Migration;
 using Xunit.Abstractions;
@@ -81,7 +82,7 @@ public sealed class AwkwardKeySpecs(ITestOutputHelper output)
         await MoveAsync("cut");
         await MoveAsync("finish");
         MigrationReport report = null!;
-        await Harness.S3Cluster.WaitUntilAsync(HasEndedAsync, TimeSpan.FromMinutes(8), "the end of the migration");
+        await Harness.Wait.UntilAsync(HasEndedAsync, TimeSpan.FromMinutes(8), "the end of the migration");
         output.WriteLine(await MoveAsync("finish", "--wait"));
         source.Stop();
 

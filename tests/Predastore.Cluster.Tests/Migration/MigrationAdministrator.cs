@@ -5,10 +5,9 @@ using Predastore.Http.Admin.Migration;
 namespace Predastore.Cluster.Tests.Migration;
 
 /// <summary>Types the commands of a migration from the remote "old".</summary>
-internal sealed class MigrationAdministrator(S3Cluster cluster)
+internal sealed class MigrationAdministrator(ServerHosts cluster)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(TestVariables.Number("MOVE_MINUTES", 5));
-    private readonly Administrator _admin = new(cluster);
 
     public Task EnterAsync(OtherStore store, string? url = null)
         => EnterAsync(url ?? store.Url, store.KeyId, store.Secret, "--region", store.Region);
@@ -16,17 +15,17 @@ internal sealed class MigrationAdministrator(S3Cluster cluster)
     public async Task EnterAsync(string url, string key, string secret, params string[] more)
     {
         await File.WriteAllTextAsync(cluster.Files["old.secret"], secret);
-        await _admin.AdminAsync(
+        await cluster.Admin.AdminAsync(
         [
             "remote", "set", "--name", "old", "--address", url, "--key-id", key, "--secret-file", cluster.Files["old.secret"],
             "--plain-http", .. more,
         ]);
     }
 
-    public Task<string> RunAsync(string words) => _admin.AdminAsync(["move", .. words.Split(' '), "--remote", "old"]);
+    public Task<string> RunAsync(string words) => cluster.Admin.AdminAsync(["move", .. words.Split(' '), "--remote", "old"]);
 
     public Task<CommandResult> TryAsync(string words)
-        => _admin.TryAsync(["admin", "move", .. words.Split(' '), "--remote", "old", .. _admin.Target]);
+        => cluster.Admin.TryAdminAsync(["move", .. words.Split(' '), "--remote", "old"]);
 
     /// <summary>Waits until the status of the buckets is as wanted, also while nodes are offline.</summary>
     public async Task<IReadOnlyList<MigratedBucket>> WaitAsync(string what, Func<IReadOnlyList<MigratedBucket>, bool> wanted)
@@ -35,7 +34,7 @@ internal sealed class MigrationAdministrator(S3Cluster cluster)
         IReadOnlyList<MigratedBucket> buckets = [];
         try
         {
-            await S3Cluster.WaitUntilAsync(HoldsAsync, Limit, what);
+            await Wait.UntilAsync(HoldsAsync, Limit, what);
             return buckets;
         }
         catch (TimeoutException error)

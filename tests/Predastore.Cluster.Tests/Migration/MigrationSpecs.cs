@@ -182,7 +182,7 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
         });
         await InClusterAsync(async (cluster, move) =>
         {
-            AmazonS3Client here = cluster.Client(2, config => config.MaxErrorRetry = 0);
+            AmazonS3Client here = cluster.OnceClient(2);
             await move.EnterAsync(minio.Url, minio.KeyId, minio.Secret, "--ca", minio.CaFile!);
             await move.RunAsync("start --no-users");
             await move.RunAsync("cut");
@@ -262,9 +262,9 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
         });
     }
 
-    private async Task InClusterAsync(Func<S3Cluster, MigrationAdministrator, Task> test)
+    private async Task InClusterAsync(Func<ServerHosts, MigrationAdministrator, Task> test)
     {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        using ServerHosts cluster = await ServerHosts.StartAsync(ClusterShape.Three, output);
         await cluster.RunAsync(() => test(cluster, new MigrationAdministrator(cluster)));
     }
 }

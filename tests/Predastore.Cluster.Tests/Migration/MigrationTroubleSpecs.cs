@@ -20,7 +20,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
     public Task Unusable_store_should_be_named_and_cause_no_404() => RunAsync(200, async (cluster, move, proxy, minio) =>
     {
         using AmazonS3Client old = minio.Client();
-        AmazonS3Client here = cluster.Client(2, config => config.MaxErrorRetry = 0);
+        AmazonS3Client here = cluster.OnceClient(2);
         S3ObjectVersion last = (await StoreComparison.ListAsync(old, Bucket)).Last(one => one is { IsLatest: true, Size: > 0 });
         (string Words, Func<HttpContext, Task> Answer)[] troubles =
         [
@@ -43,9 +43,9 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
         proxy.Before = null;
         await move.EnterAsync(proxy.Url, minio.KeyId, "a wrong secret", "--skip-test");
         await RequireRefusalAsync("rejects the access key minioadmin: 403 SignatureDoesNotMatch", last.Key, "never written");
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => await cluster.TryStatusAsync() is { } status
-                && status.Warnings.Any(line => line.Contains("migration source old is unavailable", StringComparison.Ordinal)),
+                && status.Warns("migration source old is unavailable"),
             TimeSpan.FromSeconds(30), "the status names the old store");
         CommandResult cut = await move.TryAsync("cut");
         Assert.Equal((6, true), (cut.ExitCode, cut.Error.Contains("No bucket was cut over", StringComparison.Ordinal)));
@@ -81,7 +81,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
         proxy.Listing = page => Task.FromResult(page.Replace("<Size>777<", "<Size>700<", StringComparison.Ordinal));
         await move.RunAsync("start --no-users");
         await move.WaitAsync("the failure", all => all[0] is { Failing: 1, VersionsLeft: 1 });
-        AmazonS3Client here = cluster.Client(2, config => config.MaxErrorRetry = 0);
+        AmazonS3Client here = cluster.OnceClient(2);
         Assert.Equal(503, (int)(await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => here.TextAsync(Bucket, "liar"))).StatusCode);
         await move.RunAsync("cut");
         CommandResult wait = await move.TryAsync("finish --wait");
@@ -158,15 +158,14 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
         Assert.Contains("already started (1)", await move.RunAsync("start --no-users --bucket sealed"), StringComparison.Ordinal);
     });
 
-    private async Task RunAsync(int versions, Func<S3Cluster, MigrationAdministrator, StoreProxy, OtherStore, Task> test)
+    private async Task RunAsync(int versions, Func<ServerHosts, MigrationAdministrator, StoreProxy, OtherStore, Task> test)
     {
         ChaosOptions.RequireLong();
         using OtherStore minio = await OtherStore.MinioAsync();
         await using StoreProxy proxy = await StoreProxy.StartAsync(minio);
         using (AmazonS3Client old = minio.Client())
             await SourceObjects.HistoryAsync(old, Bucket, versions);
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
             var move = new MigrationAdministrator(cluster);
             await move.EnterAsync(minio, proxy.Url);

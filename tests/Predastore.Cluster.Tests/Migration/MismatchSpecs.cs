@@ -18,7 +18,7 @@ public sealed class MismatchSpecs(ServerPair servers) : IClassFixture<ServerPair
         await SourceObjects.EachAsync(["kept", "deleted"], key => servers.SourceS3.WriteAsync(Bucket, key, key));
         await target.TypeAsync("admin move start --remote old --no-users --bucket photos");
         await target.TypeAsync("admin move cut --remote old");
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => JsonNode.Parse(await target.TypeAsync("admin move status --json"))!["buckets"]![0] is { } bucket
                 && (long)bucket["versions"]! == 2 && (long)bucket["versionsLeft"]! == 0,
             OneServer.Limit, "both objects are copied");

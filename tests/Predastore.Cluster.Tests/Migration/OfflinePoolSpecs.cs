@@ -34,7 +34,7 @@ public sealed class OfflinePoolSpecs
         }
 
         using HttpClient http = OneServer.Http();
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => !(await http.GetAsync(new Uri($"{minio.Url}/minio/health/cluster/read"))).IsSuccessStatusCode,
             OneServer.Limit, "MinIO has lost its read quorum");
 

@@ -213,7 +213,7 @@ internal sealed class OtherStore : IDisposable
     private async Task WaitReadyAsync()
     {
         using HttpClient http = CaFile is null ? OneServer.Http() : new HttpClient(new TrustedHttp(CaFile).CreateHandler());
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 Assert.False(_process!.HasExited, await File.ReadAllTextAsync(this["log"]));

@@ -24,7 +24,7 @@ public sealed class RemoteOptionSpecs(ITestOutputHelper output)
         using OtherStore minio = await OtherStore.MinioAsync(domain: "localhost");
         using AmazonS3Client there = minio.Client();
         using var proxy = new ForwardProxy(IPEndPoint.Parse(new Uri(minio.Url).Authority));
-        await using var site = new Site(await S3Cluster.StartAsync(new ClusterShape(1, 1, 0) { LogLevel = "Debug" }, output));
+        using var site = new Site(await ServerHosts.StartAsync(ClusterShape.One with { LogLevel = "Debug" }, output));
         ClusterFolder files = site.Cluster.Files;
         var move = new MigrationAdministrator(site.Cluster);
         await site.Cluster.RunAsync(async () =>
@@ -65,7 +65,7 @@ public sealed class RemoteOptionSpecs(ITestOutputHelper output)
             Assert.Contains($"PUT http://{Copied}.localhost:9000/a%20b/large", passed);
             string shown = await site.AdminAsync("remote list");
             Assert.Contains($"a session token, virtual-host addressing, the proxy {proxy.Url} with credentials", shown);
-            shown += await site.AdminAsync("remote list --json") + await site.AdminAsync("audit --json") + files.LogOf(1);
+            shown += await site.AdminAsync("remote list --json") + await site.AdminAsync("audit --json") + site.Cluster.LogOf(1);
             Assert.All([ForwardProxy.Password, File.ReadAllText(second[5])], secret => Assert.DoesNotContain(secret, shown));
         });
 

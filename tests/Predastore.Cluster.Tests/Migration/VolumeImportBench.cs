@@ -35,7 +35,7 @@ public abstract class VolumeImportBench : IDisposable
     }
 
     private protected static Task WaitAsync(string what, Func<Task<bool>> condition)
-        => S3Cluster.WaitUntilAsync(condition, OneServer.Limit * (2 + (Versions / 5000)), what);
+        => Wait.UntilAsync(condition, OneServer.Limit * (2 + (Versions / 5000)), what);
 
     private protected Task WaitForLogAsync(params string[] any)
         => WaitAsync(any[0], () => Task.FromResult(any.Any(Server.Process.Tail.Contains)));

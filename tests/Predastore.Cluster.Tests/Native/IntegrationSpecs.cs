@@ -40,11 +40,11 @@ public sealed class IntegrationSpecs : IDisposable
 
         await _server.StartAsync(_server["data"]);
 
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(bodies.Any(body => body.Contains("predastore.") && body.Contains("dotnet.gc."))),
+        await Wait.UntilAsync(
+            () => bodies.Any(body => body.Contains("predastore.") && body.Contains("dotnet.gc.")),
             OneServer.Limit, "metrics at the collector");
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(_server.Process.Tail.Contains("Cannot send to the OpenTelemetry collector")),
+        await Wait.UntilAsync(
+            () => _server.Process.Tail.Contains("Cannot send to the OpenTelemetry collector"),
             OneServer.Limit, "a warning about the refused export");
     }
 
@@ -55,7 +55,7 @@ public sealed class IntegrationSpecs : IDisposable
         using AmazonS3Client s3 = _server.Client();
 
         Task<string> trace = _server.AskAsync("admin", "trace", "--json", "--for", "5s");
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => await s3.PutObjectAsync(new() { BucketName = "bucket", Key = "traced", ContentBody = "x" }) is not null
                 && trace.IsCompleted,
             OneServer.Limit, "the end of the trace");

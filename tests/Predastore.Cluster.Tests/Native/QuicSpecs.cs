@@ -11,10 +11,8 @@ namespace Predastore.Cluster.Tests.Native;
 public sealed class QuicSpecs(ITestOutputHelper output)
 {
     [SkippableFact]
-    public async Task Object_should_travel_over_quic_and_survive_the_loss_of_a_node()
-    {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(QuicOnly.Of(ClusterShape.Three), output);
-        await cluster.RunAsync(async () =>
+    public Task Object_should_travel_over_quic_and_survive_the_loss_of_a_node()
+        => ServerHosts.RunAsync(QuicOnly.Of(ClusterShape.Three), output, async cluster =>
         {
             string text = string.Join(' ', Enumerable.Range(0, 1_000_000));
             await cluster.Client().PutBucketAsync("quic");
@@ -27,12 +25,11 @@ public sealed class QuicSpecs(ITestOutputHelper output)
             using var body = new StreamReader(read.ResponseStream);
             Assert.Equal(text, await body.ReadToEndAsync());
         });
-    }
 
     [SkippableFact]
     public async Task Restarted_node_should_reset_its_old_connections()
     {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(QuicOnly.Of(ClusterShape.Three), output);
+        using ServerHosts cluster = await ServerHosts.StartAsync(QuicOnly.Of(ClusterShape.Three), output);
         if (!QuicSupport.IsSupported)
             throw new PlatformNotSupportedException();
         ClusterFolder files = cluster.Files;
@@ -40,7 +37,7 @@ public sealed class QuicSpecs(ITestOutputHelper output)
         TimeSpan timeout = TimeSpan.FromMinutes(2);
         await using var transport =
             new QuicTransport(trust, new() { QuicConnectionsPerPeer = 1, DialTimeout = timeout, StreamIdle = timeout });
-        var peer = new Peer(1, cluster.Host(1), cluster.DataPort(1));
+        var peer = new Peer(1, cluster.Address(1), cluster.Network.DataPort(1));
         await new ShardClient(transport).PingAsync(peer);
         await using ITransportStream old = await transport.OpenAsync(peer, CancellationToken.None);
 

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Manual;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Server;

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text;
 using Predastore.Cluster.Tests.Clients;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Server;
 

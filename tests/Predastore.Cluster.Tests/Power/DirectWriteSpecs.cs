@@ -1,6 +1,7 @@
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Power;

@@ -34,8 +34,8 @@ public sealed class PowerLossSpecs(ITestOutputHelper output)
     {
         using PowerTools? tools = PowerTools.TryCreate(out string why);
         Skip.If(tools is null, $"the library that stands for a disk without power needs a C compiler: {why}");
-        ClusterShape shape = ShapeOf(tools) with { Formed = isFormed };
-        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(shape, _options, output);
+        ClusterShape shape = isFormed ? ShapeOf(tools) with { DisksPerNode = 2 } : ShapeOf(tools) with { HasFile = true };
+        using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(shape, _options, output);
         await chaos.Nodes.RunAsync(async () =>
         {
             PowerCut all = default;
@@ -69,13 +69,13 @@ public sealed class PowerLossSpecs(ITestOutputHelper output)
         using PowerTools? tools = PowerTools.TryCreate(out string why);
         Skip.If(tools is null, $"the library that stands for a disk without power needs a C compiler: {why}");
         ChaosOptions options = _options with { Writers = 2 };
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(ShapeOf(tools, directory, file), options, output);
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(ShapeOf(tools, directory, file), options, output);
         chaos.Nodes.Logs.Expect("Exception");
         string? noticed = null;
         try
         {
-            await RoundAsync(chaos, tools, 1, () => S3Cluster.WaitUntilAsync(
-                () => Task.FromResult(chaos.Workload.Acked >= AckedToNotice), Patience, "enough acknowledged writes"));
+            await RoundAsync(chaos, tools, 1, () => Wait.UntilAsync(
+                () => chaos.Workload.Acked >= AckedToNotice, Patience, "enough acknowledged writes"));
         }
         catch (Exception e) when (e is Xunit.Sdk.XunitException or InvalidOperationException or TimeoutException or Amazon.Runtime.AmazonServiceException)
         {
@@ -97,7 +97,7 @@ public sealed class PowerLossSpecs(ITestOutputHelper output)
         Task load = chaos.Workload.RunAsync(stop.Token);
         await underLoad();
         await Task.Delay(random.Next(LoadMinMs, LoadMaxMs));
-        await Task.WhenAll(chaos.Nodes.KillAsync([.. chaos.Nodes.Nodes]), stop.CancelAsync());
+        await Task.WhenAll(chaos.Nodes.KillAllAsync(), stop.CancelAsync());
         await load;
         // Every second cut takes all that it may; the others draw how far caches had come by themselves.
         PowerCut cut = chaos.Nodes.Nodes.Select(node => tools.Cut(chaos.Nodes.Files.NodeFolder(node), round % 2 == 1 ? 0 : random.Next(1, int.MaxValue)))

@@ -117,7 +117,7 @@ public sealed class MinioTargetSpecs : IDisposable
     private async Task<OutgoingReplication> SettleAsync(string bucket, long? failed = null)
     {
         OutgoingReplication? line = null;
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 string json = await _server.TypeAsync($"admin replication status --bucket {bucket} --json", exit: null);

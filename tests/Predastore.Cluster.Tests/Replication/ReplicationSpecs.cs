@@ -17,7 +17,7 @@ public sealed class ReplicationSpecs(ITestOutputHelper output)
 
     [Fact]
     public Task Every_kind_of_version_should_arrive_as_it_is()
-        => TwoSites.RunAsync(new ClusterShape(1, 1, 0), output, async sites =>
+        => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
         {
             (Site here, Site there) = (sites.Here, sites.There);
             await Task.WhenAll(sites.ConnectAsync("--bucket photos*"), PrepareAsync(here), PrepareAsync(there));

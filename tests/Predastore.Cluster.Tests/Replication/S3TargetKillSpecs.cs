@@ -30,13 +30,13 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
         using OtherStore minio = await OtherStore.MinioAsync(isolated: true);
         using OtherStore garage = await OtherStore.GarageAsync(isolated: true);
         using AmazonS3Client versioned = minio.Client(), current = garage.Client();
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three with { Isolated = true }, output);
+        using ServerHosts cluster = await ServerHosts.StartAsync(ClusterShape.Three with { Isolated = true }, output);
         using WanLink toMinio = new(), toGarage = new();
         await toMinio.ConnectAsync(cluster.Namespace!, minio.Namespace!, Delay);
         await toGarage.ConnectAsync(cluster.Namespace!, garage.Namespace!, Delay);
         await cluster.RunAsync(async () =>
         {
-            var admin = new Administrator(cluster);
+            Administrator admin = cluster.Admin;
             AmazonS3Client here = cluster.Client();
             await Task.WhenAll(
                 SourceObjects.HistoryAsync(here, "history", 200), SourceObjects.PlainAsync(here, "plain"),
@@ -108,10 +108,10 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
 
     private static string[] WithoutRepeats(string[] lines) => [.. lines.Where((line, at) => at == 0 || lines[at - 1] != line)];
 
-    private static async Task EnterAsync(S3Cluster cluster, string name, OtherStore store)
+    private static async Task EnterAsync(ServerHosts cluster, string name, OtherStore store)
     {
         await File.WriteAllTextAsync(cluster.Files[name], store.Secret);
-        await new Administrator(cluster).AdminAsync(
+        await cluster.Admin.AdminAsync(
             "remote", "set", "--name", name, "--address", store.Url, "--key-id", store.KeyId, "--region", store.Region,
             "--secret-file", cluster.Files[name], "--plain-http", "--deletes", "--allow", "123456789012:*");
     }
@@ -132,7 +132,7 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
     }
 
     // The leader dies as soon as it has sent something of the new writes.
-    private static async Task KillAsync(S3Cluster cluster, Administrator admin, int round)
+    private static async Task KillAsync(ServerHosts cluster, Administrator admin, int round)
     {
         int leader = await cluster.LeaderAsync();
         AmazonS3Client s3 = cluster.Client((leader % 3) + 1);
@@ -167,7 +167,7 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
         CommandResult? last = null;
         ReplicationReport? report = null;
         await Poll.UntilAsync(
-            async () => (last = await admin.TryAsync(["admin", "replication", "status", "--json", .. admin.Target]))
+            async () => (last = await admin.TryAdminAsync("replication", "status", "--json"))
                     is { ExitCode: 0, Output: var output }
                 && (report = JsonSerializer.Deserialize(output, ReplicationActions.Status.Answer)) is not null
                 && wanted(report.Outgoing),

@@ -67,12 +67,10 @@ public sealed class RewindLockSpecs(ITestOutputHelper output)
         """;
 
     [Fact]
-    public async Task Locked_history_should_survive_every_admin_action_and_yield_only_to_the_start_flag()
-    {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        await cluster.RunAsync(async () =>
+    public Task Locked_history_should_survive_every_admin_action_and_yield_only_to_the_start_flag()
+        => ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
-            var admin = new Administrator(cluster);
+            Administrator admin = cluster.Admin;
             var bucket = new SampleBucket(21);
             await TypeAsync("rewind set --default --keep 24h --lock --yes");
             await bucket.CreateAsync(cluster.Client());
@@ -91,31 +89,30 @@ public sealed class RewindLockSpecs(ITestOutputHelper output)
             await cluster.KillAsync(1);
             cluster.StartNode(1, RewindLockGuard.Flag);
             await cluster.WaitReadyAsync();
-            await TypeAsync($"recovery release-shards --yes --endpoint {cluster.Endpoint(1)}");
-            await TypeAsync($"rewind set --bucket photos --unlock --override-lock --yes --endpoint {cluster.Endpoint(1)}");
+            await TypeAsync("recovery release-shards --yes");
+            await TypeAsync("rewind set --bucket photos --unlock --override-lock --yes");
             Assert.Matches("(?s)Raft journal.*Erased 21 versions", await TypeAsync("rewind purge --bucket photos --yes"));
 
             Task<string> TypeAsync(string line) => admin.AdminAsync(line.Split(' '));
         });
-    }
 
     private static IEnumerable<(string Action, string Body)> Cases(string table) => table.Split('\n')
         .Select(line => line.Split(" {", 2)).SelectMany(parts => parts[0].Split(' ').Select(action => (action, "{" + parts[1])));
 
-    private async Task<string> CallAsync(S3Cluster cluster, string action, string json)
+    private async Task<string> CallAsync(ServerHosts cluster, string action, string json)
     {
         Uri node = cluster.Endpoint(1);
         byte[] body = Encoding.UTF8.GetBytes(json.Replace("SELF", node.ToString()));
         AdminContract contract = RewindActions.Set with { Name = action };
         string result = "";
-        await S3Cluster.WaitUntilAsync(TryAsync, TimeSpan.FromMinutes(2), $"a response to {action}");
+        await Wait.UntilAsync(TryAsync, TimeSpan.FromMinutes(2), $"a response to {action}");
         output.WriteLine($"{action}: {result}");
         return result;
 
         async Task<bool> TryAsync()
         {
             using HttpRequestMessage request =
-                new AdminClient(TimeProvider.System).Sign(AuditSpecs.TargetOf(cluster), node, contract, body);
+                new AdminClient(TimeProvider.System).Sign(cluster.TargetOf(1), node, contract, body);
             using HttpResponseMessage response = await cluster.Http().SendAsync(request);
             Assert.False(response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.InternalServerError, action);
             result = $"{response.StatusCode} {AdminClient.MessageOf(await response.Content.ReadAsByteArrayAsync())}";

@@ -38,12 +38,10 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
     [Fact]
     public Task Restore_should_survive_its_leader_and_a_clone_its_source() => RunAsync(610);
 
-    internal async Task RunAsync(int objects)
-    {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        await cluster.RunAsync(async () =>
+    internal Task RunAsync(int objects)
+        => ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
-            var admin = new Administrator(cluster);
+            Administrator admin = cluster.Admin;
             var bucket = new SampleBucket(objects);
             await bucket.CreateAsync(cluster.KeepAliveClient());
             await cluster.WaitExactAsync(Administrator.Limit);
@@ -56,8 +54,8 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
             await bucket.DeleteAsync(cluster.KeepAliveClient());
             int leader = await cluster.LeaderAsync();
             using var said = new StartWatcher(() => cluster.KillAsync(leader));
-            var context = new CommandContext { Out = said, Error = said, Environment = _ => null, Launcher = null! };
-            int exit = await CommandLine.RunAsync(["admin", .. Restore.Split(' '), "--deleted", .. admin.Target], context);
+            string[] restore = ["admin", .. Restore.Split(' '), "--deleted", .. admin.TargetOf((leader % 3) + 1)];
+            int exit = await admin.ExecuteAsync(restore, said, said);
             Assert.True(exit == 0 && said.Triggered is not null, said.ToString());
             await said.Triggered;
             cluster.StartNode(leader);
@@ -85,9 +83,8 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
                 SpeedGoal.Check(watch.Elapsed <= TimeSpan.FromMinutes(1), $"restore {flags} took {watch.Elapsed}");
             }
         });
-    }
 
-    private static async Task RemoveWithAwsCliAsync(S3Cluster cluster)
+    private static async Task RemoveWithAwsCliAsync(ServerHosts cluster)
     {
         const string Line = "aws --endpoint-url $S3_ENDPOINT --ca-bundle \"$S3_CA\" s3 rb --force s3://photos > /dev/null";
         string folder = cluster.Files.Path;

@@ -23,8 +23,7 @@ public sealed class RewindScaleSpecs(ITestOutputHelper output)
     public async Task Six_gibibytes_should_be_renamed()
     {
         ChaosOptions.RequireLong();
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
             await new Events.ClusterAdmin(cluster).FinishUpgradeAsync();
             double medianMs = await RenameSizeSpecs.RunAsync(cluster, 6L << 30);

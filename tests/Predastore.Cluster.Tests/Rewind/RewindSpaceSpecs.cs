@@ -22,11 +22,9 @@ public sealed class RewindSpaceSpecs(ITestOutputHelper output)
     {
         DiskCluster.RequireMounts();
         ClusterShape shape = ChaosOptions.IsLong ? ClusterShape.Three : DiskCluster.Shape(1);
-        await using S3Cluster cluster = await S3Cluster.StartAsync(
-            shape with { NodeDiskBytes = DiskShards * ShardBytes }, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(shape with { NodeDiskBytes = DiskShards * ShardBytes }, output, async cluster =>
         {
-            AmazonS3Client s3 = cluster.Client(configure: config => config.MaxErrorRetry = 0);
+            AmazonS3Client s3 = cluster.OnceClient();
             await s3.PutBucketAsync(Bucket);
             int objects = DiskShards * 7 / 10;
             for (int key = 0; key < objects; key++)
@@ -35,12 +33,12 @@ public sealed class RewindSpaceSpecs(ITestOutputHelper output)
             await Parallel.ForAsync(
                 0, (int)(DiskShards * (ChaosOptions.IsLong ? 5 : 0.55)), new ParallelOptions { MaxDegreeOfParallelism = 4 },
                 async (put, _) => await PutAsync(s3, put % objects, shape.Data));
-            await WaitAsync(cluster, status => status.Rewind is { DefaultKeepSeconds: 86400, EvictedBuckets: 1 }, "an eviction");
-            await cluster.SetRewindAsync(keepSeconds: 2);
+            await cluster.StatusAsync(1, status => status.Rewind is { DefaultKeepSeconds: 86400, EvictedBuckets: 1 }, DiskCluster.Limit);
+            await cluster.Admin.SetRewindAsync(keepSeconds: 2);
             for (int key = 0; key < objects; key++)
                 await s3.DeleteObjectAsync(Bucket, $"{key}");
             await s3.DeleteBucketAsync(Bucket);
-            await WaitAsync(cluster, status => status.Rewind is { Versions: 0, DeletedBuckets: 0 }, "the end of the window");
+            await cluster.StatusAsync(1, status => status.Rewind is { Versions: 0, DeletedBuckets: 0 }, DiskCluster.Limit);
             await cluster.WaitExactAsync(DiskCluster.Limit, census => census is { Rows: 0, GarbageBacklog: 0 });
         });
     }
@@ -83,7 +81,4 @@ public sealed class RewindSpaceSpecs(ITestOutputHelper output)
 
     private static async Task PutAsync(AmazonS3Client s3, int key, int shards) => await s3.PutObjectAsync(
         new() { BucketName = Bucket, Key = $"{key}", InputStream = new MemoryStream(Content.Of(1, key, shards * ShardBytes)) });
-
-    private static Task WaitAsync(S3Cluster cluster, Func<ClusterStatus, bool> holds, string what)
-        => S3Cluster.WaitUntilAsync(async () => holds(await cluster.StatusAsync()), DiskCluster.Limit, what);
 }

@@ -24,9 +24,9 @@ public sealed class HistoryBackupSpecs(ITestOutputHelper output)
         return RunAsync(ClusterShape.Three, TestVariables.Number("REWIND_BACKUP_OBJECTS", 2000));
     }
 
-    private static async Task MaintainAndBackUpAsync(S3Cluster cluster, string repository)
+    private static async Task MaintainAndBackUpAsync(ServerHosts cluster, string repository)
     {
-        var admin = new Administrator(cluster);
+        Administrator admin = cluster.Admin;
         await cluster.WaitExactAsync(Administrator.Limit);
         await cluster.KillAsync(1);
         Directory.Delete(cluster.Files.StorageFolder(1), recursive: true);
@@ -35,7 +35,7 @@ public sealed class HistoryBackupSpecs(ITestOutputHelper output)
         await cluster.WaitExactAsync(Administrator.Limit);
         await admin.AdminAsync("erasure", "set", "--data", "1", "--parity", "2", "--allow-reduced-redundancy");
         await admin.ChangeMasterKeyAsync();
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (await admin.AdminAsync("erasure", "show")).Contains("All objects use this scheme"),
             Administrator.Limit, "the history is re-encoded");
         await admin.AdminAsync("backup", "--repository", repository);
@@ -46,17 +46,18 @@ public sealed class HistoryBackupSpecs(ITestOutputHelper output)
         await admin.RunAsync("admin", "backup", "prune", "--repository", repository, "--keep-last", "2");
         await admin.RunAsync(
             "admin", "backup", "verify", "--repository", repository, "--at", "2", "--encryption-key-file", cluster.Files.KeyFile);
-        await cluster.KillAsync([.. cluster.Nodes]);
+        await cluster.KillAllAsync();
     }
 
     private async Task RunAsync(ClusterShape shape, int moreObjects)
     {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
-        await using S3Cluster empty = await S3Cluster.CreateAsync(shape, output);
+        shape = shape with { HasKeyFile = true };
+        using ServerHosts cluster = await ServerHosts.StartAsync(shape, output);
+        using ServerHosts empty = await ServerHosts.CreateAsync(shape, output);
         await cluster.RunAsync(() => empty.RunAsync(async () =>
         {
             (AmazonS3Client s3, string repository) = (cluster.KeepAliveClient(), empty.Files["repository"]);
-            var admin = new Administrator(cluster);
+            Administrator admin = cluster.Admin;
             await admin.AdminAsync("rewind", "set", "--default", "--keep", "2d");
             await s3.PutBucketAsync(Bucket);
             await SourceObjects.EachAsync(
@@ -68,16 +69,16 @@ public sealed class HistoryBackupSpecs(ITestOutputHelper output)
             await s3.DeleteBucketAsync(Bucket);
             await MaintainAndBackUpAsync(cluster, repository);
 
-            admin = new Administrator(empty);
+            admin = empty.Admin;
             File.Copy(cluster.Files.KeyFile, empty.Files.KeyFile, overwrite: true);
+            string[] from = ["--from", repository, "--at", "2", "--encryption-key-file", empty.Files.KeyFile, "--yes"];
             foreach (int node in empty.Nodes)
             {
-                await admin.RunAsync(
-                    "restore", "node", "--from", repository, "--at", "2", "--node", $"{node}", "--config", empty.Files.ConfigFile,
-                    "--base-path", empty.Files.Path, "--encryption-key-file", empty.Files.KeyFile, "--yes");
+                string[] place = ["--node", $"{node}", "--hosts", string.Join(',', empty.Nodes.Select(empty.Address))];
+                await admin.RunAsync(["recover", .. empty.Files.DrivesOf(node), .. from, .. shape.Nodes > 1 ? place : []]);
             }
 
-            await admin.StartRestoredAsync();
+            await empty.StartAllAsync();
             s3 = empty.KeepAliveClient();
             string[] restore = ["rewind", "restore", "--bucket", Bucket, "--at", $"{at:s}Z", "--yes"];
             await admin.AdminAsync(restore);

@@ -35,8 +35,8 @@ public sealed class HistoryRecoverySpecs : IDisposable
         }
 
         await _server.TypeAsync($"admin backup --metadata-only --out {_server["backup"]}");
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(Directory.GetFiles(Data, "manifest", SearchOption.AllDirectories).Length >= 2),
+        await Wait.UntilAsync(
+            () => Directory.GetFiles(Data, "manifest", SearchOption.AllDirectories).Length >= 2,
             OneServer.Limit, "the disk has its copies of the metadata");
         Assert.Equal(0, await _server.Process.TerminateAsync());
         TemporaryFolder.Copy(Db, _server["older"]);

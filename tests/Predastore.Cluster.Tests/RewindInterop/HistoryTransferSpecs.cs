@@ -12,10 +12,8 @@ public sealed class HistoryTransferSpecs(ITestOutputHelper output)
 {
     private const string Bucket = "photos", Undelete = $"rewind restore --bucket {Bucket} --deleted --yes";
 
-    private static readonly ClusterShape OneNode = new(1, 1, 0);
-
     [Fact]
-    public Task Restore_should_be_replicated_and_work_after_a_migration() => TwoSites.RunAsync(OneNode, output, async sites =>
+    public Task Restore_should_be_replicated_and_work_after_a_migration() => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
     {
         await EnableAsync(sites);
         await Task.WhenAll(ReplicateAsync(sites), MigrateAsync(sites.There, sites.Here));
@@ -25,7 +23,7 @@ public sealed class HistoryTransferSpecs(ITestOutputHelper output)
     public Task Standby_should_follow_an_undelete_and_restore_after_a_failover()
     {
         ChaosOptions.RequireTime();
-        return TwoSites.RunAsync(OneNode, output, FailOverAsync);
+        return TwoSites.RunAsync(ClusterShape.One, output, FailOverAsync);
     }
 
     private static async Task EnableAsync(TwoSites sites)

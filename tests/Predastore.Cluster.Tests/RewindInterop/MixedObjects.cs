@@ -62,7 +62,7 @@ internal static class MixedObjects
     public static async Task<DateTimeOffset> NextSecondAsync()
     {
         var next = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1);
-        await S3Cluster.WaitUntilAsync(() => Task.FromResult(DateTimeOffset.UtcNow > next), Administrator.Limit, "a new second");
+        await Wait.UntilAsync(() => DateTimeOffset.UtcNow > next, Administrator.Limit, "a new second");
         return next;
     }
 

@@ -8,14 +8,14 @@ internal static class ClusterCpu
 {
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(15);
 
-    public static double Seconds(S3Cluster cluster) => cluster.Nodes.Sum(node =>
+    public static double Seconds(ServerHosts cluster) => cluster.Nodes.Sum(node =>
     {
-        using var process = Process.GetProcessById(cluster.Process(node).Pid);
+        using var process = Process.GetProcessById(cluster[node].Pid);
         return process.TotalProcessorTime.TotalSeconds;
     });
 
     /// <summary>The median of some rounds, because work from before may still run in the first one.</summary>
-    public static async Task<double> IdlePercentAsync(S3Cluster cluster, int count)
+    public static async Task<double> IdlePercentAsync(ServerHosts cluster, int count)
     {
         List<double> rounds = [];
         while (rounds.Count < count)

@@ -22,8 +22,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
     public async Task Hundred_times_the_objects_should_cost_little_more_and_a_wiped_replica_one_snapshot()
     {
         Skip.If(Objects == 0, "scripts/bench.sh real runs it");
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(ClusterShape.ThreeOfFile, output, async cluster =>
         {
             await MakeBucketAsync(cluster);
             await CutLogAsync(cluster);
@@ -44,12 +43,11 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
     public async Task Backup_should_bring_one_of_many_objects_back_in_seconds()
     {
         Skip.If(Objects == 0, "scripts/bench.sh real runs it");
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(ClusterShape.ThreeOfFile, output, async cluster =>
         {
             await MakeBucketAsync(cluster);
             await FillAsync(cluster, 0, Objects);
-            var admin = new Administrator(cluster);
+            Administrator admin = cluster.Admin;
             string repository = cluster.Files["repository"];
             var watch = Stopwatch.StartNew();
             await admin.AdminAsync("backup", "--repository", repository);
@@ -76,27 +74,27 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
     public async Task Sixteen_nodes_with_twelve_disks_should_become_ready_and_remove_no_member()
     {
         Skip.If(Objects == 0, "scripts/bench.sh real runs it");
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(
-            new ClusterShape(16, 8, 3) { Replicas = 5, DisksPerNode = 12 }, output);
+        using ServerHosts cluster = await ServerHosts.CreateAsync(
+            new ClusterShape(16, 8, 3) { Replicas = 5, DisksPerNode = 12, HasFile = true }, output);
         await cluster.RunAsync(async () =>
         {
             var watch = Stopwatch.StartNew();
             foreach (int node in cluster.Nodes)
                 cluster.StartNode(node);
-            await S3Cluster.WaitUntilAsync(
+            await Wait.UntilAsync(
                 async () => await cluster.TryStatusAsync() is { Health: "ok", Storages.Count: 192 },
                 TimeSpan.FromSeconds(TestVariables.Number("READY_SECONDS", 600)), "the status is ok");
             await cluster.WaitReadyAsync();
             output.WriteLine($"16 nodes with 192 disks were ready after {watch.Elapsed.TotalSeconds:0} s");
             output.WriteLine($"idle, each takes {await ClusterCpu.IdlePercentAsync(cluster, Rounds) / 16:0.0} % of a core "
-                + $"and {cluster.Nodes.Average(node => cluster.Process(node).ResidentBytes >> 20):0} MiB");
+                + $"and {cluster.Nodes.Average(node => cluster[node].ResidentBytes >> 20):0} MiB");
             Assert.All(cluster.Nodes, node =>
-                Assert.DoesNotContain("left the cluster", cluster.Files.LogOf(node), StringComparison.Ordinal));
+                Assert.DoesNotContain("left the cluster", cluster.LogOf(node), StringComparison.Ordinal));
         });
     }
 
     // Without signatures the load leaves the cores to the nodes.
-    private static async Task MakeBucketAsync(S3Cluster cluster)
+    private static async Task MakeBucketAsync(ServerHosts cluster)
     {
         await cluster.Client().PutBucketAsync(Bucket);
         await cluster.Client().PutBucketPolicyAsync(Bucket, $$"""
@@ -121,7 +119,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         => Assert.Equal(ManyObjects.BodyOf(number), await http.GetByteArrayAsync($"/{Bucket}/{ManyObjects.KeyOf(number)}"));
 
     // The log lacks the objects of a fill. So it must not reach back to its start, or a new replica would only replay it.
-    private static async Task CutLogAsync(S3Cluster cluster)
+    private static async Task CutLogAsync(ServerHosts cluster)
     {
         using HttpClient http = cluster.Http();
         await Parallel.ForAsync(
@@ -143,7 +141,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
 
     private static string Text(IEnumerable<double> rounds) => string.Join(' ', rounds.Select(round => $"{round:0.0}"));
 
-    private async Task<Dictionary<string, double>> MeasureAsync(S3Cluster cluster, int objects)
+    private async Task<Dictionary<string, double>> MeasureAsync(ServerHosts cluster, int objects)
     {
         using HttpClient http = cluster.Http();
         var random = new Random(1);
@@ -165,7 +163,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         foreach ((string name, _, List<double> rounds) in requests)
             output.WriteLine($"p99 of each round of {name} with {objects:N0} objects: {Text(rounds)}");
 
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => await cluster.TryStatusAsync() is { Maintenance.GarbageBacklog: 0 }, Limit, "the garbage is collected");
         figures["idle CPU of three nodes in % of a core"] = await ClusterCpu.IdlePercentAsync(cluster, Rounds);
         figures["seconds until a killed node is ready"] = await SecondsToReadyAsync(cluster, requests[1].Send);
@@ -173,7 +171,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
     }
 
     // The median of some kills, because a start takes longer if the node has led, or has many entries to apply again.
-    private async Task<double> SecondsToReadyAsync(S3Cluster cluster, Func<Task> put)
+    private async Task<double> SecondsToReadyAsync(ServerHosts cluster, Func<Task> put)
     {
         List<double> rounds = [];
         while (rounds.Count < Rounds)
@@ -190,11 +188,11 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         return rounds.Order().ElementAt(Rounds / 2);
     }
 
-    private async Task FillAsync(S3Cluster cluster, int from, int to)
+    private async Task FillAsync(ServerHosts cluster, int from, int to)
     {
         string program = Environment.GetEnvironmentVariable("PREDASTORE_BENCHMARKS")
             ?? throw new InvalidOperationException("PREDASTORE_BENCHMARKS is not set; run scripts/bench.sh real");
-        await Task.WhenAll(cluster.Nodes.Select(node => cluster.Process(node).TerminateAsync()));
+        await Task.WhenAll(cluster.Nodes.Select(node => cluster[node].TerminateAsync()));
         var watch = Stopwatch.StartNew();
         using var fill = Process.Start("dotnet", [program, "fill", cluster.Files.Path, $"{from}", $"{to}"]);
         await fill.WaitForExitAsync().WaitAsync(TimeSpan.FromHours(3));
@@ -203,16 +201,14 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
             .Sum(file => file.Length);
         output.WriteLine($"{to - from:N0} objects in {watch.Elapsed.TotalSeconds:0} s; a replica has {bytes >> 20:N0} MiB");
 
-        foreach (int node in cluster.Nodes)
-            cluster.StartNode(node);
-        await cluster.WaitReadyAsync();
+        await cluster.StartAllAsync();
     }
 
-    private async Task CatchUpAsync(S3Cluster cluster)
+    private async Task CatchUpAsync(ServerHosts cluster)
     {
         await cluster.KillAsync(3);
         Directory.Delete(cluster.Files.DbFolder(3), recursive: true);
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => await cluster.TryStatusAsync() is { Raft.Leader: 1 or 2 }, Limit, "another node leads");
         cluster.StartNode(3, "--new-replica");
         using HttpClient http = cluster.Http();
@@ -231,12 +227,12 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         for (int i = 0; i < Samples; i++)
             await GetAsync(third, Random.Shared.Next(Objects));
         Assert.Single(
-            cluster.Files.LogOf(3).Split('\n'), line => line.Contains("by a received snapshot", StringComparison.Ordinal));
+            cluster.LogOf(3).Split('\n'), line => line.Contains("by a received snapshot", StringComparison.Ordinal));
 
         async Task ReplaceAsync()
         {
             await cluster.WaitReadyAsync(3);
-            await new Administrator(cluster).AdminAsync("node", "replace", "--node", "3");
+            await cluster.Admin.AdminAsync("node", "replace", "--node", "3");
         }
     }
 }

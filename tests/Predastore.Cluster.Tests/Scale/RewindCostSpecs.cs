@@ -48,7 +48,7 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
                 }
 
                 // The expiry counts. Both clusters are asked, so that both pay for the requests.
-                await S3Cluster.WaitUntilAsync(
+                await Wait.UntilAsync(
                     async () => await HistoryRowsAsync(on) + await HistoryRowsAsync(off) == 0, Administrator.Limit, "the expiry");
                 ratios.Add((ClusterCpu.Seconds(on) - withRewind) / (ClusterCpu.Seconds(off) - without));
             }
@@ -75,7 +75,7 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
         // Restores back and forth are the quickest way to many rows.
         for (int round = 0; await HistoryRowsAsync(on) < 1_000_000; round++)
         {
-            await new Administrator(on).AdminAsync(
+            await on.Admin.AdminAsync(
                 "rewind", "restore", "--bucket", Bucket, "--prefix", "k", "--at", $"{(round % 2 == 0 ? first : second):s}Z",
                 "--yes");
         }
@@ -93,18 +93,18 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
     private static Task RepeatAsync(int count, Func<int, Task> send)
         => Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (at, _) => await send(at));
 
-    private static async Task<long> HistoryRowsAsync(S3Cluster cluster)
-        => (long)JsonNode.Parse(await new Administrator(cluster).AdminAsync("rewind", "status", "--json"))!["versions"]!;
+    private static async Task<long> HistoryRowsAsync(ServerHosts cluster)
+        => (long)JsonNode.Parse(await cluster.Admin.AdminAsync("rewind", "status", "--json"))!["versions"]!;
 
-    private async Task WithTwoClustersAsync(string window, Func<S3Cluster, S3Cluster, Task> measure)
+    private async Task WithTwoClustersAsync(string window, Func<ServerHosts, ServerHosts, Task> measure)
     {
         Skip.If(TestVariables.Number("PREDASTORE_REWIND_COST", 0) == 0, "scripts/bench.sh rewind runs it");
-        await using S3Cluster on = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        await using S3Cluster off = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        foreach (S3Cluster cluster in new[] { on, off })
+        using ServerHosts on = await ServerHosts.StartAsync(ClusterShape.Three, output);
+        using ServerHosts off = await ServerHosts.StartAsync(ClusterShape.Three, output);
+        foreach (ServerHosts cluster in new[] { on, off })
         {
             await new Events.ClusterAdmin(cluster).FinishUpgradeAsync();
-            await new Administrator(cluster)
+            await cluster.Admin
                 .AdminAsync("rewind", "set", "--default", "--keep", cluster == on ? window : "0", "--yes");
             await cluster.Client().PutBucketAsync(Bucket);
         }

@@ -1,6 +1,7 @@
 using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Server;
 

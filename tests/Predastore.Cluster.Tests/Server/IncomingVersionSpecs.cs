@@ -86,8 +86,8 @@ public sealed class IncomingVersionSpecs : IDisposable
         Assert.Equal(HttpStatusCode.Forbidden, await _server.StatusOfAsync("/blocking/open"));
         Assert.DoesNotContain("A public ACL has arrived", _server.Process.Tail);
         await RestoreAsync("open", "plain");
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(_server.Process.Tail.Contains("A public ACL has arrived in bucket plain by restore")),
+        await Wait.UntilAsync(
+            () => _server.Process.Tail.Contains("A public ACL has arrived in bucket plain by restore"),
             OneServer.Limit, "the log warns");
         Assert.Equal(HttpStatusCode.OK, await _server.StatusOfAsync("/plain/open"));
     }
@@ -110,7 +110,7 @@ public sealed class IncomingVersionSpecs : IDisposable
     private async Task<JsonNode> LineAsync(string wanted)
     {
         JsonNode? found = null;
-        await S3Cluster.WaitUntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             // The last line may not be whole yet.
             string[] lines = (await File.ReadAllTextAsync(_server["audit.log"])).Split('\n')[..^1];

@@ -56,7 +56,7 @@ public sealed class ListenerSpecs : IDisposable
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await ListenAsync()).StatusCode);
         Assert.Equal(HttpStatusCode.OK, (await ListenAsync(isSigned: true)).StatusCode);
         _open[0].Dispose();
-        await S3Cluster.WaitUntilAsync(async () => (await ListenAsync()).IsSuccessStatusCode, OneServer.Limit, "a free slot");
+        await Wait.UntilAsync(async () => (await ListenAsync()).IsSuccessStatusCode, OneServer.Limit, "a free slot");
     }
 
     public void Dispose()

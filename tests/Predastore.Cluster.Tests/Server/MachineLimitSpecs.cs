@@ -40,7 +40,7 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
         // shards stay in the 256 MiB of write buffers, with 160 KiB each. All others are written at once.
         const int Buffered = 256 * Mib / (160 << 10);
         int sent = First;
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 await SendAsync(body.AsMemory(sent++, 1));
@@ -70,7 +70,7 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
         await SendAsync(Noise.Bytes(Mib)).ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         Assert.Equal(["200", "503"], (await Task.WhenAll(statuses)).Distinct().Order());
-        Assert.DoesNotContain("OutOfMemory", await File.ReadAllTextAsync(_server["log"]));
+        Assert.DoesNotContain("OutOfMemory", _server.Hosts.LogOf(1));
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
 
         output.WriteLine($"peak: {_server.Process.ResidentBytesMax / Mib} MiB");
         Assert.InRange(_server.Process.ResidentBytesMax, 1, ContainerBytes);
-        Assert.DoesNotContain("OutOfMemory", await File.ReadAllTextAsync(_server["log"]));
+        Assert.DoesNotContain("OutOfMemory", _server.Hosts.LogOf(1));
         long stored = 0;
         await foreach (S3Object one in s3.Paginators.ListObjectsV2(new() { BucketName = "files" }).S3Objects)
             stored += one.Size ?? 0;
@@ -160,7 +160,7 @@ public sealed class MachineLimitSpecs(ITestOutputHelper output) : IDisposable
         await AllAsync(bucket => s3.WriteAsync(bucket, "key", "text"));
 
         Assert.Equal("text", await s3.TextAsync(buckets[0], "key"));
-        Assert.DoesNotContain("OutOfMemory", await File.ReadAllTextAsync(_server["log"]));
+        Assert.DoesNotContain("OutOfMemory", _server.Hosts.LogOf(1));
         output.WriteLine($"peak: {_server.Process.ResidentBytesMax / Mib} MiB");
         Assert.InRange(_server.Process.ResidentBytesMax, 1, S3dProcess.IsNative ? ContainerBytes : long.MaxValue);
 

@@ -54,27 +54,24 @@ public sealed class MetadataDamageSpecs(ITestOutputHelper output)
     public async Task Cluster_whose_journals_are_all_damaged_should_name_a_restore_that_works()
     {
         ChaosOptions.RequireLong();
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        cluster.Logs.ExpectDiskErrors();
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
+            cluster.Logs.ExpectDiskErrors();
             await WriteAsync(cluster.Client());
-            await cluster.KillAsync([.. cluster.Nodes]);
+            await cluster.KillAllAsync();
             foreach (int node in cluster.Nodes)
                 File.Delete(Path.Combine(cluster.Files.DbFolder(node), "journal/CURRENT"));
             cluster.StartNode(1);
             string said = "";
-            await S3Cluster.WaitUntilAsync(
-                () => Task.FromResult((said = cluster.Process(1).Tail).Contains(Recover)), OneServer.Limit, "the advice");
+            await Wait.UntilAsync(
+                () => (said = cluster[1].Tail).Contains(Recover), OneServer.Limit, "the advice");
             await cluster.KillAsync(1);
 
-            var admin = new Administrator(cluster);
+            Administrator admin = cluster.Admin;
             CommandResult restore = await admin.TryAsync([.. CommandIn(said), "--source", "replica"]);
             Assert.Contains("changes may be missing", restore.Error);
             Assert.Equal(1, restore.ExitCode);
-            foreach (int node in cluster.Nodes.Skip(1))
-                Directory.Move(cluster.Files.DbFolder(node), cluster.Files[$"old-{node}"]);
-            await admin.StartRestoredAsync();
+            await cluster.StartAllAsync();
             await ReadAsync(cluster.Client(3));
         });
     }

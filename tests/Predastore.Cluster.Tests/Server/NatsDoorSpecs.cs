@@ -40,7 +40,7 @@ public sealed class NatsDoorSpecs : IAsyncLifetime, IDisposable
         Assert.Equal((403, "AccessDenied"), ((int)denied["status"]!, (string?)denied["error"]));
         Assert.Equal(403, (int)(await AskAsync("listobjects", new { bucket = "closed" }))["status"]!);
         Assert.Equal(400, (int)(await AskAsync("deleteobject", new { bucket = "images", key = "" }))["status"]!);
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (await File.ReadAllTextAsync(_server["access.log"])).Contains((string)denied["requestId"]!),
             OneServer.Limit, "the line of the access log");
 
@@ -120,7 +120,7 @@ public sealed class NatsDoorSpecs : IAsyncLifetime, IDisposable
     }
 
     // The node subscribes to this subject last.
-    private Task ListensAsync() => S3Cluster.WaitUntilAsync(
+    private Task ListensAsync() => Wait.UntilAsync(
         () => AskAsync("listobjects", new { }).ContinueWith(asked => asked.IsCompletedSuccessfully, TaskScheduler.Default),
         OneServer.Limit, "an answer over NATS");
 

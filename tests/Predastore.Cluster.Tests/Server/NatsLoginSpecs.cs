@@ -41,7 +41,7 @@ public sealed class NatsLoginSpecs : IAsyncLifetime, IDisposable
         int[] flood = await Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => StatusAsync("listbuckets", "{}")));
 
         Assert.All(flood, status => Assert.True(status is 200 or 503));
-        string[] log = await File.ReadAllLinesAsync(_server["log"]);
+        string[] log = await File.ReadAllLinesAsync(_server.Hosts.LogFile(1));
         Assert.InRange(log.Count(line => line.Contains("The node stays connected", StringComparison.Ordinal)), 2, 20);
         Assert.Contains(log, line => line.Contains("s3.deletebucket", StringComparison.Ordinal));
         Assert.DoesNotContain(log, line => line.Contains("_INBOX", StringComparison.Ordinal));
@@ -141,7 +141,7 @@ public sealed class NatsLoginSpecs : IAsyncLifetime, IDisposable
             client with { Url = url, ConnectTimeout = OneServer.Limit, RequestTimeout = OneServer.Limit });
 
         // The node subscribes to this subject last.
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             () => StatusAsync("listobjects", "{}").ContinueWith(asked => asked.IsCompletedSuccessfully, TaskScheduler.Default),
             OneServer.Limit, "a response over NATS");
     }

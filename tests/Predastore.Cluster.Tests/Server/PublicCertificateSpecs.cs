@@ -15,10 +15,9 @@ public sealed class PublicCertificateSpecs(ITestOutputHelper output)
     [Fact]
     public async Task Clients_should_get_the_certificate_of_their_name_and_its_renewal()
     {
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(new ClusterShape(1, 1, 0), output);
-        string toml = await File.ReadAllTextAsync(cluster.Files.ConfigFile);
-        await File.WriteAllTextAsync(
-            cluster.Files.ConfigFile, toml.Replace("[s3]", "[s3]\nconsole_port = 8444\ncert = \"s3.crt\"\nkey = \"s3.key\""));
+        const string Settings = "console_port = 8444\ncert = \"s3.crt\"\nkey = \"s3.key\"";
+        using ServerHosts cluster =
+            await ServerHosts.CreateAsync(ClusterShape.One with { HasFile = true, S3Settings = Settings }, output);
         string first = Issue();
         await cluster.RunAsync(async () =>
         {
@@ -29,14 +28,14 @@ public sealed class PublicCertificateSpecs(ITestOutputHelper output)
             Assert.Equal([first, first], [await ShownAsync(port), await ShownAsync(8444)]);
 
             await File.WriteAllTextAsync(cluster.Files["s3.key"], "half a file");
-            await UntilAsync(() => Task.FromResult(cluster.Process(1).Tail.Contains("keeps the old certificate")));
+            await UntilAsync(() => Task.FromResult(cluster[1].Tail.Contains("keeps the old certificate")));
             Assert.Equal(first, await ShownAsync(port));
 
             string second = Issue();
             await UntilAsync(async () => await ShownAsync(port) == second && await ShownAsync(8444) == second);
         });
 
-        Task UntilAsync(Func<Task<bool>> holds) => S3Cluster.WaitUntilAsync(holds, OneServer.Limit, "the node reads the files");
+        Task UntilAsync(Func<Task<bool>> holds) => Wait.UntilAsync(holds, OneServer.Limit, "the node reads the files");
 
         string Issue()
         {
@@ -51,7 +50,7 @@ public sealed class PublicCertificateSpecs(ITestOutputHelper output)
 
         async Task<string> ShownAsync(int port)
         {
-            using var socket = new TcpClient(cluster.Host(1), port);
+            using var socket = new TcpClient(cluster.Address(1), port);
             await using var tls = new SslStream(socket.GetStream());
             await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
             {

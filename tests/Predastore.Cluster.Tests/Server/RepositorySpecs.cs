@@ -27,7 +27,7 @@ public sealed class RepositorySpecs : IDisposable
         using AmazonS3Client s3 = _server.Client();
         await FillAsync(s3, hook);
         string[] before = await PictureAsync(s3, "kept");
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (await AskAsync("admin backup status")).Contains("The last good backup is from"), OneServer.Limit,
                 "a scheduled backup");
         await AskAsync($"admin backup --repository {_server["repository"]}");
@@ -71,7 +71,7 @@ public sealed class RepositorySpecs : IDisposable
         Assert.DoesNotContain(await hook.ReadAsync(), arrival => arrival.Key == "later");
 
         await AskAsync("admin events resume");
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (await hook.ReadAsync()).Any(one => one.Key == "later"), OneServer.Limit, "the event");
         Assert.DoesNotContain("paused", await AskAsync("admin backup resume"));
         Assert.Matches("(?s)admin backup/resume.*ResumeEvents|ResumeEvents.*admin backup/resume", await AskAsync("admin audit"));

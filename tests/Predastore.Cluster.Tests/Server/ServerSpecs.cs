@@ -78,7 +78,7 @@ public sealed class ServerSpecs(ITestOutputHelper output) : IDisposable
         Assert.Equal(Sizes.Length, (await s3.ListObjectsV2Async(new ListObjectsV2Request { BucketName = "open" })).KeyCount);
 
         // That store had metadata and keys in its first folder alone.
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (await S3dProcess.RunAsync(["status", "--endpoint", _server.Url], _server.Variables))
                 .Output.Contains("2 of 2 copies"),
             OneServer.Limit, "a second copy");

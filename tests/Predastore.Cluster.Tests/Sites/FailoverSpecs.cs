@@ -42,7 +42,7 @@ public sealed class FailoverSpecs(ITestOutputHelper output)
                 await old.S3.WriteAsync(Plain, "both", "of the old primary");
                 await old.S3.WriteAsync(Plain, "unsent", "of the old primary");
                 await old.S3.DeleteObjectAsync(Plain, "deleted");
-                await old.Cluster.IdentityAsync("DeleteAccessKey", ("UserName", "ann"), ("AccessKeyId", key.Id));
+                await old.Cluster.Admin.IdentityAsync("DeleteAccessKey", ("UserName", "ann"), ("AccessKeyId", key.Id));
             });
         await now.S3.WriteAsync(Plain, "both", "of the new primary");
         var later = new Acknowledged(Bucket, _seed + 1);
@@ -111,7 +111,7 @@ public sealed class FailoverSpecs(ITestOutputHelper output)
             Task DoneAsync(int more)
             {
                 long wanted = writers.Done + more;
-                return S3Cluster.WaitUntilAsync(() => Task.FromResult(writers.Done >= wanted), Site.Limit, "the load");
+                return Wait.UntilAsync(() => writers.Done >= wanted, Site.Limit, "the load");
             }
         }
 
@@ -119,7 +119,7 @@ public sealed class FailoverSpecs(ITestOutputHelper output)
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await standby.Lean.PutAsync(Bucket, "refused", "")).Status);
         long started = Stopwatch.GetTimestamp();
         await standby.AdminAsync("site promote --yes");
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (await standby.Lean.PutAsync(Bucket, "taken", "")).IsOk, Site.Limit, "a write");
         double seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
         (int lacks, int keeps) = await acknowledged.RequireAsync(standby, until, until);

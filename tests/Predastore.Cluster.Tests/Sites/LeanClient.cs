@@ -11,7 +11,7 @@ namespace Predastore.Cluster.Tests.Sites;
 /// Sends each request once, to the nodes in turn. It shares the processor with the nodes, and costs much less of it than an SDK.
 /// </summary>
 internal sealed class LeanClient(
-    S3Cluster cluster, string keyId = ClusterFolder.AccessKeyId, string secret = ClusterFolder.SecretAccessKey) : IDisposable
+    ServerHosts cluster, string keyId = ClusterFolder.AccessKeyId, string secret = ClusterFolder.SecretAccessKey) : IDisposable
 {
     private readonly HttpClient _http = new(new TrustedHttp(cluster.Files.CaFile).CreateHandler())
     {

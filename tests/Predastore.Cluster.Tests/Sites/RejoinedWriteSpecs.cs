@@ -13,7 +13,7 @@ public sealed class RejoinedWriteSpecs(ITestOutputHelper output)
     private const string Plain = "plain", Unsent = "unsent";
 
     [Fact]
-    public Task Former_primary_should_decrypt_its_copies() => TwoSites.RunAsync(new ClusterShape(1, 1, 0), output, async sites =>
+    public Task Former_primary_should_decrypt_its_copies() => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
     {
         (Site old, Site now) = (sites.Here, sites.There);
         string large = new('x', 300_000);

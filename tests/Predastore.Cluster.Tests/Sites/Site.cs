@@ -10,29 +10,27 @@ using Predastore.Testing;
 namespace Predastore.Cluster.Tests.Sites;
 
 /// <summary>One of two clusters, with its clients and its administrator.</summary>
-internal sealed class Site(S3Cluster cluster) : IAsyncDisposable
+internal sealed class Site(ServerHosts cluster) : IDisposable
 {
     /// <summary>SITES_MINUTES: the longest wait.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(TestVariables.Number("SITES_MINUTES", 3));
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    private readonly Administrator _admin = new(cluster);
-
-    public S3Cluster Cluster => cluster;
+    public ServerHosts Cluster => cluster;
 
     public AmazonS3Client S3 { get; } = cluster.Client();
 
     public LeanClient Lean { get; } = new(cluster);
 
     /// <summary>What the other site is told.</summary>
-    public string Address => cluster.Endpoint(1).GetLeftPart(UriPartial.Authority);
+    public string Address => cluster.Url(1);
 
     /// <summary>Runs <c>s3d admin</c> with words that have no spaces of their own. It has to succeed.</summary>
-    public Task<string> AdminAsync(string words, params string[] more) => _admin.AdminAsync([.. words.Split(' '), .. more]);
+    public Task<string> AdminAsync(string words, params string[] more) => cluster.Admin.AdminAsync([.. words.Split(' '), .. more]);
 
     public Task<CommandResult> TryAsync(string words, params string[] more)
-        => _admin.TryAsync(["admin", .. words.Split(' '), .. more, .. _admin.Target]);
+        => cluster.Admin.TryAdminAsync([.. words.Split(' '), .. more]);
 
     public async Task<JsonNode> JsonAsync(string words) => JsonNode.Parse(await AdminAsync(words, "--json"))!;
 
@@ -46,14 +44,14 @@ internal sealed class Site(S3Cluster cluster) : IAsyncDisposable
     /// <summary>Makes a user with one statement that allows something, and returns his key.</summary>
     public async Task<(string Id, string Secret)> UserAsync(string name, string actions, string resource)
     {
-        await cluster.IdentityAsync("CreateUser", ("UserName", name));
+        await cluster.Admin.IdentityAsync("CreateUser", ("UserName", name));
         string list = string.Join(", ", actions.Split(' ').Select(action => $"\"{action}\""));
-        await cluster.IdentityAsync(
+        await cluster.Admin.IdentityAsync(
             "PutUserPolicy", ("UserName", name), ("PolicyName", "only"),
             ("PolicyDocument", $$"""
                 {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": [{{list}}], "Resource": "{{resource}}"}]}
                 """));
-        JsonNode key = (await cluster.IdentityAsync("CreateAccessKey", ("UserName", name)))["AccessKey"]!;
+        JsonNode key = (await cluster.Admin.IdentityAsync("CreateAccessKey", ("UserName", name)))["AccessKey"]!;
         return ((string)key["AccessKeyId"]!, (string)key["SecretAccessKey"]!);
     }
 
@@ -80,23 +78,17 @@ internal sealed class Site(S3Cluster cluster) : IAsyncDisposable
         return json!;
     }
 
-    public Task KillAsync() => cluster.KillAsync([.. cluster.Nodes]);
+    public Task KillAsync() => cluster.KillAllAsync();
 
-    /// <summary>Starts the nodes that do not run, and waits until all are ready.</summary>
-    public Task StartAsync()
-    {
-        foreach (int node in cluster.Nodes.Where(node => !cluster.IsRunning(node)))
-            cluster.StartNode(node);
-        return cluster.WaitReadyAsync();
-    }
+    public Task StartAsync() => cluster.StartAllAsync();
 
     /// <summary>The versions and markers of a bucket, as <c>key id</c>.</summary>
     public async Task<Dictionary<string, S3ObjectVersion>> VersionsAsync(string bucket)
         => (await StoreComparison.ListAsync(S3, bucket)).ToDictionary(one => $"{one.Key} {one.VersionId}");
 
-    public ValueTask DisposeAsync()
+    public void Dispose()
     {
         Lean.Dispose();
-        return cluster.DisposeAsync();
+        cluster.Dispose();
     }
 }

@@ -16,7 +16,7 @@ public sealed class SiteCommandSpecs(ITestOutputHelper output)
 
     [Fact]
     public Task Join_switch_promote_and_rejoin_should_keep_every_object()
-        => TwoSites.RunAsync(new ClusterShape(1, 1, 0), output, async sites =>
+        => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
         {
             (Site east, Site west) = (sites.Here, sites.There);
             await east.BucketAsync(Bucket);
@@ -57,17 +57,15 @@ public sealed class SiteCommandSpecs(ITestOutputHelper output)
     private static async Task RequireReadOnlyAsync(Site site)
         => Assert.Equal(HttpStatusCode.ServiceUnavailable, (await site.Lean.PutAsync(Bucket, "refused", "")).Status);
 
-    // The commands take the password from the file.
     private static async Task ChangeRootPasswordAsync(Site primary, Site standby)
     {
         await standby.KillAsync();
-        string file = standby.Cluster.Files.ConfigFile;
-        await File.WriteAllTextAsync(file, File.ReadAllText(file).Replace(ClusterFolder.SecretAccessKey, "a-new-root-password"));
+        standby.Cluster.Variables["S3D_ROOT_PASSWORD"] = "a-new-root-password";
         standby.Cluster.StartNode(1);
         foreach (Site site in (Site[])[standby, primary])
         {
             await site.WaitAsync("site status", json => $"{json["warnings"]}".Contains(Differs));
-            var admin = new Administrator(site.Cluster);
+            Administrator admin = site.Cluster.Admin;
             Assert.Contains(Differs, (await admin.TryAsync(["status", "--json", .. admin.Target])).Output);
         }
 

@@ -15,7 +15,7 @@ public sealed class SiteRecoverySpecs(ITestOutputHelper output)
     private const string Bucket = "photos";
 
     [Fact]
-    public Task Resend_should_repair_unreadable_replicas() => TwoSites.RunAsync(new ClusterShape(1, 1, 0), output, async sites =>
+    public Task Resend_should_repair_unreadable_replicas() => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
     {
         await sites.ConnectAsync($"--bucket {Bucket}", "--allow", $"{TwoSites.Account}:{Bucket}");
         await Task.WhenAll(sites.Here.BucketAsync(Bucket), sites.There.BucketAsync(Bucket));
@@ -27,7 +27,7 @@ public sealed class SiteRecoverySpecs(ITestOutputHelper output)
     [InlineData(false)]
     [InlineData(true)]
     public Task Target_that_gets_a_new_key_after_a_rollback_should_get_what_it_has_lost(bool isStandby)
-        => TwoSites.RunAsync(new ClusterShape(1, 1, 0), output, async sites =>
+        => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
         {
             (Site source, Site target) = (sites.Here, sites.There);
             await (isStandby ? sites.JoinAsync() : sites.LinkAsync(Bucket));
@@ -127,7 +127,7 @@ public sealed class SiteRecoverySpecs(ITestOutputHelper output)
             extent.Flip(extent.FragmentAt(0) + 100);
         await Assert.ThrowsAnyAsync<Exception>(async () =>
         {
-            using GetObjectResponse response = await target.Cluster.Client(1, config => config.MaxErrorRetry = 0)
+            using GetObjectResponse response = await target.Cluster.OnceClient()
                 .GetObjectAsync(Bucket, "whole");
             await response.ResponseStream.CopyToAsync(Stream.Null);
         });

@@ -41,9 +41,9 @@ public sealed class StandbySpecs(ITestOutputHelper output)
         {
             using var client = new LeanClient(standby.Cluster, id, secret);
             Assert.All(await AskAllAsync(client), status => Assert.Equal(HttpStatusCode.OK, status));
-            await primary.Cluster.IdentityAsync("DeleteAccessKey", ("UserName", name), ("AccessKeyId", id));
+            await primary.Cluster.Admin.IdentityAsync("DeleteAccessKey", ("UserName", name), ("AccessKeyId", id));
             var since = Stopwatch.StartNew();
-            await S3Cluster.WaitUntilAsync(
+            await Wait.UntilAsync(
                 async () => (await AskAllAsync(client)).All(one => one == HttpStatusCode.Forbidden), Site.Limit, "the refusal");
             ends.Add((since.Elapsed.TotalSeconds, (long)(await primary.JsonAsync("site status"))["due"]!));
         }
@@ -113,7 +113,7 @@ public sealed class StandbySpecs(ITestOutputHelper output)
                 return [.. answers];
         }
 
-        Task ServesAsync(int site, int from) => S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(Answers()[from..].Count(one => one.Site == site) >= Between), Site.Limit, "writes");
+        Task ServesAsync(int site, int from) => Wait.UntilAsync(
+            () => Answers()[from..].Count(one => one.Site == site) >= Between, Site.Limit, "writes");
     });
 }

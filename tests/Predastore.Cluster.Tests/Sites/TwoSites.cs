@@ -44,10 +44,10 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
 
     public static async Task RunAsync(ClusterShape shape, ITestOutputHelper output, Func<TwoSites, Task> test)
     {
-        Task<S3Cluster>[] starts = [S3Cluster.StartAsync(shape, output), S3Cluster.StartAsync(shape, output)];
+        Task<ServerHosts>[] starts = [ServerHosts.StartAsync(shape, output), ServerHosts.StartAsync(shape, output)];
         await ((Task)Task.WhenAll(starts)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await using Site? here = starts[0].IsCompletedSuccessfully ? new Site(await starts[0]) : null;
-        await using Site? there = starts[1].IsCompletedSuccessfully ? new Site(await starts[1]) : null;
+        using Site? here = starts[0].IsCompletedSuccessfully ? new Site(await starts[0]) : null;
+        using Site? there = starts[1].IsCompletedSuccessfully ? new Site(await starts[1]) : null;
         await Task.WhenAll(starts);
         await here!.Cluster.RunAsync(() => there!.Cluster.RunAsync(() => test(new TwoSites(here, there, output))));
     }

@@ -46,7 +46,7 @@ public sealed class DamageSweepSpecs(ITestOutputHelper output)
 
     private async Task<int> SweepAsync(string layout, int roundsMax)
     {
-        await using StoreLayout store = await StoreLayout.CreateAsync(layout);
+        using StoreLayout store = await StoreLayout.CreateAsync(layout);
         var image = new StoreImage(store);
         await image.BuildAsync();
         DamageCase[] cases = [.. SweepPlan.CasesOf(image, _seed)
@@ -69,12 +69,12 @@ public sealed class DamageSweepSpecs(ITestOutputHelper output)
             }
             catch (Exception error)
             {
-                Say($"FAILED {name}: {error.Message}\n{store.Log}");
+                Say($"FAILED {name}: {error.Message}\n{store.Hosts.Tails}");
                 lock (_failed)
                     _failed.Add($"{name}: {error.Message}");
             }
 
-            await store.KillAsync();
+            await store.Hosts.KillAllAsync();
         }
 
         return cases.Length;

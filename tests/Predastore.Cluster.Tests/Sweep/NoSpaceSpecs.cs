@@ -39,7 +39,7 @@ public sealed class NoSpaceSpecs(ITestOutputHelper output)
     private async Task RunAsync(string layout)
     {
         DiskCluster.RequireMounts();
-        await using StoreLayout store = await StoreLayout.CreateAsync(layout);
+        using StoreLayout store = await StoreLayout.CreateAsync(layout);
         List<SmallDisk> disks = [.. store.Directories.Select(directory => SmallDisk.Mount(directory, DiskCluster.DiskBytes))];
         try
         {
@@ -48,7 +48,7 @@ public sealed class NoSpaceSpecs(ITestOutputHelper output)
         finally
         {
             disks.ForEach(disk => disk.Dispose());
-            output.WriteLine(store.Log);
+            output.WriteLine(store.Hosts.Tails);
         }
     }
 
@@ -63,7 +63,7 @@ public sealed class NoSpaceSpecs(ITestOutputHelper output)
             await WriteToFullJournalAsync(first);
         }
 
-        await store.KillAsync();
+        await store.Hosts.KillAllAsync();
         fill();
         await store.StartAsync();
         using AmazonS3Client s3 = store.Client();
@@ -73,7 +73,7 @@ public sealed class NoSpaceSpecs(ITestOutputHelper output)
 
         for (int number = Kept; number < _objects.Count; number++)
             await s3.DeleteObjectAsync(ObjectSet.Bucket, ObjectSet.Key(number));
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => await Record.ExceptionAsync(() => _objects.PutAsync(s3, Kept)) is null, StoreLayout.Limit, "a write");
         for (int number = 0; number <= Kept; number++)
             await _objects.ReadAsync(s3, number);

@@ -49,8 +49,8 @@ internal sealed class StoreImage(StoreLayout store)
             process.Thaw();
         await PutBatchAsync(2);
         await Task.WhenAll(store.ScrubAsync(), Task.Delay(CopyLagMax));
-        await store.WaitForAsync(SweepRound.IsWhole, "full redundancy");
-        await store.KillAsync();
+        await store.WaitForAsync(SweepRound.IsWhole);
+        await store.Hosts.KillAllAsync();
         await CopyAsync(store.Directories, Current);
     }
 
@@ -84,7 +84,7 @@ internal sealed class StoreImage(StoreLayout store)
     }
 
     /// <summary>Stores an object, and tries again while the store elects a leader.</summary>
-    public Task PutAsync(int number = Objects + 5) => S3Cluster.WaitUntilAsync(
+    public Task PutAsync(int number = Objects + 5) => Wait.UntilAsync(
         async () =>
         {
             using AmazonS3Client s3 = store.Client();
@@ -110,7 +110,7 @@ internal sealed class StoreImage(StoreLayout store)
         List<KeyVersion> absent =
             [.. Enumerable.Range(0, 200).Select(key => new KeyVersion { Key = $"{key}".PadLeft(1000, 'x') })];
         string state = Directory.GetDirectories(store.Directories[0], "state", SearchOption.AllDirectories)[0];
-        return S3Cluster.WaitUntilAsync(
+        return Wait.UntilAsync(
             async () =>
             {
                 await Parallel.ForAsync(0, 190, async (_, cancel) => await Record.ExceptionAsync(() => s3.DeleteObjectsAsync(

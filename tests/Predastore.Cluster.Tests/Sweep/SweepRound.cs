@@ -26,7 +26,7 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
         if (!await store.TryStartAsync())
         {
             Assert.False(store.IsRedundant, "a store with redundancy does not start");
-            await store.KillAsync();
+            await store.Hosts.KillAllAsync();
             Assert.Empty(before.ExceptBy(Irreplaceable().Values, file => file.Value).Select(file => $"{file.Key} is destroyed"));
             outcome = await FollowAdviceAsync(mayLose);
             Assert.True(await store.TryStartAsync(), $"no start: {outcome}");
@@ -36,16 +36,16 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
         await image.PutAsync();
         if (mayLose > 0)
             return $"{outcome}, {mayLose} objects were in the damaged bytes";
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 long faults = await store.ScrubAsync();
-                await store.WaitForAsync(IsWhole, "full redundancy");
-                return faults == 0 && (await store.CensusAsync()).Complete;
+                await store.WaitForAsync(IsWhole);
+                return faults == 0 && (await store.Hosts.CensusAsync()).Complete;
             },
             StoreLayout.Limit, "a scrub without faults");
         foreach ((DamageCase one, byte[]? bytes) in cases.Zip(damaged))
-            await S3Cluster.WaitUntilAsync(() => Task.FromResult(IsRepaired(one, bytes)), StoreLayout.Limit, $"repair of {one}");
+            await Wait.UntilAsync(() => IsRepaired(one, bytes), StoreLayout.Limit, $"repair of {one}");
         await RequireReadableAsync(0);
         return outcome;
     }
@@ -55,7 +55,7 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
 
     private async Task<string> FollowAdviceAsync(int mayLose)
     {
-        Match advice = Advice().Match(store.Log);
+        Match advice = Advice().Match(store.Hosts.Tails);
         Assert.True(advice.Success, "the refusal names no command");
         string[] words = advice.Groups[1].Value.Split(' ');
         CommandResult result = await S3dProcess.RunAsync(words.Append("--yes"));

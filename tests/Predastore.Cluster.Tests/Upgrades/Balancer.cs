@@ -14,13 +14,13 @@ internal sealed class Balancer : HttpClientFactory, IAsyncDisposable
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly S3Cluster _cluster;
+    private readonly ServerHosts _cluster;
     private readonly bool[] _ready;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _asking;
     private int _next;
 
-    public Balancer(S3Cluster cluster)
+    public Balancer(ServerHosts cluster)
     {
         _cluster = cluster;
         _ready = new bool[cluster.Shape.Nodes + 1];
@@ -69,7 +69,7 @@ internal sealed class Balancer : HttpClientFactory, IAsyncDisposable
             limit.CancelAfter(ConnectTimeout);
             try
             {
-                await socket.ConnectAsync(_cluster.Host(node), ClusterFolder.S3Port, limit.Token);
+                await socket.ConnectAsync(_cluster.Address(node), ClusterFolder.S3Port, limit.Token);
                 return new NetworkStream(socket, ownsSocket: true);
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException && !cancel.IsCancellationRequested)

@@ -10,7 +10,7 @@ namespace Predastore.Cluster.Tests.Upgrades;
 internal static class GoldenCluster
 {
     /// <summary>Packs a cluster of which no node runs.</summary>
-    public static void Pack(S3Cluster cluster, IReadOnlyList<string> picture, string path)
+    public static void Pack(ServerHosts cluster, IReadOnlyList<string> picture, string path)
     {
         string config = File.ReadAllText(cluster.Files.ConfigFile);
         foreach ((string name, string here) in Places(cluster))
@@ -22,7 +22,7 @@ internal static class GoldenCluster
 
     /// <summary>Puts the folders in the place of those of a cluster that was not started.</summary>
     /// <returns>The picture that was taken of it.</returns>
-    public static IReadOnlyList<string> Unpack(string path, S3Cluster cluster)
+    public static IReadOnlyList<string> Unpack(string path, ServerHosts cluster)
     {
         IReadOnlyList<string> picture = GoldenArchive.Unpack(path, cluster.Files.Path);
         string config = File.ReadAllText(cluster.Files.ConfigFile);
@@ -32,8 +32,8 @@ internal static class GoldenCluster
         return picture;
     }
 
-    private static IEnumerable<(string Name, string Here)> Places(S3Cluster cluster) => cluster.Nodes.SelectMany(node => new[]
+    private static IEnumerable<(string Name, string Here)> Places(ServerHosts cluster) => cluster.Nodes.SelectMany(node => new[]
     {
-        ($"host-of-{node}", cluster.Host(node)), ($"port = port-of-{node}\n", string.Create(CultureInfo.InvariantCulture, $"port = {cluster.DataPort(node)}\n")),
+        ($"host-of-{node}", cluster.Address(node)), ($"port = port-of-{node}\n", string.Create(CultureInfo.InvariantCulture, $"port = {cluster.Network.DataPort(node)}\n")),
     });
 }

@@ -26,13 +26,11 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
 
         // The open upload in these folders gets older every day.
         const string Hocon = "predastore.maintenance { abort-uploads-after = 10000d, orphan-interval-moved = 1s }";
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(ClusterShape.Three with { Hocon = Hocon }, output);
+        using ServerHosts cluster = await ServerHosts.CreateAsync(ClusterShape.ThreeOfFile with { Hocon = Hocon }, output);
         await cluster.RunAsync(async () =>
         {
             IReadOnlyList<string> expected = GoldenCluster.Unpack(Path.Combine(Folder, release), cluster);
-            foreach (int node in cluster.Nodes)
-                cluster.StartNode(node);
-            await cluster.WaitReadyAsync();
+            await cluster.StartAllAsync();
             foreach (int node in cluster.Nodes)
                 Assert.Equal(expected, await ClusterPicture.TakeAsync(cluster.Client(node)));
             if (GoldenLevelTwo.IsIn(expected))
@@ -57,7 +55,7 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
             var admin = new ClusterAdmin(cluster);
             await admin.FinishUpgradeAsync();
             if (!GoldenLevelThree.IsIn(expected))
-                Assert.Contains("admin upgrade/finish", await new Administrator(cluster).AdminAsync("audit", "--json"),
+                Assert.Contains("admin upgrade/finish", await cluster.Admin.AdminAsync("audit", "--json"),
                     StringComparison.Ordinal);
             output.WriteLine($"{Assert.Single((await admin.CheckUsageAsync()).Accounts)}");
             if (ChaosOptions.IsLong)
@@ -68,13 +66,11 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
     }
 
     // Copies on all three hosts: then one of them has every byte.
-    private static async Task ChangeCodeAsync(S3Cluster cluster)
+    private static async Task ChangeCodeAsync(ServerHosts cluster)
     {
         IReadOnlyList<string> before = await ClusterPicture.TakeAsync(cluster.Client(1));
-        await new Administrator(cluster).AdminAsync("code", "set", "--data", "1", "--parity", "2", "--fewer");
-        await S3Cluster.WaitUntilAsync(
-            async () => await cluster.TryStatusAsync() is { Redundancy.Levels: [{ Hosts: 2 }], Maintenance.Work: [] },
-            HealLimit, "all objects have the new code");
+        await cluster.Admin.AdminAsync("code", "set", "--data", "1", "--parity", "2", "--fewer");
+        await cluster.StatusAsync(1, status => status is { Redundancy.Levels: [{ Hosts: 2 }], Maintenance.Work: [] }, HealLimit);
         Assert.Equal(before, await ClusterPicture.TakeAsync(cluster.Client(3)));
     }
 
@@ -84,8 +80,7 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
     {
         string? path = Environment.GetEnvironmentVariable("GOLDEN_CLUSTER");
         Skip.If(string.IsNullOrEmpty(path), "scripts/golden.sh runs it for a release");
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(ClusterShape.ThreeOfFile, output, async cluster =>
         {
             uint? level = (await cluster.StatusAsync()).Nodes[0].LevelMax;
             if (level >= 2)
@@ -94,7 +89,7 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
                 await GoldenLevelThree.FillAsync(cluster);
             await GoldenWorkload.FillAsync(cluster);
             IReadOnlyList<string> picture = await ClusterPicture.TakeAsync(cluster.Client(1));
-            Assert.All(await Task.WhenAll(cluster.Process(1).TerminateAsync(), cluster.Process(2).TerminateAsync()), code => Assert.Equal(0, code));
+            await cluster.StopAsync(1, 2);
             GoldenCluster.Pack(cluster, picture, path!);
             output.WriteLine($"{new FileInfo(path!).Length} bytes, {picture.Count} lines");
 

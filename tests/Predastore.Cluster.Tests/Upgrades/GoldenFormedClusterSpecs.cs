@@ -1,6 +1,7 @@
 using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Formation;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Testing.Disk;
 
@@ -49,7 +50,7 @@ public sealed class GoldenFormedClusterSpecs : IDisposable
         using var level = new GoldenLevelFour(_hosts);
         await level.FillAsync();
         IReadOnlyList<string> picture = await PictureAsync(1);
-        await StopAsync();
+        await _hosts.StopAsync(Members);
         IEnumerable<string> directories = Members.Select(_hosts.Data).Append(five.Repository).Where(Directory.Exists);
         GoldenArchive.Pack(path, _hosts.PathOf(""), directories.SelectMany(GoldenArchive.FilesOf), picture);
         if (Environment.GetEnvironmentVariable("GOLDEN_REPLICA") is { Length: > 0 } replica)
@@ -61,12 +62,12 @@ public sealed class GoldenFormedClusterSpecs : IDisposable
     // Only a start with older metadata commits MarkRollback.
     private async Task RollBackAsync()
     {
-        await StopAsync();
+        await _hosts.StopAsync(Members);
         Array.ForEach(Members, host => TemporaryFolder.Copy(MetadataOf(host), _hosts.PathOf($"older{host}")));
         await StartAsync();
         using (AmazonS3Client s3 = _hosts.Client(1))
             await s3.WriteAsync(Workload.Bucket, "rolled back", new string('x', 5000));
-        await StopAsync();
+        await _hosts.StopAsync(Members);
         foreach (int host in Members)
         {
             Directory.Delete(MetadataOf(host), recursive: true);
@@ -88,9 +89,6 @@ public sealed class GoldenFormedClusterSpecs : IDisposable
         Array.ForEach(Members, host => _hosts.Start(host, [.. _hosts.Line(Members), .. options]));
         return _hosts.ReadyAsync(Members);
     }
-
-    private async Task StopAsync()
-        => Assert.All(await Task.WhenAll(Members.Select(host => _hosts[host].TerminateAsync())), code => Assert.Equal(0, code));
 
     private string MetadataOf(int host) => _hosts.Own(host, $"node-{host}/db");
 }

@@ -89,7 +89,7 @@ internal sealed class GoldenLevelFour(ServerHosts hosts) : IDisposable
         await TwoSites.RuleAsync(_s3, Replicated);
         await AdminAsync($"replication share --bucket {Photos} --remote dr --target {Replicated}");
         await _s3.WriteAsync(Replicated, "key", Body);
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (await _s3.GetObjectMetadataAsync(Replicated, "key")).ReplicationStatus == ReplicationStatus.Completed,
             Administrator.Limit, "the object is replicated");
     }

@@ -14,12 +14,12 @@ internal static class GoldenLevelThree
 {
     private const string Bucket = "third", Target = "like-minio", Provider = "login.example.com";
 
-    public static async Task FillAsync(S3Cluster cluster)
+    public static async Task FillAsync(ServerHosts cluster)
     {
         AmazonS3Client s3 = cluster.Client();
-        var admin = new Administrator(cluster);
-        await S3Cluster.WaitUntilAsync(
-            async () => (await admin.TryAsync(["admin", "session", "end", "--root", .. admin.Target])).ExitCode == 0,
+        Administrator admin = cluster.Admin;
+        await Wait.UntilAsync(
+            async () => (await admin.TryAdminAsync("session", "end", "--root")).ExitCode == 0,
             Administrator.Limit, "feature level 3");
         await admin.AdminAsync(
             "provider", "add", "--url", $"https://{Provider}", "--client-id", "golden", "--ca", cluster.Files.CaFile);
@@ -28,7 +28,7 @@ internal static class GoldenLevelThree
             new() { BucketName = Bucket, VersioningConfig = new() { Status = VersionStatus.Enabled, EnableMfaDelete = false } });
 
         // Nothing listens there, so the event stays in the outbox.
-        var target = new EventTarget(Target, "webhook", $"http://{cluster.Host(1)}:1/") { MaxDays = 3650 };
+        var target = new EventTarget(Target, "webhook", $"http://{cluster.Address(1)}:1/") { MaxDays = 3650 };
         await new ClusterAdmin(cluster).SetAsync(new TargetChange(target, SkipTest: true));
         var rule = new QueueConfiguration { Queue = $"arn:minio:sqs::{Target}:webhook", Events = [EventType.ObjectCreatedAll] };
         await s3.PutBucketNotificationAsync(new() { BucketName = Bucket, QueueConfigurations = [rule] });
@@ -40,14 +40,14 @@ internal static class GoldenLevelThree
     public static bool IsIn(IEnumerable<string> picture)
         => picture.Any(line => line.StartsWith($"bucket {Bucket}:", StringComparison.Ordinal));
 
-    public static async Task CheckAsync(S3Cluster cluster)
+    public static async Task CheckAsync(ServerHosts cluster)
     {
-        var admin = new Administrator(cluster);
+        Administrator admin = cluster.Admin;
         string audit = await admin.AdminAsync("audit", "--json", "--limit", "1000");
         foreach (string action in (string[])["EndSessions", "CreateOpenIDConnectProvider", "PutBucketVersioning", "PutObjectAcl"])
             Assert.Contains($"\"{action}\"", audit, StringComparison.Ordinal);
         Assert.False((await cluster.Client().GetBucketVersioningAsync(Bucket)).VersioningConfig.EnableMfaDelete);
-        string arn = $"{(await cluster.IdentityAsync("ListOpenIDConnectProviders"))["OpenIDConnectProviderList"]![0]!["Arn"]}";
+        string arn = $"{(await cluster.Admin.IdentityAsync("ListOpenIDConnectProviders"))["OpenIDConnectProviderList"]![0]!["Arn"]}";
         Assert.Contains("CaList", await admin.AdminAsync("provider", "show", "--arn", arn, "--json"), StringComparison.Ordinal);
 
         // The test event of the rule waits too, until it has had its one try.

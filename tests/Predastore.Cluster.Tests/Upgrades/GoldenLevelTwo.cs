@@ -19,24 +19,24 @@ internal static class GoldenLevelTwo
 
     public static string ClientKey { get; } = Convert.ToBase64String("a key of the client with 32 byte"u8);
 
-    public static async Task FillAsync(S3Cluster cluster)
+    public static async Task FillAsync(ServerHosts cluster)
     {
         AmazonS3Client s3 = cluster.Client();
-        var admin = new Administrator(cluster);
+        Administrator admin = cluster.Admin;
         var events = new ClusterAdmin(cluster);
         await s3.PutBucketAsync(Bucket);
         await events.UsageAsync();
         await File.WriteAllTextAsync(cluster.Files["secret"], UserSecret);
         await admin.AdminAsync("user", "add", "--name", "reader");
         await admin.AdminAsync("group", "add", "--name", "readers", "--policy", "AmazonS3ReadOnlyAccess");
-        await cluster.IdentityAsync("AddUserToGroup", ("GroupName", "readers"), ("UserName", "reader"));
+        await cluster.Admin.IdentityAsync("AddUserToGroup", ("GroupName", "readers"), ("UserName", "reader"));
         await admin.AdminAsync("key", "add", "--user", "reader", "--id", UserKey, "--secret-file", cluster.Files["secret"]);
         await admin.AdminAsync("encryption-key", "add", "--name", "reports");
         await admin.AdminAsync("quota", "set", "--bucket", Bucket, "--objects", "3");
         await SetRulesAsync(s3);
 
         // Nothing listens there, so the events stay in the outbox.
-        var target = new EventTarget("webhook", "webhook", $"http://{cluster.Host(1)}:1/") { Secret = "a-token", MaxDays = 3650 };
+        var target = new EventTarget("webhook", "webhook", $"http://{cluster.Address(1)}:1/") { Secret = "a-token", MaxDays = 3650 };
         await events.SetAsync(new TargetChange(target, SkipTest: true));
         await events.NotifyAsync(Bucket, target.Name);
         await s3.PutObjectAsync(new() { BucketName = Bucket, Key = "public", ContentBody = "for all" });
@@ -62,7 +62,7 @@ internal static class GoldenLevelTwo
     /// <summary>True if <see cref="FillAsync"/> filled the cluster of this picture.</summary>
     public static bool IsIn(IEnumerable<string> picture) => picture.Any(line => line.StartsWith($"bucket {Bucket}:", StringComparison.Ordinal));
 
-    public static async Task CheckAsync(S3Cluster cluster)
+    public static async Task CheckAsync(ServerHosts cluster)
     {
         AmazonS3Client s3 = cluster.Client(), user = cluster.Client(credentials: new BasicAWSCredentials(UserKey, UserSecret));
         Assert.Equal(5000, (await user.GetObjectMetadataAsync(Bucket, "keyring")).ContentLength);

@@ -17,7 +17,7 @@ internal static class GoldenWorkload
 
     private static readonly DateTime Far = new(2099, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
-    public static async Task FillAsync(S3Cluster cluster)
+    public static async Task FillAsync(ServerHosts cluster)
     {
         AmazonS3Client s3 = cluster.Client(1);
         await PlainAsync(s3);
@@ -26,7 +26,7 @@ internal static class GoldenWorkload
         await PartsAsync(s3);
 
         await cluster.KillAsync(3);
-        await S3Cluster.WaitUntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             try
             {

@@ -20,12 +20,12 @@ public sealed class LastReleaseSpecs(ITestOutputHelper output)
     public Task Loaded_cluster_of_level_4_should_move_to_this_program_and_not_compress()
         => UpgradeAsync(OlderPrograms.RequireLong(OlderPrograms.LevelFour), CheckCompressionIsOffAsync);
 
-    private async Task UpgradeAsync(string old, Func<S3Cluster, Task> checkDefaults)
+    private async Task UpgradeAsync(string old, Func<ServerHosts, Task> checkDefaults)
     {
         var options = new ChaosOptions { Seed = 1, Writers = 2 };
-        ClusterShape shape = ClusterShape.Three with { Program = old };
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(shape, options, output);
-        S3Cluster cluster = chaos.Nodes;
+        ClusterShape shape = ClusterShape.ThreeOfFile with { Program = old };
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(shape, options, output);
+        ServerHosts cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
             long started = Stopwatch.GetTimestamp();
@@ -37,16 +37,14 @@ public sealed class LastReleaseSpecs(ITestOutputHelper output)
 
             await UpgradeSpecs.LoadAsync(chaos, "after the upgrade was finished", new ClusterAdmin(cluster).FinishUpgradeAsync);
             Assert.Equal(Actors.Metadata.FeatureLevels.Max, (await cluster.StatusAsync()).FeatureLevel);
-            await S3Cluster.WaitUntilAsync(
-                async () => (await cluster.StatusAsync()).Rewind is { DefaultKeepSeconds: 24 * 3600 },
-                TimeSpan.FromMinutes(1), "the rewind window from before the upgrade");
+            await cluster.StatusAsync(1, status => status.Rewind is { DefaultKeepSeconds: 24 * 3600 }, TimeSpan.FromMinutes(1));
             await checkDefaults(cluster);
             await Holds.DivergedReplicaSpecs.RequireAgreementAsync(cluster);
             chaos.Say($"upgrade: {chaos.Workload.Acked} acknowledged, {chaos.Workload.Unknown} unknown, 0 lost, 0 wrong");
         });
     }
 
-    private static async Task CheckCompressionIsOffAsync(S3Cluster cluster)
+    private static async Task CheckCompressionIsOffAsync(ServerHosts cluster)
     {
         var admin = new ClusterAdmin(cluster);
         await cluster.Client().PutBucketAsync("texts");

@@ -18,10 +18,9 @@ public sealed class ManualReplacementSpecs(ITestOutputHelper output)
     public async Task Bad_replica_should_wait_for_the_operator_while_the_cluster_serves()
     {
         string old = OlderPrograms.RequireLong(OlderPrograms.LevelFour);
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three with { Program = old }, output);
-        cluster.Logs.ExpectDiskErrors();
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(ClusterShape.ThreeOfFile with { Program = old }, output, async cluster =>
         {
+            cluster.Logs.ExpectDiskErrors();
             string db = cluster.Files.DbFolder(Victim);
             await UpgradeProgramsAsync(cluster);
             await cluster.Client().PutBucketAsync(Workload.Bucket);
@@ -31,7 +30,7 @@ public sealed class ManualReplacementSpecs(ITestOutputHelper output)
             await cluster.KillAsync(Victim);
             JournalDamageSpecs.Damage(cluster.Files, Victim, "flipped in the middle");
             cluster.StartNode(Victim);
-            await UntilAsync(cluster, "the advice", status => status.Warnings.Any(line
+            await UntilAsync(cluster, status => status.Warnings.Any(line
                 => line.Contains("The Raft journal is damaged") && line.Contains($"replica replace --node {Victim}")));
             await ServeAsync("beside the damaged replica", 1, 2, Victim);
             Assert.Equal(2, (await cluster.StatusAsync()).Raft.VotersReachable);
@@ -42,9 +41,9 @@ public sealed class ManualReplacementSpecs(ITestOutputHelper output)
             await RefusedAsync(cluster, "start the node with --new-replica");
             cluster.StartNode(Victim, "--new-replica");
             await ServeAsync("beside the empty replica", Victim);
-            await UntilAsync(cluster, "the new replica waits", status => status.Nodes[Victim - 1].Replica?.Role == "waiting");
+            await UntilAsync(cluster, status => status.Nodes[Victim - 1].Replica?.Role == "waiting");
             await load.DuringAsync(async () => Assert.Contains(
-                "is now a voter", await new Administrator(cluster).AdminAsync("replica", "replace", "--node", $"{Victim}")));
+                "is now a voter", await cluster.Admin.AdminAsync("replica", "replace", "--node", $"{Victim}")));
 
             await cluster.KillAsync(2, Victim);
             TemporaryFolder.Copy(db, cluster.Files["image"]);
@@ -66,18 +65,17 @@ public sealed class ManualReplacementSpecs(ITestOutputHelper output)
                 await cluster.WaitReadyAsync();
                 foreach (int node in nodes)
                 {
-                    load.Use(cluster.Client(node));
-                    await load.DuringAsync(() => load.AckedAsync(10));
+                    await load.WriteAsync(10, cluster.Client(node));
                     await load.CheckAsync($"{when}, at node {node}");
                 }
             }
         });
     }
 
-    private static async Task UpgradeProgramsAsync(S3Cluster cluster)
+    private static async Task UpgradeProgramsAsync(ServerHosts cluster)
     {
         await cluster.WaitLevelAsync();
-        await cluster.KillAsync([.. cluster.Nodes]);
+        await cluster.KillAllAsync();
         foreach (int node in cluster.Nodes)
         {
             cluster.UseProgram(node, null);
@@ -85,16 +83,16 @@ public sealed class ManualReplacementSpecs(ITestOutputHelper output)
         }
 
         await cluster.WaitReadyAsync();
-        await UntilAsync(cluster, "a feature level without the reconciler", status => status.FeatureLevel < Feature.Reconciler);
+        await UntilAsync(cluster, status => status.FeatureLevel < Feature.Reconciler);
     }
 
-    private static async Task RefusedAsync(S3Cluster cluster, string reason)
+    private static async Task RefusedAsync(ServerHosts cluster, string reason)
     {
-        CommandResult refused = await S3dProcess.RunAsync(cluster.Files.NodeArgs(Victim, cluster.Shape));
+        CommandResult refused = await S3dProcess.RunAsync(cluster.Files.NodeArgs(Victim));
         Assert.NotEqual(0, refused.ExitCode);
         Assert.Matches(reason, refused.OnlyError());
     }
 
-    private static Task UntilAsync(S3Cluster cluster, string what, Func<ClusterStatus, bool> holds) => S3Cluster.WaitUntilAsync(
-        async () => await cluster.TryStatusAsync() is { } status && holds(status), TimeSpan.FromMinutes(1), what);
+    private static Task UntilAsync(ServerHosts cluster, Func<ClusterStatus, bool> holds)
+        => cluster.StatusAsync(1, holds, TimeSpan.FromMinutes(1));
 }

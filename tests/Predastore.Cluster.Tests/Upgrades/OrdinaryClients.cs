@@ -25,7 +25,7 @@ internal sealed class OrdinaryClients : IAsyncDisposable
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(30);
 
-    private readonly S3Cluster _cluster;
+    private readonly ServerHosts _cluster;
     private readonly int _seed;
     private readonly Balancer _balancer;
     private readonly AmazonS3Client _s3;
@@ -37,7 +37,7 @@ internal sealed class OrdinaryClients : IAsyncDisposable
     private long _requests;
     private long _patient;
 
-    private OrdinaryClients(S3Cluster cluster, int seed)
+    private OrdinaryClients(ServerHosts cluster, int seed)
     {
         (_cluster, _seed) = (cluster, seed);
         _balancer = new Balancer(cluster);
@@ -51,7 +51,7 @@ internal sealed class OrdinaryClients : IAsyncDisposable
     /// <summary>Answers of an older program that only clients with the patience of boto3 get over.</summary>
     public long Patient => Volatile.Read(ref _patient);
 
-    public static async Task<OrdinaryClients> StartAsync(S3Cluster cluster, int seed, int largeEvery = int.MaxValue)
+    public static async Task<OrdinaryClients> StartAsync(ServerHosts cluster, int seed, int largeEvery = int.MaxValue)
     {
         var clients = new OrdinaryClients(cluster, seed) { _largeEvery = largeEvery };
         await clients._s3.PutBucketAsync(Bucket);

@@ -43,8 +43,8 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     {
         var plan = new UpgradePlan(options.Seed, options.Shape.Nodes);
         long started = Stopwatch.GetTimestamp();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(options.Shape with { Program = old }, options, output);
-        S3Cluster cluster = chaos.Nodes;
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(options.Shape with { Program = old, HasFile = true }, options, output);
+        ServerHosts cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {
             chaos.Say($"plan {options.Seed}: {plan}");
@@ -71,12 +71,12 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
         });
     }
 
-    internal static async Task StepAsync(S3Cluster cluster, UpgradeStep step)
+    internal static async Task StepAsync(ServerHosts cluster, UpgradeStep step)
     {
         if (step.How is Stop.Kill)
             await cluster.KillAsync(step.Node);
         else
-            Assert.Equal(0, await cluster.Process(step.Node).TerminateAsync());
+            await cluster.StopAsync(step.Node);
         cluster.UseProgram(step.Node, step.IsNew ? null : cluster.Shape.Program);
         cluster.StartNode(step.Node);
         await cluster.WaitReadyAsync(step.Node);
@@ -85,15 +85,12 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     // Afterwards there is no way back: the old program says so and ends, and the others go on.
     private static async Task FinishAsync(ChaosCluster chaos, int node)
     {
-        S3Cluster cluster = chaos.Nodes;
-        CommandResult finished = await S3dProcess.RunAsync(["admin", "upgrade", "finish", "--config", cluster.Files.ConfigFile, "--tls-ca", cluster.Files.CaFile]);
-        Assert.True(finished.ExitCode == 0, finished.Error + finished.Output);
-        Assert.Equal(0, await cluster.Process(node).TerminateAsync());
+        ServerHosts cluster = chaos.Nodes;
+        await cluster.AdminAsync(1, "upgrade", "finish");
+        await cluster.StopAsync(node);
         cluster.UseProgram(node, cluster.Shape.Program);
         cluster.StartNode(node);
-        await cluster.Process(node).WaitForExitAsync();
-        Assert.NotEqual(0, cluster.Process(node).ExitCode);
-        chaos.Say($"the old program at a finished cluster: {cluster.Process(node).Tail.Split('\n')[^1]}");
+        chaos.Say($"the old program at a finished cluster: {(await cluster.FailureAsync(node)).Split('\n')[^1]}");
         cluster.UseProgram(node, null);
         cluster.StartNode(node);
         await cluster.WaitReadyAsync(node);
@@ -115,7 +112,7 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     private static async Task WaitForWritesAsync(ChaosCluster chaos, Task load)
     {
         long before = chaos.Workload.Acked;
-        await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(load.IsCompleted || chaos.Workload.Acked >= before + WritesAroundStep), LoadLimit, "acknowledged writes");
+        await Wait.UntilAsync(
+            () => load.IsCompleted || chaos.Workload.Acked >= before + WritesAroundStep, LoadLimit, "acknowledged writes");
     }
 }

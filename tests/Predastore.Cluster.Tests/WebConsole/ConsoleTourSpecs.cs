@@ -12,7 +12,7 @@ public sealed class ConsoleTourSpecs(ITestOutputHelper output)
     public Task Tour_should_use_every_function() => RunAsync("tour.mjs", ClusterShape.Three);
 
     [SkippableFact]
-    public Task Large_uploads_and_lists_should_stay_within_the_memory_of_a_tab() => RunAsync("large.mjs", new ClusterShape(1, 1, 0));
+    public Task Large_uploads_and_lists_should_stay_within_the_memory_of_a_tab() => RunAsync("large.mjs", ClusterShape.One);
 
     private Task RunAsync(string script, ClusterShape shape)
     {

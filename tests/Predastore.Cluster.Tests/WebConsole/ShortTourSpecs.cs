@@ -9,5 +9,5 @@ public sealed class ShortTourSpecs(ITestOutputHelper output)
 {
     [SkippableFact]
     public Task Console_should_sign_in_move_files_and_manage_users() =>
-        Tour.RunAsync("tour-short.mjs", new ClusterShape(1, 1, 0), TimeSpan.FromMinutes(9), output);
+        Tour.RunAsync("tour-short.mjs", ClusterShape.One, TimeSpan.FromMinutes(9), output);
 }

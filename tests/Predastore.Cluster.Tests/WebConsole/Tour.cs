@@ -8,7 +8,7 @@ namespace Predastore.Cluster.Tests.WebConsole;
 /// <summary>Runs a Playwright script of this folder against the console of a new cluster.</summary>
 internal static class Tour
 {
-    private const int ConsolePort = 8444;
+    private const int ConsolePort = 9001;
 
     private static readonly string[] Browsers = ["chromium", "chromium-browser", "google-chrome"];
     private static readonly string Packages = Path.Combine(TestVariables.Clients, "console");
@@ -16,20 +16,13 @@ internal static class Tour
     public static async Task RunAsync(string script, ClusterShape shape, TimeSpan limit, ITestOutputHelper output)
     {
         RequireBrowser();
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(shape, output);
-        string toml = await File.ReadAllTextAsync(cluster.Files.ConfigFile);
-        await File.WriteAllTextAsync(
-            cluster.Files.ConfigFile, toml.Replace("[s3]", $"[s3]\nconsole_port = {ConsolePort}", StringComparison.Ordinal));
-        await cluster.RunAsync(async () =>
+        await ServerHosts.RunAsync(shape, output, async cluster =>
         {
-            foreach (int node in cluster.Nodes)
-                cluster.StartNode(node);
-            await cluster.WaitReadyAsync();
             await PlayAsync(script, limit, output, new()
             {
-                ["CONSOLE_URL"] = $"https://{cluster.Host(1)}:{ConsolePort}/",
+                ["CONSOLE_URL"] = $"https://{cluster.Address(1)}:{ConsolePort}/",
                 ["LAST_NODE_URL"] = cluster.Endpoint(cluster.Shape.Nodes).ToString(),
-                ["LAST_NODE_PID"] = $"{cluster.Process(cluster.Shape.Nodes).Pid}",
+                ["LAST_NODE_PID"] = $"{cluster[cluster.Shape.Nodes].Pid}",
                 ["NODE_EXTRA_CA_CERTS"] = cluster.Files.CaFile,
                 ["AWS_ACCESS_KEY_ID"] = ClusterFolder.AccessKeyId,
                 ["AWS_SECRET_ACCESS_KEY"] = ClusterFolder.SecretAccessKey,
