@@ -121,14 +121,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
             await cluster.KillAsync(3);
             CommandResult partial = await admin.TryAdminAsync("disk", "scrub", "--id", "1", "5");
             Assert.Contains("did not start on disk 5. It runs on disk 1.", partial.Error);
-            Directory.Delete(cluster.Files.DbFolder(3), recursive: true);
-            cluster.StartNode(3, "--new-replica");
-            await cluster.WaitReadyAsync(3);
-
-            // Node 3 may know before node 1 that it is a member.
-            await Wait.UntilAsync(
-                async () => (await admin.AdminAsync("replica", "list")).Contains("waiting", StringComparison.Ordinal),
-                TimeSpan.FromMinutes(1), "the new replica in the list");
+            await cluster.StartAllAsync();
             await admin.AdminAsync("replica", "add", "--node", "3");
         }
 

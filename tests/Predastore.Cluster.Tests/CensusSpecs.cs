@@ -41,8 +41,7 @@ public sealed class CensusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         Assert.Equal(1, shown.ExitCode);
         Assert.StartsWith("NOT COMPLETE", shown.Output);
 
-        Cluster.StartNode(3);
-        await Cluster.WaitReadyAsync();
+        await Cluster.StartAllAsync();
         await Wait.UntilAsync(async () => (await Cluster.CensusAsync()).Exact, TimeSpan.FromSeconds(30), "a census without gaps");
         foreach (int i in Enumerable.Range(0, Objects))
             await s3.DeleteObjectAsync("census", $"{i}");

@@ -28,8 +28,7 @@ public sealed class ClusterLifeSpecs(ITestOutputHelper output) : ClusterSpecs(ou
         Assert.Equal(content, await s3.BytesAsync("life", "a/b"));
         await Wait.UntilAsync(() => s3.TryPutAsync("life", "c"), FailoverTimeout, "a PUT with one node dead");
 
-        Cluster.StartNode(3);
-        await Cluster.WaitReadyAsync();
+        await Cluster.StartAllAsync();
         Assert.Equal(content, await Cluster.Client(3).BytesAsync("life", "a/b"));
 
         await Cluster.StopAsync([.. Cluster.Nodes]);

@@ -76,8 +76,7 @@ public sealed class DamageSpecs(DamageSpecs.Fixture fixture) : IClassFixture<Dam
         await Cluster.KillAsync(3);
         foreach ((string name, string key, byte[] content, _) in damaged)
             await ReadsAsync(key, content, name);
-        Cluster.StartNode(3);
-        await Cluster.WaitReadyAsync();
+        await Cluster.StartAllAsync();
     });
 
     [Fact]

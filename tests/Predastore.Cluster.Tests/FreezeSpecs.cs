@@ -46,8 +46,7 @@ public sealed class FreezeSpecs(ITestOutputHelper output) : ClusterSpecs(output)
     {
         try
         {
-            using GetObjectResponse got = await Cluster.OnceClient(node).GetObjectAsync("frozen", "key");
-            Assert.Equal(expected, await new StreamReader(got.ResponseStream).ReadToEndAsync());
+            Assert.Equal(expected, await Cluster.OnceClient(node).TextAsync("frozen", "key"));
             return true;
         }
         catch (AmazonS3Exception e) when (e.StatusCode == System.Net.HttpStatusCode.ServiceUnavailable)

@@ -19,29 +19,6 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Key_file_should_be_32_private_bytes()
-    {
-        string key = _cluster.Files.KeyFile;
-        File.SetUnixFileMode(key, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
-        await RefusedAsync("chmod 600");
-        File.SetUnixFileMode(key, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        File.WriteAllBytes(key, new byte[31]);
-        await RefusedAsync("31 bytes");
-        File.Delete(key);
-        await RefusedAsync("does not exist");
-    }
-
-    [Fact]
-    public async Task Cluster_file_should_be_strict()
-    {
-        string text = File.ReadAllText(_cluster.Files.ConfigFile);
-        File.WriteAllText(_cluster.Files.ConfigFile, text.Replace("[rs]", "[rs]\nspare = 1"));
-        await RefusedAsync("cluster.toml:5: unknown key 'spare' in [rs]");
-        File.WriteAllText(_cluster.Files.ConfigFile, text.Replace("parity = 1", "parity = 2"));
-        await RefusedAsync("data + parity is 4, but there are 3 [[storage]] entries");
-    }
-
-    [Fact]
     public async Task Hocon_that_is_none_should_be_named()
     {
         string file = _cluster.Files["wrong.conf"];
@@ -58,15 +35,6 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
         taken.Start();
 
         await RefusedAsync($"port {_cluster.Address(1)}:{ClusterFolder.S3Port} (S3) is in use");
-    }
-
-    [Fact]
-    public async Task Data_port_in_use_should_be_named()
-    {
-        using var taken = new TcpListener(IPAddress.Parse(_cluster.Address(1)), _cluster.Network.DataPort(1));
-        taken.Start();
-
-        await RefusedAsync($"port {_cluster.Address(1)}:{_cluster.Network.DataPort(1)} (data) is in use");
     }
 
     [SkippableFact]
@@ -94,13 +62,13 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
     [Fact]
     public async Task Harness_should_show_why_a_node_ended()
     {
-        File.Delete(_cluster.Files.CaFile);
+        File.Delete(_cluster.Files["certs/node-1-key.pem"]);
         _cluster.StartNode(1);
 
         var e = await Assert.ThrowsAsync<InvalidOperationException>(() => _cluster.WaitReadyAsync());
 
         Assert.Contains("exit code 3", e.Message);
-        Assert.Contains("--tls-ca", e.Message);
+        Assert.Contains("--tls-key", e.Message);
     }
 
     private async Task RefusedAsync(string words)

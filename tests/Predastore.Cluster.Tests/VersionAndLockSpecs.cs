@@ -26,8 +26,7 @@ public sealed class VersionAndLockSpecs(SharedCluster shared)
         Assert.Equal("AccessDenied", refused.ErrorCode);
         string marker = (await three.DeleteObjectAsync("locked", "k")).VersionId;
         Assert.Equal([marker, version], (await two.ListVersionsAsync("locked")).Versions.Select(listed => listed.VersionId));
-        using GetObjectResponse kept = await two.GetObjectAsync("locked", "k", version);
-        Assert.Equal("kept", await new StreamReader(kept.ResponseStream).ReadToEndAsync());
+        Assert.Equal("kept", await two.TextAsync("locked", "k", version));
         Assert.Equal("1", Assert.Single((await three.GetObjectTaggingAsync(
             new GetObjectTaggingRequest { BucketName = "locked", Key = "k", VersionId = version })).Tagging).Value);
         await one.DeleteObjectAsync("locked", "k", marker);

@@ -83,12 +83,7 @@ public sealed class ChaosCluster : IDisposable
         Hocon = $"{shape.Hocon}\npredastore.maintenance.orphan-interval = {options.OrphanInterval}s",
     };
 
-    public void Say(string line)
-    {
-        _output.WriteLine(line);
-        if (_options.Report is { Length: > 0 } report)
-            File.AppendAllText(report, $"{DateTime.UtcNow:HH:mm:ss} {line}\n");
-    }
+    public void Say(string line) => _options.Say(_output, line);
 
     /// <summary>Starts what does not run, and waits until all are ready.</summary>
     /// <returns>How long that took.</returns>

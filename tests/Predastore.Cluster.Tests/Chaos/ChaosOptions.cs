@@ -1,4 +1,5 @@
 using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Chaos;
 
@@ -43,6 +44,14 @@ public sealed record ChaosOptions
 
     /// <summary>CHAOS_LONG=1: what takes too long for every build is wanted.</summary>
     public static bool IsLong => Environment.GetEnvironmentVariable("CHAOS_LONG") == "1";
+
+    /// <summary>Writes figures to the output of a test, and to the report.</summary>
+    public void Say(ITestOutputHelper output, string line)
+    {
+        output.WriteLine(line);
+        if (Report is { Length: > 0 })
+            File.AppendAllText(Report, $"{DateTime.UtcNow:HH:mm:ss} {line}\n");
+    }
 
     /// <summary>Skips, visibly, what takes too long for every build.</summary>
     public static void RequireLong() => Skip.IfNot(IsLong, "it takes minutes: scripts/chaos.sh runs it");

@@ -9,7 +9,7 @@ namespace Predastore.Cluster.Tests.Chaos;
 /// Histories of real processes: racing PUT, DELETE, conditional writes, Complete, COPY and LIST, while nodes are killed, frozen or cut
 /// off. Each key must be linearizable, each listing must show what was there throughout.
 /// </summary>
-[Collection(Alone.Name)]
+[Collection(Paired.Second)]
 public sealed class HistorySpecs(ITestOutputHelper output)
 {
     private const int RacerCount = 6;

@@ -106,8 +106,7 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
     {
         foreach (string key in keys)
         {
-            using GetObjectResponse response = await s3.GetObjectAsync(Bucket, key);
-            Assert.EndsWith("x" + key, await new StreamReader(response.ResponseStream).ReadToEndAsync());
+            Assert.EndsWith("x" + key, await s3.TextAsync(Bucket, key));
         }
     }
 

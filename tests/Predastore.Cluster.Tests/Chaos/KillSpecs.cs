@@ -8,7 +8,7 @@ namespace Predastore.Cluster.Tests.Chaos;
 /// kill -9 in the middle of puts, overwrites, deletes and uploads in parts, and what it leaves behind. The moments are
 /// drawn; what was acknowledged is in a synced ledger outside the cluster.
 /// </summary>
-[Collection(Alone.Name)]
+[Collection(Paired.First)]
 public sealed class KillSpecs(ITestOutputHelper output)
 {
     private const int LoadMinMs = 300;

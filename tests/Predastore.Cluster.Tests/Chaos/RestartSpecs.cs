@@ -88,12 +88,7 @@ public sealed class RestartSpecs(ITestOutputHelper output)
 
     private static AmazonS3Client Gate(ChaosCluster chaos, int number) => chaos.Clients[number % chaos.Clients.Count];
 
-    private static async Task ReadAsync(AmazonS3Client s3, string key)
-    {
-        using GetObjectResponse response = await s3.GetObjectAsync(Bucket, key);
-        using var reader = new StreamReader(response.ResponseStream);
-        Assert.Equal(key, await reader.ReadToEndAsync());
-    }
+    private static async Task ReadAsync(AmazonS3Client s3, string key) => Assert.Equal(key, await s3.TextAsync(Bucket, key));
 
     private static async Task<int> CountAsync(AmazonS3Client s3)
     {

@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Chaos;
 
 /// <summary>Many clients use an access key on all nodes while it loses its rights: none gets through that begins after the answer.</summary>
-[Collection(Alone.Name)]
+[Collection(Paired.Second)]
 public sealed class RevocationSpecs(ITestOutputHelper output)
 {
     private const int Clients = 16;

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Chaos;
 
 /// <summary>One node after the other stops in order and starts again, under a steady load of clients that repeat nothing.</summary>
-[Collection(Alone.Name)]
+[Collection(Paired.Second)]
 public sealed class RollingRestartSpecs(ITestOutputHelper output)
 {
     private const int Clients = 6;

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Chaos;
 
 /// <summary>The leader is stopped for 400 of every 500 ms, which is too short for an election.</summary>
-[Collection(Alone.Name)]
+[Collection(Paired.Second)]
 public sealed class SlowLeaderSpecs(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);

@@ -58,8 +58,7 @@ public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
         {
             await cluster.KillAsync(Away);
             await FillAsync(cluster.Client());
-            cluster.StartNode(Away);
-            await cluster.WaitReadyAsync();
+            await cluster.StartAllAsync();
 
             string history = Path.Combine(cluster.Files.DbFolder(Away), "history");
             await Wait.UntilAsync(() => Directory.Exists(history), Limit, "a cut of its journal");

@@ -50,9 +50,7 @@ public sealed partial class StalledUploadSpecs(SharedCluster shared)
             Assert.Equal(["RequestTimeout"], answers.Distinct());
             Assert.InRange(took, IdleLimit - TimeSpan.FromSeconds(1), Patience);
             Assert.InRange(held / Uploads, long.MinValue, BytesPerUploadMax);
-            using GetObjectResponse got = await s3.GetObjectAsync(Bucket, "old");
-            using var reader = new StreamReader(got.ResponseStream);
-            Assert.Equal("what must stay", await reader.ReadToEndAsync());
+            Assert.Equal("what must stay", await s3.TextAsync(Bucket, "old"));
         }
         finally
         {

@@ -144,9 +144,7 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
             Assert.Equal("AccessDenied", refusal.ErrorCode);
             foreach (int number in due)
             {
-                using GetObjectResponse response = await s3.GetObjectAsync(Vault, $"{number}");
-                using var body = new StreamReader(response.ResponseStream);
-                Assert.Equal(BodyOf(number), await body.ReadToEndAsync());
+                Assert.Equal(BodyOf(number), await s3.TextAsync(Vault, $"{number}"));
             }
 
             await WaitForCopiesAsync(cluster);

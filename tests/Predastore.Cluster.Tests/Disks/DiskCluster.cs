@@ -2,6 +2,7 @@ using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
 using Predastore.Http.Admin;
+using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Disks;
 
@@ -20,6 +21,14 @@ internal static class DiskCluster
     {
         string? why = SmallDisk.WhyNot();
         Skip.If(why is not null, $"a disk with a file system of its own needs the right to mount: {why}");
+    }
+
+    /// <summary>Runs a test that breaks disks, and that starts the cluster itself.</summary>
+    public static async Task RunAsync(ClusterShape shape, ITestOutputHelper output, Func<ServerHosts, Task> test)
+    {
+        using ServerHosts cluster = await ServerHosts.CreateAsync(shape, output);
+        cluster.Logs.ExpectDiskErrors();
+        await cluster.RunAsync(() => test(cluster));
     }
 
     /// <summary>Starts the node, and writes some objects.</summary>

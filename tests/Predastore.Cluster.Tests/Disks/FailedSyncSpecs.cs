@@ -17,11 +17,8 @@ public sealed class FailedSyncSpecs(ITestOutputHelper output)
     private const int SegmentsMax = 256;
 
     [SkippableFact]
-    public async Task Write_whose_sync_fails_should_be_refused_and_cost_no_other_object()
-    {
-        using ServerHosts cluster = await ServerHosts.CreateAsync(DiskCluster.Shape(1), output);
-        cluster.Logs.ExpectDiskErrors();
-        await cluster.RunAsync(async () =>
+    public Task Write_whose_sync_fails_should_be_refused_and_cost_no_other_object()
+        => DiskCluster.RunAsync(DiskCluster.Shape(1), output, async cluster =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();
             AmazonS3Client once = cluster.OnceClient();
@@ -45,7 +42,6 @@ public sealed class FailedSyncSpecs(ITestOutputHelper output)
             Assert.Equal(objects.Count, (await cluster.Client().ListObjectsAsync(ObjectSet.Bucket)).S3Objects.Count);
             await objects.PutAsync(cluster.Client(), objects.Count);
         });
-    }
 
     private static Task<PutObjectResponse> PutAsync(AmazonS3Client s3, string key) => s3.PutObjectAsync(
         new PutObjectRequest { BucketName = ObjectSet.Bucket, Key = key, InputStream = new MemoryStream(Noise.Bytes(100_000)) });

@@ -11,9 +11,7 @@ public sealed class HotDiskSpecs(ITestOutputHelper output)
     public async Task Disks_should_be_swapped_renewed_and_added_without_loss()
     {
         ChaosOptions.RequireLong();
-        using ServerHosts cluster = await ServerHosts.CreateAsync(ClusterShape.ThreeOfFile with { DisksPerNode = 2 }, output);
-        cluster.Logs.ExpectDiskErrors();
-        await cluster.RunAsync(async () =>
+        await DiskCluster.RunAsync(ClusterShape.ThreeOfFile with { DisksPerNode = 2 }, output, async cluster =>
         {
             ObjectSet objects = await cluster.StartFilledAsync(30);
             Administrator admin = cluster.Admin;
@@ -26,8 +24,7 @@ public sealed class HotDiskSpecs(ITestOutputHelper output)
             Directory.Move(one + ".away", other);
             string ssd = Directory.CreateDirectory(cluster.Files["ssd"]).FullName;
             Edit(cluster, text => text.Replace("path = \"storage-3\"", $"path = \"storage-3\"\nindex_path = \"{ssd}\""));
-            cluster.StartNode(2);
-            await cluster.WaitReadyAsync();
+            await cluster.StartAllAsync();
             await cluster.WaitExactAsync(DiskCluster.Limit);
             Assert.Single(Directory.GetDirectories(ssd));
             Assert.False(Directory.Exists(Path.Combine(other, "index")) || cluster.HasLogged(2, "Rebuilding the index"));
@@ -53,11 +50,9 @@ public sealed class HotDiskSpecs(ITestOutputHelper output)
     {
         ChaosOptions.RequireLong();
         DiskCluster.RequireMounts();
-        using ServerHosts cluster = await ServerHosts.CreateAsync(DiskCluster.Shape(3) with { S3Settings = "copies_up_to_kib = 0" }, output);
-        cluster.Logs.ExpectDiskErrors();
-        string folder = cluster.Files.Drive(2);
-        await cluster.RunAsync(async () =>
+        await DiskCluster.RunAsync(DiskCluster.Shape(3) with { S3Settings = "copies_up_to_kib = 0" }, output, async cluster =>
         {
+            string folder = cluster.Files.Drive(2);
             ObjectSet objects;
             using (SmallDisk.Mount(folder, DiskCluster.DiskBytes))
                 objects = await cluster.StartFilledAsync();
@@ -76,9 +71,7 @@ public sealed class HotDiskSpecs(ITestOutputHelper output)
     public async Task Node_should_start_without_a_disk_that_hangs_or_cannot_be_written()
     {
         ChaosOptions.RequireLong();
-        using ServerHosts cluster = await ServerHosts.CreateAsync(new ClusterShape(1, 2, 2) { DisksPerNode = 4 }, output);
-        cluster.Logs.ExpectDiskErrors();
-        await cluster.RunAsync(async () =>
+        await DiskCluster.RunAsync(new ClusterShape(1, 2, 2) { DisksPerNode = 4 }, output, async cluster =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();
             await cluster.KillAsync(1);

@@ -28,8 +28,7 @@ public sealed class MetadataMountSpecs(ITestOutputHelper output)
 
             await UntilAsync(status => status.Warns("until this drive or a new one works"));
             await cluster.KillAsync(3);
-            cluster.StartNode(3);
-            await cluster.WaitReadyAsync();
+            await cluster.StartAllAsync();
             await cluster.Client(3).PutBucketAsync("without-a-replica");
             await UntilAsync(status => status.Warns($"mount it at {db}"));
             Assert.Empty(Directory.GetFileSystemEntries(db));

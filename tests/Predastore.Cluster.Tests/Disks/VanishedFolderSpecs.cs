@@ -14,11 +14,8 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
     private const string Vanished = "s3d: node 1 failed: the metadata directory disappeared";
 
     [Fact]
-    public async Task Vanished_disk_should_fail_take_no_write_and_serve_again_when_it_is_back()
-    {
-        using ServerHosts cluster = await ServerHosts.CreateAsync(DiskCluster.Shape(1) with { HasMetrics = true }, output);
-        cluster.Logs.ExpectDiskErrors();
-        await cluster.RunAsync(async () =>
+    public Task Vanished_disk_should_fail_take_no_write_and_serve_again_when_it_is_back()
+        => DiskCluster.RunAsync(DiskCluster.Shape(1) with { HasMetrics = true }, output, async cluster =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();
             AmazonS3Client once = cluster.OnceClient();
@@ -42,14 +39,10 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
             await objects.ReadAllAsync([cluster.Client()]);
             await objects.PutAsync(cluster.Client(), objects.Count);
         });
-    }
 
     [Fact]
-    public async Task Node_should_acknowledge_nothing_and_end_when_its_metadata_vanishes()
-    {
-        using ServerHosts cluster = await ServerHosts.CreateAsync(DiskCluster.Shape(1), output);
-        cluster.Logs.ExpectDiskErrors();
-        await cluster.RunAsync(async () =>
+    public Task Node_should_acknowledge_nothing_and_end_when_its_metadata_vanishes()
+        => DiskCluster.RunAsync(DiskCluster.Shape(1), output, async cluster =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();
             AmazonS3Client once = cluster.OnceClient();
@@ -71,5 +64,4 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
             await cluster.StartAllAsync();
             await objects.ReadAllAsync([cluster.Client()]);
         });
-    }
 }

@@ -11,7 +11,7 @@ public sealed class DirectoryChangeSpecs : IDisposable
     private readonly ServerHosts _hosts = new();
     private readonly LedgerLoad _load;
 
-    public DirectoryChangeSpecs(ITestOutputHelper output) => _load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+    public DirectoryChangeSpecs(ITestOutputHelper output) => _load = LedgerLoad.Of(_hosts, output);
 
     [Fact]
     public async Task Single_server_should_move_its_only_replica_add_disks_and_start_without_its_first_one()
@@ -78,11 +78,7 @@ public sealed class DirectoryChangeSpecs : IDisposable
         await _hosts.PrintsAsync(1, fix);
     }
 
-    public void Dispose()
-    {
-        _load.Dispose();
-        _hosts.Dispose();
-    }
+    public void Dispose() => _hosts.Dispose();
 
     private async Task RestartAsync(params string[] words)
     {

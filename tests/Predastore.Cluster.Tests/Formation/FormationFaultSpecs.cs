@@ -69,7 +69,7 @@ public sealed class FormationFaultSpecs(ITestOutputHelper output) : IDisposable
 
         Array.ForEach(all, one => _hosts.Start(one, line));
         await _hosts.ReadyAsync(all);
-        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+        var load = LedgerLoad.Of(_hosts, output);
         await load.WriteAsync(20, all.Select(_hosts.Client));
 
         // This cluster has no secret, and the root password has done its only job.

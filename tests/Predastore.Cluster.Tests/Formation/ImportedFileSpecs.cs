@@ -64,8 +64,7 @@ public sealed class ImportedFileSpecs(ITestOutputHelper output) : ClusterSpecs(o
         await hosts.WaitReadyAsync(3);
         await StatusAsync(status => Serves(status, disks: 4) && !status.Warns("differ") && !status.Warns("its own file"));
         using AmazonS3Client client = OneServer.ClientOf(hosts.Url(3), SecondKey, SecondSecret);
-        using var reader = new StreamReader((await client.GetObjectAsync("kept", "key")).ResponseStream);
-        Assert.Equal("content", await reader.ReadToEndAsync());
+        Assert.Equal("content", await client.TextAsync("kept", "key"));
         Assert.Contains("plain HTTP, unlike", hosts.Printed(3));
 
         // A restart within the process reads the file again, so this also revokes the key.

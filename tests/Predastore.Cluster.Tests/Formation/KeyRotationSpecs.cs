@@ -31,7 +31,7 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
         Start(3);
         await _hosts.ReadyAsync(3);
 
-        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output, TimeSpan.FromMilliseconds(200));
+        var load = LedgerLoad.Of(_hosts, output, TimeSpan.FromMilliseconds(200));
         load.Use(_hosts.Client(1), _hosts.Client(2));
         await load.DuringAsync(async () =>
         {

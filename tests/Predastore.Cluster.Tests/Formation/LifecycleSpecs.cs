@@ -9,19 +9,19 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary>The life of a store, under load and with a ledger. No command is repeated, and the test runs no other ones.</summary>
-public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, IDisposable
+public sealed class LifecycleSpecs(ITestOutputHelper output) : IDisposable
 {
     private readonly DriveHosts _rack = new();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private LedgerLoad _load = null!;
-    private string? _whyNoDrives;
 
     private ServerHosts Hosts => _rack.Hosts;
+
+    private LedgerLoad Load => field ??= LedgerLoad.Of(Hosts, output, pause: TimeSpan.FromMilliseconds(100));
 
     [SkippableFact]
     public async Task Store_should_grow_from_one_disk_and_outlive_its_hardware()
     {
-        RequireDrives();
+        await MountAsync();
         _rack.Start(1);
         await HealthyAsync(1);
         await StepAsync("one disk", 1, () => Task.CompletedTask);
@@ -45,7 +45,7 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
     public async Task Cluster_of_an_older_release_should_outlive_its_hardware(string kind, string release)
     {
         string old = OlderPrograms.RequireLong(release);
-        RequireDrives();
+        await MountAsync();
         (_rack.Disks[1], _rack.HasList) = ([1, 2], kind == "formed");
         if (kind == "file")
             await _rack.SetUpFileAsync(old);
@@ -66,21 +66,13 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
         await LiveAsync();
     }
 
-    public async Task InitializeAsync()
+    public void Dispose() => _rack.Dispose();
+
+    private async Task MountAsync()
     {
-        _load = new LedgerLoad(Hosts.PathOf("ledger"), output, pause: TimeSpan.FromMilliseconds(100));
-        _whyNoDrives = await _rack.Drives.MountAsync();
+        string? why = await _rack.Drives.MountAsync();
+        Skip.If(why is not null, $"It needs root and loop devices: {why}");
     }
-
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose()
-    {
-        _load.Dispose();
-        _rack.Dispose();
-    }
-
-    private void RequireDrives() => Skip.If(_whyNoDrives is not null, $"It needs root and loop devices: {_whyNoDrives}");
 
     private async Task LiveAsync()
     {
@@ -102,7 +94,7 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
         await StepAsync("a rolled-back host", 4, async () =>
         {
             await _rack.SnapshotAsync(2);
-            await _load.AckedAsync(30);
+            await Load.AckedAsync(30);
             await _rack.RollBackAsync(2);
             _rack.Start(2);
             await HealthyAsync(1, 2, 3, 4);
@@ -173,7 +165,7 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
         await RebalancedAsync();
         await Hosts[2].KillAsync();
         await Hosts.StatusAsync(3, status => status.Raft is { Leader: not null, VotersReachable: 2 });
-        await _load.CheckAsync("with only the rebuilt hosts");
+        await Load.CheckAsync("with only the rebuilt hosts");
     }
 
     private void Join(int host, int member, params string[] more)
@@ -187,14 +179,14 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IAsyncLifetime, I
 
     private async Task StepAsync(string name, int gateway, Func<Task> step)
     {
-        _load.Use(Hosts.Client(gateway));
-        await _load.DuringAsync(async () =>
+        Load.Use(Hosts.Client(gateway));
+        await Load.DuringAsync(async () =>
         {
-            await _load.AckedAsync(5);
+            await Load.AckedAsync(5);
             await step();
-            await _load.AckedAsync(10);
+            await Load.AckedAsync(10);
         });
-        await _load.CheckAsync($"{_clock.Elapsed.TotalSeconds:0} s, {name}");
+        await Load.CheckAsync($"{_clock.Elapsed.TotalSeconds:0} s, {name}");
     }
 
     // Older objects have the new redundancy only afterwards.

@@ -17,7 +17,7 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
         string[] line = [.. _hosts.Line(1, 2, 3).Select(url => url + "/d{1...2}")];
         Array.ForEach([1, 2, 3], host => _hosts.Start(host, [.. line, .. KeyOf(host)]));
         await _hosts.ReadyAsync(1, 2, 3);
-        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+        var load = LedgerLoad.Of(_hosts, output);
         await load.WriteAsync(20, _hosts.Client(1));
 
         string outdated = await TokenAsync();
@@ -55,7 +55,7 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
         _hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
         Array.ForEach([1, 2, 3], host => _hosts.Start(host, _hosts.Line(1, 2, 3)));
         await _hosts.ReadyAsync(1, 2, 3);
-        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+        var load = LedgerLoad.Of(_hosts, output);
         await load.WriteAsync(20, _hosts.Client(1));
 
         Array.ForEach([4, 5], host => _hosts.Start(host, _hosts.Line(1, 2, 3, 4, 5)));

@@ -20,7 +20,7 @@ public sealed class MirroredVoterSpecs(ITestOutputHelper output) : IDisposable
         await _hosts.AdminAsync(3, "erasure", "set", "--data", "2", "--parity", "2");
         await _hosts.StatusAsync(3, status => status.Raft.DisksSpared == 2);
         Assert.Equal([1, 2], Mirrored());
-        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+        var load = LedgerLoad.Of(_hosts, output);
         await load.WriteAsync(20, _hosts.Client(3));
         await _hosts.SettledAsync(3, nodes: 3);
 

@@ -13,7 +13,7 @@ public sealed class NodeRemovalSpecs(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Leader_should_leave_by_itself_and_keep_three_voters()
     {
-        using LedgerLoad load = await StartAsync();
+        LedgerLoad load = await StartAsync();
         int leader = (int)(await _hosts.SettledAsync(4, nodes: 4)).Raft.Leader!;
 
         await BeginAsync("node", "remove", "--node", $"{leader}", "--timeout", "0");
@@ -33,7 +33,7 @@ public sealed class NodeRemovalSpecs(ITestOutputHelper output) : IDisposable
     public async Task Dead_host_should_leave_by_itself_after_another_removal_was_cancelled()
     {
         ChaosOptions.RequireLong();
-        using LedgerLoad load = await StartAsync();
+        LedgerLoad load = await StartAsync();
         await BeginAsync("node", "remove", "--node", "4", "--timeout", "0");
         Assert.Contains("cancelled", await _hosts.AdminAsync(2, "node", "add", "--node", "4"));
         await _hosts.SettledAsync(4, nodes: 4);
@@ -50,7 +50,7 @@ public sealed class NodeRemovalSpecs(ITestOutputHelper output) : IDisposable
     {
         ChaosOptions.RequireLong();
         File.WriteAllText(_hosts.Variables["S3D_HOCON"] = _hosts.PathOf("conf"), "predastore.maintenance.move-replica-after=70s");
-        using LedgerLoad load = await StartAsync();
+        LedgerLoad load = await StartAsync();
 
         await _hosts[1].KillAsync();
         await _hosts.PrintsAsync(4, "its new metadata replica");
@@ -74,7 +74,7 @@ public sealed class NodeRemovalSpecs(ITestOutputHelper output) : IDisposable
         _hosts.Start(4, [_hosts.Data(4), "--join", _hosts.Address(1)]);
         await _hosts.ReadyAsync(4);
         await _hosts.SettledAsync(4, nodes: 4);
-        var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+        var load = LedgerLoad.Of(_hosts, output);
         await load.WriteAsync(20, _hosts.Client(4));
         return load;
     }

@@ -14,7 +14,7 @@ public sealed class RecoverSpecs : IDisposable
     private readonly LedgerLoad _load;
     private int[] _all = [];
 
-    public RecoverSpecs(ITestOutputHelper output) => (_output, _load) = (output, new LedgerLoad(_hosts.PathOf("ledger"), output));
+    public RecoverSpecs(ITestOutputHelper output) => (_output, _load) = (output, LedgerLoad.Of(_hosts, output));
 
     [Fact]
     public async Task Rolled_back_majority_should_give_way_to_the_recovered_host()
@@ -87,11 +87,7 @@ public sealed class RecoverSpecs : IDisposable
         await _hosts.SettledAsync(1, nodes: 2);
     }
 
-    public void Dispose()
-    {
-        _load.Dispose();
-        _hosts.Dispose();
-    }
+    public void Dispose() => _hosts.Dispose();
 
     private void Start(params int[] hosts) => Array.ForEach(hosts, host => _hosts.Start(host, _hosts.Line(_all)));
 

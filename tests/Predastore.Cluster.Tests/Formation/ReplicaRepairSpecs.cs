@@ -12,7 +12,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
     private readonly ServerHosts _hosts = new();
     private readonly LedgerLoad _load;
 
-    public ReplicaRepairSpecs(ITestOutputHelper output) => _load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+    public ReplicaRepairSpecs(ITestOutputHelper output) => _load = LedgerLoad.Of(_hosts, output);
 
     [Fact]
     public async Task Rolled_back_founder_and_damaged_replica_should_be_replaced_but_only_with_a_quorum()
@@ -38,11 +38,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
         await WriteAndCheckAsync(3, "without the last old replica");
     }
 
-    public void Dispose()
-    {
-        _load.Dispose();
-        _hosts.Dispose();
-    }
+    public void Dispose() => _hosts.Dispose();
 
     private void Start(int host)
         => _hosts.Start(host, [_hosts.Data(host), host == 1 ? "--advertise" : "--join", _hosts.Address(1)]);

@@ -26,7 +26,7 @@ public sealed class SameLineSpecs(ITestOutputHelper output)
         await bridge.StartAsync(2, line);
         await hosts.ReadyAsync(1, 2, 3);
 
-        using var load = new LedgerLoad(hosts.PathOf("ledger"), output);
+        var load = LedgerLoad.Of(hosts, output);
         load.Use(hosts.Client(3));
         await load.DuringAsync(async () =>
         {

@@ -12,7 +12,7 @@ public sealed class ServerGrowthSpecs : IDisposable
     private readonly ServerHosts _hosts = new();
     private readonly LedgerLoad _load;
 
-    public ServerGrowthSpecs(ITestOutputHelper output) => _load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+    public ServerGrowthSpecs(ITestOutputHelper output) => _load = LedgerLoad.Of(_hosts, output);
 
     [Fact]
     public async Task Single_server_should_grow_keep_its_settings_and_change_them_through_the_api()
@@ -128,9 +128,5 @@ public sealed class ServerGrowthSpecs : IDisposable
         Assert.Equal(text, await s3.TextAsync("files", "large"));
     }
 
-    public void Dispose()
-    {
-        _load.Dispose();
-        _hosts.Dispose();
-    }
+    public void Dispose() => _hosts.Dispose();
 }

@@ -25,7 +25,7 @@ public sealed class StandbyMemberSpecs(ITestOutputHelper output) : IDisposable
 
         await _hosts.ReadyAsync(Primary, Standby);
         await JoinSitesAsync();
-        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+        var load = LedgerLoad.Of(_hosts, output);
         load.Use(_hosts.Client(Primary));
         await load.DuringAsync(async () =>
         {

@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Growing;
 
 /// <summary>From one machine to five, with a cluster file and <c>s3d grow</c>.</summary>
-[Collection(Alone.Name)]
+[Collection(Paired.First)]
 public sealed class GrowingSpecs : IDisposable
 {
     private readonly OneServer _server = new();
@@ -21,7 +21,7 @@ public sealed class GrowingSpecs : IDisposable
 
     public GrowingSpecs(ITestOutputHelper output)
     {
-        (_folder, _load) = (new SetupFolder(_hosts), new LedgerLoad(_server["ledger"], output));
+        (_folder, _load) = (new SetupFolder(_hosts), LedgerLoad.Of(_server.Hosts, output));
         _server.Variables["S3D_BUCKETS"] = Workload.Bucket;
     }
 
@@ -82,7 +82,6 @@ public sealed class GrowingSpecs : IDisposable
 
     public void Dispose()
     {
-        _load.Dispose();
         _hosts.Dispose();
         _server.Dispose();
     }

@@ -24,6 +24,10 @@ internal sealed class LedgerLoad : IDisposable
         output.WriteLine($"seed {options.Seed}");
     }
 
+    /// <summary>A load that lives as long as the hosts.</summary>
+    public static LedgerLoad Of(ServerHosts hosts, ITestOutputHelper output, TimeSpan pause = default)
+        => hosts.Keep(new LedgerLoad(hosts.PathOf("ledger"), output, pause));
+
     /// <summary>Takes the place of all clients so far.</summary>
     public void Use(params IEnumerable<AmazonS3Client> clients)
     {

@@ -18,7 +18,7 @@ public sealed class LostDiskSpecs : IDisposable
 
     public LostDiskSpecs(ITestOutputHelper output)
     {
-        _load = new LedgerLoad(_server["ledger"], output);
+        _load = LedgerLoad.Of(_server.Hosts, output);
         _server.Logs.ExpectDiskErrors();
         _server.Variables["S3D_BUCKETS"] = Workload.Bucket;
     }
@@ -82,11 +82,7 @@ public sealed class LostDiskSpecs : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-        _load.Dispose();
-        _server.Dispose();
-    }
+    public void Dispose() => _server.Dispose();
 
     private async Task StartServerAsync()
     {

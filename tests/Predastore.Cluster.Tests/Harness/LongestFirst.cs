@@ -1,9 +1,10 @@
+using Predastore.Cluster.Tests.Chaos;
 using Xunit.Abstractions;
 
 [assembly: TestCollectionOrderer("Predastore.Cluster.Tests.Harness.LongestFirst", "Predastore.Cluster.Tests")]
 
-// A cluster waits about half of its time, for elections and timeouts. So two at once would leave two cores partly idle.
-[assembly: CollectionBehavior(MaxParallelThreads = 3)]
+// A cluster waits about half of its time, for elections and timeouts. So it takes four to keep two cores busy.
+[assembly: CollectionBehavior(MaxParallelThreads = 4)]
 
 namespace Predastore.Cluster.Tests.Harness;
 
@@ -16,6 +17,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     ];
 
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) => testCollections
-        .OrderBy(collection => Longest.TakeWhile(name => !collection.DisplayName.EndsWith(name, StringComparison.Ordinal)).Count())
+        .OrderBy(collection => collection.DisplayName is Paired.First or Paired.Second)
+        .ThenBy(collection => Longest.TakeWhile(name => !collection.DisplayName.EndsWith(name, StringComparison.Ordinal)).Count())
         .ThenBy(collection => collection.DisplayName, StringComparer.Ordinal);
 }

@@ -14,6 +14,21 @@ internal static class S3Calls
         return copy.ToArray();
     }
 
+    /// <summary>Null for a 404.</summary>
+    public static async Task<string?> TextAsync(this AmazonS3Client s3, string bucket, string key, string? version = null)
+    {
+        try
+        {
+            using GetObjectResponse got = await s3.GetObjectAsync(bucket, key, version);
+            using var reader = new StreamReader(got.ResponseStream);
+            return await reader.ReadToEndAsync();
+        }
+        catch (AmazonS3Exception error) when (error.ErrorCode is "NoSuchKey" or "NoSuchVersion")
+        {
+            return null;
+        }
+    }
+
     /// <summary>False for a 503. Any other error fails the test.</summary>
     public static async Task<bool> TryPutAsync(this AmazonS3Client s3, string bucket, string key, string text = "x")
     {

@@ -31,8 +31,7 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
             Assert.True((await s3.PutAsync("data", "deleted", "text", 300_000)).IsOk);
             await cluster[3].TerminateAsync();
             Plant(cluster.Files.DbFolder(3));
-            cluster.StartNode(3);
-            await cluster.WaitReadyAsync();
+            await cluster.StartAllAsync();
 
             await admin.AdminAsync("disk", "scrub");
             await Wait.UntilAsync(
@@ -82,8 +81,7 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
             await cluster.KillAsync(1);
             cluster.StartNode(2);
             await cluster.WaitReadyAsync(2, 3);
-            cluster.StartNode(1);
-            await cluster.WaitReadyAsync();
+            await cluster.StartAllAsync();
             Assert.Equal(3u, (await cluster.StatusAsync()).Raft.Leader);
 
             await RequireAgreementAsync(cluster);

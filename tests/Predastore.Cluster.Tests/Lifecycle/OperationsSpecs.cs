@@ -38,8 +38,8 @@ public sealed class OperationsSpecs(ITestOutputHelper output) : ClusterSpecs(out
 
         // From now on nobody has the old key. Two of three replicas are lost.
         await BeginAnewAsync(Cluster.Files.DbFolder(3));
-        Assert.Equal("before", await GetAsync("before"));
-        Assert.Equal("after", await GetAsync("after"));
+        Assert.Equal("before", await Cluster.Client(2).TextAsync("kept", "before"));
+        Assert.Equal("after", await Cluster.Client(2).TextAsync("kept", "after"));
         await PutAsync("again");
         Assert.Contains(Cluster.Files["node-9"], await Cluster.RunAsync("restore", "--from", backup, "--out", Cluster.Files["node-9"], "--node", "1", "--accept-loss"));
     });
@@ -56,12 +56,6 @@ public sealed class OperationsSpecs(ITestOutputHelper output) : ClusterSpecs(out
     }
 
     private Task PutAsync(string key) => Cluster.Client().PutObjectAsync(new PutObjectRequest { BucketName = "kept", Key = key, ContentBody = key });
-
-    private async Task<string> GetAsync(string key)
-    {
-        using GetObjectResponse answer = await Cluster.Client(2).GetObjectAsync("kept", key);
-        return await new StreamReader(answer.ResponseStream).ReadToEndAsync();
-    }
 
     private Task<CommandResult> AdminAsync(params string[] verb) => Cluster.TryAsync(1, ["admin", .. verb]);
 }

@@ -14,7 +14,7 @@ public sealed class StartSpecs(ITestOutputHelper output) : ClusterSpecs(output, 
             ["server", Cluster.Files.Drive(1), "--address", $"{Cluster.Address(2)}:9000"], Cluster.Variables);
 
         Assert.Equal(3, second.ExitCode);
-        string line = second.OnlyError();
+        string line = ErrorOf(second);
         Assert.Contains(Cluster.Files.Drive(1), line);
         Assert.Contains($"is in use by process {Cluster[1].Pid} (", line);
         Assert.DoesNotContain("was closed", Cluster.LogOf(1));
@@ -24,22 +24,22 @@ public sealed class StartSpecs(ITestOutputHelper output) : ClusterSpecs(output, 
     [Fact]
     public Task Node_that_runs_already_should_be_named_and_not_its_port() => Cluster.RunAsync(async () =>
     {
-        CommandResult second = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(1));
+        CommandResult second = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(1), Cluster.Variables);
 
         Assert.Equal(3, second.ExitCode);
-        Assert.Contains($"is in use by process {Cluster[1].Pid} (", second.OnlyError());
+        Assert.Contains($"is in use by process {Cluster[1].Pid} (", ErrorOf(second));
     });
 
     [Fact]
     public Task Limit_of_open_files_should_be_raised_or_refused_with_the_number_that_is_needed() => Cluster.RunAsync(async () =>
     {
         // A soft limit is a default; the node takes what the hard one allows.
-        CommandResult soft = await S3dProcess.RunAsync([.. Cluster.Files.NodeArgs(1)], prefix: Limited("ulimit -Sn 256"));
+        CommandResult soft = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(1), Cluster.Variables, Limited("ulimit -Sn 256"));
         Assert.Contains("is in use by process", soft.Error);
         await Cluster.StopAsync(1);
-        CommandResult few = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(1), prefix: Limited("ulimit -n 256"));
+        CommandResult few = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(1), Cluster.Variables, Limited("ulimit -n 256"));
         Assert.Equal(3, few.ExitCode);
-        Assert.Matches(@"^s3d: this process may open 256 files and sockets, and needs at least \d+; raise the limit to \d+: 'ulimit -n \d+'", few.OnlyError());
+        Assert.Matches(@"^s3d: this process may open 256 files and sockets, and needs at least \d+; raise the limit to \d+: 'ulimit -n \d+'", ErrorOf(few));
     });
 
     [SkippableFact]
@@ -64,6 +64,10 @@ public sealed class StartSpecs(ITestOutputHelper output) : ClusterSpecs(output, 
         Assert.Contains("the hostname node-3.invalid", line);
         Assert.Contains("/etc/hosts", line);
     }
+
+    // The root key of the tests is a published example.
+    private static string ErrorOf(CommandResult result)
+        => Assert.Single(result.Error.Split('\n'), line => !line.Contains("is well known"));
 
     private static string[] Limited(string limit) => ["sh", "-c", $"{limit} && exec \"$0\" \"$@\""];
 }

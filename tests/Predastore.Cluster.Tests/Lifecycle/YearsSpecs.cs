@@ -188,12 +188,7 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
     private void WriteFile(int[] nodes) => Administrator.Replace(Files.ConfigFile, Encoding.UTF8.GetBytes(
         Entry().Replace(_allNodes, entry => nodes.Any(node => entry.Groups[2].Value == $"{node}") ? entry.Value : "")));
 
-    private void Say(string line)
-    {
-        output.WriteLine(line);
-        if (_options.Report is { Length: > 0 } report)
-            File.AppendAllText(report, $"{DateTime.UtcNow:HH:mm:ss} {line}\n");
-    }
+    private void Say(string line) => _options.Say(output, line);
 
     [GeneratedRegex(@"\[\[(db|storage)\]\]\s+id = (\d+)[^\[]*")]
     private static partial Regex Entry();

@@ -167,8 +167,7 @@ public sealed class LinkFaultSpecs(ITestOutputHelper output)
         await bridge.Hosts.SettledAsync(gateway, nodes: 3);
         await first.PutObjectAsync(new() { BucketName = Workload.Bucket, Key = "barrier", ContentBody = "" });
 
-        using GetObjectResponse read = await first.GetObjectAsync(Workload.Bucket, "key");
-        Assert.Equal("newer", await new StreamReader(read.ResponseStream).ReadToEndAsync());
+        Assert.Equal("newer", await first.TextAsync(Workload.Bucket, "key"));
     }
 
     private sealed class DelayedContent(byte[] bytes, Func<Task> before) : HttpContent

@@ -26,7 +26,7 @@ public sealed class PartitionSpecs(ITestOutputHelper output)
             await bridge.StartAsync(host, [$"http://{BridgedHosts.Prefix}{{1...3}}{bridge.Mount}/data"]);
         await hosts.ReadyAsync(1, 2, 3);
         int leader = (int)(await hosts.SettledAsync(1, nodes: 3)).Raft.Leader!;
-        using var load = new LedgerLoad(hosts.PathOf("ledger"), output);
+        var load = LedgerLoad.Of(hosts, output);
         load.Use(hosts.Client(1), hosts.Client(2), hosts.Client(3));
 
         await load.DuringAsync(() => CutOffAsync(

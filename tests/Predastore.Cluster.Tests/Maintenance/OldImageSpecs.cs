@@ -65,24 +65,20 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
             await chaos.Nodes.WaitExactAsync(_options.OrphanLimit, IsWhole);
             await cluster.StopAsync(Node);
             PutBack(files, files.StorageFolder(Node));
-            cluster.StartNode(Node);
-            await cluster.WaitReadyAsync();
+            await cluster.StartAllAsync();
 
             await ReadAllAsync(cluster, cluster.Nodes);
             TimeSpan exact = await chaos.Nodes.WaitExactAsync(_options.OrphanLimit, IsWhole);
             // With another node dead the healed shards are needed.
             await cluster.KillAsync(2);
             await ReadAllAsync(cluster, [1, Node]);
-            cluster.StartNode(2);
-            await cluster.WaitReadyAsync();
+            await cluster.StartAllAsync();
 
             await cluster.StopAsync(Node);
             PutBack(files, files.DbFolder(Node));
             cluster.StartNode(Node);
-            await Wait.UntilAsync(
-                async () => File.Exists(Path.Combine(files.DbFolder(Node), "quarantine/1/identity"))
-                    && await cluster.TryStatusAsync(1) is { Raft.VotersReachable: 3 },
-                _options.OrphanLimit, "a new replica votes");
+            await cluster.StatusAsync(
+                1, status => File.Exists($"{files.DbFolder(Node)}/quarantine/1/identity") && status.Raft.VotersReachable == 3, _options.OrphanLimit);
             Assert.True(await ChaosCluster.TakesWriteAsync(s3), "the others stopped with the refused node");
             chaos.Say($"old image: {_expected.Count} keys read right over every gate, census exact {exact.TotalSeconds:0} s after the reads; an old replica is refused");
         });

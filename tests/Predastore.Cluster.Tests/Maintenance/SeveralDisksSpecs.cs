@@ -19,8 +19,7 @@ public sealed class SeveralDisksSpecs(ITestOutputHelper output)
         {
             await cluster.StopAsync(3);
             await WriteAsync(cluster);
-            cluster.StartNode(3);
-            await cluster.WaitReadyAsync();
+            await cluster.StartAllAsync();
 
             await ReadWithoutSecondAsync(cluster);
 

@@ -1,5 +1,6 @@
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Migration;
 

@@ -40,21 +40,6 @@ internal static class SourceObjects
         return s3.PutObjectAsync(put);
     }
 
-    /// <summary>Null for a 404.</summary>
-    public static async Task<string?> TextAsync(this AmazonS3Client s3, string bucket, string key, string? version = null)
-    {
-        try
-        {
-            using GetObjectResponse got = await s3.GetObjectAsync(bucket, key, version);
-            using var reader = new StreamReader(got.ResponseStream);
-            return await reader.ReadToEndAsync();
-        }
-        catch (AmazonS3Exception error) when (error.ErrorCode is "NoSuchKey" or "NoSuchVersion")
-        {
-            return null;
-        }
-    }
-
     public static async Task InPartsAsync(
         this AmazonS3Client s3, string bucket, string key, int[] numbers, Action<InitiateMultipartUploadRequest>? more = null)
     {

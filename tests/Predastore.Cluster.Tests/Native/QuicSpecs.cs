@@ -21,9 +21,7 @@ public sealed class QuicSpecs(ITestOutputHelper output)
 
             await cluster.KillAsync(1);
 
-            using GetObjectResponse read = await cluster.Client(2).GetObjectAsync("quic", "key");
-            using var body = new StreamReader(read.ResponseStream);
-            Assert.Equal(text, await body.ReadToEndAsync());
+            Assert.Equal(text, await cluster.Client(2).TextAsync("quic", "key"));
         });
 
     [SkippableFact]

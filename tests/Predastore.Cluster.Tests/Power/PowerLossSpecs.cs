@@ -9,7 +9,7 @@ namespace Predastore.Cluster.Tests.Power;
 /// Power loss of all nodes at once: the real programs, RocksDB included, lose every byte and every name that they had not
 /// synced. That a missing sync would be noticed is tested too.
 /// </summary>
-[Collection(Alone.Name)]
+[Collection(Paired.Second)]
 public sealed class PowerLossSpecs(ITestOutputHelper output)
 {
     private const int BuildRounds = 1;

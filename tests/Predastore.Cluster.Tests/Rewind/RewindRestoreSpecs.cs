@@ -58,8 +58,7 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
             int exit = await admin.ExecuteAsync(restore, said, said);
             Assert.True(exit == 0 && said.Triggered is not null, said.ToString());
             await said.Triggered;
-            cluster.StartNode(leader);
-            await cluster.WaitReadyAsync();
+            await cluster.StartAllAsync();
             await bucket.VerifyAsync(cluster.KeepAliveClient());
             Assert.InRange(CountExtents(), 1, extents);
 

@@ -89,10 +89,5 @@ public sealed class MetadataDamageSpecs(ITestOutputHelper output)
         await s3.PutObjectAsync(new PutObjectRequest { BucketName = Bucket, Key = "key", ContentBody = Body });
     }
 
-    private static async Task ReadAsync(AmazonS3Client s3)
-    {
-        using GetObjectResponse response = await s3.GetObjectAsync(Bucket, "key");
-        using var reader = new StreamReader(response.ResponseStream);
-        Assert.Equal(Body, await reader.ReadToEndAsync());
-    }
+    private static async Task ReadAsync(AmazonS3Client s3) => Assert.Equal(Body, await s3.TextAsync(Bucket, "key"));
 }

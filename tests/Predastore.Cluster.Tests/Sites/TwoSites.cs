@@ -74,12 +74,7 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
         },
     });
 
-    public void Say(string line)
-    {
-        output.WriteLine(line);
-        if (new ChaosOptions().Report is { Length: > 0 } report)
-            File.AppendAllText(report, $"{DateTime.UtcNow:HH:mm:ss} {line}\n");
-    }
+    public void Say(string line) => new ChaosOptions().Say(output, line);
 
     /// <summary>Issues a key there, and enters it here.</summary>
     public async Task ConnectAsync(string accept, params string[] more)
@@ -105,7 +100,7 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
     public async Task JoinAsync()
     {
         await ConnectAsync("--site");
-        await here.AdminAsync($"site join --remote dr --address {here.Address}");
+        await here.AdminAsync($"site join --remote dr --address {here.Address} --ca {here.Cluster.CaFile}");
         await CaughtUpAsync(there);
     }
 
