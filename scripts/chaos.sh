@@ -32,7 +32,7 @@
 # CHAOS_NODES=5 uses five nodes and RS(3,2) for kill, power and restart. CHAOS_WRITERS (4) sets the load. CHAOS_ORPHAN_SECONDS (900) is how long
 # leftovers may stay. CHAOS_PRECOMPILED=1 tests the native executable, which takes minutes to build.
 # CHAOS_DISKS (1) is the number of disks of each node for kill, rolling and events.
-# CHAOS_TRANSPORT=quic or tls allows only that transport between nodes. By default they use QUIC if libmsquic is installed.
+# CHAOS_TRANSPORT=quic or tls allows only that transport between nodes. The nodes then run from a cluster file. By default they form, and use TLS.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"

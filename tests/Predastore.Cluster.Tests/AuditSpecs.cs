@@ -2,7 +2,6 @@ using System.Text.Json;
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Client;
-using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Admin.Users;

@@ -1,5 +1,4 @@
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Xunit.Abstractions;
 

@@ -1,5 +1,4 @@
 using Amazon.S3;
-using Amazon.S3.Model;
 using Predastore.Actors.Maintenance;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Testing;

@@ -1,7 +1,6 @@
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests;

@@ -3,7 +3,6 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests;

@@ -4,7 +4,6 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Host.Config;
 using Predastore.Testing;
 using Xunit.Abstractions;
 

@@ -3,7 +3,6 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin.Replicas;
-using Xunit;
 
 namespace Predastore.Cluster.Tests;
 

@@ -4,6 +4,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
+using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
@@ -95,13 +96,9 @@ public sealed partial class SecretSpecs(ITestOutputHelper output)
         sent.Add(spoilt);
         using HttpResponseMessage bad = await http.GetAsync(spoilt);
         Assert.Equal(HttpStatusCode.Forbidden, bad.StatusCode);
-        using AmazonS3Client stranger = new(
-            "AKIAIOSFODNN7EXAMPLE", "not the secret of that key at all 0123456789",
-            new AmazonS3Config
-            {
-                ServiceURL = cluster.Endpoint(3).ToString(), AuthenticationRegion = ClusterFolder.Region, ForcePathStyle = true,
-                HttpClientFactory = new TrustedHttp(cluster.Files.CaFile, sent.Add), MaxErrorRetry = 0,
-            });
+        AmazonS3Client stranger = cluster.Client(
+            3, config => (config.HttpClientFactory, config.MaxErrorRetry) = (new TrustedHttp(cluster.Files.CaFile, sent.Add), 0),
+            new BasicAWSCredentials(ClusterFolder.AccessKeyId, "not the secret of that key at all 0123456789"));
         await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => PutAsync(stranger, "x", Canary));
     }
 

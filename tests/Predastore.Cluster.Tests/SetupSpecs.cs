@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Text;
-using Amazon.Runtime;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
 

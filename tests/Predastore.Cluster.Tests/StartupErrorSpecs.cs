@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Predastore.Cluster.Tests.Harness;
-using Xunit;
 
 namespace Predastore.Cluster.Tests;
 

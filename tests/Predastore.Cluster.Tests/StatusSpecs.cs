@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests;

@@ -5,7 +5,6 @@ using Amazon.S3.Model;
 using Predastore.Actors.Tracing;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Testing;
-using Xunit;
 
 namespace Predastore.Cluster.Tests;
 

@@ -1,7 +1,6 @@
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Cluster.Tests.Sites;
 using Predastore.Cluster.Tests.Upgrades;
 using Xunit.Abstractions;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
-using Predastore.Cluster.Tests.Server;
 using Xunit.Abstractions;
 using Xunit.Sdk;
 

@@ -63,6 +63,9 @@ public sealed class ChaosCluster : IDisposable
         return chaos;
     }
 
+    /// <summary>Runs the body of a test. If it throws, the logs go to the test's output.</summary>
+    public Task RunAsync(Func<ServerHosts, Task> body) => Nodes.RunAsync(() => body(Nodes));
+
     /// <summary>True if a gate takes a write, in a bucket that no ledger judges.</summary>
     public static async Task<bool> TakesWriteAsync(AmazonS3Client s3)
     {

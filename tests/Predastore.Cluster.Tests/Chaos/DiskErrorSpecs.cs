@@ -33,8 +33,7 @@ public sealed class DiskErrorSpecs(ITestOutputHelper output)
         ChaosOptions.RequireLong();
         using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
         chaos.Nodes.Logs.ExpectDiskErrors();
-        ServerHosts cluster = chaos.Nodes;
-        await cluster.RunAsync(async () =>
+        await chaos.RunAsync(async cluster =>
         {
             await chaos.LoadAsync(acked: 40, GoOnLimit);
             // A store that was opened begins a segment with its next write: only then is a directory synced.

@@ -67,8 +67,7 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
                 elected = Stopwatch.GetElapsedTime(frozen);
             }
 
-            await Wait.UntilAsync(
-                () => chaos.Workload.Acked > before + 5, ResumeLimit, "writes that go on past a frozen node");
+            await Wait.UntilAsync(() => chaos.Workload.Acked > before + 5, ResumeLimit, "writes that go on past a frozen node");
             TimeSpan resumed = Stopwatch.GetElapsedTime(frozen);
             if (SettleTime > resumed)
                 await Task.Delay(SettleTime - resumed);

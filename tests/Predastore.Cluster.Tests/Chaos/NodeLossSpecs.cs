@@ -29,8 +29,7 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
     {
         ChaosOptions.RequireLong();
         using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
-        ServerHosts cluster = chaos.Nodes;
-        await cluster.RunAsync(async () =>
+        await chaos.RunAsync(async cluster =>
         {
             await Client(cluster, 1).PutBucketAsync(Bucket);
             await FillAsync(cluster);

@@ -1,25 +1,20 @@
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Maintenance;
 using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Chaos;
 
-/// <summary>All nodes stop and start, in good order and by kill -9 in turn, over many keys; and one node after the other under load.</summary>
+/// <summary>All nodes stop and start, in good order and by kill -9 in turn, over many keys.</summary>
 [Collection(Alone.Name)]
 public sealed class RestartSpecs(ITestOutputHelper output)
 {
     private const string Bucket = "restarts";
     private const int PutsAtOnce = 16;
     private const int SampleKeys = 100;
-    private const int RollingObjects = 40;
-    private const int MeanBytes = 64 << 10;
-    private const int RollingTurns = 3;
 
     private static readonly TimeSpan ReadyMax = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     private readonly ChaosOptions _options = new();
 
@@ -29,8 +24,7 @@ public sealed class RestartSpecs(ITestOutputHelper output)
     {
         ChaosOptions.RequireLong();
         using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
-        ServerHosts cluster = chaos.Nodes;
-        await cluster.RunAsync(async () =>
+        await chaos.RunAsync(async cluster =>
         {
             await chaos.Clients[0].PutBucketAsync(Bucket);
             await ForAllAsync(Enumerable.Range(0, _options.Keys), number => Gate(chaos, number).PutObjectAsync(
@@ -53,34 +47,6 @@ public sealed class RestartSpecs(ITestOutputHelper output)
             ready.Sort();
             chaos.Say($"restarts: {_options.Rounds} of all nodes over {_options.Keys} keys, ready after {ready[0]:0.0} to {ready[^1]:0.0} s, "
                 + $"{ready[ready.Count / 2]:0.0} s in the median");
-        });
-    }
-
-    [SkippableFact]
-    public async Task Rolling_restart_should_fail_no_request_of_the_other_gates()
-    {
-        ChaosOptions.RequireLong();
-        using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
-        ServerHosts cluster = chaos.Nodes;
-        await cluster.RunAsync(async () =>
-        {
-            AmazonS3Client[] gates = [.. cluster.Nodes.Select(node => cluster.Client(node))];
-            var objects = new ObjectSet(RollingObjects, MeanBytes, isMixed: true);
-            await gates[0].PutBucketAsync(ObjectSet.Bucket);
-            await objects.PutAllAsync(gates);
-            int requests = 0;
-            foreach (int node in Enumerable.Repeat(cluster.Nodes, RollingTurns).SelectMany(nodes => nodes))
-            {
-                await using var load = new Foreground([.. gates.Where((_, gate) => gate != node - 1)], objects, 2, Pause);
-                await cluster.StopAsync(node);
-                cluster.StartNode(node);
-                await cluster.WaitReadyAsync(node);
-                Assert.True(load.Failures.IsEmpty, $"node {node}: {string.Join(Environment.NewLine, load.Failures.Take(10))}");
-                requests += load.Milliseconds.Count;
-            }
-
-            Assert.True(requests > 0, "nothing was asked meanwhile");
-            chaos.Say($"rolling restart: {RollingTurns} times all nodes, {requests} requests meanwhile, none failed");
         });
     }
 

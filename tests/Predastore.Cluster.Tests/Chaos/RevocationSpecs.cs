@@ -25,8 +25,7 @@ public sealed class RevocationSpecs(ITestOutputHelper output)
     {
         int rounds = ChaosOptions.IsLong ? _options.Rounds : RoundsMin;
         using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
-        ServerHosts cluster = chaos.Nodes;
-        await cluster.RunAsync(async () =>
+        await chaos.RunAsync(async cluster =>
         {
             await chaos.Clients[0].PutBucketAsync(Bucket);
             await chaos.Clients[0].PutObjectAsync(new PutObjectRequest { BucketName = Bucket, Key = Key, ContentBody = "x" });

@@ -19,8 +19,7 @@ public sealed class RollingRestartSpecs(ITestOutputHelper output)
     {
         int rounds = ChaosOptions.IsLong ? _options.Rounds : 1;
         using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(_options.Shape, _options, output);
-        ServerHosts cluster = chaos.Nodes;
-        await cluster.RunAsync(async () =>
+        await chaos.RunAsync(async cluster =>
         {
             await chaos.Clients[0].PutBucketAsync(SteadyLoad.Bucket);
             var stops = new List<double>();

@@ -9,11 +9,12 @@ namespace Predastore.Cluster.Tests.Chaos;
 [Collection(Paired.Second)]
 public sealed class SlowLeaderSpecs(ITestOutputHelper output)
 {
+    private const string Hocon = "predastore.slow { warm-up = 1s, recover-after = 3s }";
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     [Fact]
     public Task Slow_leader_should_be_reported_and_replaced_and_later_used_again()
-        => ServerHosts.RunAsync(ClusterShape.Three with { Hocon = "predastore.slow { warm-up = 1s, recover-after = 3s }" }, output, async cluster =>
+        => ServerHosts.RunAsync(ClusterShape.Three with { Hocon = Hocon }, output, async cluster =>
         {
             int slow = (int)(await cluster.StatusAsync()).Raft.Leader!, gateway = (slow % 3) + 1;
             AmazonS3Client[] clients = [cluster.Client(gateway)];
@@ -36,7 +37,8 @@ public sealed class SlowLeaderSpecs(ITestOutputHelper output)
             await objects.ReadAllAsync([cluster.Client(slow)]);
 
             Task AwaitOtherLeaderAsync(bool isReported) => cluster.StatusAsync(
-                gateway, now => now.Raft.Leader is { } leader && leader != slow && now.Warns($"Node {slow} is slow") == isReported, Limit);
+                gateway, now => now.Raft.Leader is { } id && id != slow && now.Warns($"Node {slow} is slow") == isReported,
+                Limit);
         });
 
     private static async Task StallDuringAsync(S3dProcess node, Func<Task> work)

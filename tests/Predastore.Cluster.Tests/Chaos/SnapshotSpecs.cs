@@ -42,8 +42,7 @@ public sealed class SnapshotSpecs(ITestOutputHelper output)
         ChaosOptions.RequireLong();
         using ChaosCluster chaos = await ChaosCluster.StartAsync(
             ClusterShape.Three with { Hocon = "predastore.raft-history.bytes-max = 0" }, _options, output);
-        ServerHosts cluster = chaos.Nodes;
-        await cluster.RunAsync(async () =>
+        await chaos.RunAsync(async cluster =>
         {
             int count = (int)(_options.Bytes / CharsEach);
             AmazonS3Client[] gates = [cluster.Client(1), cluster.Client(2)];

@@ -7,6 +7,7 @@ using Predastore.Cluster.Tests.Sites;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Admin.Quotas;
 using Xunit.Abstractions;
+using static Predastore.Cluster.Tests.Harness.ClusterShape;
 
 namespace Predastore.Cluster.Tests.Compression;
 
@@ -16,7 +17,7 @@ public sealed class CompressedTransferSpecs(ITestOutputHelper output)
     private const string Bucket = "logs";
 
     [Fact]
-    public Task Clients_replicas_and_migrations_should_get_logical_bytes() => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
+    public Task Clients_replicas_and_migrations_should_get_logical_bytes() => TwoSites.RunAsync(One, output, async sites =>
     {
         (Site source, Site target) = (sites.Here, sites.There);
         await source.AdminAsync("rewind set --default --keep 2d");
@@ -43,7 +44,7 @@ public sealed class CompressedTransferSpecs(ITestOutputHelper output)
     });
 
     [Fact]
-    public Task Standby_should_apply_its_own_setting() => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
+    public Task Standby_should_apply_its_own_setting() => TwoSites.RunAsync(One, output, async sites =>
     {
         await sites.Here.AdminAsync("compression set --mode off");
         await sites.Here.BucketAsync(Bucket);

@@ -9,7 +9,6 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Disks;
@@ -36,7 +35,7 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
 
     [Fact]
     public Task Nodes_without_a_replica_should_hold_the_copies_for_one_without_disks()
-        => ServerHosts.RunAsync(ClusterShape.ThreeOfFile with { Data = 1, Replicas = 1, FirstStorageNode = 2 }, output, async cluster =>
+        => ServerHosts.RunAsync(new(3, 1, 1) { HasFile = true, Replicas = 1, FirstStorageNode = 2 }, output, async cluster =>
         {
             Administrator admin = cluster.Admin;
             await WaitForCopiesAsync(cluster);
@@ -70,7 +69,8 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
         const string Policy =
             """{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"*"}]}""";
         await cluster.Admin.IdentityAsync("CreateUser", ("UserName", "ann"));
-        await cluster.Admin.IdentityAsync("PutUserPolicy", ("UserName", "ann"), ("PolicyName", "read"), ("PolicyDocument", Policy));
+        await cluster.Admin.IdentityAsync(
+            "PutUserPolicy", ("UserName", "ann"), ("PolicyName", "read"), ("PolicyDocument", Policy));
         JsonNode key = (await cluster.Admin.IdentityAsync("CreateAccessKey", ("UserName", "ann")))["AccessKey"]!;
         return new BasicAWSCredentials((string)key["AccessKeyId"]!, (string)key["SecretAccessKey"]!);
     }

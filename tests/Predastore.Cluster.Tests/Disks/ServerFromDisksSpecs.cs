@@ -4,7 +4,6 @@ using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Testing.Disk;
-using Xunit;
 
 namespace Predastore.Cluster.Tests.Disks;
 
@@ -29,8 +28,7 @@ public sealed class ServerFromDisksSpecs : IDisposable
         string scrubbed = Copies[0];
         Flip(Path.Combine(scrubbed, "rows-000001"));
         await _server.TypeAsync("admin storage scrub");
-        await Wait.UntilAsync(
-            () => !Directory.Exists(scrubbed), OneServer.Limit, "the copy is replaced");
+        await Wait.UntilAsync(() => !Directory.Exists(scrubbed), OneServer.Limit, "the copy is replaced");
         await PutAndStopAsync();
 
         // Both logs are damaged, so only the journal has the objects, also after the first run has set it aside.
@@ -149,8 +147,7 @@ public sealed class ServerFromDisksSpecs : IDisposable
         await _objects.ReadAllAsync([s3]);
         await _server.TypeAsync("admin recovery resume");
         await _server.TypeAsync("admin recovery release-shards --yes");
-        await Wait.UntilAsync(
-            () => Copies.Length == 2, OneServer.Limit, "the other histories are gone");
+        await Wait.UntilAsync(() => Copies.Length == 2, OneServer.Limit, "the other histories are gone");
     }
 
     [Theory]

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin;
 using Xunit.Abstractions;
 

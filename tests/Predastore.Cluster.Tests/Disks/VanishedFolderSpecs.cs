@@ -2,7 +2,6 @@ using System.Net;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
-using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Xunit.Abstractions;
 

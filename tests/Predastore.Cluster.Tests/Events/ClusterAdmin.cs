@@ -2,7 +2,6 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Actors.Maintenance;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Compression;

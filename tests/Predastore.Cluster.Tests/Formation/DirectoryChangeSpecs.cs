@@ -90,7 +90,6 @@ public sealed class DirectoryChangeSpecs : IDisposable
     private async Task WriteAndCheckAsync(string step)
     {
         await _hosts.ReadyAsync(1);
-        await _load.WriteAsync(10, _hosts.Client(1));
-        await _load.CheckAsync(step);
+        await _load.WriteAndCheckAsync(_hosts.Client(1), step);
     }
 }

@@ -1,6 +1,5 @@
 using Predastore.Cluster.Tests.Hardware;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Cluster.Tests.Formation;

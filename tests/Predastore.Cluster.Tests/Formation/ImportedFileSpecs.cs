@@ -2,9 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin;
-using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Formation;

@@ -1,5 +1,4 @@
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Formation;
 

@@ -115,9 +115,5 @@ public sealed class RecoverSpecs : IDisposable
         await WriteAndCheckAsync(host);
     }
 
-    private async Task WriteAndCheckAsync(int host)
-    {
-        await _load.WriteAsync(10, _hosts.Client(host));
-        await _load.CheckAsync($"at host {host}");
-    }
+    private Task WriteAndCheckAsync(int host) => _load.WriteAndCheckAsync(_hosts.Client(host), $"at host {host}");
 }

@@ -22,7 +22,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
         TemporaryFolder.Copy(_hosts.PathOf("snapshot"), _hosts.Data(1));
         Start(1);
         await _hosts.WaitReadyAsync(1);
-        await WriteAndCheckAsync(1, "as soon as the rolled-back founder is ready");
+        await _load.WriteAndCheckAsync(_hosts.Client(1), "as soon as the rolled-back founder is ready");
         await ReplacedAsync(1, "/set-aside-");
 
         await _hosts.KillAsync(2, 3);
@@ -35,7 +35,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
 
         // Only the two new replicas vote now, and reads need the shards that the founder had lost.
         await _hosts[2].KillAsync();
-        await WriteAndCheckAsync(3, "without the last old replica");
+        await _load.WriteAndCheckAsync(_hosts.Client(3), "without the last old replica");
     }
 
     public void Dispose() => _hosts.Dispose();
@@ -56,13 +56,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
         await _hosts.UntilAsync(() => File.Exists(_hosts.Own(2, "member")), "host 2 becomes node 2");
         Start(3);
         await WholeAsync();
-        await WriteAndCheckAsync(2, "grown");
-    }
-
-    private async Task WriteAndCheckAsync(int host, string when)
-    {
-        await _load.WriteAsync(10, _hosts.Client(host));
-        await _load.CheckAsync(when);
+        await _load.WriteAndCheckAsync(_hosts.Client(2), "grown");
     }
 
     private async Task ReplacedAsync(int host, string place)

@@ -1,6 +1,5 @@
 using Predastore.Cluster.Tests.Growing;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Links;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Formation;

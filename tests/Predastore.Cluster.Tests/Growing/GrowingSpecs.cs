@@ -1,11 +1,8 @@
 using System.Text.RegularExpressions;
 using Amazon.Runtime;
-using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Growing;
@@ -117,7 +114,8 @@ public sealed class GrowingSpecs : IDisposable
     // It may take longer than an ordinary command may.
     private async Task GrowFinishAsync(string shards)
     {
-        _hosts.StartLine(0, ["grow", "finish", "--config", _folder.Config, "--shards", shards, "--timeout", "120"], null, null, []);
+        string[] line = ["grow", "finish", "--config", _folder.Config, "--shards", shards, "--timeout", "120"];
+        _hosts.StartLine(0, line, null, null, variables: []);
         await _hosts.UntilAsync(() => _hosts[0].HasExited, "the end of the command");
         Assert.True(_hosts[0].ExitCode == 0, _hosts.Tails);
     }

@@ -1,7 +1,6 @@
 using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Growing;
@@ -64,6 +63,13 @@ internal sealed class LedgerLoad : IDisposable
     {
         Use(clients);
         return DuringAsync(() => AckedAsync(operations));
+    }
+
+    /// <summary>Ten more writes through a client, and a check through it.</summary>
+    public async Task WriteAndCheckAsync(AmazonS3Client client, string when)
+    {
+        await WriteAsync(10, client);
+        await CheckAsync(when);
     }
 
     /// <summary>Reads every key, and compares it with the ledger.</summary>

@@ -1,8 +1,6 @@
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Growing;

@@ -1,6 +1,5 @@
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Hardware;

@@ -1,12 +1,9 @@
 using Amazon.S3;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Nodes;
-using Predastore.Cluster.Tests.Formation;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
-using Predastore.Http.Admin.Census;
 using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Hardware;

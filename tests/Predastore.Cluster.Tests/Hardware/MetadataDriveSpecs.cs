@@ -1,5 +1,4 @@
 using Predastore.Cluster.Tests.Chaos;
-using Predastore.Cluster.Tests.Formation;
 using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Hardware;

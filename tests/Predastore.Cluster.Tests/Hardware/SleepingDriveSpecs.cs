@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
-using Predastore.Cluster.Tests.Formation;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Testing;
 

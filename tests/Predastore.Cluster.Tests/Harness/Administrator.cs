@@ -6,7 +6,6 @@ using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Rewind;
 using Predastore.Http.Admin.Users;
-using Xunit;
 
 namespace Predastore.Cluster.Tests.Harness;
 

@@ -129,7 +129,8 @@ public sealed class ServerHosts : IDisposable
 
     public string Address(int host) => Addresses.GetValueOrDefault(host) ?? Network.Host(host);
 
-    public string Url(int host) => CaFile is null ? $"http://{Address(host)}:9000" : $"https://{Address(host)}:{ClusterFolder.S3Port}";
+    public string Url(int host)
+        => CaFile is null ? $"http://{Address(host)}:9000" : $"https://{Address(host)}:{ClusterFolder.S3Port}";
 
     public Uri Endpoint(int host) => new(Url(host));
 
@@ -240,7 +241,7 @@ public sealed class ServerHosts : IDisposable
     {
         using HttpClient http = this.NewHttp();
         foreach (int host in hosts.Length > 0 ? hosts : Started)
-            await Poll.UntilAsync(() => IsReadyAsync(host, http), ReadyLimit, () => $"host {host} is ready{Tails}", Wait.Interval);
+            await Poll.UntilAsync(() => IsReadyAsync(host, http), ReadyLimit, () => $"ready host {host}{Tails}", Wait.Interval);
     }
 
     /// <exception cref="InvalidOperationException">The process has ended. The message has its last lines.</exception>
@@ -307,9 +308,10 @@ public sealed class ServerHosts : IDisposable
         if (Shape.Isolated)
             Namespace = Keep(await NetworkNamespace.MakeAsync(Network, Shape.Nodes));
         if (Shape.Relayed)
-            Keep(new LinkRelay(Links = new LinkTable(Shape.Nodes), () => Started.Where(IsRunning).Select(Pid))).Serve(Network, Nodes);
-
-        (int, int) Pid(int node) => (node, this[node].Pid);
+        {
+            Links = new LinkTable(Shape.Nodes);
+            Keep(new LinkRelay(Links, () => Started.Where(IsRunning).Select(n => (n, this[n].Pid)))).Serve(Network, Nodes);
+        }
     }
 
     private async Task<ServerHosts> OrDisposeAsync(Func<ServerHosts, Task> step)

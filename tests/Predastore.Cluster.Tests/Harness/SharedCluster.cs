@@ -1,13 +1,17 @@
+using Xunit.Abstractions;
+
 namespace Predastore.Cluster.Tests.Harness;
 
 /// <summary>One cluster for several tests: each works in buckets of its own, one after the other, and leaves all nodes well.</summary>
-public abstract class ClusterFixture(ClusterShape shape) : IAsyncLifetime
+public abstract class ClusterFixture(ClusterShape shape, ITestOutputHelper? output = null) : IAsyncLifetime
 {
     private ServerHosts? _cluster;
 
     public ServerHosts Cluster => _cluster!;
 
-    public async Task InitializeAsync() => _cluster = await ServerHosts.StartAsync(shape);
+    protected ITestOutputHelper Output => output!;
+
+    public async Task InitializeAsync() => _cluster = await ServerHosts.StartAsync(shape, output);
 
     public Task DisposeAsync()
     {

@@ -6,7 +6,6 @@ using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Sites;
-using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Shards.Disk;
 using Xunit.Abstractions;

@@ -3,11 +3,7 @@ using System.Text.Json.Nodes;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Host.Client;
-using Predastore.Host.Commands;
-using Predastore.Host.Nodes;
-using Predastore.Host.Terminal;
 using Predastore.Testing;
 using Predastore.Testing.Disk;
 

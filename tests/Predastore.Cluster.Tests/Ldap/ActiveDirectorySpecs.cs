@@ -5,7 +5,6 @@ using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Ldap;

@@ -4,7 +4,6 @@ using System.Xml.Linq;
 using Amazon.Runtime;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Ldap;

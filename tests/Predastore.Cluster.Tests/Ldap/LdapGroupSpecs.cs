@@ -1,7 +1,6 @@
 using Amazon.Runtime;
 using Predastore.Cluster.Tests.Administrators;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
 using static Predastore.Cluster.Tests.Ldap.LdapClient;
 

@@ -4,7 +4,6 @@ using Amazon.Runtime;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
 using static Predastore.Cluster.Tests.Ldap.LdapClient;
 

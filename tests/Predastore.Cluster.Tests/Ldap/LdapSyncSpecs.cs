@@ -2,7 +2,6 @@ using System.Net;
 using Amazon.Runtime;
 using Predastore.Cluster.Tests.Administrators;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
 using static Predastore.Cluster.Tests.Ldap.LdapClient;
 

@@ -6,11 +6,9 @@ using Predastore.Cluster.Tests.Maintenance;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Cluster.Tests.Upgrades;
 using Predastore.Host.Backups;
-using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Nodes;
 using Predastore.Host.Terminal;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Lifecycle;

@@ -7,7 +7,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Client;
-using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Backups;
 using Xunit.Abstractions;

@@ -17,17 +17,11 @@ public sealed class StartSpecs(ITestOutputHelper output) : ClusterSpecs(output, 
         string line = ErrorOf(second);
         Assert.Contains(Cluster.Files.Drive(1), line);
         Assert.Contains($"is in use by process {Cluster[1].Pid} (", line);
+        // At the same address, the process is named, and not its port.
+        CommandResult same = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(1), Cluster.Variables);
+        Assert.Equal((3, line), (same.ExitCode, ErrorOf(same)));
         Assert.DoesNotContain("was closed", Cluster.LogOf(1));
         await Cluster.Client(1).PutBucketAsync("unharmed");
-    });
-
-    [Fact]
-    public Task Node_that_runs_already_should_be_named_and_not_its_port() => Cluster.RunAsync(async () =>
-    {
-        CommandResult second = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(1), Cluster.Variables);
-
-        Assert.Equal(3, second.ExitCode);
-        Assert.Contains($"is in use by process {Cluster[1].Pid} (", ErrorOf(second));
     });
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Predastore.Cluster.Tests.Admission;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Migration;
 

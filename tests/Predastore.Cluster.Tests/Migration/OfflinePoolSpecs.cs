@@ -3,7 +3,6 @@ using System.Text;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Migration;
 

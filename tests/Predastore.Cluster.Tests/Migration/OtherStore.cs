@@ -6,7 +6,6 @@ using Amazon.Runtime;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Cluster.Tests.Migration;

@@ -1,7 +1,6 @@
 using Amazon.S3;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Migration;
 

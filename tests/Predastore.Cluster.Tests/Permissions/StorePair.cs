@@ -3,7 +3,6 @@ using System.Text;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
-using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Permissions;
 

@@ -2,7 +2,6 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Power;
 

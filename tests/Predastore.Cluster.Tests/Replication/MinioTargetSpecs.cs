@@ -3,7 +3,6 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Cluster.Tests.Replication;

@@ -3,8 +3,6 @@ using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Disks;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
-using Predastore.Http.Admin;
 using Predastore.Testing;
 using Xunit.Abstractions;
 
@@ -33,7 +31,7 @@ public sealed class RewindSpaceSpecs(ITestOutputHelper output)
             await Parallel.ForAsync(
                 0, (int)(DiskShards * (ChaosOptions.IsLong ? 5 : 0.55)), new ParallelOptions { MaxDegreeOfParallelism = 4 },
                 async (put, _) => await PutAsync(s3, put % objects, shape.Data));
-            await cluster.StatusAsync(1, status => status.Rewind is { DefaultKeepSeconds: 86400, EvictedBuckets: 1 }, DiskCluster.Limit);
+            await cluster.StatusAsync(1, s => s.Rewind is { DefaultKeepSeconds: 86400, EvictedBuckets: 1 }, DiskCluster.Limit);
             await cluster.Admin.SetRewindAsync(keepSeconds: 2);
             for (int key = 0; key < objects; key++)
                 await s3.DeleteObjectAsync(Bucket, $"{key}");

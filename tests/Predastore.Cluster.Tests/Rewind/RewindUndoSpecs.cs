@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Rewind;
 

@@ -4,6 +4,7 @@ using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Sites;
 using Xunit.Abstractions;
+using static Predastore.Cluster.Tests.Harness.ClusterShape;
 
 namespace Predastore.Cluster.Tests.RewindInterop;
 
@@ -13,7 +14,7 @@ public sealed class HistoryTransferSpecs(ITestOutputHelper output)
     private const string Bucket = "photos", Undelete = $"rewind restore --bucket {Bucket} --deleted --yes";
 
     [Fact]
-    public Task Restore_should_be_replicated_and_work_after_a_migration() => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
+    public Task Restore_should_be_replicated_and_work_after_a_migration() => TwoSites.RunAsync(One, output, async sites =>
     {
         await EnableAsync(sites);
         await Task.WhenAll(ReplicateAsync(sites), MigrateAsync(sites.There, sites.Here));
@@ -23,7 +24,7 @@ public sealed class HistoryTransferSpecs(ITestOutputHelper output)
     public Task Standby_should_follow_an_undelete_and_restore_after_a_failover()
     {
         ChaosOptions.RequireTime();
-        return TwoSites.RunAsync(ClusterShape.One, output, FailOverAsync);
+        return TwoSites.RunAsync(One, output, FailOverAsync);
     }
 
     private static async Task EnableAsync(TwoSites sites)

@@ -208,8 +208,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
     {
         await cluster.KillAsync(3);
         Directory.Delete(cluster.Files.DbFolder(3), recursive: true);
-        await Wait.UntilAsync(
-            async () => await cluster.TryStatusAsync() is { Raft.Leader: 1 or 2 }, Limit, "another node leads");
+        await Wait.UntilAsync(async () => await cluster.TryStatusAsync() is { Raft.Leader: 1 or 2 }, Limit, "another node leads");
         cluster.StartNode(3, "--new-replica");
         using HttpClient http = cluster.Http();
         var watch = Stopwatch.StartNew();

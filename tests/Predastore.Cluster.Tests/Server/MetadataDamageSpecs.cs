@@ -63,8 +63,7 @@ public sealed class MetadataDamageSpecs(ITestOutputHelper output)
                 File.Delete(Path.Combine(cluster.Files.DbFolder(node), "journal/CURRENT"));
             cluster.StartNode(1);
             string said = "";
-            await Wait.UntilAsync(
-                () => (said = cluster[1].Tail).Contains(Recover), OneServer.Limit, "the advice");
+            await Wait.UntilAsync(() => (said = cluster[1].Tail).Contains(Recover), OneServer.Limit, "the advice");
             await cluster.KillAsync(1);
 
             Administrator admin = cluster.Admin;

@@ -3,7 +3,6 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
-using Xunit;
 
 namespace Predastore.Cluster.Tests.Server;
 
@@ -71,8 +70,7 @@ public sealed class RepositorySpecs : IDisposable
         Assert.DoesNotContain(await hook.ReadAsync(), arrival => arrival.Key == "later");
 
         await AskAsync("admin events resume");
-        await Wait.UntilAsync(
-            async () => (await hook.ReadAsync()).Any(one => one.Key == "later"), OneServer.Limit, "the event");
+        await Wait.UntilAsync(async () => (await hook.ReadAsync()).Any(one => one.Key == "later"), OneServer.Limit, "the event");
         Assert.DoesNotContain("paused", await AskAsync("admin backup resume"));
         Assert.Matches("(?s)admin backup/resume.*ResumeEvents|ResumeEvents.*admin backup/resume", await AskAsync("admin audit"));
     }

@@ -119,8 +119,7 @@ public sealed class FailoverSpecs(ITestOutputHelper output)
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await standby.Lean.PutAsync(Bucket, "refused", "")).Status);
         long started = Stopwatch.GetTimestamp();
         await standby.AdminAsync("site promote --yes");
-        await Wait.UntilAsync(
-            async () => (await standby.Lean.PutAsync(Bucket, "taken", "")).IsOk, Site.Limit, "a write");
+        await Wait.UntilAsync(async () => (await standby.Lean.PutAsync(Bucket, "taken", "")).IsOk, Site.Limit, "a write");
         double seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
         (int lacks, int keeps) = await acknowledged.RequireAsync(standby, until, until);
         sites.Say($"promote: seed {_seed}. The first write was taken after {seconds:0.0} s. The standby was complete until "

@@ -27,7 +27,8 @@ internal sealed class Site(ServerHosts cluster) : IDisposable
     public string Address => cluster.Url(1);
 
     /// <summary>Runs <c>s3d admin</c> with words that have no spaces of their own. It has to succeed.</summary>
-    public Task<string> AdminAsync(string words, params string[] more) => cluster.Admin.AdminAsync([.. words.Split(' '), .. more]);
+    public Task<string> AdminAsync(string words, params string[] more)
+        => cluster.Admin.AdminAsync([.. words.Split(' '), .. more]);
 
     public Task<CommandResult> TryAsync(string words, params string[] more)
         => cluster.Admin.TryAdminAsync([.. words.Split(' '), .. more]);

@@ -1,11 +1,8 @@
 using Amazon.S3;
-using Predastore.Actors.Maintenance;
 using Predastore.Actors.Nodes;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
-using Predastore.Http.Admin.Census;
 using Predastore.Http.Admin.Storages;
 
 namespace Predastore.Cluster.Tests.Sweep;
@@ -60,8 +57,8 @@ internal sealed class StoreLayout(ServerHosts hosts) : IDisposable
             await hosts.WaitReadyAsync(2, 3);
             // A replica that has forgotten entries looks like a voter until the leader reaches it, but it never catches up.
             ulong committed = (await WaitForAsync(status => status.Raft.Leader is not null)).Raft.CommitIndex;
-            await WaitForAsync(status => !hosts.IsRunning(1) || (status.Nodes[0].Replica is { } replica
-                && ReplicaRoles.Votes(replica.Role) && replica.AppliedIndex >= committed && status.Storages[0].Scrub is not null));
+            await WaitForAsync(now => !hosts.IsRunning(1) || (now.Nodes[0].Replica is { } replica
+                && ReplicaRoles.Votes(replica.Role) && replica.AppliedIndex >= committed && now.Storages[0].Scrub is not null));
         }
 
         await hosts.UntilAsync(() => !hosts.IsRunning(1) || hosts.Printed(1).Contains("To try it"), "node 1 is ready or ends");

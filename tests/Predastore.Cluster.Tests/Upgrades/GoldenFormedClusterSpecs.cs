@@ -1,6 +1,5 @@
 using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
-using Predastore.Cluster.Tests.Formation;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Testing.Disk;

@@ -1,10 +1,8 @@
 using System.Text.Json.Nodes;
 using Amazon.S3;
-using Predastore.Cluster.Tests.Formation;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.RewindInterop;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Cluster.Tests.Sites;
 
 namespace Predastore.Cluster.Tests.Upgrades;

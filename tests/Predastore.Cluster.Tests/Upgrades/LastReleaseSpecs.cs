@@ -25,8 +25,7 @@ public sealed class LastReleaseSpecs(ITestOutputHelper output)
         var options = new ChaosOptions { Seed = 1, Writers = 2 };
         ClusterShape shape = ClusterShape.ThreeOfFile with { Program = old };
         using ChaosCluster chaos = await ChaosCluster.StartAsync(shape, options, output);
-        ServerHosts cluster = chaos.Nodes;
-        await cluster.RunAsync(async () =>
+        await chaos.RunAsync(async cluster =>
         {
             long started = Stopwatch.GetTimestamp();
             foreach (UpgradeStep step in cluster.Nodes.Select(node => new UpgradeStep(node, Stop.Orderly, IsNew: true)))

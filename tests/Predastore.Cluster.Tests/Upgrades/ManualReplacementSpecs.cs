@@ -64,10 +64,7 @@ public sealed class ManualReplacementSpecs(ITestOutputHelper output)
             {
                 await cluster.WaitReadyAsync();
                 foreach (int node in nodes)
-                {
-                    await load.WriteAsync(10, cluster.Client(node));
-                    await load.CheckAsync($"{when}, at node {node}");
-                }
+                    await load.WriteAndCheckAsync(cluster.Client(node), $"{when}, at node {node}");
             }
         });
     }

@@ -44,8 +44,7 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
         var plan = new UpgradePlan(options.Seed, options.Shape.Nodes);
         long started = Stopwatch.GetTimestamp();
         using ChaosCluster chaos = await ChaosCluster.StartAsync(options.Shape with { Program = old, HasFile = true }, options, output);
-        ServerHosts cluster = chaos.Nodes;
-        await cluster.RunAsync(async () =>
+        await chaos.RunAsync(async cluster =>
         {
             chaos.Say($"plan {options.Seed}: {plan}");
             await using OrdinaryClients clients = await OrdinaryClients.StartAsync(cluster, options.Seed);

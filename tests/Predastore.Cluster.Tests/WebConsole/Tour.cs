@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.WebConsole;
