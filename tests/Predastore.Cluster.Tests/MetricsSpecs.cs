@@ -26,22 +26,15 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
         // The first look at the other clocks, and the first scrub, take a moment.
         string[] texts = [];
         string[] missing = [];
-        try
-        {
-            await Wait.UntilAsync(
-                async () =>
-                {
-                    texts = await Task.WhenAll(Cluster.Nodes.Select(Cluster.MetricsAsync));
-                    HashSet<string> shown = [.. texts.SelectMany(Samples), .. texts.SelectMany(Families)];
-                    missing = [.. named.SelectMany(file => file.Value.Except(shown).Select(name => $"{file.Key}: {name}"))];
-                    return missing.Length == 0;
-                },
-                Limit, "all names");
-        }
-        catch (TimeoutException)
-        {
-            Assert.Fail($"no node shows {string.Join(", ", missing)}");
-        }
+        await Poll.UntilAsync(
+            async () =>
+            {
+                texts = await Task.WhenAll(Cluster.Nodes.Select(Cluster.MetricsAsync));
+                HashSet<string> shown = [.. texts.SelectMany(Samples), .. texts.SelectMany(Families)];
+                missing = [.. named.SelectMany(file => file.Value.Except(shown).Select(name => $"{file.Key}: {name}"))];
+                return missing.Length == 0;
+            },
+            Limit, () => $"no node shows {string.Join(", ", missing)}", Wait.Interval);
 
         Assert.Matches(@"\npredastore_cluster_objects\{.*\} 1\b", string.Concat(texts));
         Assert.Empty(texts.SelectMany(Families).Where(name => name.StartsWith("predastore_", StringComparison.Ordinal)).Except(named["docs/reference/metrics.md"]).Order());

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Sites;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Admission;
 
@@ -43,20 +44,12 @@ public sealed class ServerPair : IAsyncLifetime, IDisposable
     internal async Task WaitUntilCurrentAsync(string bucket)
     {
         string status = "";
-        try
+        await Poll.UntilAsync(IsCurrentAsync, OneServer.Limit, () => $"{bucket} is current:\n{status}", Wait.Interval);
+
+        async Task<bool> IsCurrentAsync()
         {
-            await Wait.UntilAsync(
-                async () =>
-                {
-                    status = await Source.TypeAsync($"admin replication status --bucket {bucket} --json");
-                    return (string?)JsonNode.Parse(status)!["outgoing"]![0]!["state"] == "current";
-                },
-                OneServer.Limit,
-                $"the replication of {bucket} is current");
-        }
-        catch (TimeoutException error)
-        {
-            throw new TimeoutException($"{error.Message}\n{status}", error);
+            status = await Source.TypeAsync($"admin replication status --bucket {bucket} --json");
+            return (string?)JsonNode.Parse(status)!["outgoing"]![0]!["state"] == "current";
         }
     }
 

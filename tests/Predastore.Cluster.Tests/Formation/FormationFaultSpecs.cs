@@ -60,7 +60,7 @@ public sealed class FormationFaultSpecs(ITestOutputHelper output) : IDisposable
         {
             Array.ForEach(all, one => _hosts.Start(one, line));
             await _hosts.UntilAsync(() => File.Exists(_hosts.Own(host, file)), file);
-            await Task.WhenAll(all.Select(one => _hosts[one].KillAsync()));
+            await _hosts.KillAllAsync();
 
             // No kill can be timed between the key file and the member file, so leave what it would have left.
             if ((host, file) == (1, "master.key") && !all[1..].Any(one => File.Exists(_hosts.Own(one, file))))

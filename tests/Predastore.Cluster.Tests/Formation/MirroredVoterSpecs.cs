@@ -24,7 +24,7 @@ public sealed class MirroredVoterSpecs(ITestOutputHelper output) : IDisposable
         await load.WriteAsync(20, _hosts.Client(3));
         await _hosts.SettledAsync(3, nodes: 3);
 
-        await Task.WhenAll(All.Select(host => _hosts[host].KillAsync()));
+        await _hosts.KillAllAsync();
         foreach (int host in All[..2])
             Directory.Delete($"{_hosts.Data(host)}/d1/_predastore", recursive: true);
         await StartAsync();

@@ -130,14 +130,14 @@ internal sealed class HardwareRound(HardwareCase test, HardwareStore store, Hard
             status => status.Storages.All(disk => disk.State is DiskStates.Ok or DiskStates.Healing), StatusLimit);
         await load.DuringAsync(load.SucceedsAsync);
         await store.WaitForAsync(status => HardwareStore.IsWhole(status) && status.Redundancy?.DisksSpared >= Parity);
-        CensusResult census = await store.CensusAsync();
+        CensusResult census = await store.Hosts.CensusAsync();
         Assert.True(census.Named > 0 && census.Present == census.Named, $"{census}");
     }
 
     // Proves that the recovered disk holds its share, and that nothing was only in memory.
     private async Task RestartWithoutOthersAsync()
     {
-        await store.KillAsync();
+        await store.Hosts.KillAllAsync();
         int[] lost = [.. Others().Take(Parity)];
         _steps[^1] += lost.Length > 0 ? $" without {string.Join('+', lost)}" : "";
         await Task.WhenAll(lost.Select(store.Drives.ReplaceAsync));

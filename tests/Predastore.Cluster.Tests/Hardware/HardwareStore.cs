@@ -35,6 +35,8 @@ internal sealed class HardwareStore : IDisposable
         Drives = new Drives(PathOf(""), test.FileSystem, _layout.Disks.Length);
     }
 
+    public ServerHosts Hosts => _servers;
+
     public Drives Drives { get; }
 
     public IReadOnlyList<AmazonS3Client> Clients { get; }
@@ -61,8 +63,6 @@ internal sealed class HardwareStore : IDisposable
         await _servers.ReadyAsync(_hosts);
     }
 
-    public Task KillAsync() => _servers.KillAllAsync();
-
     public bool HasReplica(int disk) => Drives.HasDirectory(disk, $"node-{_layout.HostOf(disk)}/db");
 
     public DiskRole RoleOf(int disk, ClusterStatus status)
@@ -77,8 +77,6 @@ internal sealed class HardwareStore : IDisposable
         foreach (int host in _hosts.Where(host => _servers[host].HasExited))
             Assert.Fail($"host {host} exited with {_servers[host].ExitCode}: {_servers[host].Tail.Split('\n')[^1]}");
     }
-
-    public Task<CensusResult> CensusAsync() => _servers.CensusAsync();
 
     /// <summary>Waits until every host reports such a status.</summary>
     public async Task<ClusterStatus> WaitForAsync(Func<ClusterStatus, bool> wanted, TimeSpan? limit = null)

@@ -70,6 +70,21 @@ internal static class HostStatus
         => status is { Health: "ok" or "warning", Maintenance.Work.Count: 0 } && status.Nodes.Count == nodes
         && status.Warnings.All(warning => warning.Contains("confirm-saved") || warning.Contains("voter")));
 
+    /// <summary>One readiness check, as a load balancer makes it.</summary>
+    public static async Task<bool> SaysReadyAsync(this HttpClient http, string url)
+    {
+        try
+        {
+            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+            using HttpResponseMessage response = await http.GetAsync(new Uri($"{url}/_/health/ready"), limit.Token);
+            return response.IsSuccessStatusCode;
+        }
+        catch (Exception error) when (NoAnswer.IsBroken(error))
+        {
+            return false;
+        }
+    }
+
     /// <summary>Waits until a host gives this answer to the question whether it may be stopped.</summary>
     public static Task WaitStoppableAsync(this ServerHosts hosts, int host, HttpStatusCode wanted)
     {

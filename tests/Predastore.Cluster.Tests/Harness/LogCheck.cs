@@ -44,9 +44,10 @@ public sealed partial class LogCheck
         + @"|Z warn .*OneForOneStrategy: (?!the metadata moves|.*(akka\.tls:|ssociat|transport))")]
     private static partial Regex StackTrace();
 
-    // No fault explains these, even if a handler has kept only the message.
+    // No fault explains these, even if a handler has kept only the message. The last line is glibc's, before it aborts.
     [GeneratedRegex("Object reference not set|Index was out|Unable to cast object|Specified cast is not valid"
         + "|was not present in the dictionary|Sequence contains (no|more)|Nullable object must have|Collection was modified"
-        + "|Value cannot be null|Attempted to divide by zero|same key has already been added|non-concurrent collections")]
+        + "|Value cannot be null|Attempted to divide by zero|same key has already been added|non-concurrent collections"
+        + @"|^(double free|free\(\): |malloc\(\): |corrupted )")]
     private static partial Regex Defect();
 }

@@ -288,16 +288,7 @@ public sealed class ServerHosts : IDisposable
     {
         if (!IsRunning(host))
             throw new InvalidOperationException($"host {host} has ended{Tails}");
-        try
-        {
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
-            using HttpResponseMessage response = await http.GetAsync(new Uri($"{Url(host)}/_/health/ready"), limit.Token);
-            return _lives[host].WasReady = response.IsSuccessStatusCode;
-        }
-        catch (Exception error) when (NoAnswer.IsBroken(error))
-        {
-            return false;
-        }
+        return _lives[host].WasReady = await http.SaysReadyAsync(Url(host));
     }
 
     private async Task PrepareAsync()

@@ -52,7 +52,7 @@ public sealed class HangupSpecs(ITestOutputHelper output)
         try
         {
             HttpClient http = cluster.Http(1);
-            await Wait.UntilAsync(() => IsReadyAsync(http), Patience, "the node in the terminal is ready");
+            await Wait.UntilAsync(() => http.SaysReadyAsync(cluster.Url(1)), Patience, "the node in the terminal is ready");
             terminal.Kill();
             await Wait.UntilAsync(() => File.Exists(code) && File.ReadAllText(code).Length > 0, Patience, "the node has ended");
             Assert.Equal("0", File.ReadAllText(code).Trim());
@@ -62,19 +62,6 @@ public sealed class HangupSpecs(ITestOutputHelper output)
             terminal.Kill();
             if (!File.Exists(code))
                 Signals.Send(int.Parse(File.ReadAllText(pid), CultureInfo.InvariantCulture), Signals.Kill);
-        }
-    }
-
-    private static async Task<bool> IsReadyAsync(HttpClient http)
-    {
-        try
-        {
-            using HttpResponseMessage answer = await http.GetAsync("/_/health/ready");
-            return answer.IsSuccessStatusCode;
-        }
-        catch (HttpRequestException)
-        {
-            return false;
         }
     }
 }

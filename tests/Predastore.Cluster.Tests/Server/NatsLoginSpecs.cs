@@ -100,8 +100,7 @@ public sealed class NatsLoginSpecs : IAsyncLifetime, IDisposable
 
         await File.WriteAllTextAsync(_server["node.creds"], jwt);
         _server.Launch(_server["data"], "--config", _server["more.toml"]);
-        await _server.Process.WaitForExitAsync();
-        Assert.Contains("[nats] creds_file: the file has no NKey seed", _server.Process.Tail, StringComparison.Ordinal);
+        Assert.Contains("[nats] creds_file: the file has no NKey seed", await _server.Hosts.FailureAsync(1));
     }
 
     public Task InitializeAsync() => Task.CompletedTask;
