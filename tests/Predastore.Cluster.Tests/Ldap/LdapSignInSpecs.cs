@@ -27,7 +27,7 @@ public sealed class LdapSignInSpecs : SlapdSpecs
         Assert.Equal(0, await Store.Process.TerminateAsync());
         Assert.Matches(
             $"(?m)^(?=.*AssumeRoleWithLDAPIdentity).*ldap:{Slapd.DnOf("alice")}", File.ReadAllText(Store["audit.log"]));
-        Assert.All(["audit.log", "access.log", "log"], log => Assert.DoesNotContain("-secret", File.ReadAllText(Store[log])));
+        Assert.All(["audit.log", "access.log", "1.log"], log => Assert.DoesNotContain("-secret", File.ReadAllText(Store[log])));
     }
 
     [Fact]
