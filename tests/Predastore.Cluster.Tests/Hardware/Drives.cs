@@ -18,10 +18,10 @@ internal sealed class Drives : IDisposable
     private readonly string[] _script;
     private readonly Process _holder;
 
-    public Drives(string root, string fileSystem, int count)
+    public Drives(string root, string fileSystem, int count, int mebibytes = 1024)
     {
         _root = root;
-        _script = ["bash", Path.Combine(Sources, "drives.sh"), root, fileSystem];
+        _script = ["env", $"DRIVE_SIZE={mebibytes}M", "bash", Path.Combine(Sources, "drives.sh"), root, fileSystem];
         _holder = Start(["unshare", "--mount", "--propagation", "private", .. _script, "hold", $"{count}"]);
     }
 
@@ -51,6 +51,12 @@ internal sealed class Drives : IDisposable
     /// <summary>The directories with a name on a drive, as this process reaches them.</summary>
     public IEnumerable<string> Find(int drive, string name)
         => Directory.EnumerateDirectories($"/proc/{_holder.Id}/root{PathOf(drive)}", name, SearchOption.AllDirectories);
+
+    /// <summary>The files that hold the shards of a drive.</summary>
+    public FileInfo[] Segments(int drive)
+        => new DirectoryInfo($"/proc/{_holder.Id}/root{PathOf(drive)}/_predastore/disk/segments") is { Exists: true } directory
+            ? directory.GetFiles("*.segment")
+            : [];
 
     /// <summary>The kernel's count of the sectors that a drive has read and written, including dirty blocks.</summary>
     public async Task<string> SectorsAsync(int drive)

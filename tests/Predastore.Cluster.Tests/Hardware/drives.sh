@@ -3,6 +3,7 @@
 #   drives.sh ROOT ext4|xfs|btrfs hold COUNT     mounts the drives, and releases them when its input ends
 #   drives.sh ROOT ext4|xfs begin|end N FAULT
 #   drives.sh ROOT ext4|xfs replace N            puts an empty drive in its place
+# DRIVE_SIZE is the size of a new drive.
 set -euo pipefail
 root=$1 type=$2 action=$3 number=$4 fault=${5:-}
 PATH=$PATH:/usr/sbin:/sbin
@@ -22,7 +23,7 @@ create() {
   local image=$root/images/$1
   mkdir -p "$root/d$1"
   rm -f "$image"
-  truncate -s 1G "$image"
+  truncate -s "$DRIVE_SIZE" "$image"
   # Few inodes, so that using them up is quick.
   case $type in
     ext4) mkfs.ext4 -q -m 0 -N 2048 -E lazy_journal_init "$image" ;;

@@ -1,0 +1,57 @@
+#!/usr/bin/env bash
+# Drives real servers with random operations and faults, and compares them with a model. The exit code is 0 only if everything held.
+#   scripts/whole-store.sh                           new seeds for 5 minutes
+#   scripts/whole-store.sh --minutes N [--seed S]    the seeds S, S+1, ... for N minutes; those that have begun by then run to their end
+#   scripts/whole-store.sh --seed S [--steps 3,7,8]  one seed, or only some of its steps; keeps the requests and logs
+#   --shrink-minutes N   how long failures are then replayed, and cut down to the steps that they need (default 10, with one seed 0)
+#   --jobs N             seeds at the same time (default 3)
+# It tests S3D_PROGRAM, or else builds the native executable. UPGRADE_FROM names the older program; the default is the last release.
+# It needs root, loop devices, a C compiler, iproute2, nftables, e2fsprogs, xfsprogs and btrfs-progs, and runs in its own namespaces.
+set -euo pipefail
+# shellcheck source=scripts/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=scripts/old-state.sh
+source "$ROOT/scripts/old-state.sh"
+
+minutes='' seed='' steps='' shrink='' jobs=3
+while (($# > 0)); do
+  pattern='^[0-9]{1,9}$'
+  case $1 in
+    --minutes) minutes=${2:-} ;;
+    --seed) seed=${2:-} ;;
+    --steps) steps=${2:-} pattern='^[0-9]{1,4}(,[0-9]{1,4})*$' ;;
+    --shrink-minutes) shrink=${2:-} ;;
+    --jobs) jobs=${2:-} pattern='^[1-9][0-9]?$' ;;
+    *) sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2 && exit 2 ;;
+  esac
+  [[ ${2:-} =~ $pattern ]] || die "'${2:-}' is no value for $1; see $0 --help"
+  shift 2
+done
+[[ -z $steps || (-n $seed && -z $minutes) ]] || die "--steps belongs to one seed: give --seed, and no --minutes"
+[[ -n $minutes || -n $seed ]] || minutes=5
+
+PATH=$PATH:/usr/sbin:/sbin
+for need in cc ip nft nsenter mkfs.ext4 mkfs.xfs mkfs.btrfs; do
+  command -v "$need" > /dev/null || die "the whole-store test needs $need; see $0 --help"
+done
+unshare --net --mount true || die "the whole-store test needs root, to make namespaces and mount drives"
+
+require_dotnet
+project=$ROOT/tests/Predastore.Cluster.Tests
+program=${WHOLE_STORE_TESTS:-$project/bin/Release/net10.0/Predastore.Cluster.Tests.dll}
+[[ -n ${WHOLE_STORE_TESTS:-} ]] || with_lock "$ROOT/artifacts/build.lock" compile build "$project" -c Release -v quiet -p:RunAnalyzers=false
+precompile_s3d
+S3D_PROGRAM=$(realpath -e "$S3D_PROGRAM") || die "S3D_PROGRAM names no file"
+if [[ -z ${UPGRADE_FROM:-} ]]; then
+  has_commit "$LAST_RELEASE" || die "this clone lacks the last release; run 'git fetch --unshallow', or name its s3d in UPGRADE_FROM"
+  use_old_state "$LAST_RELEASE" quick
+  export UPGRADE_FROM=$OLD_PROGRAM
+fi
+
+export WHOLE_STORE_SEED=${seed:-$((RANDOM * 30000 + RANDOM))} WHOLE_STORE_MINUTES=$minutes WHOLE_STORE_STEPS=$steps WHOLE_STORE_JOBS=$jobs
+export WHOLE_STORE_SHRINK_MINUTES=${shrink:-${minutes:+10}}
+export WHOLE_STORE_RESULTS=${WHOLE_STORE_RESULTS:-$ROOT/artifacts/whole-store/$(date +%Y%m%d-%H%M%S)-$$}
+mkdir -p "$WHOLE_STORE_RESULTS"
+echo "whole-store test of $S3D_PROGRAM from seed $WHOLE_STORE_SEED; results in $WHOLE_STORE_RESULTS"
+# shellcheck disable=SC2016 # the inner shell expands it
+exec unshare --net --mount sh -ec 'ip link set lo up; exec dotnet "$0"' "$program"

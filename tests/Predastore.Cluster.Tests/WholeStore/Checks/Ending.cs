@@ -1,0 +1,67 @@
+using System.Text.Json.Nodes;
+using Predastore.Cluster.Tests.WholeStore.Client;
+using Predastore.Cluster.Tests.WholeStore.Model;
+using Predastore.Cluster.Tests.WholeStore.Servers;
+using Predastore.Cluster.Tests.WholeStore.Steps;
+
+namespace Predastore.Cluster.Tests.WholeStore.Checks;
+
+/// <summary>After the last step: the store heals, deleted data gives its space back, and a backup restores the same model.</summary>
+internal static class Ending
+{
+    public static async Task CheckAsync(Run run)
+    {
+        run.Log("== the faults end");
+        await run.Site.Trouble.EndFaultAsync();
+        await GrowthSteps.FinishUpgradeAsync(run);
+        await run.Gateway.HealAsync();
+        await run.QuiesceAsync();
+        await PeerSteps.FinishMigrationsAsync(run);
+        await run.VerifyAsync();
+        await PeerSteps.CompareAsync(run);
+
+        run.Log("== everything is backed up and deleted");
+        await BackupSteps.BackUpAsync(run);
+        string key = await BackupSteps.SaveKeyAsync(run, run.Site);
+        await BackupSteps.OfflineAsync(
+            run, run.Site.Hosts[0], "admin", "backup", "verify", "--repository", run.Site.Repository, "--encryption-key-file", key);
+        bool restores = run.Deployment.Peer != PeerRole.Standby && run.Random.Chance(run.Site.IsCluster ? 40 : 100);
+        await RequireSpaceAsync(run);
+        if (restores)
+            await RestoreAsync(run, key);
+    }
+
+    private static async Task RequireSpaceAsync(Run run)
+    {
+        foreach (System.Xml.Linq.XElement name in (await run.Gateway.MustAsync(new Request("GET", ""))).All("Name"))
+            await BucketSteps.RemoveAsync(run, name.Value);
+        foreach (JsonNode bucket in (await run.Gateway.ReadAdminAsync("rewind/status"))["buckets"].Items())
+            await run.Gateway.AdminAsync($"rewind purge --bucket-id {bucket["id"]} --yes");
+        await Finding.UnlessWithinAsync(Health.HealSeconds, "deleted data keeps its space", async () =>
+        {
+            JsonNode census = await run.Gateway.ReadAdminAsync("census");
+            return (long)census["rows"]! > 0 || (long)census["garbageBacklog"]! > 0 ? $"fsck says {census.ToJsonString()}" : null;
+        });
+    }
+
+    private static async Task RestoreAsync(Run run, string key)
+    {
+        run.Log("== the backup is restored onto empty drives");
+        Site site = run.Site;
+        int[] nodes = await Task.WhenAll(site.Hosts.Select(host => GrowthSteps.NodeOfAsync(run, host)));
+        await BackupSteps.KillAllAsync(site);
+        await Task.WhenAll(site.Hosts.SelectMany(host => host.Drives).Select(run.Machines.Drives.ReplaceAsync));
+        foreach ((Member host, int node) in site.Hosts.Zip(nodes))
+        {
+            await BackupSteps.OfflineAsync(run, host,
+            [
+                "recover", .. site.Directories(host), "--from", site.Repository, "--encryption-key-file", key, "--yes",
+                .. site.IsCluster ? ["--node", $"{node}"] : Array.Empty<string>(),
+            ]);
+        }
+
+        site.Options = ["--encryption-key-file", key];
+        run.Model.Buckets.AddRange(run.Model.Backup!);
+        await BackupSteps.ResumeAsync(run);
+    }
+}

@@ -1,0 +1,135 @@
+using System.Text.Json.Nodes;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.WholeStore.Client;
+using Predastore.Cluster.Tests.WholeStore.Model;
+using Predastore.Cluster.Tests.WholeStore.Servers;
+
+namespace Predastore.Cluster.Tests.WholeStore.Checks;
+
+/// <summary>
+/// Sends requests and commands to a site, and checks its availability: never 500, no failure while it is calm, and under a
+/// fault that it must tolerate only a bounded pause.
+/// </summary>
+internal sealed class Gateway(Site site, Connections connections, Action<string> log)
+{
+    private static readonly TimeSpan Patient = TimeSpan.FromSeconds(60), Impatient = TimeSpan.FromSeconds(3);
+
+    private int _turn;
+
+    public Site Site => site;
+
+    private Trouble Trouble => site.Trouble;
+
+    /// <summary>Sends a request once. The outcome can be unknown only if the site was disturbed.</summary>
+    public async Task<Response> SendAsync(Request request, Member? host = null, TimeSpan? patience = null)
+    {
+        host ??= Next(site.Healthy);
+        Func<bool> wasCalm = Trouble.Watch();
+        Response response = await connections.SendAsync(site.Url(host), request, patience ?? Patient);
+        string Describe() => $"{request} at host {host.Number} got {response}";
+        Finding.Unless(response.Status is < 500 or 503 or 504 or 507, "internal error", Describe);
+        if (response.IsUnknown && wasCalm())
+        {
+            site.RequireRunning();
+            throw new Finding("a request failed without a fault", Describe());
+        }
+
+        return response;
+    }
+
+    /// <summary>Sends the request of a step once, to any host, and gives up soon on one that has a fault.</summary>
+    public async Task<Response> TryAsync(Request request, Random random)
+    {
+        Member? faulty = Trouble.Fault?.Host, host = faulty is not null && random.Chance(25) ? faulty : random.Any(site.Healthy)!;
+        Response response = await SendAsync(request, host, host == faulty ? Impatient : Patient);
+        log($"{request} at host {host.Number}: {Request.Brief($"{response}", 150)}");
+        return response;
+    }
+
+    /// <summary>Repeats a request that is safe to repeat until it has an outcome. With dice, any host gets the first try.</summary>
+    public async Task<Response> SettleAsync(Request request, Random? random = null)
+    {
+        Response? response = random is null ? null : await TryAsync(request, random);
+        if (response is null or { IsUnknown: true })
+        {
+            await RepeatAsync(request.Method is "GET" or "HEAD" or "DELETE", async ()
+                => (response = await SendAsync(request, patience: Trouble.IsCalm ? null : TimeSpan.FromSeconds(20))).IsUnknown
+                    ? $"{request} got {response}" : null);
+        }
+
+        return response!;
+    }
+
+    /// <summary>As <see cref="SettleAsync"/>, for a request that must succeed.</summary>
+    public async Task<Response> MustAsync(Request request, Random? random = null)
+        => Finding.Expect(request, await SettleAsync(request, random));
+
+    /// <summary>Repeats an attempt until it names no problem. A fault under which it need not succeed is ended.</summary>
+    public async Task RepeatAsync(bool needsNoSpace, Func<Task<string?>> attempt)
+    {
+        if (Trouble.Fault?.Service is Service.None || (Trouble.Fault?.Service is Service.ReadsAndDeletes && !needsNoSpace))
+        {
+            if (await attempt() is null)
+                return;
+            log("the fault ends, because the store need not serve under it");
+            await Trouble.EndFaultAsync();
+        }
+
+        await Finding.UnlessWithinAsync(Trouble.RecoverySeconds, "requests keep failing", () =>
+        {
+            site.RequireRunning();
+            return attempt();
+        });
+    }
+
+    /// <summary>Runs a command that must succeed. An operator repeats one that failed while the site was disturbed.</summary>
+    public async Task<string> CommandAsync(params string[] words)
+    {
+        CommandResult? result = null;
+        await RepeatAsync(false, async () =>
+        {
+            Func<bool> wasCalm = Trouble.Watch();
+            result = await TryCommandAsync(words);
+            string problem = $"s3d {string.Join(' ', words)} exited with {result.ExitCode}: {result.Output}{result.Error}";
+            Finding.Unless(result.ExitCode == 0 || !wasCalm(), "a command failed without a fault", () => problem);
+            return result.ExitCode == 0 ? null : problem;
+        });
+        return result!.Output;
+    }
+
+    public async Task<CommandResult> TryCommandAsync(params string[] words)
+    {
+        Member host = Next(site.Healthy);
+        CommandResult result;
+        try
+        {
+            result = await site.CommandAsync(host, words);
+        }
+        catch (TimeoutException error)
+        {
+            result = new CommandResult(-1, "", error.Message);
+        }
+
+        log($"s3d {string.Join(' ', words)} on host {host.Number}: {result.ExitCode}"
+            + (result.ExitCode == 0 ? "" : " " + Request.Brief(result.Error.ReplaceLineEndings(" "), 300)));
+        return result;
+    }
+
+    /// <summary>Runs <c>s3d admin</c> with words that are separated by spaces.</summary>
+    public Task<string> AdminAsync(string line) => CommandAsync(["admin", .. line.Split(' ')]);
+
+    public async Task<JsonNode> ReadAdminAsync(string action)
+        => JsonNode.Parse((await MustAsync(new Request("GET", "_", "admin/" + action))).Body)!;
+
+    /// <summary>Reads a path that may fail at any time. Returns null if it does.</summary>
+    public async Task<Response?> PeekAsync(Member host, string path, Caller caller)
+        => await connections.SendAsync(site.Url(host), new Request("GET", "_", path) { Caller = caller }, TimeSpan.FromSeconds(15))
+            is { IsSuccess: true } response ? response : null;
+
+    public async Task<JsonNode?> StatusAsync(Member host)
+        => await PeekAsync(host, "status", Caller.Root) is { } response ? JsonNode.Parse(response.Body) : null;
+
+    public async Task<bool> IsReadyAsync(Member host) => await PeekAsync(host, "health/ready", Caller.Anonymous) is not null;
+
+    private Member Next(Member[] hosts) => hosts[Interlocked.Increment(ref _turn) % hosts.Length];
+}

@@ -1,0 +1,110 @@
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.WholeStore.Client;
+
+namespace Predastore.Cluster.Tests.WholeStore.Servers;
+
+internal sealed class Member(int number, List<int> drives)
+{
+    public int Number => number;
+
+    public List<int> Drives => drives;
+
+    /// <summary>The last release, or null for the program under test.</summary>
+    public string? Program { get; set; }
+
+    /// <summary>False for a host that joined later.</summary>
+    public bool IsFounder { get; init; } = true;
+
+    public bool IsRunning { get; set; }
+}
+
+/// <summary>The hosts of one store, as its operator handles them: with their command lines and the CLI.</summary>
+internal sealed class Site
+{
+    private readonly Machines _machines;
+    private readonly Deployment _deployment;
+
+    public Site(Machines machines, Deployment deployment, int firstHost, int hosts, int disks, string? program)
+    {
+        (_machines, _deployment, FoundingHosts, FoundingDisks) = (machines, deployment, hosts, hosts * disks);
+        Hosts = [.. Enumerable.Range(firstHost, hosts).Select(number
+            => new Member(number, [.. Enumerable.Range(0, disks).Select(_ => machines.TakeDrive())]) { Program = program })];
+        IsBeforeUpgrade = program is not null;
+    }
+
+    public List<Member> Hosts { get; }
+
+    public int FoundingHosts { get; }
+
+    public int FoundingDisks { get; }
+
+    public bool IsCluster => FoundingHosts > 1;
+
+    /// <summary>True if it keeps its objects and takes uploads without one disk.</summary>
+    public bool IsRedundant => FoundingDisks >= 3;
+
+    public bool IsBeforeUpgrade { get; set; }
+
+    public Trouble Trouble { get; } = new();
+
+    /// <summary>The hosts that the present fault spares, or all if it spares none.</summary>
+    public Member[] Healthy => IsCluster ? [.. Hosts.Where(host => host != Trouble.Fault?.Host)] : [.. Hosts];
+
+    /// <summary>More options for the next starts.</summary>
+    public string[] Options { get; set; } = [];
+
+    public string Repository => _machines.Hosts.PathOf($"repository-{Hosts[0].Number}");
+
+    public S3dProcess this[Member host] => _machines.Hosts[host.Number];
+
+    public string Url(Member host) => _machines.Url(_machines.Address(host.Number));
+
+    public string[] Directories(Member host) => [.. host.Drives.Select(_machines.Drives.PathOf)];
+
+    public async Task StartAsync(Member host)
+    {
+        string[] disks = !IsCluster ? Directories(host)
+            : !host.IsFounder ? [.. Directories(host), "--join", _machines.Address(Hosts[0].Number)]
+            : [.. Hosts.Where(one => one.IsFounder).SelectMany(one => Directories(one).Select(path => Url(one) + path))];
+        string[] tls = _machines.CaFile is { } file ? ["--tls-cert", file, "--tls-key", Path.ChangeExtension(file, "key")] : [];
+        Dictionary<string, string> variables = Variables();
+        if (_deployment.HasLittleMemory)
+            variables["DOTNET_GCTotalPhysicalMemory"] = "10000000";
+        _machines.Hosts.StartLine(
+            host.Number, ["server", .. disks, .. tls, .. Options, "--console-address", "off", "--stop-grace", "0"], host.Program,
+            await _machines.EnterAsync(host.Number), variables);
+        host.IsRunning = true;
+    }
+
+    public async Task StopAsync(Member host, bool isOrderly)
+    {
+        host.IsRunning = false;
+        if (!isOrderly)
+            await this[host].KillAsync();
+        else if (await this[host].TerminateAsync() is not 0 and var code)
+            throw new Finding("a shutdown failed", $"host {host.Number} exited with {code}:\n{this[host].Tail}");
+    }
+
+    public void RequireRunning()
+    {
+        foreach (Member host in Hosts.Where(host => host.IsRunning && this[host].HasExited && host.IsRunning))
+            throw new Finding("a server exited", $"host {host.Number}, with {this[host].ExitCode}:\n{this[host].Tail}");
+    }
+
+    /// <summary>Runs <c>s3d</c> on a host.</summary>
+    public async Task<CommandResult> ShellAsync(Member host, params string[] words)
+        => await S3dProcess.RunAsync(words, Variables(), await _machines.EnterAsync(host.Number), host.Program);
+
+    /// <summary>Runs a command of <c>s3d</c> on a host, against its server.</summary>
+    public Task<CommandResult> CommandAsync(Member host, params string[] words) => ShellAsync(
+        host, [.. words, "--endpoint", _machines.Url("127.0.0.1"), .. _machines.CaFile is { } file ? ["--tls-ca", file] : Array.Empty<string>()]);
+
+    private Dictionary<string, string> Variables() => new()
+    {
+        ["S3D_ROOT_USER"] = Caller.Root.KeyId!,
+        ["S3D_ROOT_PASSWORD"] = Caller.Root.Secret,
+        ["S3D_CLUSTER_SECRET"] = IsCluster ? "a-secret-of-the-tests" : "",
+        ["S3D_TLS_ENGINE"] = _deployment.TlsEngine ?? "auto",
+        ["S3D_HOCON"] = _machines.Hosts.PathOf("tuning.conf"),
+    };
+}

@@ -1,0 +1,122 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Predastore.Cluster.Tests.WholeStore.Checks;
+using Predastore.Cluster.Tests.WholeStore.Client;
+using Predastore.Cluster.Tests.WholeStore.Model;
+
+namespace Predastore.Cluster.Tests.WholeStore.Steps;
+
+/// <summary>Steps that create and revoke users, keys and sessions. Later steps use them all, also the revoked ones.</summary>
+internal static class AccessSteps
+{
+    public static readonly Operation[] All =
+    [
+        new("users", 4, GrantAsync, "identity/change") { Percent = 60, RunsBeforeUpgrade = true },
+        new("sessions", 2, SessionAsync) { RunsBeforeUpgrade = true },
+        new("revocation", 3, RevokeAsync) { RunsBeforeUpgrade = true },
+        new("KMS keys", 2, KmsKeyAsync) { Percent = 60, RunsBeforeUpgrade = true },
+    ];
+
+    /// <summary>A token that the store can no longer open is a bad request, as in AWS.</summary>
+    public static int[] Denied(Caller caller) => caller.Token is null ? [403] : [400, 403];
+
+    public static Caller AnyCaller(Run run) => run.Random.Chance(65) ? Caller.Root : run.Random.Any(
+        [Caller.Root, Caller.Anonymous, .. run.Model.Users.Where(user => !user.IsAdministrator).SelectMany(CallersOf)])!;
+
+    public static IEnumerable<Caller> CallersOf(User user) => user.Sessions.Select(session => session.Caller).Prepend(user.Key);
+
+    public static Request Identity(string action, params (string Name, string Value)[] parameters)
+    {
+        var call = new JsonObject
+        {
+            ["action"] = action,
+            ["parameters"] = new JsonObject(parameters.Select(one => KeyValuePair.Create(one.Name, (JsonNode?)one.Value))),
+        };
+        return new Request("POST", "_", "admin/identity/change") { Body = Encoding.UTF8.GetBytes(call.ToJsonString()) };
+    }
+
+    private static async Task ChangeAsync(Run run, Gateway gateway, string action, params (string, string)[] parameters)
+    {
+        run.Log($"{action} {string.Join(' ', parameters)}");
+        Request request = Identity(action, parameters);
+        Func<bool> wasCalm = gateway.Site.Trouble.Watch();
+        Response response = await gateway.SettleAsync(request, run.Random);
+        // The repetition of a request that did take effect finds its work done.
+        Finding.Expect(request, response, wasCalm() ? [200] : [200, 404, 409]);
+    }
+
+    private static async Task<bool> GrantAsync(Run run)
+    {
+        User? user = run.Random.Chance(60) ? run.Random.Any(run.Model.Users.Where(one => !one.IsRemoved)) : null;
+        if (user is null)
+        {
+            string name = run.Model.NewName("user");
+            user = new User(name, new Caller($"key-of-{name}", $"the-secret-of-{name}")) { IsAdministrator = run.Random.Chance(25) };
+            (string, string)[] policy = user.IsAdministrator ? [("Policies.member.1", "ClusterAdministrator")] : [];
+            await ChangeAsync(
+                run, run.Gateway, "SetUser", [("UserName", name), ("AccessKeyId", user.Key.KeyId!), ("SecretAccessKey", user.Key.Secret), .. policy]);
+            run.Model.Users.Add(user);
+        }
+
+        var grant = new Grant(run.AnyBucket()!.Name, run.Random.Of("", "", "a/"), run.Random.Chance(70));
+        await ChangeAsync(run, run.Gateway, "GrantRights", ("UserName", user.Name),
+            (grant.Writes ? "MayWrite.member.1" : "MayRead.member.1", grant.Prefix == "" ? grant.Bucket : $"{grant.Bucket}/{grant.Prefix}"));
+        user.Grants.Add(grant);
+        return true;
+    }
+
+    private static async Task<bool> SessionAsync(Run run)
+    {
+        if (run.Random.Any(run.Model.Users.Where(one => !one.IsAdministrator)) is not { } user)
+            return false;
+        Request request = new Request("POST", "") { Caller = user.Key, Service = "sts", Body = "Action=GetSessionToken&Version=2011-06-15"u8.ToArray() }
+            .With("content-type", "application/x-www-form-urlencoded");
+        Response response = await run.Gateway.SettleAsync(request, run.Random);
+        if (!Finding.Expect(request, response, run.Model.Holder(user.Key) is null ? 403 : 200).IsSuccess)
+            return false;
+        user.Sessions.Add((new Caller(response.Field("AccessKeyId"), response.Field("SecretAccessKey")!, response.Field("SessionToken")), true));
+        return true;
+    }
+
+    private static async Task<bool> RevokeAsync(Run run)
+    {
+        if (run.Random.Any(run.Model.Users.Where(one => !one.IsRemoved)) is not { } user)
+            return false;
+        switch (run.Random.Next(5))
+        {
+            case 0:
+                await ChangeAsync(run, run.Gateway, "RemoveUser", ("UserName", user.Name));
+                user.IsRemoved = true;
+                break;
+            case 1:
+                await ChangeAsync(run, run.Gateway, "EndSessions", ("UserName", user.Name));
+                user.EndSessions();
+                break;
+            default:
+                user.IsEnabled = !user.IsEnabled;
+                await ChangeAsync(
+                    run, run.Gateway, "SetKeyStatus", ("AccessKeyId", user.Key.KeyId!), ("Status", user.IsEnabled ? "Active" : "Inactive"));
+                break;
+        }
+
+        foreach (Caller caller in CallersOf(user).Where(caller => run.Model.Holder(caller) is null))
+        {
+            Request request = new Request("GET", user.Grants[0].Bucket) { Caller = caller }.Ask("prefix", user.Grants[0].Prefix);
+            Finding.Expect(request, await run.Gateway.SettleAsync(request, run.Random), Denied(caller));
+        }
+
+        return true;
+    }
+
+    private static async Task<bool> KmsKeyAsync(Run run)
+    {
+        if (run.Model.KmsKeys.Count >= 2)
+            return false;
+        string name = run.Model.NewName("kms");
+        if (run.Deployment.Peer == PeerRole.ReplicationTarget)
+            await ChangeAsync(run, await PeerSteps.HealthyAsync(run), "CreateEncryptionKey", ("KeyName", name));
+        await ChangeAsync(run, run.Gateway, "CreateEncryptionKey", ("KeyName", name));
+        run.Model.KmsKeys.Add(name);
+        return true;
+    }
+}

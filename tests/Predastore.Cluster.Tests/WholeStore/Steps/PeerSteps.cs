@@ -1,0 +1,185 @@
+using System.Text.Json.Nodes;
+using Predastore.Cluster.Tests.WholeStore.Checks;
+using Predastore.Cluster.Tests.WholeStore.Client;
+using Predastore.Cluster.Tests.WholeStore.Model;
+using Predastore.Cluster.Tests.WholeStore.Servers;
+
+namespace Predastore.Cluster.Tests.WholeStore.Steps;
+
+/// <summary>Steps with the second store: a standby site, a replication target, or the source of a migration.</summary>
+internal static class PeerSteps
+{
+    public static readonly Operation[] All =
+    [
+        new("peer outage", 2, OutageAsync) { Seconds = 3, Fits = one => one.Peer is PeerRole.Standby or PeerRole.ReplicationTarget },
+        new("compare peer", 1, CompareAsync, "remote/accept remote/set site/join replication")
+        {
+            Seconds = 5, NeedsHealth = true, Fits = one => one.Peer is PeerRole.Standby or PeerRole.ReplicationTarget,
+        },
+        new("switchover", 1, SwitchAsync, "site/switch") { Seconds = 8, NeedsHealth = true, Fits = one => one.Peer == PeerRole.Standby },
+        new("failover", 1, FailOverAsync, "site/promote site/rejoin") { Seconds = 25, NeedsHealth = true, Fits = one => one.Peer == PeerRole.Standby },
+        new("replication commands", 2, SteerAsync, "replication/pause replication/resume replication/resend replication/verify")
+        {
+            Fits = one => one.Peer == PeerRole.ReplicationTarget,
+        },
+        new("migration", 2, MigrateAsync, "move/start move/cut move/finish move/limit")
+        {
+            Seconds = 8, Percent = 100, Fits = one => one.Peer == PeerRole.MigrationSource,
+        },
+    ];
+
+    public static async Task ConnectAsync(Run run)
+    {
+        if (run.Peer is not { } peer)
+            return;
+        PeerRole role = run.Deployment.Peer;
+        string trust = run.Machines.CaFile is { } file ? $"--ca {file}" : "--plain-http", secret = run.Machines.Hosts.PathOf("peer.secret");
+        string account = (string)(await run.Gateway.ReadAdminAsync("usage/list"))["buckets"]![0]!["account"]!;
+        JsonNode? issued = role == PeerRole.MigrationSource ? null : JsonNode.Parse(
+            await peer.AdminAsync($"remote accept --name main --json {(role == PeerRole.Standby ? "--site" : "--bucket copy --deletes")}"));
+        await File.WriteAllTextAsync(secret, (string?)issued?["secret"] ?? Caller.Root.Secret);
+        await run.Gateway.AdminAsync($"remote set --name peer --address {peer.Site.Url(peer.Site.Hosts[0])} {trust} --secret-file {secret} "
+            + $"--key-id {issued?["key"]!["keyId"] ?? Caller.Root.KeyId}{(role == PeerRole.ReplicationTarget ? $" --allow {account}:copy --deletes" : "")}");
+        if (role == PeerRole.Standby)
+            await run.Gateway.AdminAsync($"site join --remote peer --address {run.Site.Url(run.Site.Hosts[0])} {trust}");
+        if (role != PeerRole.ReplicationTarget)
+            return;
+        var source = new Bucket("source") { Versioning = Versioning.Enabled, IsReplicated = true };
+        await BucketSteps.CreateAsync(run, source);
+        await peer.MustAsync(new Request("PUT", "copy"));
+        await peer.MustAsync(BucketSteps.VersioningOf(source with { Name = "copy" }));
+        await run.Gateway.MustAsync(new Request("PUT", source.Name).Ask("replication").Sending(
+            $"<ReplicationConfiguration><Role>arn:aws:iam::{account}:role/any</Role><Rule><Status>Enabled</Status><Priority>1</Priority>"
+            + "<Filter></Filter><DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>"
+            + "<Destination><Bucket>arn:aws:s3:::peer/copy</Bucket></Destination></Rule></ReplicationConfiguration>"));
+    }
+
+    public static async Task<Gateway> HealthyAsync(Run run)
+    {
+        await run.Peer!.HealAsync();
+        return run.Peer!;
+    }
+
+    /// <summary>Waits until a standby or a replication target holds what the model does.</summary>
+    public static async Task<bool> CompareAsync(Run run)
+    {
+        if (run.Deployment.Peer is not (PeerRole.Standby or PeerRole.ReplicationTarget))
+            return false;
+        var observer = new Observer(await HealthyAsync(run), run.Model) { IsFollowing = true };
+        Bucket? source = run.Model.Buckets.Find(bucket => bucket.IsReplicated);
+        if (source is not null)
+            await run.Gateway.AdminAsync($"replication resume --bucket {source.Name}");
+        // Failed versions are retried at least every five minutes.
+        await Finding.UnlessWithinAsync(330, "the peer does not catch up", ()
+            => source is null ? observer.DifferenceAsync(run.Model.Buckets) : observer.DifferenceAsync(source, "copy", comparesSettings: false));
+        return true;
+    }
+
+    public static async Task FinishMigrationsAsync(Run run)
+    {
+        foreach (Bucket bucket in run.Model.Buckets.Where(one => one.IsMigrating))
+        {
+            await run.Gateway.AdminAsync($"migrate finish --remote peer --bucket {bucket.Name} --wait --timeout 50");
+            bucket.IsMigrating = false;
+        }
+    }
+
+    private static async Task<bool> OutageAsync(Run run)
+    {
+        Site site = run.Peer!.Site;
+        if (site.Trouble.Fault is not null)
+            return await HealthyAsync(run) is not null;
+        await HealthyAsync(run);
+        (Member host, bool kills) = (site.Hosts[0], run.Random.Chance(50));
+        run.Log($"host {host.Number} of the peer is {(kills ? "killed" : "paused")}");
+        site.Trouble.Disturb();
+        await (kills ? site.StopAsync(host, isOrderly: false) : Task.Run(site[host].Freeze));
+        site.Trouble.Fault = new Fault(host, Service.Whole, () => kills ? site.StartAsync(host) : Task.Run(site[host].Thaw));
+        return true;
+    }
+
+    // Open uploads, rewind history and backups belong to one site.
+    private static async Task LeaveSiteAsync(Run run)
+    {
+        await run.QuiesceAsync();
+        await GrowthSteps.FinishUpgradeAsync(run, await HealthyAsync(run));
+        foreach (Bucket bucket in run.Model.Buckets)
+            await MultipartSteps.AbortAllAsync(run, bucket.Name);
+        run.Model.Moments.Clear();
+        run.Model.Backup = null;
+        run.Model.Users.ForEach(user => user.Sessions.Clear());
+    }
+
+    private static async Task<bool> SwitchAsync(Run run)
+    {
+        await LeaveSiteAsync(run);
+        await CompareAsync(run);
+        await run.Gateway.AdminAsync("site switchover --force");
+        run.SwapSites();
+        await run.VerifyAsync();
+        return true;
+    }
+
+    // The former primary stays down until a step needs the peer.
+    private static async Task<bool> FailOverAsync(Run run)
+    {
+        await LeaveSiteAsync(run);
+        DateTime lastWrite = DateTime.UtcNow;
+        await Finding.UnlessWithinAsync(330, "the peer does not catch up", async ()
+            => await run.Peer!.ReadAdminAsync("site/status") is var status && (DateTimeOffset?)status["completeUntil"] > lastWrite
+                ? null : status.ToJsonString());
+        Gateway former = run.Gateway;
+        await BackupSteps.KillAllAsync(former.Site);
+        run.SwapSites();
+        await run.Gateway.AdminAsync("site failover --yes");
+        await run.VerifyAsync();
+        former.Site.Trouble.Fault = new Fault(null, Service.None, async () =>
+        {
+            foreach (Member host in former.Site.Hosts)
+                await former.Site.StartAsync(host);
+            await former.ReadyAsync();
+            await run.Gateway.HealAsync();
+            await run.Gateway.AdminAsync("site rejoin --timeout 55");
+        });
+        return true;
+    }
+
+    private static async Task<bool> SteerAsync(Run run)
+    {
+        await run.Gateway.TryCommandAsync("admin", "replication", run.Random.Of("pause", "resume", "resume", "resend", "verify"), "--bucket", "source");
+        return true;
+    }
+
+    // The bucket joins the model at the cutover, while its data may still be at the source.
+    private static async Task<bool> MigrateAsync(Run run)
+    {
+        if (run.Model.Buckets.Count >= BucketSteps.BucketsMax || run.Model.Buckets.Exists(one => one.IsMigrating))
+        {
+            await FinishMigrationsAsync(run);
+            return false;
+        }
+
+        (Gateway source, Random random, string name) = (run.Peer!, run.Random, run.Model.NewName("migrated"));
+        await source.MustAsync(new Request("PUT", name));
+        if (random.Chance(60))
+            await source.MustAsync(BucketSteps.VersioningOf(new Bucket(name) { Versioning = Versioning.Enabled }));
+        async Task WriteAsync()
+        {
+            for (int count = random.Of(2, 12); count > 0; count--)
+            {
+                byte[] body = random.Body();
+                await source.MustAsync(random.Chance(20) ? new Request("DELETE", name, random.Key())
+                    : new Request("PUT", name, random.Key()) { Body = body }.With(ObjectVersion.NameHeader, run.Model.Add(body)), random);
+            }
+        }
+
+        await WriteAsync();
+        await run.Gateway.AdminAsync($"migrate start --remote peer --bucket {name} --no-users");
+        await run.Gateway.AdminAsync($"migrate limit --remote peer --bytes-per-second {random.Of("1MB", "none")}");
+        await WriteAsync();
+        await run.Gateway.AdminAsync($"migrate cutover --remote peer --bucket {name}");
+        Bucket bucket = await new Observer(source, run.Model).BucketAsync(name) with { IsMigrating = true };
+        run.Model.Buckets.Add(bucket);
+        return true;
+    }
+}

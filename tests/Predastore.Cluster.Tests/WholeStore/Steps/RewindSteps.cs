@@ -1,0 +1,77 @@
+using Predastore.Cluster.Tests.WholeStore.Checks;
+using Predastore.Cluster.Tests.WholeStore.Model;
+
+namespace Predastore.Cluster.Tests.WholeStore.Steps;
+
+/// <summary>Steps that note a moment, and later read, clone or restore a bucket as it was then.</summary>
+internal static class RewindSteps
+{
+    public static readonly Operation[] All = [new("rewind", 5, StepAsync, "rewind/restore rewind/set rewind/purge") { Seconds = 1 }];
+
+    /// <summary>
+    /// Takes over a bucket that a restore has filled. The restore chooses the version IDs and what is noncurrent, but the current
+    /// objects must be the expected ones, and a bucket with versioning must keep all that it had.
+    /// </summary>
+    public static async Task AdoptAsync(Run run, string name, Bucket expected)
+    {
+        if (await run.Observer.ObjectDifferenceAsync(name, expected) is { } difference)
+            throw new Finding("a restore has the wrong result", difference);
+        Bucket seen = await run.Observer.BucketAsync(name);
+        if (run.Model.Buckets.Find(one => one.Name == name) is not { } bucket)
+        {
+            run.Model.Buckets.Add(seen);
+            return;
+        }
+
+        foreach (string key in bucket.Keys.Keys.Where(_ => bucket.Versioning == Versioning.Enabled))
+        {
+            ObjectVersion? lost = bucket[key].Find(old
+                => old.Name is not null && !seen[key].Exists(one => (one.Id, one.Name) == (old.Id, old.Name)));
+            Finding.Unless(lost is null, "a restore lost a version", () => $"{name}/{key} lacks {lost}");
+        }
+
+        bucket.Keys = seen.Keys;
+    }
+
+    private static async Task<bool> StepAsync(Run run)
+    {
+        if (run.Model.Moments.Count == 0 || run.Random.Chance(25))
+        {
+            // Nothing may change in the whole second.
+            DateTime second = new DateTime(DateTime.UtcNow.Ticks / TimeSpan.TicksPerSecond * TimeSpan.TicksPerSecond).AddSeconds(1);
+            await Task.Delay(second.AddSeconds(1.05) - DateTime.UtcNow);
+            run.Model.Moments.Add((second, run.Model.Snapshot()));
+            return false;
+        }
+
+        (DateTime time, List<Bucket> buckets) = run.Random.Any(run.Model.Moments);
+        if (run.Random.Any(buckets) is not { } past)
+            return false;
+        Bucket? now = run.Model.Buckets.Find(one => one.Name == past.Name);
+        if (now is not null
+            && await run.Observer.ObjectDifferenceAsync($"{past.Name}-{time:yyyyMMdd}t{time:HHmmss}z-s3alias", past) is { } difference)
+            throw new Finding("an alias differs from the past", difference);
+
+        bool clones = now is not null && run.Random.Chance(35);
+        if (run.Random.Chance(25) || ((clones || now is null) && (run.Model.Buckets.Count >= BucketSteps.BucketsMax || !past.Objects.Any())))
+            return true;
+
+        // A restore that has started goes on by itself, so a failed command cannot simply be repeated.
+        await run.Gateway.HealAsync();
+        string name = clones ? run.Model.NewName("clone") : past.Name;
+        if (now is not null && !clones)
+            await BucketSteps.SetQuotaAsync(run, now, null);
+        await run.Gateway.AdminAsync($"rewind restore --bucket {past.Name} --at {time:s}Z --yes {(clones ? "--to " + name : "--exact")}");
+        await AdoptAsync(run, name, past);
+        run.Features.Add(clones ? "clone" : now is null ? "undelete bucket" : "rewind restore");
+        if (now is null)
+            run.Model.Forget(name);
+        if (run.Random.Chance(10))
+        {
+            await run.Gateway.AdminAsync($"rewind purge --bucket {past.Name} --yes");
+            run.Model.Forget(past.Name);
+        }
+
+        return true;
+    }
+}
