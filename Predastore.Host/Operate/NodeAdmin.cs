@@ -24,8 +24,8 @@ internal static class NodeAdmin
     public static AdminActions Of(
         CurrentFile current, ClusterNode node, Gate gate, LiveTraffic traffic, SiteOptions site, bool allowsRewindOverride)
     {
-        AdminAction[] actions =
-            [.. new RewindAdmin(gate, allowsRewindOverride).Actions(), .. Areas(current, node, gate, traffic, site)];
+        IEnumerable<AdminAction> actions = AdminAudit.Complete(
+            [.. new RewindAdmin(gate, allowsRewindOverride).Actions(), .. Areas(current, node, gate, traffic, site)], node.Store);
         return new AdminActions(allowsRewindOverride ? actions : RewindLockGuard.Protect(actions, node.Store));
     }
 

@@ -24,6 +24,14 @@ public sealed class AdminAction
             return await _work(body, caller, open, cancel);
         });
 
+    /// <summary>The same action, with a last step that runs if it has succeeded.</summary>
+    internal AdminAction FollowedBy(Func<Task> step) => new(Contract, async (body, caller, open, cancel) =>
+    {
+        byte[]? answer = await _work(body, caller, open, cancel);
+        await step();
+        return answer;
+    });
+
     /// <summary>Carries it out. Every command that a change proposes has a row for the audit in it.</summary>
     /// <param name="open">Gives the place for the answer of an action that answers with bytes.</param>
     /// <returns>The JSON of the answer; null after bytes.</returns>

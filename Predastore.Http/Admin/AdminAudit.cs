@@ -11,6 +11,13 @@ public static class AdminAudit
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Gives a row to each change that succeeds without one, so that a handler cannot forget it.</summary>
+    public static IEnumerable<AdminAction> Complete(IEnumerable<AdminAction> actions, IObjectStore store)
+        => actions.Select(action => action.Contract is { Changes: true, MayChangeNothing: false }
+            ? action.FollowedBy(
+                () => ChangeScope.Current!.MayHaveChanged ? Task.CompletedTask : WriteAsync(store, "(no metadata changed)"))
+            : action);
+
     /// <summary>
     /// Writes the row of a change that is no command of the metadata, after the change, even if its client has gone.
     /// </summary>

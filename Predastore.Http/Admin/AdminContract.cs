@@ -22,6 +22,12 @@ public abstract record AdminContract(string Name, AdminEffect Effect, string Des
     /// <summary>The action in its audit rows, unless the handler names a step. Default: <c>admin AREA/VERB</c>.</summary>
     public string? AuditName { get; init; }
 
+    /// <summary>
+    /// True for a change that is polled, has a dry run, or also reads. Any other one gets an audit row whenever it succeeds. With
+    /// this, the handler must call <see cref="AdminAudit.WriteAsync"/> for what it changes outside the metadata.
+    /// </summary>
+    public bool MayChangeNothing { get; init; }
+
     /// <summary>The flags of its command that each set a field of the request.</summary>
     public IReadOnlyList<AdminFlag> Flags { get; init; } = [];
 

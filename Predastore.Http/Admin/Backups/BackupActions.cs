@@ -33,7 +33,7 @@ public static class BackupActions
     public static readonly AdminContract<RestoreChunk> Restore = new(
         "backup/restore", AdminEffect.Converges, BackupActionJson.Default.RestoreChunk,
         "Start restoring one object version from a snapshot. The response reports the outcome, or asks for more data.")
-    { Needs = ["admin:RestoreBackup"], UnderLock = LockRule.Allowed };
+    { Needs = ["admin:RestoreBackup"], UnderLock = LockRule.Allowed, MayChangeNothing = true };
 
     public static readonly AdminContract<RestoreChunk> RestoreData = new(
         "backup/restore-data", AdminEffect.Reads, BackupActionJson.Default.RestoreChunk,

@@ -59,7 +59,13 @@ public static class EventActions
     public static readonly AdminContract<EventRequest, EventAnswer> Test = new(
         "events/test", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
         "Send a test event, and report whether the target accepted it.")
-    { Needs = ["admin:ConfigUpdate"], UnderLock = LockRule.Allowed, Flags = [Name], Examples = ["events test --name thumbs"] };
+    {
+        Needs = ["admin:ConfigUpdate"],
+        UnderLock = LockRule.Allowed,
+        Flags = [Name],
+        Examples = ["events test --name thumbs"],
+        MayChangeNothing = true,
+    };
 
     public static readonly AdminContract<EventRequest, WaitingEvents> Waiting = new(
         "events/waiting", AdminEffect.Reads, EventJson.Default.EventRequest, EventJson.Default.WaitingEvents,

@@ -27,6 +27,7 @@ public static class PublicAccessActions
     {
         Needs = ["admin:ManageBucketAccess"],
         UnderLock = LockRule.Allowed,
+        MayChangeNothing = true,
         Flags =
         [
             new("--acls ignore|honour", "What to do with public ACLs.") { IsRequired = true },
@@ -42,6 +43,7 @@ public static class PublicAccessActions
     {
         Needs = ["admin:ManageBucketAccess"],
         UnderLock = LockRule.Allowed,
+        MayChangeNothing = true,
         PagedList = "findings",
         Flags =
         [

@@ -26,7 +26,7 @@ public static class MasterKeyActions
     public static readonly AdminContract<KeyDistribution, KeyHolders> Distribute = new(
         "master-key/distribute", AdminEffect.Converges, MasterKeyJson.Default.KeyDistribution, MasterKeyJson.Default.KeyHolders,
         "Pass an encrypted change of the key files to each node. It is a step of `s3d admin master-key rotate`.")
-    { Needs = ["admin:ManageMasterKeys"], UnderLock = LockRule.Allowed };
+    { Needs = ["admin:ManageMasterKeys"], UnderLock = LockRule.Allowed, MayChangeNothing = true };
 
     internal static AdminContract[] All => [List, Use, Distribute];
 }

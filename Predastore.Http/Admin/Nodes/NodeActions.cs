@@ -11,6 +11,7 @@ public static class NodeActions
     {
         Needs = ["admin:ManageNodes"],
         UnderLock = LockRule.Allowed,
+        MayChangeNothing = true,
         Flags = [Node],
         Examples = ["node add --node 4 --config cluster.toml", "node replace --node 2 --config cluster.toml"],
     };
@@ -21,6 +22,7 @@ public static class NodeActions
     {
         Needs = ["admin:Decommission"],
         UnderLock = LockRule.ReducesRedundancy<NodeTarget>(target => target.AcceptFewer),
+        MayChangeNothing = true,
         Flags =
         [
             Node,

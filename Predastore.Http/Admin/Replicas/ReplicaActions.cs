@@ -39,7 +39,13 @@ public static class ReplicaActions
     public static readonly AdminContract<ReplicaTarget, ReplicaChange> Replace = new(
         "replica/replace", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
         "Wait until a node's new replica has replaced its lost one. Only a cluster below feature level 5 needs this.")
-    { Needs = ["admin:ManageNodes"], UnderLock = LockRule.Allowed, Flags = [Node, Id], Examples = ["replica replace --node 2"] };
+    {
+        Needs = ["admin:ManageNodes"],
+        UnderLock = LockRule.Allowed,
+        Flags = [Node, Id],
+        Examples = ["replica replace --node 2"],
+        MayChangeNothing = true,
+    };
 
     internal static AdminContract[] All => [List, Add, Promote, Remove, Replace];
 

@@ -115,6 +115,7 @@ public static class RewindActions
     {
         Needs = ["admin:RewindRestore"],
         UnderLock = LockRule.Allowed,
+        MayChangeNothing = true,
         AuditName = "CancelRewindRestore",
         Flags = [Id],
         Examples = ["rewind cancel --id 4711"],

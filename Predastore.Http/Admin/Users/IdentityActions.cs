@@ -14,7 +14,7 @@ public static class IdentityActions
     public static readonly AdminContract<IdentityCall, IdentityAnswer> Change = new(
         "identity/change", AdminEffect.Changes, IdentityAdminJson.Default.IdentityCall, IdentityAdminJson.Default.IdentityAnswer,
         "Call any IAM action or admin-only identity action as the root of an account.")
-    { UnderLock = LockRule.Allowed, Check = IdentityParameters.Check };
+    { UnderLock = LockRule.Allowed, Check = IdentityParameters.Check, MayChangeNothing = true };
 
     public static readonly AdminContract<ImportRequest, ImportAnswer> Import = new(
         "identity/import", AdminEffect.Converges, IdentityAdminJson.Default.ImportRequest, IdentityAdminJson.Default.ImportAnswer,
@@ -22,6 +22,7 @@ public static class IdentityActions
     {
         Needs = ["admin:ImportIAM", "admin:ImportBucketMetadata"],
         UnderLock = LockRule.Allowed,
+        MayChangeNothing = true,
         Examples = ["import minio --iam old-iam-info.zip --buckets old-bucket-metadata.zip --dry-run"],
     };
 
@@ -63,6 +64,7 @@ public static class IdentityActions
     {
         Needs = ["admin:ManageBucketAccess"],
         UnderLock = LockRule.Allowed,
+        MayChangeNothing = true,
         Flags = [new("--bucket BUCKET", "The bucket.") { IsRequired = true }],
         Examples =
         [

@@ -56,6 +56,32 @@ public sealed class AdminContractSpecs
         }
     }
 
+    [Fact]
+    public async Task Change_should_get_one_audit_row_whether_its_handler_writes_one_or_forgets_it()
+    {
+        await using WireDoor door = await WireDoor.StartAsync();
+        AdminAction[] actions =
+        [
+            Handler("storage/scrub", () => AdminAudit.WriteAsync(door.Store, "began")),
+            Handler("storage/renew", () => Task.CompletedTask),
+            Handler("node/remove", () => Task.CompletedTask),
+        ];
+        foreach (AdminAction action in AdminAudit.Complete(actions, door.Store))
+            await RunAsync(action, "{}");
+
+        Assert.Equal(
+            ["admin storage/renew (no metadata changed)", "admin storage/scrub began"],
+            (await door.Store.QueryAsync(new Query { ListAudit = new() { Limit = 9 } }, default)).Audit
+                .Select(row => $"{row.Action} {row.Target}"));
+
+        static AdminAction Handler(string name, Func<Task> work)
+            => new(Changes.Single(one => one.Name == name), async (_, _, _, _) =>
+            {
+                await work();
+                return null;
+            });
+    }
+
     [Theory]
     [InlineData("code/set", "{'data': 3, 'parity': 0, 'acceptFewer': true}", "{'data': 3, 'parity': 0}")]
     [InlineData("node/remove", "{'node': 3, 'acceptFewer': true}", "{'node': 3}")]
