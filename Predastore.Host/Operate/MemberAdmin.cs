@@ -36,6 +36,13 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
         return Reconciler.Plan(wanted, observed).All(step => step.Node != node.Node);
     }
 
+    /// <summary>
+    /// A definition that was made of a cluster file lacks the nodes that had left by then. The rows of their disks and replicas
+    /// stay for ever.
+    /// </summary>
+    internal static bool NeverExisted(uint number, uint? highestNode, QueryResult rows) => (number == 0 || number > highestNode)
+        && rows.Storages.All(disk => disk.Node != number) && rows.Replicas.All(replica => replica.Node != number);
+
     // A node that is no longer listed may still have disks or a vote. The leader's job leaves those alone.
     private static WantedCluster Listing(ClusterState state, uint number) => state.Wanted.Find(number) is not null
         ? state.Wanted
@@ -149,9 +156,8 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
         ClusterState state = await new NodeSteps(_steps, number).ObserveAsync(cancel);
 
         // A node that was removed is no error, because the command repeats its request until the node is gone.
-        bool isKnown = state.Wanted.Find(number) is not null || state.Observed.IsInGroup(number)
-            || state.Observed.Disks.Any(disk => disk.Node == number);
-        if (!isKnown && (number == 0 || number > current.Membership.Defined?.HighestNode))
+        if (state.Wanted.Find(number) is null && !state.Observed.IsInGroup(number)
+            && NeverExisted(number, current.Membership.Defined?.HighestNode, await node.Maintenance.Storages.RowsAsync(cancel)))
             throw new AdminException(AdminFault.NotFound, $"The cluster has no node {number}: 's3d status' lists the nodes.");
         WantedCluster wanted = Listing(state, number);
         if (wanted.Find(number) is { IsLeaving: false }
