@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Predastore.Actors.Metadata;
 
@@ -70,6 +71,18 @@ internal sealed record Session
     /// <summary>Identifies the master key and purpose that opened the token; null for the key of a pair of sites.</summary>
     [JsonIgnore]
     public ulong? WrappingKeyId { get; init; }
+
+    /// <summary>True if it comes from <see cref="ToRecord"/>, not from a token. It must never authenticate a request.</summary>
+    [JsonIgnore]
+    public bool IsRecord => Token.Length == 0;
+
+    /// <summary>The session that <see cref="ToRecord"/> has described.</summary>
+    public static Session FromRecord(string json)
+        => JsonSerializer.Deserialize(json, SessionJson.Default.Session)! with { Token = "" };
+
+    /// <summary>Describes it for unencrypted metadata. The mark of its key would allow guessing that secret.</summary>
+    public string ToRecord() => JsonSerializer.Serialize(
+        this with { Secret = "", Key = Key is null ? null : Key with { Mark = "" } }, SessionJson.Default.Session);
 
     /// <summary>Its own bound, if it has one, and those that it inherited.</summary>
     public IEnumerable<SessionBound> AllBounds()

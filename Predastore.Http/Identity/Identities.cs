@@ -94,12 +94,6 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
     public Task<AccessKey?> ReadAgainAsync(AccessKey key, CancellationToken cancel)
         => key.Session is { } session ? ReadAsync(session, cancel) : ReadAsync(key.Id, cancel);
 
-    /// <summary>The credentials that started a job, as they are now; null if revoked. A session may have expired.</summary>
-    public async Task<AccessKey?> ReadStarterAsync(string id, string token, CancellationToken cancel)
-        => token.Length == 0 ? await ReadAsync(id, cancel)
-            : await OpenAsync(token, cancel) is { } session ? await ReadAsync(session, cancel)
-            : null;
-
     /// <summary>The key as it is now.</summary>
     /// <exception cref="StoreException">The metadata group does not answer.</exception>
     public Task<AccessKey?> ReadAsync(string id, CancellationToken cancel)
@@ -169,12 +163,14 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
         return IsOver(session.ExpiresMs) ? throw new S3Exception(S3Error.ExpiredToken) : await ReadAsync(session, cancel);
     }
 
-    private async Task<AccessKey?> ReadAsync(Session session, CancellationToken cancel)
+    /// <summary>A session as it is now; null if it was revoked. It may have expired.</summary>
+    internal async Task<AccessKey?> ReadAsync(Session session, CancellationToken cancel)
     {
         QueryResult found = await store.QueryAsync(new Query { FindIdentities = SessionGrounds.QueryOf(session) }, cancel);
         var rows = new PrincipalBuilder(found.Identities);
         AccessKey? maker = session.Key is { Id: var id } ? file.FindKey(id) ?? Make(id, rows, found.ReadIndex) : null;
-        if (HasLostItsKey(session) || session.Key != (maker is null ? null : SessionGrounds.Of(maker, rows))
+        SessionKey? mark = maker is null ? null : session.IsRecord ? new(maker.Id, "") : SessionGrounds.Of(maker, rows);
+        if (HasLostItsKey(session) || session.Key != mark
             || AccountOf(session.Account, rows) is not { } account
             || rows.Session(session, maker?.Principal) is not { } principal)
         {
@@ -188,7 +184,10 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             ExpiresMs = maker is { ExpiresMs: > 0 } ? Math.Min(maker.ExpiresMs, session.ExpiresMs) : session.ExpiresMs,
             Limits = rows.Find(session.Kind, session.Principal) is { } row ? Settings.LimitsOf.Find(row.Documents) : null,
         };
-        Keep(session.Token, key, rows.CompiledBytes + session.Token.Length);
+
+        // A request with an empty token would find a record, and could sign with its empty secret.
+        if (!session.IsRecord)
+            Keep(session.Token, key, rows.CompiledBytes + session.Token.Length);
         return key;
     }
 

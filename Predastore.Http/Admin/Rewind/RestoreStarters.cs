@@ -1,4 +1,7 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+using Predastore.Http.Auth;
+using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
@@ -7,7 +10,7 @@ namespace Predastore.Http.Admin.Rewind;
 
 /// <summary>
 /// Records who starts a restore, and decides again for each step. Policies see the client of the first request and the current
-/// time. A session that merely expires does not stop a restore.
+/// time. A session that merely expires, or whose master key is removed, does not stop a restore.
 /// </summary>
 public sealed class RestoreStarters(Gate gate)
 {
@@ -18,7 +21,10 @@ public sealed class RestoreStarters(Gate gate)
     {
         if (restore.Request.Starter is not { } starter)
             return null;
-        if (await gate.Identities.ReadStarterAsync(starter.KeyId, starter.SessionToken, cancel) is not { } key)
+        AccessKey? key = await (starter.Session.Length == 0
+            ? gate.Identities.ReadAsync(starter.KeyId, cancel)
+            : gate.Identities.ReadAsync(Session.FromRecord(starter.Session), cancel));
+        if (key is null || (starter.Session.Length > 0 && starter.KeyMark != await MarkOfAsync(starter.KeyId, cancel)))
             return $"The key or session that started it was revoked. {Advice}";
         var caller = new AdminCaller(key.Id, "", "") { Key = key, Facts = new RecordedFacts(starter, gate) };
         bool isAllowed = AdminRights.AllowsRoute(key, RewindActions.Restore.Name, caller.Facts)
@@ -29,11 +35,14 @@ public sealed class RestoreStarters(Gate gate)
     }
 
     /// <summary>Null for a root key, which cannot lose a permission, and before the upgrade is finished.</summary>
-    internal RestoreStarter? Describe(AdminCaller caller)
+    internal async Task<RestoreStarter?> DescribeAsync(AdminCaller caller, CancellationToken cancel)
     {
         if (caller.IsRoot || gate.Store.FeatureLevel < Feature.RestoreStarters)
             return null;
-        var starter = new RestoreStarter { KeyId = caller.Key!.Id, SessionToken = caller.Key.Session?.Token ?? "" };
+        Session? session = caller.Key!.Session;
+        string id = session is null ? caller.Key.Id : session.Key?.Id ?? "";
+        var starter = new RestoreStarter { KeyId = id, Session = session?.ToRecord() ?? "" };
+        starter.KeyMark = await MarkOfAsync(id, cancel);
         foreach (string name in GeneralFacts.OfClient)
         {
             if (caller.Facts.Find(new ConditionKey(name, null)).Single is { } value)
@@ -46,6 +55,14 @@ public sealed class RestoreStarters(Gate gate)
     private static bool Covers(RestoreLimits now, RestoreLimits used)
         => (now.MaySetAcls || !used.MaySetAcls) && (now.MaySetTags || !used.MaySetTags) && (now.MaySetLocks || !used.MaySetLocks)
             && (now.MayRemoveMarkers || !used.MayRemoveMarkers) && (now.MayReadForeign || !used.MayReadForeign);
+
+    // Empty for a key of the cluster file, which has no row.
+    private async Task<string> MarkOfAsync(string keyId, CancellationToken cancel)
+    {
+        var find = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityKey, Id = keyId } } };
+        var rows = new PrincipalBuilder(await gate.Store.FindIdentitiesAsync(find, cancel));
+        return rows.Find(IdentityType.IdentityKey, keyId) is { } key ? $"{key.Owner}/{key.CreatedMs}/{key.SessionsFromMs}" : "";
+    }
 
     private sealed class RecordedFacts(RestoreStarter starter, Gate gate) : IRequestKeys
     {

@@ -83,7 +83,7 @@ internal sealed class RewindRestores(Gate gate, TimeSpan timeBudget)
         (StartRestore start, RewindBucket bucket, BucketRow source, _) = await PrepareAsync(request, caller, cancel);
         if (RestoredSettings.NewName(start, bucket.Row) is { } name)
             RestoredSettings.AddTo(start, source, name, gate.Store.FeatureLevel);
-        start.Starter = new RestoreStarters(gate).Describe(caller);
+        start.Starter = await new RestoreStarters(gate).DescribeAsync(caller, cancel);
         start.Origin = new EventOrigin
         {
             Principal = RewindAccess.PrincipalOf(caller),

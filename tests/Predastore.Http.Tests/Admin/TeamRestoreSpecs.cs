@@ -2,12 +2,16 @@ using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Rewind;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
+using Predastore.Http.Identity;
+using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Tests.Wire;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Tests.Admin;
 
@@ -221,6 +225,39 @@ public sealed class TeamRestoreSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Restore_of_a_session_should_outlast_its_master_key_but_not_its_access_key()
+    {
+        (AccessKey ann, MasterKeys masters) = ((await _door.Gate.Identities.ReadAsync(_key.Id, default))!, _door.Gate.Masters);
+        byte[] kept = new byte[MasterKey.SizeBytes], retired = [.. kept.Select(_ => (byte)1)];
+        masters.Renew(new MasterKeys(new MasterKey(kept), new MasterKey(retired)));
+        var find = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityKey, Id = ann.Id } } };
+        SessionKey maker = SessionGrounds.Of(ann, new PrincipalBuilder(await _door.Store.FindIdentitiesAsync(find, default)));
+        using var old = new MasterKeys(new MasterKey(retired));
+        Session session = SessionTokens.Seal(old, FeatureLevels.Max, new()
+        {
+            Id = "ASIA",
+            Secret = "of-the-session",
+            Account = ann.Account.Id,
+            Kind = IdentityType.IdentityUser,
+            Principal = ann.Principal.UniqueId!,
+            IssuedMs = 1,
+            ExpiresMs = VersionRules.TimeMaxMs,
+            Key = maker,
+        });
+        _key = (await _door.Gate.Identities.FindCallerAsync(session.Id, session.Token, default))!;
+        RestoreRow running = await StartLongRestoreAsync();
+
+        masters.Renew(new MasterKeys(new MasterKey(kept)));
+        Assert.Null(await DenialAsync(running));
+        Assert.All([session.Secret, maker.Mark[..6]], secret => Assert.DoesNotContain(secret, $"{running}"));
+        await Assert.ThrowsAsync<S3Exception>(async () => await _door.Gate.Identities.FindCallerAsync("ASIA", "", default));
+
+        await ChangeAsync("UpdateAccessKey", "ann", ("AccessKeyId", ann.Id), ("Status", "Inactive"));
+        await ChangeAsync("UpdateAccessKey", "ann", ("AccessKeyId", ann.Id), ("Status", "Active"));
+        Assert.Contains("revoked", await DenialAsync(running));
+    }
+
+    [Fact]
     public async Task Restore_should_record_its_user_only_from_its_feature_level_on_and_while_it_runs()
     {
         RestoreRow running = await StartLongRestoreAsync();
@@ -289,7 +326,10 @@ public sealed class TeamRestoreSpecs : IAsyncLifetime
     private async Task<string> ReplyAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)
     {
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, action.Request);
-        RawAnswer answer = await (_door.Call("POST", $"/_/admin/{action.Name}", body) with { Key = _key }).SendAsync();
+        S3Call call = _door.Call("POST", $"/_/admin/{action.Name}", body) with { Key = _key };
+        if (_key.Session is { } session)
+            call = call with { Headers = [("x-amz-security-token", session.Token)] };
+        RawAnswer answer = await call.SendAsync();
         return $"{answer.Status} {answer.Body}";
     }
 
