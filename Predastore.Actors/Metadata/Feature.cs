@@ -331,4 +331,7 @@ public static class Feature
 
     /// <summary>A remote records the uses for which its author lacked the permission.</summary>
     public const uint RemoteUses = 6;
+
+    /// <summary>A cluster has the session key of a pair of sites only while it is in that pair.</summary>
+    public const uint PairSessionsEnd = 6;
 }

@@ -72,6 +72,10 @@ internal sealed record Session
     [JsonIgnore]
     public ulong? WrappingKeyId { get; init; }
 
+    /// <summary>Identifies the key of a pair of sites that opened the token; null for a master key.</summary>
+    [JsonIgnore]
+    public ulong? SiteKeyId { get; init; }
+
     /// <summary>True if it comes from <see cref="ToRecord"/>, not from a token. It must never authenticate a request.</summary>
     [JsonIgnore]
     public bool IsRecord => Token.Length == 0;

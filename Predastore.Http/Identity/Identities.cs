@@ -170,7 +170,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
         var rows = new PrincipalBuilder(found.Identities);
         AccessKey? maker = session.Key is { Id: var id } ? file.FindKey(id) ?? Make(id, rows, found.ReadIndex) : null;
         SessionKey? mark = maker is null ? null : session.IsRecord ? new(maker.Id, "") : SessionGrounds.Of(maker, rows);
-        if (HasLostItsKey(session) || session.Key != mark
+        if (HasLostItsKey(session) || SessionKeys.HasLostItsKey(session, rows, masters) || session.Key != mark
             || AccountOf(session.Account, rows) is not { } account
             || rows.Session(session, maker?.Principal) is not { } principal)
         {

@@ -20,6 +20,7 @@ internal static class SessionGrounds
             .. (session.Grounds ?? []).Select(ground => RowOf(ground.Kind, ground.Id)),
             .. session.AllBounds().SelectMany(bound => bound.PolicyIds).Select(id => Name(IdentityType.IdentityPolicy, id)),
             .. session.Key is { } key ? [Name(IdentityType.IdentityKey, key.Id)] : (IdentityName[])[],
+            .. session.SiteKeyId is null ? (IdentityName[])[] : [Name(IdentityType.IdentitySiteKey, SiteRow.SessionKeyId)],
 
             // The references of a root's key do not lead to its account.
             .. (session.Grounds ?? []).Where(ground => ground.Kind == IdentityType.IdentityAccount)

@@ -76,7 +76,7 @@ internal static class SessionTokens
         Session? session = JsonSerializer.Deserialize(packed.ToArray(), SessionJson.Default.Session);
         if (session is null || token[0] != VersionOf(session))
             return null;
-        return session with { Token = text, WrappingKeyId = ofSites is null ? keyId : null };
+        return session with { Token = text, WrappingKeyId = ofSites is null ? keyId : null, SiteKeyId = ofSites?.KeyId };
     }
 
     /// <summary>

@@ -22,6 +22,7 @@ internal sealed partial class CommandApplier
         if (raise is { Level: Feature.Rewind, RewindSeconds: > 0 })
             new RewindSettings(_context).SetDefault(new RewindSetting { KeepSeconds = raise.RewindSeconds }, overridesLock: false);
         if (raise is { Level: Feature.Compression, Compresses: true }) _rows.Counters().Compresses = true;
+        _sites.OnLevelRaised(raise.Level);
         return Raised(cluster, raise);
     }
 

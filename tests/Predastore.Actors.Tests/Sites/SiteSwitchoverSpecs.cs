@@ -165,4 +165,23 @@ public sealed class SiteSwitchoverSpecs : IAsyncLifetime, IDisposable
         await East.Control.LeaveAsync(default);
         Assert.Empty(East.Links());
     }
+
+    [Fact]
+    public async Task Session_key_of_a_pair_should_end_with_the_pair_from_level_6_on()
+    {
+        _pair.Upgrade(Feature.PairSessionsEnd - 1);
+        await West.Control.LeaveAsync(default);
+        Assert.True(HasSessionKey(West));
+
+        foreach (TestSite site in (TestSite[])[East, West])
+            site.Must(new Command { RaiseLevel = new() { Level = Feature.PairSessionsEnd } });
+        Assert.Equal((true, false), (HasSessionKey(East), HasSessionKey(West)));
+        await East.Control.LeaveAsync(default);
+        Assert.False(HasSessionKey(East));
+        East.WriteGoldenLog("pair-sessions-end");
+        West.WriteGoldenLog("pair-sessions-end");
+
+        static bool HasSessionKey(TestSite site)
+            => !site.Bench.Ask(new Query { GetSite = new() { SessionKey = true } }).Site.SessionKey.IsEmpty;
+    }
 }

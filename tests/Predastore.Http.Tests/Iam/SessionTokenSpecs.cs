@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Xml.Linq;
+using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
@@ -83,6 +84,31 @@ public sealed class SessionTokenSpecs : IAsyncLifetime
         Assert.Null(SessionTokens.Open(other, there, session.Token));
         Session opened = SessionTokens.Open(other, there, session.Token, pair)!;
         Assert.Equal((session.Secret, false), (opened.Secret, SessionTokens.HasLostItsKey(other, there, opened)));
+    }
+
+    [Fact]
+    public async Task Token_of_a_pair_should_end_with_the_pair_also_in_caches_and_in_the_next_pair()
+    {
+        await JoinAsync();
+        AccessKey first = _door.Session(await _door.DoneAsync("GetSessionToken"));
+        Assert.Equal(["200", "200"], [await ListAsync(first), await _door.S3Async(first, "GET", "/", at: _door.Other)]);
+
+        SitePage site = (await _door.Door.Store.QueryAsync(new Query { GetSite = new() }, default)).Site;
+        await RunAsync(new() { ChangeSite = new() { Leave = true, Era = site.Row.Era } });
+        Assert.NotEqual("200", await ListAsync(first));
+        await JoinAsync();
+        Assert.NotEqual("200", await _door.S3Async(first, "GET", "/", at: _door.Other));
+
+        async Task JoinAsync()
+        {
+            ByteString key = ByteString.CopyFrom(Masters.Wrap(KeyPurpose.StoredSecret, RandomNumberGenerator.GetBytes(32)));
+            var standby = new SiteState { ClusterId = key, Role = SiteRole.SiteStandby };
+            await RunAsync(new() { PutRemote = new() { Name = "dr", Address = "http://127.0.0.1:1", Secret = key } });
+            await RunAsync(new() { ChangeSite = new() { Lead = new() { Remote = "dr", Peer = standby, SessionKey = key } } });
+        }
+
+        async Task RunAsync(Command command)
+            => Assert.Equal(ResultCode.ResultOk, (await _door.Door.Store.ExecuteAsync(command, default)).Code);
     }
 
     [Fact]

@@ -94,6 +94,15 @@ internal sealed class SiteSimulation : TwoClusters
         _judge.CheckEnd();
         InvariantException.Check(
             Both.All(site => site.Rows.Site()!.PeerLevel == FeatureLevels.Max), "A site does not know the level of the other.");
+        foreach (SimCluster site in Both)
+        {
+            // The judges are for a pair, in which only one site takes writes.
+            site.Observe = _ => { };
+            site.ChangeSite(new ChangeSite { Leave = true });
+            InvariantException.Check(
+                new IdentityTables(site.Rows.View).Find(IdentityType.IdentitySiteKey, SiteRow.SessionKeyId) is null,
+                $"{site.Name} has left the pair, but still has its session key.");
+        }
     }
 
     private SiteContext PartsOf(SimNode node)

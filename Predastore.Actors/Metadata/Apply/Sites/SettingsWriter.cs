@@ -24,6 +24,13 @@ internal sealed class SettingsWriter(ApplyContext context, DroppedBuckets droppe
         }
     }
 
+    /// <summary>Ends the sessions of a former pair. The other site keeps their key, and could make a token for anybody.</summary>
+    public void RemoveSessionKey()
+    {
+        if (new IdentityTables(_rows.Now).Find(IdentityType.IdentitySiteKey, SiteRow.SessionKeyId) is { } key)
+            WriteIdentities([new Setting { Identity = key, Gone = true }]);
+    }
+
     private void WriteIdentities(List<Setting> settings)
     {
         if (settings.Count == 0)

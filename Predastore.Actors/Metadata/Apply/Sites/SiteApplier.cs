@@ -72,6 +72,13 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
         return isClientWrite && !site.TakesWrites ? Refuse(ResultCode.ResultReadOnly, SiteGuard.WhyReadOnly(Rows, site)) : null;
     }
 
+    /// <summary>Call it once the cluster has a new feature level.</summary>
+    public void OnLevelRaised(uint level)
+    {
+        if (level == Feature.PairSessionsEnd && Rows.Site() is { Role: SiteRole.SiteNone })
+            new SettingsWriter(context, new(context, replication, SuspendedRules), SuspendedRules).RemoveSessionKey();
+    }
+
     /// <summary>Call it before the row of a new bucket is stored.</summary>
     public void OnBucketCreated(BucketRow bucket)
     {
@@ -134,7 +141,7 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
             Step.Lead => pairing.JoinAsPrimary(change.Lead, settings),
             Step.Follow => pairing.JoinAsStandby(change.Follow),
             Step.Resend => pairing.Resynchronize(change.Resend.Peer),
-            Step.Leave => pairing.Leave(SuspendedRules),
+            Step.Leave => pairing.Leave(SuspendedRules, settings),
             Step.Confirm => Always(() => ChangeLog.Confirm(site, change.Confirm)),
             Step.Piece => new SettingsInbox(context, settings).Stage(site, change.Piece),
             Step.Sweep => dropped.Sweep(change.Sweep),

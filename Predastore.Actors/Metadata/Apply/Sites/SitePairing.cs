@@ -27,7 +27,7 @@ internal sealed class SitePairing(
         if (context.Core.AdmitSecrets([join.SessionKey]) is { } refusal)
             return refusal;
 
-        // The session key from the time of an earlier standby is kept, so temporary credentials go on working.
+        // Only below Feature.PairSessionsEnd can the key of an earlier pair still be there, and it is then kept.
         const string Id = SiteRow.SessionKeyId;
         if (new IdentityTables(_rows.Now).Find(IdentityType.IdentitySiteKey, Id) is null)
         {
@@ -78,7 +78,7 @@ internal sealed class SitePairing(
     }
 
     /// <summary>Makes this site a cluster on its own, which takes writes.</summary>
-    public CommandResult? Leave(SuspendedRules suspendedRules)
+    public CommandResult? Leave(SuspendedRules suspendedRules, SettingsWriter settings)
     {
         if (site.Role == SiteRole.SiteNone)
             return _rows.Site() is null ? InvalidState("This cluster has no second site.") : null;
@@ -92,6 +92,8 @@ internal sealed class SitePairing(
         site.Noted.Clear();
         _rows.Clear(KeySchema.SiteNoteTable);
         suspendedRules.ResumeAll();
+        if (context.HasFeature(Feature.PairSessionsEnd))
+            settings.RemoveSessionKey();
         return null;
     }
 

@@ -64,7 +64,7 @@ internal static class SiteLines
     public static string? LeaveRisk(SiteStatus site) => site.Role == SiteRoles.None
         ? null
         : $"This site will accept writes, and stop replicating with {site.Address}. Versions that it has not sent: "
-            + $"{site.Due:N0}. Only an empty cluster can become a standby again.";
+            + $"{site.Due:N0}. Only an empty cluster can become a standby again. Temporary credentials may end.";
 
     public static string WhyNotSwitched(SiteStatus site) => site.Role switch
     {
