@@ -29,6 +29,13 @@ internal sealed class EffectRights(IamCall call, AccessKey key, AdminIdentities 
                     needed.Add(action);
             }
 
+            if (isOwn && !isUser && old is null && await OwnKeys.IsReservedAsync(call, changedKey!.Id)
+                && IdentityEffects.ActionsOf(null, row, isUser: false).Any(action => FindMissing(action) is not null))
+            {
+                throw IamError.Denied($"The access key ID {changedKey.Id} is reserved, because it looks like a generated one or "
+                    + "is the name of a user. Choose another one, or omit it.");
+            }
+
             // MinIO's rule that a key with a user's name is the user must not open the users of other accounts.
             if (isUser && old is null && call.Account != key.Account.Id
                 && await stored.FindAsync(IdentityType.IdentityUser, changedKey!.Owner) is [_])

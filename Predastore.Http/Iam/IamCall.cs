@@ -95,6 +95,9 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     /// <summary>What the audit calls the thing that is changed. By default it is the first resource that was checked.</summary>
     public string Target { get; set; } = "";
 
+    /// <summary>The IDs of the keys in this call that the store has not generated.</summary>
+    public HashSet<string> ChosenKeyIds { get; } = [];
+
     /// <summary>True if the action of the route allows all effects that no policy denies, as that of an import does.</summary>
     public bool RouteAllowsEffects { get; set; } = caller.CopiesPolicies;
 

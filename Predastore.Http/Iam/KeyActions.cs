@@ -62,6 +62,8 @@ internal static class KeyActions
     public static (IdentityRow Key, string Secret) New(IamCall call, IdentityRow owner, string? id = null, string? secret = null)
     {
         secret ??= RandomNumberGenerator.GetString(SecretAlphabet, SecretCharacters);
+        if (id is not null)
+            call.ChosenKeyIds.Add(id);
         id ??= IamCall.NewId("AKIA");
         byte[] bytes = Encoding.UTF8.GetBytes(secret);
         var key = new IdentityRow

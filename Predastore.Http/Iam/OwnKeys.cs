@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Policies;
@@ -9,7 +10,7 @@ namespace Predastore.Http.Iam;
 /// As in MinIO, a user who has a policy creates, lists and deletes their own keys without an Allow. A Deny of either name of the
 /// action stops that in both IAM and mc.
 /// </summary>
-internal static class OwnKeys
+internal static partial class OwnKeys
 {
     private static readonly (string Iam, string Admin) Removal = ("iam:DeleteAccessKey", "admin:RemoveServiceAccount");
 
@@ -39,6 +40,13 @@ internal static class OwnKeys
             && AdminRights.Decide(user, admin, facts, out _).Reason != DecisionReason.ExplicitDeny;
     }
 
+    /// <summary>
+    /// True if the caller has chosen an ID that others take for somebody else's: a user's name, or one of the generated form.
+    /// The latter may be that of a removed key, which logs, clients and the NATS settings still name.
+    /// </summary>
+    public static async Task<bool> IsReservedAsync(IamCall call, string keyId) => call.ChosenKeyIds.Contains(keyId)
+        && (GeneratedId().IsMatch(keyId) || (await call.PeekAsync(IdentityType.IdentityUser, keyId))?.Name == keyId);
+
     /// <summary>The user or root whose keys an IAM call is about, if the caller may make the call.</summary>
     public static async Task<IdentityRow> OwnerAsync(IamCall call)
     {
@@ -53,4 +61,7 @@ internal static class OwnKeys
         call.RequireNoDeny("iam:" + call.Action, caller.Arn, new IamFacts(call, own));
         return own;
     }
+
+    [GeneratedRegex("^A[KS]IA[A-Z2-7]{16}$")]
+    private static partial Regex GeneratedId();
 }

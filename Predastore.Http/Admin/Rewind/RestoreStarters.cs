@@ -24,7 +24,7 @@ public sealed class RestoreStarters(Gate gate)
         AccessKey? key = await (starter.Session.Length == 0
             ? gate.Identities.ReadAsync(starter.KeyId, cancel)
             : gate.Identities.ReadAsync(Session.FromRecord(starter.Session), cancel));
-        if (key is null || (starter.Session.Length > 0 && starter.KeyMark != await MarkOfAsync(starter.KeyId, cancel)))
+        if (key is null || starter.KeyMark != await MarkOfAsync(starter.KeyId, cancel))
             return $"The key or session that started it was revoked. {Advice}";
         var caller = new AdminCaller(key.Id, "", "") { Key = key, Facts = new RecordedFacts(starter, gate) };
         bool isAllowed = AdminRights.AllowsRoute(key, RewindActions.Restore.Name, caller.Facts)

@@ -222,6 +222,8 @@ public sealed class TeamRestoreSpecs : IAsyncLifetime
 
         await ChangeAsync("DeleteAccessKey", "ann", ("AccessKeyId", _key.Id));
         Assert.Contains("revoked", await DenialAsync(running));
+        await ChangeAsync("AddKey", "ann", ("AccessKeyId", _key.Id), ("SecretAccessKey", "another-secret"));
+        Assert.Contains("revoked", await DenialAsync(running));
     }
 
     [Fact]

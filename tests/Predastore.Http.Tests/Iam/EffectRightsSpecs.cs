@@ -222,6 +222,21 @@ public sealed partial class EffectRightsSpecs : IAsyncLifetime
         Assert.Equal(403, (await _door.Request(session, line).SendAsync()).Status);
     }
 
+    [Theory]
+    [InlineData("ServerInfo", "my-own-key", 200)]
+    [InlineData("ServerInfo", "AKIAREMOVED234567KEY", 403)]
+    [InlineData("ServerInfo", "ASIASESSION234567KEY", 403)]
+    [InlineData("ServerInfo", "bob", 403)]
+    [InlineData("CreateServiceAccount", "AKIAREMOVED234567KEY", 200)]
+    public async Task Own_key_should_not_get_the_ID_of_a_generated_key_or_a_user(string action, string id, int status)
+    {
+        (_, AccessKey caller) = await _door.UserWithAsync(Statement("Allow", $"admin:{action}"));
+        await _door.RequireAsync("AddUser UserName=bob");
+        string line = $"mc PUT add-service-account {{'accessKey':'{id}','secretKey':'{Secret}'}}";
+
+        Assert.Equal(status, (await _door.Request(caller, line).SendAsync()).Status);
+    }
+
     [Fact]
     public async Task Key_that_inherits_an_expiry_should_say_so()
     {
