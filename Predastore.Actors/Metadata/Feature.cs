@@ -329,6 +329,9 @@ public static class Feature
     /// <summary>A hybrid clock that is far ahead can be reset.</summary>
     public const uint StampReset = 6;
 
+    /// <summary>A version with a timestamp that no clock has issued can be deleted despite a compliance retention.</summary>
+    public const uint ForgedVersions = 6;
+
     /// <summary>A remote records the uses for which its author lacked the permission.</summary>
     public const uint RemoteUses = 6;
 

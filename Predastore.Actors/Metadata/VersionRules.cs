@@ -49,6 +49,15 @@ public static class VersionRules
                 + $"recovered from older metadata than the backup has, run {StampClock.ResetCommand}";
     }
 
+    /// <summary>
+    /// True for a position in the last band that is beyond this cluster's clock, so that it hides all later writes. The clock
+    /// has met every other stored timestamp, and no release takes such a replica. So only a forged restore below
+    /// <see cref="Feature.VersionRules"/> can have stored it.
+    /// </summary>
+    internal static bool IsForged(Position position, long nowMs, Counters own)
+        => Stamp.TicksOf(position) is >= Stamp.ResetTicks and var ticks
+            && ticks > Math.Max(StampClock.TicksAt(own, nowMs + AheadMaxMs), own.Stamp);
+
     /// <summary>The rules that the state machine applies to a replica at every feature level. They must not change.</summary>
     internal static bool IsWellFormedReplica(VersionRow row)
         => BasicDefectOf(row) is null && row is { Size: <= 5UL << 40, Parts: <= 10_000 };

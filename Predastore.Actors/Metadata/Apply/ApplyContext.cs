@@ -46,6 +46,10 @@ internal sealed class ApplyContext(MetadataWriter rows, Command command, ulong i
     /// <param name="level">A constant of <see cref="Feature"/>.</param>
     public bool HasFeature(uint level) => rows.FeatureLevel >= level;
 
+    /// <inheritdoc cref="VersionRules.IsForged"/>
+    public bool IsForged(VersionRow row)
+        => HasFeature(Feature.ForgedVersions) && VersionRules.IsForged(row.Position, CreationTimeMs, rows.Counters());
+
     /// <summary>Advances the stored clock, so the number and the order of calls are part of the replicated state.</summary>
     public Position? NextStamp() => StampClock.Next(rows.Counters(), TimeMs);
 

@@ -61,7 +61,11 @@ internal sealed partial class CommandApplier
         if (!valid) return new DeleteResult { Code = ResultCode.ResultInvalidArgument, VersionId = item.VersionId };
         if (row is null) return new DeleteResult { VersionId = item.VersionId };
         ResultCode condition = Preconditioning.ForDelete(item.Preconditions, row);
-        if (condition == ResultCode.ResultOk && ObjectLocking.Holds(row, _context.ExpiryTimeMs, delete.BypassGovernance))
+
+        // A forged version would hide all uploads of its key for as long as its author has chosen.
+        bool isVoid = delete.BypassGovernance && !row.LegalHold && _context.IsForged(row);
+        if (condition == ResultCode.ResultOk && !isVoid
+            && ObjectLocking.Holds(row, _context.ExpiryTimeMs, delete.BypassGovernance))
             condition = ResultCode.ResultObjectLocked;
         if (condition == ResultCode.ResultOk && _replication.BlocksExpiry(bucket, row)) condition = ResultCode.ResultConflict;
         if (condition != ResultCode.ResultOk) return new DeleteResult { Code = condition, VersionId = item.VersionId };

@@ -67,6 +67,45 @@ public sealed class StampResetSpecs : IDisposable
         Assert.Equal(ResultCode.ResultInvalidArgument, Forge(15UL << 60));
     }
 
+    [Theory]
+    [InlineData(ulong.MaxValue, false)]
+    [InlineData(15UL << 60, true)]
+    public async Task Forged_version_should_yield_to_a_bypass_of_its_compliance_lock(ulong forged, bool resets)
+    {
+        East.Make("b", isLocked: true);
+        await _pair.JoinAsync();
+        var locked = new Retention { Mode = LockMode.LockCompliance, UntilMs = VersionRules.TimeMaxMs };
+        var row = new VersionRow { Key = "k", Position = new() { Index = forged }, Retention = locked };
+        East.Must(new Command { PutVersion = new() { Bucket = "b", Version = row.Clone(), Merge = true } });
+        await _pair.RunAsync();
+        Assert.Equal(ResultCode.ResultObjectLocked, Delete(VersionId.Format(row), bypass: true));
+        _pair.Upgrade(Feature.ForgedVersions);
+        foreach (TestSite site in resets ? [East, West] : (TestSite[])[])
+            Reset(site);
+        string genuine = East.Put("b", "k", "later", upload => upload.Retention = locked);
+        await _pair.RunAsync();
+        Assert.Null(East.Text("b", "k"));
+
+        Assert.Equal(ResultCode.ResultObjectLocked, Delete(genuine, bypass: true));
+        Assert.Equal(ResultCode.ResultObjectLocked, Delete(VersionId.Format(row), bypass: false));
+        Assert.Equal(ResultCode.ResultOk, Delete(VersionId.Format(row), bypass: true));
+        await _pair.RunAsync();
+        await East.SendObjectsAsync(failing: true);
+
+        Assert.Equal(("later", "later", 0L), (East.Text("b", "k"), West.Text("b", "k"), East.Links().Single().Backlog));
+        East.WriteGoldenLog("forged-version");
+
+        ResultCode Delete(string id, bool bypass) => East.Must(new Command
+        {
+            DeleteVersions = new()
+            {
+                Bucket = "b",
+                BypassGovernance = bypass,
+                Items = { new DeleteItem { Key = "k", VersionId = id } },
+            },
+        }).Deletes.Single().Code;
+    }
+
     private static void Reset(TestSite site) => site.Must(new Command { RecordClock = new() { ResetStamps = true } });
 
     private ResultCode Forge(ulong index)

@@ -64,6 +64,9 @@ internal sealed class ChangeTracker(ApplyContext context, StreamCache streams, B
             ReplicationStreamRow stream = streams.Get(link.Id);
             BacklogEntry? entry = backlog.Find(stream, row);
             bool wasNeverSent = entry is not null && entry.IsUnknownToTarget(stream);
+
+            // A Predastore has refused the forged timestamp, and would refuse the tombstone for ever.
+            wasNeverSent |= !row.IsNull && context.IsForged(row) && _rows.Remote(link.Remote) is { Merges: true };
             if (Planted.Has(PlantedBug.TakenVersionForgotten))
                 wasNeverSent = entry is { SlotWasEmpty: true };
             if (!wasNeverSent)
