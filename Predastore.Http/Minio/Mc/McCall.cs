@@ -27,6 +27,11 @@ internal sealed record McAction(string Action, Func<IamCall, McCall, Task<JsonNo
     /// <summary>True for a change of the configuration. Clients ask for a restart unless they hear that it is applied.</summary>
     public bool AppliesConfig { get; init; }
 
+    /// <summary>
+    /// True if a failed admin action gets the S3 error that caused it. After a 503, mc then retries through a switch of sites.
+    /// </summary>
+    public bool HasS3Errors { get; init; }
+
     /// <summary>The status after a success.</summary>
     public int Status { get; init; } = 200;
 }

@@ -62,7 +62,7 @@ internal sealed class McDoor(
             await dispatcher.ServeAsync(
                 http, new ApiCall(lists, () => dispatcher.AuthenticateAsync(http, target, Verify), Admit, RunAsync));
         }
-        catch (Exception error) when (Translate(error) is { } refusal)
+        catch (Exception error) when (Translate(error, Actions.GetValueOrDefault(route)) is { } refusal)
         {
             // mc ends the message with a full stop of its own.
             string message = refusal.Message == McKeyOwners.Denied ? refusal.Message : refusal.Message.TrimEnd('.');
@@ -134,8 +134,9 @@ internal sealed class McDoor(
             : access;
     }
 
-    private static IamError? Translate(Exception error) => error switch
+    private static IamError? Translate(Exception error, McAction? action) => error switch
     {
+        AdminException { InnerException: { } cause } when action is { HasS3Errors: true } => Translate(cause, null),
         S3Exception known => new IamError(known.Error.Code, known.Error.Status, known.Error.Message),
         AdminException { Fault: AdminFault.Unavailable or AdminFault.Unknown } known
             => new IamError("ServiceUnavailable", (int)known.Fault, known.Message),

@@ -14,7 +14,7 @@ internal sealed class McQuotas(AdminActions actions)
     public (string Route, McAction Action)[] All =>
     [
         ("GET get-bucket-quota", new("GetQuota", InfoAsync)),
-        ("PUT set-bucket-quota", new("SetQuota", SetAsync)),
+        ("PUT set-bucket-quota", new("SetQuota", SetAsync) { HasS3Errors = true }),
     ];
 
     private static async Task<JsonNode?> InfoAsync(IamCall call, McCall asked)
@@ -36,16 +36,8 @@ internal sealed class McQuotas(AdminActions actions)
         long bytes = asked.Number("size") is > 0 and long size ? size : asked.Number("quota");
         string bucket = asked.Parameter("bucket");
         var change = new QuotaChange(bucket, Bytes: bytes, Objects: (await ReadAsync(call, bucket)).Objects);
-        try
-        {
-            await actions.RunAsync(call, QuotaActions.Set, change);
-            return null;
-        }
-        catch (AdminException error) when (error.InnerException is { } cause)
-        {
-            // This route responds with the errors of S3: after a 503, mc retries through a switch of sites.
-            throw cause;
-        }
+        await actions.RunAsync(call, QuotaActions.Set, change);
+        return null;
     }
 
     private static async Task<Quota> ReadAsync(IamCall call, string bucket)
