@@ -66,10 +66,11 @@ public sealed partial class EffectRightsSpecs : IAsyncLifetime
         string[] shuffled = [.. Drawn];
         new Random((seed + 1) / 2).Shuffle(shuffled);
         string[] named = credential == Credential.Key ? [.. shuffled.Where((_, at) => at % 2 == seed % 2)] : ["CreatePolicy"];
+        bool mayImport = denies || seed % 2 == 0;
         (string name, AccessKey caller) = await _door.UserWithAsync(
         [
             .. named.Select(action => Statement(denies ? "Deny" : "Allow", $"admin:{action}")),
-            Statement("Allow", denies ? "admin:*" : "admin:ServerInfo"),
+            Statement("Allow", denies ? "admin:*" : mayImport ? "admin:Import*" : "admin:ServerInfo"),
         ]);
         caller = credential switch
         {
@@ -83,11 +84,11 @@ public sealed partial class EffectRightsSpecs : IAsyncLifetime
         {
             bool isNamed = named.Contains(change.Needs)
                 || (change.Needs == "AttachUserOrGroupPolicy" && named.Contains(Association));
-            bool expected = isNamed != denies && (credential == Credential.Key || !change.GivesAccess);
-
-            // An import needs its own actions, which then allow whatever is not denied.
-            foreach (string route in change.Routes.Where(one => denies || !one.StartsWith("import", StringComparison.Ordinal)))
+            foreach (string route in change.Routes)
             {
+                // An import needs its own actions, which then allow whatever is not denied.
+                bool isAllowed = !denies && route.StartsWith("import", StringComparison.Ordinal) ? mayImport : isNamed != denies;
+                bool expected = isAllowed && (credential == Credential.Key || !change.GivesAccess);
                 string user = NewName();
                 await _door.RequireAsync(EffectCase.Setup.Replace("@", user));
                 ulong before = await IdentityIndexAsync();
