@@ -109,6 +109,9 @@ public sealed class ClusterNode : IAsyncDisposable
     /// <summary>True from the moment this node begins to stop.</summary>
     public bool IsLeaving => Topology.IsLeaving(Node);
 
+    /// <summary>False until this node has read the feature level from its own replica or from the others.</summary>
+    public bool KnowsFeatureLevel => _local.KnowsFeatureLevel;
+
     /// <summary>True while a disk of the ring is low on space.</summary>
     public bool IsNearlyFull => _local.Cluster.Current is { } cluster && LowSpace.IsInRing(cluster, Disks.Stores());
 

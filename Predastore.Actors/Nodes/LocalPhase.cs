@@ -68,5 +68,8 @@ internal sealed class LocalPhase
     /// <summary>The highest level that this node has seen in force.</summary>
     public uint FeatureLevel => Math.Max(Cluster.Current?.FeatureLevel ?? 1, Machine?.ClusterFeatureLevel ?? 0);
 
+    /// <summary>False while <see cref="FeatureLevel"/> is the lowest only because the node has seen none.</summary>
+    public bool KnowsFeatureLevel => Cluster.Current is not null || Machine?.ClusterFeatureLevel > 0;
+
     public Func<bool> Allows(uint feature) => () => FeatureLevel >= feature;
 }

@@ -108,6 +108,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     public bool IsStarting => !_hasBeenReady && !_readiness.IsStopping && TimeProvider.System.GetElapsedTime(_startedAt) < StartMax;
 
+    public bool KnowsFeatureLevel => _node.KnowsFeatureLevel;
+
     public bool IsRebuilding => _node.IsRebuilding && !_readiness.IsStopping;
 
     public int ServingNodes => Options.Cluster.Nodes.Count(_node.Topology.IsUsable);

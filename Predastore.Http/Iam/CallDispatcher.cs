@@ -4,6 +4,7 @@ using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
+using Predastore.Http.Server;
 
 namespace Predastore.Http.Iam;
 
@@ -14,9 +15,10 @@ namespace Predastore.Http.Iam;
 /// <param name="gate">The services of the node.</param>
 /// <param name="unsigned">Admits a large form, which must be read before its signature can be checked.</param>
 /// <param name="signed">Admits the bodies and listings of known callers.</param>
-/// <param name="started">Waits until the node knows whether there are stored keys.</param>
+/// <param name="health">The state of the node. Administrators must also reach one that is not ready.</param>
+/// <param name="ready">Waits until the node is ready, or refuses the call.</param>
 internal sealed class CallDispatcher(
-    Gate gate, RequestAdmission unsigned, RequestAdmission signed, Func<CancellationToken, Task> started)
+    Gate gate, RequestAdmission unsigned, RequestAdmission signed, INodeHealth health, Func<CancellationToken, Task> ready)
 {
     private const int AttemptsMax = 10;
 
@@ -57,8 +59,10 @@ internal sealed class CallDispatcher(
     {
         (IHeaderDictionary headers, CancellationToken cancel) = (http.Request.Headers, http.RequestAborted);
         bool isStored = Authenticator.KeyNamed(target, headers) is { } id && gate.Identities.File.FindKey(id) is null;
-        if (isStored)
-            await started(cancel);
+
+        // Such a node may not know yet that there are stored keys.
+        if (isStored && (health.IsStarting || !health.KnowsFeatureLevel))
+            await ready(cancel);
         AuthResult auth =
             verify(isStored || !ignoresToken ? await gate.Identities.ReadCallerAsync(target, headers, cancel) : null);
         RequestRecord.Of(http)?.Caller = auth.Key;
@@ -67,6 +71,9 @@ internal sealed class CallDispatcher(
 
     private async Task RunAsync(HttpContext http, ApiCall call, byte[] body, RequestMemory? memory)
     {
+        // The action would take the store for one at the lowest level, and ask for an upgrade or leave out newer rules.
+        if (!health.KnowsFeatureLevel)
+            await ready(http.RequestAborted);
         for (int attempt = 1; attempt <= AttemptsMax; attempt++)
         {
             AccessKey? key = (await call.Authenticate()).Key;

@@ -16,6 +16,9 @@ public interface INodeHealth
     /// <summary>True while a node that was started a moment ago is not ready yet: requests wait longer for it.</summary>
     bool IsStarting => false;
 
+    /// <summary>False until the node has read the feature level from its own replica or from the others.</summary>
+    bool KnowsFeatureLevel => true;
+
     /// <summary>True while the only metadata replica is being rebuilt and makes progress: requests wait longer for it.</summary>
     bool IsRebuilding => false;
 

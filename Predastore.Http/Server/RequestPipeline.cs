@@ -66,10 +66,7 @@ internal sealed class RequestPipeline
 
         // Administrators must get in while S3 clients hold all their shares.
         var calls = new RequestAdmission(options.Limits.Machine, divisor: 1);
-
-        // A starting node does not know yet that there are stored keys. Later, administrators must also reach an unready node.
-        var dispatcher = new CallDispatcher(
-            gate, _unsigned, calls, cancel => options.Health.IsStarting ? RequireReadyAsync(cancel) : Task.CompletedTask);
+        var dispatcher = new CallDispatcher(gate, _unsigned, calls, options.Health, RequireReadyAsync);
         _admin = new AdminDoor(actions, gate, dispatcher);
         _minio = new MinioPaths(gate, () => options.Health.IsReady);
         _mc = new McDoor(gate, actions, dispatcher, options.Health.StatusAsync);
@@ -288,7 +285,8 @@ internal sealed class RequestPipeline
     private async Task FailAsync(HttpContext http, string raw, string id, Exception error)
     {
         RequestRecord? record = RequestRecord.Of(http);
-        if (http.RequestAborted.IsCancellationRequested || error is ConnectionAbortedException or ConnectionResetException)
+        if (http.RequestAborted.IsCancellationRequested
+            || error is ConnectionAbortedException or ConnectionResetException or { InnerException: ConnectionAbortedException })
         {
             record?.Status = RequestRecord.ClientGone;
             Log.Gone(_log, id);

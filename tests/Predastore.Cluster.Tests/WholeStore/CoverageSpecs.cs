@@ -16,7 +16,7 @@ public sealed class CoverageSpecs
         ("GetBucketAcl PutBucketAcl GetBucketPolicyStatus ownershipControls publicAccessBlock bucket/policy public-access/repair",
             "The model has one account. The tests in Permissions and Admission compare these with MinIO and their own models."),
         ("ListTagsForResource TagResource UntagResource", "They are other routes to the tags of a bucket."),
-        ("ListenBucketNotification notification logging events/ ldap/ identity/import", "They need another kind of server."),
+        ("ListenBucketNotification logging events/ ldap/ identity/import", "They need another kind of server."),
         ("replica/ storage/replace storage/renew storage/remove node/add",
             "They do by hand what the lost disk, the drain and the change of hosts let the cluster do."),
         ("backup/accept backup/resume recovery/accept-clock", "They end holds that need a schedule or a wrong clock; see Holds."),

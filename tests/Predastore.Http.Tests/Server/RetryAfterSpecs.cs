@@ -1,5 +1,8 @@
 using System.Globalization;
+using Microsoft.AspNetCore.Connections;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Requests;
 using Predastore.Http.Tests.Wire;
 
@@ -8,6 +11,8 @@ namespace Predastore.Http.Tests.Server;
 /// <summary>What passes by itself: SDKs repeat it, and after a time that helps.</summary>
 public sealed class RetryAfterSpecs : IAsyncLifetime
 {
+    private static readonly AdminAction Usage = QuotaActions.Usage.By((_, _) => throw new AdminException(AdminFault.Refused, ""));
+
     private WireDoor _door = null!;
 
     public async Task InitializeAsync() => _door = await WireDoor.StartAsync();
@@ -29,6 +34,29 @@ public sealed class RetryAfterSpecs : IAsyncLifetime
             Assert.InRange(int.Parse(answer.Headers["x-amz-retry-after"], CultureInfo.InvariantCulture), 500, 1500);
         else
             Assert.DoesNotContain("x-amz-retry-after", answer.Headers.Keys);
+    }
+
+    /// <summary>It would take the store for one of the first release, and ask for an upgrade or write old formats.</summary>
+    [Fact]
+    public async Task Node_that_does_not_know_the_feature_level_should_run_no_admin_action()
+    {
+        await using WireDoor door = await WireDoor.StartAsync(
+            new S3Limits { ReadyWait = TimeSpan.Zero },
+            change: options => options with { Admin = gate => new AdminActions([Usage]) });
+        S3Call call = door.Call("POST", "/_/admin/usage/list");
+        door.NotReady = int.MaxValue;
+        Assert.Equal(409, (await call.SendAsync()).Status);
+        door.KnowsFeatureLevel = false;
+        Assert.Equal("SlowDown", (await call.SendAsync()).Code);
+    }
+
+    /// <summary>The web server ends a read like this at a shutdown, before it cancels the request.</summary>
+    [Fact]
+    public async Task Request_that_a_shutdown_has_cut_off_should_not_be_an_internal_error()
+    {
+        _door.Store.BeforeCommand = () => throw new TaskCanceledException("", new ConnectionAbortedException());
+        await Record.ExceptionAsync(_door.Call("PUT", "/bucket").SendAsync);
+        Assert.Empty(_door.Complaints);
     }
 
     [Fact]

@@ -62,6 +62,11 @@ public sealed partial class WireDoor : IAsyncDisposable
         set => ((Health)_options.Health).IsRebuilding = value;
     }
 
+    public bool KnowsFeatureLevel
+    {
+        set => ((Health)_options.Health).KnowsFeatureLevel = value;
+    }
+
     /// <summary>What was logged as a warning or worse.</summary>
     public IEnumerable<string> Complaints => Records(level => level >= LogLevel.Warning);
 
@@ -162,6 +167,8 @@ public sealed partial class WireDoor : IAsyncDisposable
         }
 
         public bool IsRebuilding { get; set; }
+
+        public bool KnowsFeatureLevel { get; set; } = true;
 
         public bool IsReady => Interlocked.Decrement(ref _notReady) < 0;
 

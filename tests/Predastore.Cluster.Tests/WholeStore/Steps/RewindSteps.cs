@@ -1,3 +1,4 @@
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.WholeStore.Checks;
 using Predastore.Cluster.Tests.WholeStore.Model;
 
@@ -61,7 +62,9 @@ internal static class RewindSteps
         string name = clones ? run.Model.NewName("clone") : past.Name;
         if (now is not null && !clones)
             await BucketSteps.SetQuotaAsync(run, now, null);
-        await run.Gateway.AdminAsync($"rewind restore --bucket {past.Name} --at {time:s}Z --yes {(clones ? "--to " + name : "--exact")}");
+        CommandResult result = await run.Gateway.TryCommandAsync(
+            $"admin rewind restore --bucket {past.Name} --at {time:s}Z --yes {(clones ? "--to " + name : "--exact")}".Split(' '));
+        Finding.Unless(result.ExitCode == 0 || result.Error.Contains("nothing to restore"), "a restore failed", () => $"{result}");
         await AdoptAsync(run, name, past);
         run.Features.Add(clones ? "clone" : now is null ? "undelete bucket" : "rewind restore");
         if (now is null)
