@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Drives real servers with random operations and faults, and compares them with a model. The exit code is 0 only if everything held.
 #   scripts/whole-store.sh                           new seeds for 5 minutes
-#   scripts/whole-store.sh --minutes N [--seed S]    the seeds S, S+1, ... for N minutes; those that have begun by then run to their end
-#   scripts/whole-store.sh --seed S [--steps 3,7,8]  one seed, or only some of its steps; keeps the requests and logs
+#   scripts/whole-store.sh --minutes N [--seed S]    the seeds S, S+1, ... for N minutes
+#   scripts/whole-store.sh --seed S [--steps 3,7,8]  one seed, or only some of its steps
 #   --shrink-minutes N   how long failures are then replayed, and cut down to the steps that they need (default 10, with one seed 0)
 #   --jobs N             seeds at the same time (default 3)
 # It tests S3D_PROGRAM, or else builds the native executable. UPGRADE_FROM names the older program; the default is the last release.

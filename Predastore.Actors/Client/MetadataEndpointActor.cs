@@ -33,7 +33,7 @@ public sealed class MetadataEndpointActor : ReceiveActor
         MetadataReply reply = await endpoint.HandleAsync(request, CancellationToken.None).ConfigureAwait(false);
 
         // A frame over the limit would hold up heartbeats. The sender repeats the request on the data plane.
-        if (request.WhatCase == MetadataRequest.WhatOneofCase.Query && reply.CalculateSize() > MetadataEndpoint.ControlBytesMax)
+        if ((request.Query is not null || request.RepeatsCommand) && reply.CalculateSize() > MetadataEndpoint.ControlBytesMax)
             reply = new MetadataReply { Outcome = MetadataReply.Types.Outcome.TooLarge };
         sender.Tell(reply, self);
     }

@@ -46,7 +46,10 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
         // A replica drops a far too large request unread. That looks like an unknown outcome, which is retried for ever.
         if (CommandSize.Refusal(command) is { } tooLarge)
             return tooLarge;
-        MetadataReply reply = await AskAsync(new MetadataRequest { Command = command }, timeout, cancel).ConfigureAwait(false);
+
+        // The metadata keeps the result of each write ID, so a repetition changes nothing.
+        var request = new MetadataRequest { Command = command, RepeatsCommand = command.WriteId != 0 };
+        MetadataReply reply = await AskAsync(request, timeout, cancel).ConfigureAwait(false);
         return reply.Result ?? throw Failed(reply);
     }
 
@@ -82,7 +85,14 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
         {
             last = await AskAsync(node, request, onBulk, timeout, cancel).ConfigureAwait(false);
             if (last.Outcome == MetadataReply.Types.Outcome.TooLarge)
+            {
                 last = await AskAsync(node, request, true, timeout, cancel).ConfigureAwait(false);
+
+                // The command has been applied, whatever became of its repetition.
+                if (request.Command is not null && last.Outcome != MetadataReply.Types.Outcome.Answered)
+                    last.Outcome = MetadataReply.Types.Outcome.Unknown;
+            }
+
             if (last.Outcome == MetadataReply.Types.Outcome.Answered)
             {
                 Volatile.Write(ref _respondedAt, Stopwatch.GetTimestamp());

@@ -42,7 +42,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Space = new NodeSpace(local.Disk, Disks, replica, peers, network.Service);
         _rewind = new NodeRewind(layer, peers, network.Service, local.Logger, local.Stopping);
         Masters = new NodeMasterKeys(local.Masters, layer, replica, peers, local.Logger);
-        Backups = new NodeBackups(Node, replica, layer, local.Masters);
+        Backups = new NodeBackups(Node, replica, disks.CopySource, layer, local.Masters);
         Reports = new NodeReports(peers, layer, local.Addresses, Report);
         Reports.AddWarnings(() => Jobs.Troubles.Concat(disks.Copies.Warnings));
         Levels = new NodeLevels(metadata.Access, peers, Reports, Maintenance.Clock, local.Logger);

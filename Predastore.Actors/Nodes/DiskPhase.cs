@@ -32,7 +32,7 @@ internal sealed class DiskPhase : IDisposable
         All = new NodeDisks(
             opener, network.Service, Scrubs, objects.Jobs, () => network.Keeper.Current, local.Logger, local.Stopping);
 
-        var source = new NodeCopySource(replica, peers, local.Addresses, network.Client, network.Service);
+        NodeCopySource source = CopySource = new(replica, peers, local.Addresses, network.Client, network.Service);
         var parts = new CopyServices(local.Disk, source, metadata.Access, local.Masters, TimeProvider.System, local.Logger)
         {
             Replica = source.Incarnation,
@@ -55,6 +55,8 @@ internal sealed class DiskPhase : IDisposable
     public NodeScrubs Scrubs { get; }
 
     public NodeDiskCopies Copies { get; }
+
+    public NodeCopySource CopySource { get; }
 
     public HealReporter Reporter { get; }
 

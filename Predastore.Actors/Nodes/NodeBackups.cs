@@ -7,6 +7,7 @@ using Predastore.Actors.Raft;
 using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
+using Predastore.Shards.Protocol;
 using Predastore.Shards.Striping;
 
 namespace Predastore.Actors.Nodes;
@@ -20,13 +21,14 @@ public sealed class NodeBackups
     private readonly BackupHolds _holds;
     private readonly uint _node;
     private readonly NodeReplica? _replica;
+    private readonly NodeCopySource _others;
     private readonly ObjectLayer _objects;
     private readonly MasterKeys _masters;
     private int _backingUp;
 
-    internal NodeBackups(uint node, NodeReplica? replica, ObjectLayer objects, MasterKeys masters)
+    internal NodeBackups(uint node, NodeReplica? replica, NodeCopySource others, ObjectLayer objects, MasterKeys masters)
     {
-        (_node, _replica, _objects, _masters) = (node, replica, objects, masters);
+        (_node, _replica, _others, _objects, _masters) = (node, replica, others, objects, masters);
         _holds = new BackupHolds(objects.Sessions, TimeProvider.System);
     }
 
@@ -34,16 +36,20 @@ public sealed class NodeBackups
     /// Writes all rows of the metadata as they are now, while the cluster serves: whatever was acknowledged before the call is in them. One backup at a
     /// time on a node, because each keeps old rows on the disk until it ends.
     /// </summary>
-    /// <exception cref="StoreException">This node has no metadata replica that can be read, or runs a backup already. Nothing was written.</exception>
+    /// <exception cref="StoreException">No metadata replica can be read, or this node runs a backup already.</exception>
     public async Task WriteRowsAsync(Stream output, CancellationToken cancel)
     {
-        if (_replica is null)
-            throw new StoreException(StoreFailure.Unavailable, $"Node {_node} has no metadata replica: ask another node.");
         if (Interlocked.Exchange(ref _backingUp, 1) != 0)
             throw new StoreException(StoreFailure.Busy,
                 $"Node {_node} is already writing a backup: ask another node, or try again later.");
         try
         {
+            if (_replica is not { IsOutOfService: false })
+            {
+                await RelayRowsAsync(output, cancel).ConfigureAwait(false);
+                return;
+            }
+
             using ISnapshotSource rows = await TakeRowsAsync(_replica, cancel).ConfigureAwait(false);
             byte[] buffer = new byte[BackupBufferBytes];
             for (int count; (count = rows.Read(buffer)) > 0;)
@@ -126,6 +132,22 @@ public sealed class NodeBackups
         TimeSpan Left() => BackupReadTimeout - Stopwatch.GetElapsedTime(started);
 
         bool MayRetry() => group.Status is { Leader: not null, Outside: false } && Left() > TimeSpan.Zero;
+    }
+
+    // A client behind a load balancer cannot choose a node that has a replica.
+    private async Task RelayRowsAsync(Stream output, CancellationToken cancel)
+    {
+        QueryResult now = await _objects.Store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel).ConfigureAwait(false);
+        try
+        {
+            await _others.ReadOtherAsync(now.ReadIndex, rows => rows.CopyToAsync(output, cancel), cancel).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is IOException or ShardException or OperationCanceledException
+            && !cancel.IsCancellationRequested)
+        {
+            throw new StoreException(
+                StoreFailure.Unavailable, $"Node {_node} cannot read the metadata of another node now: {error.Message}", error);
+        }
     }
 
     private async Task<ISnapshotSource> TakeRowsAsync(NodeReplica replica, CancellationToken cancel)

@@ -8,7 +8,7 @@ using Predastore.Shards.Protocol;
 namespace Predastore.Actors.Nodes;
 
 /// <summary>
-/// Reads the metadata for the copies on this node's disks, and serves it to nodes without a working replica. Thread-safe.
+/// Reads the metadata for backups and the copies on this node's disks, and serves it to nodes without a replica. Thread-safe.
 /// </summary>
 internal sealed class NodeCopySource : ICopySource
 {
@@ -65,23 +65,21 @@ internal sealed class NodeCopySource : ICopySource
         if (_replica is { IsOutOfService: false, Status: { Phase: RaftPhase.Running, Readable: true, Outside: false } }
             || own.Entries.Count > 0 || (request.All && own.State == TailState.Complete))
             return own;
-        return await AskOthersAsync(request, cancel).ConfigureAwait(false) ?? own;
+        return (await AskOthersAsync(request, cancel).ConfigureAwait(false))?.Reply ?? own;
     }
 
-    public async Task ReadSnapshotAsync(Func<Stream, Task> read, CancellationToken cancel)
-    {
-        if (IsLocal)
-        {
-            await ReadLocalAsync(read).ConfigureAwait(false);
-            return;
-        }
+    public Task ReadSnapshotAsync(Func<Stream, Task> read, CancellationToken cancel)
+        => IsLocal ? ReadLocalAsync(read) : ReadOtherAsync(index: 0, read, cancel);
 
-        if (await AskOthersAsync(new TailRequest(), cancel).ConfigureAwait(false) is null)
+    /// <summary>Reads a snapshot from another node, whose replica has applied at least the entry at an index.</summary>
+    public async Task ReadOtherAsync(ulong index, Func<Stream, Task> read, CancellationToken cancel)
+    {
+        if (await AskOthersAsync(new TailRequest { Index = index }, cancel).ConfigureAwait(false) is not var (source, _))
             throw new StoreException(StoreFailure.Unavailable, "no metadata replica responds");
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(Timeout);
         await using MessageExchange message = await _client
-            .OpenMessageAsync(_addresses.Peers[_lastSource], QuestionKinds.CopySnapshot, limit.Token).ConfigureAwait(false);
+            .OpenMessageAsync(_addresses.Peers[source], QuestionKinds.CopySnapshot, limit.Token).ConfigureAwait(false);
         await message.CompleteAsync(limit.Token).ConfigureAwait(false);
         Stream rows = await message.ReplyAsync(limit.Token).ConfigureAwait(false);
         limit.CancelAfter(System.Threading.Timeout.InfiniteTimeSpan);
@@ -108,7 +106,7 @@ internal sealed class NodeCopySource : ICopySource
         await read(rows).ConfigureAwait(false);
     }
 
-    private async Task<TailReply?> AskOthersAsync(TailRequest request, CancellationToken cancel)
+    private async Task<(uint Node, TailReply Reply)?> AskOthersAsync(TailRequest request, CancellationToken cancel)
     {
         foreach (uint node in _addresses.DbNodes.Where(node => node != _peers.Self).OrderBy(node => node != _lastSource))
         {
@@ -116,7 +114,7 @@ internal sealed class NodeCopySource : ICopySource
                 .ConfigureAwait(false) is not { State: not TailState.Unavailable } reply)
                 continue;
             _lastSource = node;
-            return reply;
+            return (node, reply);
         }
 
         return null;

@@ -41,6 +41,9 @@ internal sealed record Step(int Number, Operation Operation);
 /// <summary>What a seed does. It uses only some of the operations, because one can hide the faults of another.</summary>
 internal sealed record Plan(long Seed, Deployment Deployment, IReadOnlyList<Step> Steps)
 {
+    /// <summary>When the remaining steps are left out, and the last checks begin.</summary>
+    public DateTime End { get; init; } = DateTime.MaxValue;
+
     public static Plan Of(long seed)
     {
         Random random = Seeded.From(seed);

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.WholeStore;
@@ -11,26 +10,21 @@ internal static class Program
 
     private static readonly string Results = Environment.GetEnvironmentVariable("WHOLE_STORE_RESULTS")!;
 
+    // About what the start of a run and its last checks each take.
+    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(25);
+
     public static async Task<int> Main()
     {
-        long next = long.Parse(Environment.GetEnvironmentVariable("WHOLE_STORE_SEED")!) - 1;
-        var time = TimeSpan.FromMinutes(TestVariables.Number("WHOLE_STORE_MINUTES", 0));
-        int[]? steps = Environment.GetEnvironmentVariable("WHOLE_STORE_STEPS") is { Length: > 0 } list ? [.. list.Split(',').Select(int.Parse)] : null;
-        var clock = Stopwatch.StartNew();
+        long seed = TestVariables.Number("WHOLE_STORE_SEED", 1) - 1;
+        int minutes = TestVariables.Number("WHOLE_STORE_MINUTES", 0);
+        DateTime lastStep = minutes == 0 ? DateTime.MaxValue : DateTime.UtcNow.AddMinutes(minutes) - Margin;
         ConcurrentQueue<Outcome> outcomes = [];
-        await Task.WhenAll(Enumerable.Range(0, time == TimeSpan.Zero ? 1 : TestVariables.Number("WHOLE_STORE_JOBS", 3)).Select(_ => Task.Run(async () =>
+        await Task.WhenAll(Enumerable.Range(0, minutes == 0 ? 1 : TestVariables.Number("WHOLE_STORE_JOBS", 1)).Select(async _ =>
         {
             do
-            {
-                var plan = Plan.Of(Interlocked.Increment(ref next));
-                plan = plan with { Steps = [.. plan.Steps.Where(step => steps?.Contains(step.Number) != false)] };
-                Outcome outcome = await Run.ExecuteAsync(plan, Path.Combine(Results, $"{plan.Seed}"), keepsAlways: true);
-                outcomes.Enqueue(outcome);
-                Console.WriteLine($"{(outcome.Finding is null ? "ok    " : "FAILED")} seed {plan.Seed} ({outcome.Time.TotalSeconds:0} s): {plan.Deployment}"
-                    + (outcome.Finding is null ? "" : $"\n  at step {outcome.LastStep} of {plan.Steps.Count}, {outcome.Finding.Message}"));
-            }
-            while (clock.Elapsed < time);
-        })));
+                outcomes.Enqueue(await RunAsync(Plan.Of(Interlocked.Increment(ref seed)) with { End = lastStep }));
+            while (minutes > 0 && DateTime.UtcNow + Margin < lastStep);
+        }));
 
         ReportPairs(outcomes);
         Outcome[] failed = [.. outcomes.Where(outcome => outcome.Finding is not null)];
@@ -39,6 +33,16 @@ internal static class Program
             await ExplainAsync(outcome, end);
         Console.WriteLine($"{outcomes.Count - failed.Length} passed, {failed.Length} failed");
         return failed.Length == 0 ? 0 : 1;
+    }
+
+    private static async Task<Outcome> RunAsync(Plan plan)
+    {
+        if (Environment.GetEnvironmentVariable("WHOLE_STORE_STEPS") is { Length: > 0 } numbers)
+            plan = plan with { Steps = [.. plan.Steps.Where(step => numbers.Split(',').Contains($"{step.Number}"))] };
+        Outcome outcome = await Run.ExecuteAsync(plan, Path.Combine(Results, $"{plan.Seed}"));
+        string line = $"seed {plan.Seed}, {outcome.LastStep} steps in {outcome.Time.TotalSeconds:0} s: {plan.Deployment}";
+        Console.WriteLine(outcome.Finding is null ? $"ok     {line}" : $"FAILED {line}\n  {outcome.Finding.Message}");
+        return outcome;
     }
 
     private static void ReportPairs(IEnumerable<Outcome> outcomes)
@@ -59,19 +63,23 @@ internal static class Program
     private static async Task ExplainAsync(Outcome first, DateTime end)
     {
         (Plan plan, string directory) = (first.Plan, Path.Combine(Results, $"{first.Plan.Seed}"));
-        async Task<bool?> FailsAsync(IReadOnlyList<Step> steps) => DateTime.UtcNow > end ? null
-            : (await Run.ExecuteAsync(plan with { Steps = steps }, Path.Combine(directory, "replay"), keepsAlways: false)).Finding?.Kind
-                == first.Finding!.Kind;
+        int attempts = 0;
+        async Task<bool?> FailsAsync(IReadOnlyList<Step> steps) => DateTime.UtcNow >= end ? null
+            : (await Run.ExecuteAsync(
+                plan with { Steps = steps, End = DateTime.MaxValue },
+                Path.Combine(directory, $"replay-{Interlocked.Increment(ref attempts)}"))).Finding?.Kind == first.Finding!.Kind;
 
         IReadOnlyList<Step> steps = [.. plan.Steps.Where(step => step.Number <= first.LastStep)];
         bool?[] replays = await Task.WhenAll(Enumerable.Range(0, Replays).Select(_ => FailsAsync(steps)));
         if (replays.Contains(true))
             steps = await Shrinker.ShrinkAsync(steps, FailsAsync);
+        string recurrence = replays[0] is null ? "There was no time to replay it"
+            : $"It recurred in {replays.Count(one => one == true)} of {Replays} replays";
         Console.WriteLine($"""
 
-            Seed {plan.Seed}: {first.Finding!.Kind}. It recurred in {replays.Count(one => one == true)} of {replays.Count(one => one is not null)} replays.
+            Seed {plan.Seed}: {first.Finding!.Kind}. {recurrence}.
               Steps: {string.Join(", ", steps.Select(step => $"{step.Number} {step.Operation.Name}"))}
-              Replay: scripts/whole-store.sh --seed {plan.Seed} --steps {string.Join(',', steps.Select(step => step.Number).DefaultIfEmpty())}
+              Replay: scripts/whole-store.sh --seed {plan.Seed} --steps {string.Join(',', steps.Select(one => one.Number).DefaultIfEmpty())}
               Requests and logs: {directory}
             """);
     }

@@ -57,15 +57,14 @@ internal sealed class Run
     /// <summary>Lets each stalled client finish, and checks its response.</summary>
     public Queue<Func<Task>> Stalled { get; } = [];
 
-    /// <summary>Runs a plan. After a finding, the directory gets its steps and the logs of the servers.</summary>
-    public static async Task<Outcome> ExecuteAsync(Plan plan, string directory, bool keepsAlways)
+    /// <summary>Runs a plan, and saves its requests and the logs of the servers in a directory.</summary>
+    public static async Task<Outcome> ExecuteAsync(Plan plan, string directory)
     {
         var run = new Run(plan);
         run.Log("== the servers start");
         Finding? finding = await FindAsync(run.PlayAsync);
         run.Log("== the end");
-        if (finding is not null || keepsAlways)
-            run.Save(directory, finding);
+        run.Save(directory, finding);
         await FindAsync(run.StopRacersAsync);
         await FindAsync(run.Site.Trouble.EndFaultAsync);
         await FindAsync(() => run.Machines.DisposeAsync().AsTask());
@@ -121,7 +120,7 @@ internal sealed class Run
     private async Task PlayAsync()
     {
         await SetUpAsync();
-        foreach (Step step in _plan.Steps)
+        foreach (Step step in _plan.Steps.TakeWhile(_ => DateTime.UtcNow < _plan.End))
         {
             (_step, Random) = (step.Number, Seeded.From(_plan.Seed, step.Number));
             Log($"== {step.Number}: {step.Operation.Name}");

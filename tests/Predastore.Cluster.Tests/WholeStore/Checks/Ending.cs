@@ -9,6 +9,8 @@ namespace Predastore.Cluster.Tests.WholeStore.Checks;
 /// <summary>After the last step: the store heals, deleted data gives its space back, and a backup restores the same model.</summary>
 internal static class Ending
 {
+    private const int PreallocatedMiB = 32;
+
     public static async Task CheckAsync(Run run)
     {
         run.Log("== the faults end");
@@ -40,7 +42,12 @@ internal static class Ending
         await Finding.UnlessWithinAsync(Health.HealSeconds, "deleted data keeps its space", async () =>
         {
             JsonNode census = await run.Gateway.ReadAdminAsync("census");
-            return (long)census["rows"]! > 0 || (long)census["garbageBacklog"]! > 0 ? $"fsck says {census.ToJsonString()}" : null;
+            if ((long)census["rows"]! > 0 || (long)census["garbageBacklog"]! > 0)
+                return $"fsck says {census.ToJsonString()}";
+            string file = run.Machines.Hosts.PathOf("du.txt");
+            await run.Machines.ShellAsync(string.Concat(run.Site.Hosts.SelectMany(run.Site.Directories)
+                .Select(one => $"du -sm {one}/_predastore/disk/segments >> {file} || true; ").Prepend($"rm -f {file}; ")));
+            return (await File.ReadAllLinesAsync(file)).FirstOrDefault(line => int.Parse(line.Split('\t')[0]) > PreallocatedMiB);
         });
     }
 
