@@ -67,11 +67,14 @@ public sealed class HotDiskSpecs(ITestOutputHelper output)
         });
     }
 
-    [SkippableFact]
-    public async Task Node_should_start_without_a_disk_that_hangs_or_cannot_be_written()
+    // s3d server meets the hang when it reads its directories, and a node of a cluster file when it opens the disk.
+    [SkippableTheory]
+    [InlineData(false, "d1 does not respond")]
+    [InlineData(true, "Disk 1 has failed: it has not opened yet")]
+    public async Task Node_should_start_without_a_disk_that_hangs_or_cannot_be_written(bool hasFile, string warning)
     {
         ChaosOptions.RequireLong();
-        await DiskCluster.RunAsync(new ClusterShape(1, 2, 2) { DisksPerNode = 4 }, output, async cluster =>
+        await DiskCluster.RunAsync(new ClusterShape(1, 2, 2) { DisksPerNode = 4, HasFile = hasFile }, output, async cluster =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();
             await cluster.KillAsync(1);
@@ -84,7 +87,7 @@ public sealed class HotDiskSpecs(ITestOutputHelper output)
             await File.WriteAllTextAsync(broken, "no folder");
 
             await cluster.StartAllAsync();
-            Assert.True(await cluster.WarnsAsync("Disk 1 has failed: it has not opened yet"));
+            Assert.True(await cluster.WarnsAsync(warning));
             Assert.True(await cluster.WarnsAsync("Disk 2 has failed"));
             await objects.ReadAllAsync([cluster.Client()]);
             await objects.PutAsync(cluster.Client(), objects.Count);
