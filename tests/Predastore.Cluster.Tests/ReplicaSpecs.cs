@@ -26,7 +26,7 @@ public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<R
         Directory.Delete(Cluster.Files.DbFolder(1), recursive: true);
 
         // The command names the way that the rest of this test takes.
-        CommandResult early = await AdminAsync("replace", "--node", "1", "--timeout", "5");
+        CommandResult early = await AdminAsync("replace", "--node", "1", "--timeout", "60");
         Assert.Equal(6, early.ExitCode);
         Assert.Contains("no new replica yet. Start it", early.Error);
         Assert.Contains("node 1 has no replica 99", (await AdminAsync("replace", "--node", "1", "--replica", "99")).Error);
