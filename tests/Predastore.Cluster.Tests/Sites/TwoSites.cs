@@ -31,7 +31,9 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
         ITestOutputHelper output, Func<TwoSites, Task> test, string? program = null, [CallerMemberName] string name = "")
     {
         ChaosOptions.RequireLong();
-        return RunAsync(ClusterShape.Three with { Isolated = true, Program = program }, output, async sites =>
+        // An older program may not know how to form a cluster.
+        ClusterShape shape = ClusterShape.Three with { Isolated = true, Program = program, HasFile = program is not null };
+        return RunAsync(shape, output, async sites =>
         {
             using WanLink line = sites.Line = new WanLink();
             await line.ConnectAsync(
