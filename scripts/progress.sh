@@ -17,6 +17,8 @@ print_progress() {
     echo "tests finished: $(printf '%s, ' "${parts[@]}" | sed 's/, $//')"
   elif [[ -e $1/build.log ]] && ! grep -qs 'Time Elapsed' "$1/build.log"; then
     echo "projects built: $(grep -c ' -> ' "$1/build.log" || true)"
+  elif [[ -e $1/native.log ]] && ! grep -q '^native build' "$1/phases"; then
+    echo "compiling s3d to native code"
   else
     echo "waiting for a download, another build or another run"
   fi
@@ -43,4 +45,25 @@ start_progress() {
 stop_progress() {
   [[ -z ${PROGRESS_PID:-} ]] || kill "$PROGRESS_PID" 2> /dev/null || true
   PROGRESS_PID=
+}
+
+# Prints the row of a phase that ends now: name, start and duration in seconds, with tabs between them.
+#   phase_row NAME START
+phase_row() {
+  printf '%s\t%d\t%d\n' "$1" "$2" $((SECONDS - $2))
+}
+
+# Runs a command, and adds its row to the file that PHASES names, even if it fails.
+#   timed NAME COMMAND...
+timed() (
+  timed_name=$1 timed_from=$SECONDS
+  trap 'phase_row "$timed_name" "$timed_from" >> "$PHASES"' EXIT
+  "${@:2}"
+)
+
+# Prints a table of the phases on standard input. They overlap, so it also says when each one began.
+print_phases() {
+  printf '%-36s %6s %6s\n' '--- phases (minutes:seconds)' began took
+  { sort -s -t $'\t' -k 2,2n && phase_row all 0; } \
+    | awk -F '\t' '{ printf "%-36s %3d:%02d %3d:%02d\n", $1, $2 / 60, $2 % 60, $3 / 60, $3 % 60 }'
 }

@@ -5,6 +5,7 @@
 #   scripts/test.sh --long [WORD...]    the tests that .ci/skips.txt lists as long and whose name contains a word; prints a table
 # The quick tests need no download and no root. They leave out tests with the trait Tier=CI, and cluster tests without Tier=Quick.
 # With --ci, a skip that .ci/skips.txt does not list is a failure.
+# Each project prints its failures when it ends, and all others end before the cluster tests begin.
 # TEST_JOBS (default 2): test projects at the same time, beside the simulation; with --ci and --long the cluster tests run alone.
 # With --ci and --long the cluster tests run the native executable. S3D_PROGRAM names another executable, or an s3d.dll.
 # They also build older releases, and fail without their commits. UPGRADE_FROM and UPGRADE_FROM_LEVEL_4 name programs instead.
@@ -28,6 +29,8 @@ JOBS=${TEST_JOBS:-2}
 CONFIGURATION=${TEST_CONFIGURATION:-Release}
 ANALYZERS=${TEST_ANALYZERS:-false}
 HANG_LIMIT=10m
+# The simulation and the native compiler share what the other tests leave. The simulation has less to do, so it ends first.
+COMPUTE_NICE=10
 PROGRESS_SECONDS=10
 case ${1:-} in
   --ci) MODE=ci ANALYZERS=${TEST_ANALYZERS:-true} PROGRESS_SECONDS=120 && shift ;;
@@ -48,6 +51,7 @@ export DOTNET_EnableWriteXorExecute=${DOTNET_EnableWriteXorExecute:-0}
 RESULTS=$ROOT/artifacts/test-results/$(date +%Y%m%d-%H%M%S)-$$
 # Rows of .ci/skips.txt: all of them, or with --long the chosen ones.
 LISTED=$RESULTS/listed
+PHASES=$RESULTS/phases
 
 # Gives way from here on: tests of another run may be waiting for real clocks. $1 is the nice value (default 19).
 yield_cores() {
@@ -57,7 +61,7 @@ yield_cores() {
 
 # One build of the named test projects, and of what they use.
 build_projects() {
-  local project stale=() started=$SECONDS log=$RESULTS/build.log
+  local project stale=() started=$SECONDS phase=build log=$RESULTS/build.log
   # A build without the analyzers does not stand for one with them.
   local stamps=$ROOT/artifacts/built-$CONFIGURATION-analyzers-$ANALYZERS
   for project in "$@"; do
@@ -70,7 +74,9 @@ build_projects() {
   yield_cores
   : > "$RESULTS/stamp"
   write_solution_filter "${stale[@]}" > "$RESULTS/tests.slnf"
-  if ! compile build "$RESULTS/tests.slnf" -c "$CONFIGURATION" -v minimal -p:RunAnalyzers="$ANALYZERS" > "$log" 2>&1; then
+  [[ $ANALYZERS != true ]] || phase+=" with analyzers"
+  if ! timed "$phase" \
+    compile build "$RESULTS/tests.slnf" -c "$CONFIGURATION" -v minimal -p:RunAnalyzers="$ANALYZERS" > "$log" 2>&1; then
     grep -E 'error|warn' "$log" | sort -u | head -n 40 >&2
     return 1
   fi
@@ -91,7 +97,6 @@ write_solution_filter() {
 
 # Downloads and lint need no build, so they run beside it.
 prepare() {
-  [[ $MODE != quick ]] || return 0
   if [[ "${alone[*]:-} ${together[*]:-}" =~ (Cluster|Host)\.Tests ]]; then
     with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh"
     [[ ${CHAOS_LONG:-} != 1 ]] || with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh" garage
@@ -143,7 +148,7 @@ run_project() {
   local log=$RESULTS/$name.log output=$RESULTS/$name.running rows=$RESULTS/$name.rows started=$SECONDS
   # It counts no time but its own, on all cores; the tests beside it have deadlines.
   if [[ $name == *Simulation.Tests ]]; then
-    yield_cores
+    if [[ $MODE == quick ]]; then yield_cores; else yield_cores "$COMPUTE_NICE"; fi
     # On a busy machine it may get no core until the other projects have ended.
     local HANG_LIMIT=30m
   fi
@@ -156,7 +161,8 @@ run_project() {
   esac
   echo "The script ended while the tests ran; see $output" | failure_row "$name" "$name did not end" > "$rows"
   # --no-build: a build during the other script's run would replace assemblies it has loaded.
-  dotnet test "$project" -c "$CONFIGURATION" --no-build --results-directory "$RESULTS/$name" --logger "trx;LogFileName=$name.trx" \
+  timed "$(short_names "$name") tests" \
+    dotnet test "$project" -c "$CONFIGURATION" --no-build --results-directory "$RESULTS/$name" --logger "trx;LogFileName=$name.trx" \
     --logger 'console;verbosity=normal' ${filter[@]+"${filter[@]}"} --blame-hang-timeout "$HANG_LIMIT" --blame-hang-dump-type none \
     > "$output" 2>&1 < /dev/null 9>&- || true
   grep -av '^ *Passed ' "$output" > "$log" || true
@@ -167,6 +173,7 @@ run_project() {
   mv "$rows.new" "$rows"
   echo "$(cat "$RESULTS/$name".*rows | count_rows) ($((SECONDS - started)) s) $name"
   grep -sho 'Seeds of [^<&]*' "$RESULTS/$name/$name.trx" | sort -u || true
+  cat "$RESULTS/$name".*rows | print_failures
 }
 
 judge() {
@@ -188,28 +195,39 @@ build_release() {
   fi
   name_old_state "$2" "${3:-}"
   export "$1=$OLD_PROGRAM"
-  (yield_cores && use_old_state "$2" "${3:-}") &
+  (yield_cores && timed "build of the release ${2:0:7}" use_old_state "$2" "${3:-}") >> "$RESULTS/releases.log" 2>&1 &
 }
 
-# Builds the programs that the cluster tests run, unless they are there, and names them.
-build_programs() {
-  [[ $MODE != quick ]] || return 0
+# These have sources of their own, so they can use the time in which the build of the tests leaves a core idle.
+build_releases() {
   if [[ $MODE == ci ]]; then
     build_release UPGRADE_FROM "$LAST_RELEASE" quick
   elif grep -q 'an older program' "$LISTED"; then
     build_release UPGRADE_FROM "$LAST_RELEASE"
     build_release UPGRADE_FROM_LEVEL_4 "$LEVEL_4_RELEASE"
   fi
+}
+
+# Builds the programs of these sources that the cluster tests run.
+build_programs() {
   # Akka.NET does not promise to work with Native AOT, so the cluster tests run the program that the packages ship.
-  if [[ $CONFIGURATION == Release && ! -e $RESULTS/native.rows ]] && ! precompile_s3d 2> "$RESULTS/native.log"; then
-    tail -n 20 "$RESULTS/native.log" | failure_row native scripts/native.sh > "$RESULTS/native.rows"
-  fi
+  [[ $CONFIGURATION != Release || -n ${S3D_PROGRAM:-} ]] || build_program native "$ROOT/scripts/native.sh"
   if [[ $MODE == long ]] && grep -q 'a build with planted bugs' "$LISTED"; then
-    export S3D_PLANTED_PROGRAM=$ROOT/Predastore.Host/bin/PlantedRelease/net10.0/s3d.dll
-    (with_lock "$ROOT/artifacts/build.lock" compile build "$ROOT/Predastore.Host" -c Release -v quiet -p:PlantedBugs=true) \
-      > "$RESULTS/planted.log" 2>&1 || failure_row planted "the build failed" < "$RESULTS/planted.log" > "$RESULTS/planted.rows"
+    build_program planted \
+      with_lock "$ROOT/artifacts/build.lock" compile build "$ROOT/Predastore.Host" -c Release -v quiet -p:PlantedBugs=true
   fi
-  wait
+}
+
+name_programs() {
+  [[ ! -e $RESULTS/native.log || -e $RESULTS/native.rows ]] || export S3D_PROGRAM=${NATIVE_DIR:-$ROOT/artifacts/native}/s3d
+  [[ ! -e $RESULTS/planted.log ]] || export S3D_PLANTED_PROGRAM=$ROOT/Predastore.Host/bin/PlantedRelease/net10.0/s3d.dll
+}
+
+# Runs the command after $1. If it fails, that is a failure of the run.
+build_program() {
+  local log=$RESULTS/$1.log rows=$RESULTS/$1.rows
+  timed "$1 build" "${@:2}" > "$log" 2>&1 && return
+  tail -n 20 "$log" | failure_row "$1" "the $1 build failed" | tee "$rows" | print_failures
 }
 
 finish() {
@@ -229,6 +247,7 @@ finish() {
     cat "$RESULTS"/*.rows | print_slowest
   fi
   [[ $MODE != quick ]] || echo "These were the quick tests. scripts/test.sh --ci also runs the slow ones."
+  print_phases < "$PHASES"
   cat "$RESULTS"/*.rows | print_failures
   counts=$(cat "$RESULTS"/*.rows | count_rows)
   echo "${counts%, 0 skipped}"
@@ -237,6 +256,12 @@ finish() {
 
 require_dotnet
 mkdir -p "$RESULTS"
+: > "$PHASES"
+# .ci/run says how long it has installed packages. All times count from its start.
+if [[ -n ${TEST_PACKAGES_SECONDS:-} ]]; then
+  SECONDS=$TEST_PACKAGES_SECONDS
+  phase_row packages 0 >> "$PHASES"
+fi
 if [[ $MODE == long ]]; then
   choose_long "$@"
   WORDS=$(cut -f 3 "$LISTED" | cut -d . -f 1,2)
@@ -264,15 +289,20 @@ chosen=(${together[@]+"${together[@]}"} ${beside[@]+"${beside[@]}"} ${alone[@]+"
 
 start_progress "$RESULTS" "$PROGRESS_SECONDS"
 trap stop_progress EXIT
-prepare &
+((${#alone[@]} == 0)) || build_releases
+if [[ $MODE != quick ]]; then
+  timed "lint and downloads" prepare &
+  preparing=$!
+fi
 if ! (with_lock "$ROOT/artifacts/build.lock" build_projects "${chosen[@]}"); then
   stop_progress
   wait
+  print_phases < "$PHASES"
   echo "the build failed"
   echo "0 passed, 1 failed"
   exit 1
 fi
-wait
+[[ -z ${preparing:-} ]] || wait "$preparing" || true
 
 run_together() {
   local project
@@ -285,17 +315,27 @@ run_together() {
   wait
 }
 
-run_all() {
-  local project started=$SECONDS
+run_without_programs() {
+  local project
   # These take only the time in which the other tests wait.
   for project in ${beside[@]+"${beside[@]}"}; do
     run_project "$project" &
   done
-  # The native compiler takes longest, and often uses only one core. So it goes before the simulation and the old release.
-  ((${#alone[@]} == 0)) || (yield_cores 5 && build_programs) > "$RESULTS/programs.log" 2>&1 &
   (run_together)
   wait
-  ((${#alone[@]} == 0)) || build_programs
+}
+
+run_all() {
+  local project started=$SECONDS
+  ((${#alone[@]} == 0)) || (yield_cores "$COMPUTE_NICE" && build_programs) 9>&- &
+  (run_without_programs)
+  if ((${#alone[@]} > 0 && ${#together[@]} + ${#beside[@]} > 0)); then
+    echo "--- after $SECONDS s, all but the cluster tests: $(cat "$RESULTS"/*.rows | count_rows)"
+  fi
+  # The older releases, too.
+  wait
+  cat "$RESULTS/releases.log" 2> /dev/null || true
+  name_programs
   for project in ${alone[@]+"${alone[@]}"}; do
     run_project "$project"
   done

@@ -43,6 +43,16 @@ public sealed class ResultsSpecs : IDisposable
         Assert.Matches("^failed\t.*\tA.Tests.Listed\tThere is no such test", Assert.Single(rows));
     }
 
+    [Fact]
+    public async Task Phases_should_be_listed_by_their_start_even_if_they_fail()
+    {
+        string[] lines = await RunAsync([], "{ source \"${0%/*}/progress.sh\"; PHASES=phases; SECONDS=3660; "
+            + "timed build exit 3; echo $?; phase_row packages 5 >> phases; print_phases < phases; }");
+
+        Assert.Matches(
+            @"^3\|--- phases.*\|packages +0:05 +6\d:\d\d\|build +61:\d\d +0:\d\d\|all +0:00 +61:\d\d$", string.Join('|', lines));
+    }
+
     private static string Result(string test, string outcome, string message) => $"""
         <UnitTestResult testName="Predastore.{test}" duration="00:00:01.5" outcome="{outcome}">
           <Output><ErrorInfo><Message>{message}</Message></ErrorInfo></Output>
