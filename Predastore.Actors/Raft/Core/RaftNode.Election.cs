@@ -99,6 +99,10 @@ public sealed partial class RaftNode
             ResetElectionTimer();
         }
 
+        // Two candidates of one term may split the votes. One of them tries again early, so that this costs no second timeout.
+        if (!preVote && Role == RaftRole.Candidate && Id.Node < from.Node)
+            _electionElapsed = Math.Max(_electionElapsed, _electionTimeout - (_settings.ElectionTicks / 2));
+
         Reply(from, new RaftMessage
         {
             Type = preVote ? MessageType.MessagePreVoteReply : MessageType.MessageVoteReply,

@@ -19,6 +19,24 @@ public sealed class RaftNodeSpecs
     }
 
     [Fact]
+    public void Split_vote_should_cost_half_an_election_timeout()
+    {
+        var group = new Group(3);
+        foreach (RaftNode node in new[] { group[1], group[2] })
+        {
+            while (node.Role == RaftRole.Follower)
+                node.Tick();
+        }
+
+        group.Deliver(cutOff: 3);
+        Assert.Equal((RaftRole.Candidate, RaftRole.Candidate), (group[1].Role, group[2].Role));
+        Group.Forget(group[1], 5);
+        Group.Forget(group[2], 5);
+        group.Deliver(cutOff: 3);
+        Assert.Equal(RaftRole.Leader, group[1].Role);
+    }
+
+    [Fact]
     public void Vote_should_leave_only_after_it_is_durable()
     {
         var group = new Group(3);
