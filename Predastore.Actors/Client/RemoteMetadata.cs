@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Actor;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
@@ -26,11 +25,18 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
     private long _respondedAt;
     private ulong _ringEpoch;
 
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Asks a node on its peer port; null if it is not reachable. The simulation replaces this.</summary>
+    internal Func<uint, MetadataRequest, TimeSpan, CancellationToken, Task<MetadataReply>?> AskPeer { get; init; }
+        = (node, request, timeout, cancel)
+            => topology.Find(node, $"user/{MetadataEndpointActor.Name}")?.Ask<MetadataReply>(request, timeout, cancel);
+
     /// <inheritdoc/>
     public ulong RingEpoch => Volatile.Read(ref _ringEpoch);
 
     /// <summary>True if the metadata group has recently served a request through another node.</summary>
-    public bool Responds => Volatile.Read(ref _respondedAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) < ResponseHolds;
+    public bool Responds => Volatile.Read(ref _respondedAt) is not 0 and var at && Time.GetElapsedTime(at) < ResponseHolds;
 
     /// <summary>
     /// True if the link to the leader is broken, and that to another replica is not. Heartbeats may still arrive then, so the
@@ -85,7 +91,7 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
                 last = await AskAsync(node, request, true, timeout, cancel).ConfigureAwait(false);
             if (last.Outcome == MetadataReply.Types.Outcome.Answered)
             {
-                Volatile.Write(ref _respondedAt, Stopwatch.GetTimestamp());
+                Volatile.Write(ref _respondedAt, Time.GetTimestamp());
                 Volatile.Write(ref _ringEpoch, last.RingEpoch);
             }
 
@@ -104,8 +110,8 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
         {
             if (!onBulk)
             {
-                return topology.Find(node, $"user/{MetadataEndpointActor.Name}") is { } replica
-                    ? await WatchAsync(node, replica.Ask<MetadataReply>(request, timeout + Grace, cancel)).ConfigureAwait(false)
+                return AskPeer(node, request, timeout + Grace, cancel) is { } asked
+                    ? await WatchAsync(node, asked).ConfigureAwait(false)
                     : new MetadataReply { Outcome = MetadataReply.Types.Outcome.Unavailable, Message = $"node {node} is not reachable" };
             }
 
@@ -134,16 +140,16 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
         }
     }
 
-    // Over a broken link, a request waits only for a second. Another replica may be able to respond by then.
+    // Over a broken link or a lost connection, a request waits only for a second. Another replica may be able to respond by then.
     private async Task<T> WatchAsync<T>(uint node, Task<T> reply)
     {
         while (node != topology.View.Self)
         {
-            await ((Task)reply).WaitAsync(LinkInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)reply).WaitAsync(LinkInterval, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (reply.IsCompleted)
                 break;
             topology.Links.Doubt(node);
-            if (topology.View.IsAlive(node) && !topology.Links.IsBroken(node))
+            if (topology.Responds(node) && !topology.Links.IsBroken(node))
                 continue;
             _ = reply.ContinueWith(
                 static task => _ = task.Exception,

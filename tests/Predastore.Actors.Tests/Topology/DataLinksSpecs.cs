@@ -28,12 +28,14 @@ public sealed class DataLinksSpecs
         Assert.Empty(Review());
     }
 
-    [Fact]
-    public async Task Request_over_a_link_that_is_already_broken_should_not_wait_for_its_timeout()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Request_over_a_broken_link_or_a_lost_connection_should_not_wait_for_its_timeout(bool isLost)
     {
         _links.BeginProbe(Peer);
-        Pass(3);
-        var metadata = new RemoteMetadata(new OnePeerTopology { Links = _links }, (_, _, _, _)
+        Pass(isLost ? 0 : 3);
+        var metadata = new RemoteMetadata(new OnePeerTopology { Links = _links, IsLost = isLost }, (_, _, _, _)
             => new TaskCompletionSource<byte[]>().Task);
         var query = new Query { GetBucket = new() { Name = new string('x', MetadataEndpoint.ControlBytesMax) } };
 

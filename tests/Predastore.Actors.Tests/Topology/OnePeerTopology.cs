@@ -12,11 +12,15 @@ internal sealed class OnePeerTopology : ITopology
 
     public bool IsUp { get; set; } = true;
 
+    public bool IsLost { get; init; }
+
     /// <summary>Replaces the one peer.</summary>
     public NodeView[]? Nodes { get; set; }
 
     public TopologyView View
         => new(1, 1, Nodes ?? [new NodeView(2, "127.0.0.2", 6660, [], IsUp, Reachable: true, Uid: 1)], [2], []);
+
+    public bool Responds(uint node) => View.IsAlive(node) && !IsLost;
 
     public bool IsUsable(uint node) => IsUp;
 
