@@ -1,21 +1,28 @@
 namespace Predastore.Testing;
 
 /// <summary>
-/// A bound on time or rate depends on the machine, so it fails only a benchmark: <c>scripts/bench.sh goals</c> runs the
-/// methods with <c>[Trait("Speed", "Goal")]</c>. As tests, the same methods check only their results.
+/// Bounds on speed, which depends on the machine. A time to recover or respond fails a test at five times its goal. A ratio of
+/// rates or latencies fails no test. <c>scripts/bench.sh goals</c> runs the methods with <c>[Trait("Speed", "Goal")]</c>, and
+/// checks both kinds exactly.
 /// </summary>
 public static class SpeedGoal
 {
-    /// <summary>Why the test suite skips a method that only measures.</summary>
-    public const string SkipReason = "scripts/bench.sh goals runs it";
+    private const int TestFactor = 5;
 
     /// <summary>True in a run of <c>scripts/bench.sh</c>.</summary>
     public static bool IsChecked => Environment.GetEnvironmentVariable("PREDASTORE_SPEED_GOALS") == "1";
 
-    /// <summary>The time for a recovery: the goal in a benchmark, and in a test a timeout that only a hang exceeds.</summary>
-    public static TimeSpan Limit(int goalSeconds) => TimeSpan.FromSeconds(IsChecked ? goalSeconds : 60 + goalSeconds);
+    /// <summary>The longest time that this run allows for a goal.</summary>
+    public static TimeSpan Limit(double goalSeconds) => TimeSpan.FromSeconds(IsChecked ? goalSeconds : TestFactor * goalSeconds);
 
-    /// <summary>Fails a benchmark that has missed its goal.</summary>
+    /// <summary>Fails if a time is above the <see cref="Limit"/> of its goal.</summary>
+    public static void Within(double goalSeconds, double tookSeconds, string what)
+    {
+        if (tookSeconds > Limit(goalSeconds).TotalSeconds)
+            throw new InvalidOperationException($"{what} took {tookSeconds:0.000} s, and the goal is {goalSeconds} s");
+    }
+
+    /// <summary>Fails only a benchmark. It is for ratios, whose two sides a busy machine slows unequally.</summary>
     public static void Check(bool isMet, string measured)
     {
         if (IsChecked && !isMet)

@@ -66,12 +66,8 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
         CensusResult census = await cluster.CensusAsync();
         chaos.Say($"node {victim} ready after {ready.TotalSeconds:0.0} s, node {second} killed: all read in {again.TotalSeconds:0.0} s, "
             + $"back after {back.TotalSeconds:0.0} s, all shards there after {whole.TotalSeconds:0.0} s ({census.Rows} rows, {census.Narrow} narrow)");
-        SpeedGoal.Check(
-            first <= PutLimit && longest <= PutLimit,
-            $"puts stood still for {longest.TotalSeconds:0.0} s, the first came after {first.TotalSeconds:0.0} s");
-        SpeedGoal.Check(
-            ready <= ReadyLimit && back <= ReadyLimit,
-            $"ready after {ready.TotalSeconds:0.0} and {back.TotalSeconds:0.0} s");
+        SpeedGoal.Within(PutLimit.TotalSeconds, longest.TotalSeconds, "the longest pause of the puts");
+        SpeedGoal.Within(ReadyLimit.TotalSeconds, Math.Max(ready.TotalSeconds, back.TotalSeconds), "a start");
     }
 
     // Small objects one after the other over the gates that are left, with the SDK's own retries, for as long as one may have to wait.

@@ -45,7 +45,7 @@ public sealed class RestartSpecs(ITestOutputHelper output)
                     Assert.All(await Task.WhenAll(cluster.Nodes.Select(node => cluster.Process(node).TerminateAsync())), code => Assert.Equal(0, code));
                 TimeSpan took = await chaos.StartAllAsync();
                 ready.Add(took.TotalSeconds);
-                SpeedGoal.Check(took <= ReadyMax, $"round {round}: ready after {took.TotalSeconds:0.0} s");
+                SpeedGoal.Within(ReadyMax.TotalSeconds, took.TotalSeconds, $"the start of round {round}");
                 await ForAllAsync(Enumerable.Range(0, SampleKeys).Select(_ => random.Next(_options.Keys)), number => ReadAsync(Gate(chaos, number), Key(number)));
             }
 

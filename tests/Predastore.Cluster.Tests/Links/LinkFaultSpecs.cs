@@ -75,7 +75,7 @@ public sealed class LinkFaultSpecs(ITestOutputHelper output)
                 (TimeSpan stalled, string report) = await ObserveAsync(hosts, fault, roles, FaultTime);
                 await bridge.RepairAsync();
                 output.WriteLine(report = $"{fault.Name}, {(victim == 0 ? "leader" : "follower")}: {report}");
-                if (stalled > Goal)
+                if (stalled > SpeedGoal.Limit(Goal.TotalSeconds))
                     misses.Add(report);
             });
             await Task.WhenAll(roles.Select(hosts.ServesAsync));
@@ -83,7 +83,7 @@ public sealed class LinkFaultSpecs(ITestOutputHelper output)
 
         await hosts.SettledAsync(1, count);
         await load.CheckAsync("after all faults");
-        SpeedGoal.Check(misses.Count == 0, string.Join('\n', misses));
+        Assert.True(misses.Count == 0, string.Join('\n', misses));
     }
 
     private static async Task<ServerHosts> FormAsync(BridgedHosts bridge, int count, int disks, bool overQuic)
@@ -117,7 +117,7 @@ public sealed class LinkFaultSpecs(ITestOutputHelper output)
             await Poll.UntilAsync(
                 async () => probes.Skip(1).All(other => other.WorksAfter(time))
                     && (!(isReady = await hosts.IsReadyAsync(roles[0])) || (time > TimeSpan.Zero && probes[0].WorksAfter(time))),
-                time + SpeedGoal.Limit(60), () => $"writes despite the fault '{fault.Name}': {Stalls()}{hosts.Tails}");
+                time + (5 * Goal), () => $"writes despite the fault '{fault.Name}': {Stalls()}{hosts.Tails}");
             foreach (int other in roles.Skip(1))
                 Assert.True(await hosts.IsReadyAsync(other), $"host {other} is not ready: '{fault.Name}' at host {roles[0]}");
             if (fault.IsDataPath)

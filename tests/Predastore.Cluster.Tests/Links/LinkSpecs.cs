@@ -76,9 +76,7 @@ public sealed class LinkSpecs(ITestOutputHelper output)
             await WritableAsync(chaos.Nodes, leaderBetween ? [1, 2, 3] : [between]);
             await cut.CancelAsync();
             TimeSpan longest = await gap;
-            SpeedGoal.Check(
-                longest <= ResumeLimit,
-                $"nothing was acknowledged for {longest.TotalSeconds:0.0} s while two nodes did not reach each other");
+            SpeedGoal.Within(5, longest.TotalSeconds, "the pause of writes while two nodes did not reach each other");
             TimeSpan healed = await HealedAsync(chaos, links);
             return $"bridge, leader {(leaderBetween ? "between" : "at an end")}: writes go on after {resumed.TotalSeconds:0.0} s, longest gap {longest.TotalSeconds:0.0} s, healed after {healed.TotalSeconds:0.0} s";
         });
@@ -109,9 +107,7 @@ public sealed class LinkSpecs(ITestOutputHelper output)
             await flapping.CancelAsync();
             TimeSpan longest = await gap;
             TimeSpan healed = await HealedAsync(chaos, links);
-            SpeedGoal.Check(
-                longest <= ResumeLimit,
-                $"nothing was acknowledged for {longest.TotalSeconds:0.0} s while links flapped");
+            SpeedGoal.Within(5, longest.TotalSeconds, "the pause of writes while links flapped");
             return $"flapping, {Name(leader)}: {Flaps} times {FlapTime.TotalSeconds} s, longest gap between writes {longest.TotalSeconds:0.0} s, healed after {healed.TotalSeconds:0.0} s";
         });
     }

@@ -82,7 +82,7 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
                 var watch = Stopwatch.StartNew();
                 Assert.Contains($"{objects:N0} objects restored", await admin.AdminAsync($"{Restore} {flags}".Split(' ')));
                 output.WriteLine($"restore {flags}: {objects:N0} objects in {watch.Elapsed.TotalSeconds:0.0} s");
-                SpeedGoal.Check(watch.Elapsed <= TimeSpan.FromMinutes(1), $"restore {flags} took {watch.Elapsed}");
+                SpeedGoal.Within(60, watch.Elapsed.TotalSeconds, $"restore {flags}");
             }
         });
     }

@@ -29,7 +29,7 @@ public sealed class RewindScaleSpecs(ITestOutputHelper output)
             await new Events.ClusterAdmin(cluster).FinishUpgradeAsync();
             double medianMs = await RenameSizeSpecs.RunAsync(cluster, 6L << 30);
             output.WriteLine($"rename of 6 GiB: median {medianMs:F1} ms");
-            SpeedGoal.Check(medianMs <= 50, $"a rename took {medianMs:F1} ms");
+            SpeedGoal.Within(0.05, medianMs / 1000, "the median rename");
         });
     }
 }

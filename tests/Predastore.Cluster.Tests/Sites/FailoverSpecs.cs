@@ -126,7 +126,7 @@ public sealed class FailoverSpecs(ITestOutputHelper output)
         sites.Say($"promote: seed {_seed}. The first write was taken after {seconds:0.0} s. The standby was complete until "
             + $"{(cut - until).TotalSeconds:0.0} s before the line broke, and lacks nothing from before. Of {acknowledged.Count} "
             + $"acknowledged changes it lacks {lacks} later writes and {keeps} later deletions");
-        SpeedGoal.Check(seconds < 10, "it took 10 s or more");
+        SpeedGoal.Within(10, seconds, "the first write after the promotion");
         return (acknowledged, until);
     }
 }

@@ -51,7 +51,7 @@ public sealed class StandbySpecs(ITestOutputHelper output)
         sites.Say($"revoke: behind {backlog} objects, all nodes of the standby refused a key after "
             + string.Join(", ", ends.Select(one => $"{one.Seconds:0.00} s ({one.Due} still waited)")));
         Assert.True(ends[0].Due > 0, "the objects had all arrived, so this shows nothing: raise SITES_BACKLOG");
-        SpeedGoal.Check(ends.Max(one => one.Seconds) < 2, "a key was still taken after 2 s");
+        SpeedGoal.Within(2, ends.Max(one => one.Seconds), "the refusal of a revoked key");
 
         // A client asks the nodes in turn.
         Task<HttpStatusCode[]> AskAllAsync(LeanClient client) => Task.WhenAll(
@@ -91,7 +91,7 @@ public sealed class StandbySpecs(ITestOutputHelper output)
             $"switch: seed {seed}. {switches} switches lost none of {acknowledged.Count} acknowledged changes, and both sites "
             + $"have the same {versions} versions. Writes paused for {pauses.Order().ElementAt(pauses.Count / 2):0.0} s (median) "
             + $"and {pauses.Max():0.0} s (longest)");
-        SpeedGoal.Check(pauses.Max() < 10, "writes paused for 10 s or more");
+        SpeedGoal.Within(10, pauses.Max(), "the longest pause of writes");
 
         // As behind a load balancer: whoever is refused tries the other site next.
         async Task StepAsync(long number)

@@ -10,7 +10,6 @@ namespace Predastore.Http.Tests.Security;
 public sealed class XmlSpecs(DoorFixture fixture) : IClassFixture<DoorFixture>
 {
     private const int AllocatedBytesMax = 2 << 20;
-    private static readonly TimeSpan TimeMax = TimeSpan.FromMilliseconds(50);
 
     public static IEnumerable<object[]> Bombs =>
     [
@@ -50,7 +49,7 @@ public sealed class XmlSpecs(DoorFixture fixture) : IClassFixture<DoorFixture>
             fastest = took < fastest ? took : fastest;
         }
 
-        SpeedGoal.Check(fastest <= TimeMax, $"{what}: {fastest.TotalMilliseconds} ms");
+        SpeedGoal.Within(0.05, fastest.TotalSeconds, what);
         Assert.True(allocated <= AllocatedBytesMax, $"{what}: {allocated} bytes");
     }
 
