@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs simulations from many seeds, and names each seed that fails. -s runs and shrinks one.
 # -r: Raft groups. -c: whole clusters. -l: two clusters that replicate. -o: operator actions. -w: rewind.
-# -m: the reconciler. By default, all run.
+# -m: the reconciler. -g: the times to recover. By default, all run.
 #   scripts/simulate.sh [KIND] [FROM TO]           seeds FROM to TO (default 1 10000)
 #   scripts/simulate.sh [-l] -s SEED               one seed; PREDA_BUG, PREDA_TROUBLES and PREDA_UNTIL change the run
 #   scripts/simulate.sh [-l] --planted [FROM TO]   count the seeds (default 1 200) that find each planted bug
@@ -38,6 +38,7 @@ case ${1:-} in
   -o) what=recovery; shift ;;
   -w) what=rewind; shift ;;
   -m) what=members; shift ;;
+  -g) what=goals; shift ;;
   -s) what=one; shift ;;
   --planted) what=planted; shift ;;
   --crash) what=crash; shift ;;
@@ -63,6 +64,7 @@ case $what in
     if [[ $what == all || $what == recovery ]]; then run "$SIMULATION" RecoverySimulationSpecs.Store_should || code=1; fi
     if [[ $what == all || $what == rewind ]]; then run "$SIMULATION" RewindSimulationSpecs.History_should || code=1; fi
     if [[ $what == all || $what == members ]]; then run "$SIMULATION" ReconcilerSimulationSpecs.Reconciler_should || code=1; fi
+    if [[ $what == all || $what == goals ]]; then run "$SIMULATION" RecoveryGoalSpecs || code=1; fi
     exit "$code"
     ;;
 esac

@@ -45,6 +45,29 @@ internal sealed class SiteSimulation : TwoClusters
             ? new SiteReceiver(PartsOf(gate)).HandleAsync(key, call, CancellationToken.None)
             : base.AnswerAsync(gate, key, request, body);
 
+    public SiteControl ControlOf(SimCluster site) => new(PartsOf(site.AnyNode));
+
+    /// <summary>Creates an access key, or revokes it if it exists.</summary>
+    public void ToggleKey(SimCluster site, string id)
+    {
+        var identities = new IdentityTables(site.Rows.View);
+        var change = new ChangeIdentities { Account = SimClient.Owner, Expected = identities.Changed(SimClient.Owner) };
+        if (identities.Find(IdentityType.IdentityKey, id) is null)
+            change.Puts.Add(new IdentityRow
+            {
+                Kind = IdentityType.IdentityKey,
+                Id = id,
+                Folded = id,
+                Secret = Wrapped(site, id),
+                Minio = new MinioOriginal { KeyName = id },
+                Directory = new DirectoryEntry { Dn = $"uid={id}" },
+                Delegated = true,
+            });
+        else
+            change.Deletes.Add(new IdentityName { Kind = IdentityType.IdentityKey, Id = id });
+        site.Apply(new Command { ChangeIdentities = change });
+    }
+
     public override void Dispose()
     {
         foreach (MasterKeys masters in _masters.Values)
@@ -117,7 +140,7 @@ internal sealed class SiteSimulation : TwoClusters
         East.Must(new Command { PutRemote = remote });
         World.Calm = true;
         var wayBack = new RemoteRow { Name = SiteControl.ReturnRemoteName, Address = "east" };
-        Task joined = new SiteControl(PartsOf(East.AnyNode)).JoinAsync(remote.Name, wayBack, false, default);
+        Task joined = ControlOf(East).JoinAsync(remote.Name, wayBack, false, default);
         World.Run(10_000, () => joined.IsCompleted);
         InvariantException.Check(joined.IsCompletedSuccessfully, $"The sites did not join: {joined.Exception?.Message}");
         World.Calm = false;
@@ -194,23 +217,7 @@ internal sealed class SiteSimulation : TwoClusters
 
     private void ChangeSettings(SimCluster site)
     {
-        string id = SiteJudge.AccessKeys[World.Random.Next(SiteJudge.AccessKeys.Length)];
-        var identities = new IdentityTables(site.Rows.View);
-        var change = new ChangeIdentities { Account = SimClient.Owner, Expected = identities.Changed(SimClient.Owner) };
-        if (identities.Find(IdentityType.IdentityKey, id) is null)
-            change.Puts.Add(new IdentityRow
-            {
-                Kind = IdentityType.IdentityKey,
-                Id = id,
-                Folded = id,
-                Secret = Wrapped(site, id),
-                Minio = new MinioOriginal { KeyName = id },
-                Directory = new DirectoryEntry { Dn = $"uid={id}" },
-                Delegated = true,
-            });
-        else
-            change.Deletes.Add(new IdentityName { Kind = IdentityType.IdentityKey, Id = id });
-        site.Apply(new Command { ChangeIdentities = change });
+        ToggleKey(site, World.Random.Pick(SiteJudge.AccessKeys));
         var update = new UpdateBucket { Name = World.Random.Pick(Buckets), SetTags = true };
         update.Tags.Add(SimClient.Tag($"{World.Clock.Now}"));
         if (World.Random.Chance(150))
@@ -227,7 +234,7 @@ internal sealed class SiteSimulation : TwoClusters
         {
             try
             {
-                await ask(new SiteControl(PartsOf(site.AnyNode)));
+                await ask(ControlOf(site));
             }
             catch (Exception error) when (error is SiteException or StoreException)
             {

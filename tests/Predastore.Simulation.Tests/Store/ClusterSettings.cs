@@ -91,6 +91,11 @@ internal sealed partial record ClusterSettings
     /// <summary>Some clients give up on a write, after milliseconds or seconds.</summary>
     public bool HasImpatientClients { get; init; }
 
+    /// <summary>True if the run measures times. No applier lags then, and the models behave as production does.</summary>
+    public bool IsTimed { get; init; }
+
+    public SimTimeouts Timeouts => IsTimed ? SimTimeouts.Production : SimTimeouts.Short;
+
     /// <summary>Rewind is turned on as soon as the feature level allows it.</summary>
     public bool HasRewind { get; init; }
 

@@ -21,6 +21,8 @@ internal sealed class SimNetwork(VirtualClock clock, SimRandom random, ClusterSe
     /// <summary>Gets all bytes that travel.</summary>
     public Digest Digest => digest;
 
+    public SimTimeouts Timeouts => settings.Timeouts;
+
     public void Cut(uint from, uint to) => _cut.Add((from, to));
 
     /// <summary>Blocks what one node sends to a port of another, as a firewall does.</summary>

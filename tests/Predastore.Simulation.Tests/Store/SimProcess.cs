@@ -57,12 +57,19 @@ internal sealed class SimProcess
         {
             Replica = new SimReplica(this, simulation, simulation.Raft, simulation.ClockRandom.Next());
             local = new MetadataReplica(Replica.Door, Replica.Machine);
-            Endpoint = new MetadataEndpoint(local);
+            Endpoint = new MetadataEndpoint(local)
+            {
+                Refusal = () => simulation.Settings.IsTimed && Replica.Door.Status.Leader is { } leader
+                    && Topology.View.Nodes[leader].IsHeardByOthers ? "another node reaches the leader" : null,
+            };
         }
 
-        var remote = new SimRemoteMetadata(this, simulation.Network);
+        var model = new SimRemoteMetadata(this, simulation.Network);
+        RemoteMetadata? remote = simulation.Settings.IsTimed ? model.Production() : null;
+        bool IsLocalNearest()
+            => Replica?.Door.Status is { Readable: true, Leader: { } leader } && remote?.HasBetterPathTo(leader) != true;
         Metadata = new ObservedMetadata(
-            new NodeMetadata(local, () => Replica?.Door.Status is { Readable: true, Leader: not null }, remote, Time), this, simulation);
+            new NodeMetadata(local, IsLocalNearest, remote ?? (IMetadata)model, Time), this, simulation);
         var settings = new MaintenanceSettings { RowsAtOnceIdle = 2, KeysPerCommand = 1 };
         Objects = new ObjectLayer(new ObjectLayerBase(Node, Metadata, Shards, Topology, simulation.Masters, settings, Time)
         {
@@ -256,7 +263,8 @@ internal sealed class SimProcess
         After(500, Watch);
     }
 
-    private bool IsHeard(uint node) => _heard.TryGetValue(node, out long heard) && _clock.Now - heard < 2_500;
+    private bool IsHeard(uint node)
+        => _heard.TryGetValue(node, out long heard) && _clock.Now - heard < _simulation.Settings.Timeouts.UnreachableMs;
 
     /// <summary>Repeats work while the process lives, one round at a time.</summary>
     public void Every(int milliseconds, Func<Task> work)

@@ -11,6 +11,14 @@ internal sealed class SimRemoteMetadata(SimProcess process, SimNetwork network) 
 
     private int _turn;
 
+    /// <summary>The production client over the same network. It takes only requests that fit the peer port.</summary>
+    public RemoteMetadata Production() => new(process.Topology, (_, _, _, _) => throw new NotSupportedException())
+    {
+        Time = process.Time,
+        AskPeer = (node, request, timeout, _)
+            => process.Topology.IsUsable(node) ? AskAsync(node, request, timeout - Grace) : null,
+    };
+
     public async Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
     {
         MetadataReply reply = await AskAsync(new MetadataRequest { Command = command }, timeout);

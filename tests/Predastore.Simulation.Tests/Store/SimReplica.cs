@@ -18,7 +18,7 @@ namespace Predastore.Simulation.Tests.Store;
 /// </summary>
 internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
 {
-    private const int TickMs = 100, BootsOfLife = 1_000_000;
+    private const int BootsOfLife = 1_000_000;
 
     private readonly SimProcess _process;
     private readonly SimWorld _simulation;
@@ -27,6 +27,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     private readonly JournalFold _durable = new();
     private readonly ReplicaLoop _loop;
     private readonly bool _hasSlowApplier;
+    private readonly int _tickMs;
     private long _applierBusyUntil;
     private long _sequence;
     private long _diskBusyUntil;
@@ -34,7 +35,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     public SimReplica(SimProcess process, SimWorld simulation, RaftSettings raft, ulong seed)
     {
         (_process, _simulation) = (process, simulation);
-        _hasSlowApplier = seed % 2 == 0;
+        _hasSlowApplier = seed % 2 == 0 && !simulation.Settings.IsTimed;
         Id = new ReplicaId(process.Node, 1);
         Boots = (ulong)process.Life * BootsOfLife;
         BinaryPrimitives.WriteInt64BigEndian(Nonce, process.Life);
@@ -84,6 +85,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
             },
             KeepsMore = () => Machine.ClusterFeatureLevel >= Feature.RaftHistory,
         };
+        _tickMs = (int)settings.TickInterval.TotalMilliseconds;
         Door = new RaftGroup(process.Time) { SharesLogMarks = () => Machine.ClusterFeatureLevel >= Feature.LogMarks };
         try
         {
@@ -182,7 +184,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
         long now = _simulation.Clock.Now;
         int delayMs = _hasSlowApplier ? _simulation.DiskDelay(_process.Host) : 0;
         if (_hasSlowApplier && _simulation.ClockRandom.Next(100) == 0)
-            delayMs += _simulation.ClockRandom.Next(8 * TickMs);
+            delayMs += _simulation.ClockRandom.Next(8 * _tickMs);
         _applierBusyUntil = Math.Max(_applierBusyUntil, now + delayMs);
         _process.After(_applierBusyUntil - now, work);
     }
@@ -221,7 +223,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     private void Tick()
     {
         Receive(ReplicaLoop.Tick);
-        _process.After(TickMs - 10 + _simulation.ClockRandom.Next(21), Tick);
+        _process.After(_tickMs - 10 + _simulation.ClockRandom.Next(21), Tick);
     }
 
     // No write of the journal overtakes an earlier one.

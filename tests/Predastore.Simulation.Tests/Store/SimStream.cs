@@ -6,8 +6,6 @@ namespace Predastore.Simulation.Tests.Store;
 /// <summary>Opens streams of one process: the production frames, client and server run over them.</summary>
 internal sealed class SimTransport(SimProcess owner, SimNetwork network, VirtualClock clock) : ITransport
 {
-    private const int DialMs = 3_000;
-
     public TransportKind Kind => TransportKind.Tls;
 
     public ValueTask<ITransportStream> OpenAsync(Peer peer, CancellationToken cancel)
@@ -15,7 +13,7 @@ internal sealed class SimTransport(SimProcess owner, SimNetwork network, Virtual
         var opened = new TaskCompletionSource<ITransportStream>();
         CancellationTokenRegistration registration = cancel.Register(() => opened.TrySetCanceled(cancel));
         uint from = owner.Node;
-        owner.After(DialMs, () => opened.TrySetException(new TransportException($"{peer} was not reached in time")));
+        owner.After(network.Timeouts.DialMs, () => opened.TrySetException(new TransportException($"{peer} was not reached in time")));
         clock.After(network.Delay(from, peer.Node), () =>
         {
             if (!network.Connects(from, peer.Node, Port.Data))
@@ -51,7 +49,6 @@ internal sealed class SimTransport(SimProcess owner, SimNetwork network, Virtual
 /// <summary>One end of a stream between two processes.</summary>
 internal sealed class SimStream : ITransportStream
 {
-    private const int IdleMs = 10_000;
     private const int RetransmitMs = 200;
 
     // A host that is gone is found by probes of the connection, where silence of the exchange is allowed.
@@ -63,7 +60,7 @@ internal sealed class SimStream : ITransportStream
     private readonly Queue<byte[]> _arrived = new();
     private readonly Queue<(byte[] Bytes, bool Last)> _leaving = new();
     private SimStream _peer = null!;
-    private int _idleMs = IdleMs;
+    private bool _allowsSilence;
     private int _offset;
     private long _lastArrival;
     private bool _ended;
@@ -109,7 +106,7 @@ internal sealed class SimStream : ITransportStream
                 _reading = null;
             answer.TrySetCanceled(cancel);
         });
-        _owner.After(_idleMs, () =>
+        _owner.After(_allowsSilence ? KeepAliveMs : _network.Timeouts.StreamIdleMs, () =>
         {
             registration.Dispose();
             if (!answer.Task.IsCompleted)
@@ -133,7 +130,7 @@ internal sealed class SimStream : ITransportStream
 
     public void CompleteReads() => _readsDone = true;
 
-    public void AllowSilence(TimeSpan? limit) => _idleMs = limit is null ? IdleMs : KeepAliveMs;
+    public void AllowSilence(TimeSpan? limit) => _allowsSilence = limit is not null;
 
     public void Abort()
     {
@@ -178,7 +175,7 @@ internal sealed class SimStream : ITransportStream
                 if (_leaving.TryDequeue(out (byte[] Bytes, bool Last) next))
                     _peer._owner.Do(() => _peer.Arrive(next.Bytes, next.Last));
             }
-            else if (waitedMs < IdleMs && _broken is null)
+            else if (waitedMs < _network.Timeouts.StreamIdleMs && _broken is null)
             {
                 Carry(waitedMs + RetransmitMs);
             }

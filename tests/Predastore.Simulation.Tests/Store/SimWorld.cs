@@ -63,7 +63,7 @@ internal abstract class SimWorld : IDisposable
             var host = new SimHost(node, node <= settings.Replicas, ids)
             {
                 DiskMs = settings.DiskMs,
-                ClockPerMille = 900 + ClockRandom.Next(201),
+                ClockPerMille = settings.IsTimed ? 1000 : 900 + ClockRandom.Next(201),
                 ClockOffsetMs = ClockRandom.Next(10_000),
             };
             Hosts.Add(host);
