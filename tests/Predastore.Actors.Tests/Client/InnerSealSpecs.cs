@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
@@ -147,12 +146,6 @@ public sealed class InnerSealSpecs : IDisposable
     {
         await using IObjectReader reader = await fixture.Store.OpenAsync(new GetVersion { Bucket = "bucket", Key = "key" }, CancellationToken.None);
         reader.Key = key ?? _key;
-        await reader.StartAsync(offset, length, CancellationToken.None);
-        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
-        await reader.CopyToAsync(pipe.Writer, CancellationToken.None);
-        await pipe.Writer.CompleteAsync();
-        using var result = new MemoryStream();
-        await pipe.Reader.CopyToAsync(result);
-        return result.ToArray();
+        return await reader.BytesAsync(offset, length);
     }
 }

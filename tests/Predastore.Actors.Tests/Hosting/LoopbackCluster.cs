@@ -163,7 +163,7 @@ internal sealed class LoopbackCluster : IAsyncDisposable
         $"{keeper.Node} up={keeper.IsUp} sees {string.Join(',', keeper.Topology.View.Nodes.Values.Select(n => $"{n.Node}:{n.Up}/{n.Reachable}"))}";
 
     /// <summary>A /24 of loopback, and a port that is free on its first addresses.</summary>
-    private static (string Net, int Port) FreeNet(int nodes)
+    public static (string Net, int Port) FreeNet(int nodes)
     {
         while (true)
         {

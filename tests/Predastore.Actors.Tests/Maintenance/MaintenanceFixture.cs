@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.IO.Pipelines;
 using Akka.Actor;
 using Akka.Streams;
 using Google.Protobuf;
@@ -162,13 +161,7 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
         await using IObjectReader reader = await Store.OpenAsync(
             new GetVersion { Bucket = (bucket ?? Bucket).Name, Key = key }, CancellationToken.None);
         Assert.Equal(ResultCode.ResultOk, reader.Version.Code);
-        await reader.StartAsync(0, (long)reader.Version.Version.Size, CancellationToken.None);
-        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
-        await reader.CopyToAsync(pipe.Writer, CancellationToken.None);
-        await pipe.Writer.CompleteAsync();
-        using var result = new MemoryStream();
-        await pipe.Reader.CopyToAsync(result);
-        return result.ToArray();
+        return await reader.BytesAsync(0, (long)reader.Version.Version.Size);
     }
 
     public DataRow Row(string key, BucketRow? bucket = null) => Metadata.Ask(

@@ -5,7 +5,7 @@ using Predastore.Actors.Tests.Sites;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>Records that no release has written, on each route by which they can arrive.</summary>
-public sealed class VersionRulesSpecs : IDisposable
+public sealed class VersionRulesSpecs : SitePairSpecs
 {
     private static readonly Position FarAhead = new() { Index = (3UL << 62) - (1UL << 40), Place = 7 };
 
@@ -25,13 +25,7 @@ public sealed class VersionRulesSpecs : IDisposable
         ["null with an id"] = row => (row.IsNull, row.ForeignId) = (true, "other"),
     };
 
-    private readonly SitePair _pair = new();
-
     public static TheoryData<string> Names => [.. Forgeries.Keys];
-
-    private TestSite East => _pair.East;
-
-    public void Dispose() => _pair.Dispose();
 
     [Theory]
     [MemberData(nameof(Names))]

@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using Akka.Actor;
 using Akka.Streams;
 using Google.Protobuf;
@@ -90,13 +89,7 @@ internal sealed class StreamFixture : IAsyncDisposable
     public async Task<byte[]> ReadAsync(DataRow row, long offset, long length)
     {
         await using ObjectReader reader = Open(row);
-        await reader.StartAsync(offset, length, CancellationToken.None);
-        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
-        await reader.CopyToAsync(pipe.Writer, CancellationToken.None);
-        await pipe.Writer.CompleteAsync();
-        using var result = new MemoryStream();
-        await pipe.Reader.CopyToAsync(result);
-        return result.ToArray();
+        return await reader.BytesAsync(offset, length);
     }
 
     public ReadContext Context => field ??= new(Shards, Metadata, Keys, Hedge, () => Cluster.ClusterId, fault =>

@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -8,6 +6,7 @@ using Akka.Configuration;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Serialization;
 using Predastore.Actors.Stores;
+using Predastore.Actors.Tests.Hosting;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
@@ -36,7 +35,7 @@ internal sealed class ShellCluster : IAsyncDisposable
     {
         _count = nodes;
         _shell = shell ?? (settings => settings);
-        (_net, _port) = FreeNet(nodes);
+        (_net, _port) = LoopbackCluster.FreeNet((int)nodes);
     }
 
     public ShellNode this[uint node] => _nodes[node];
@@ -165,29 +164,6 @@ internal sealed class ShellCluster : IAsyncDisposable
             await StopAsync(node);
         _hub.Dispose();
         Directory.Delete(_root, recursive: true);
-    }
-
-    private static (string Net, int Port) FreeNet(uint nodes)
-    {
-        while (true)
-        {
-            string net = $"127.{Random.Shared.Next(20, 250)}.{Random.Shared.Next(1, 250)}";
-            int port = Random.Shared.Next(20_000, 30_000);
-            try
-            {
-                for (uint node = 1; node <= nodes; node++)
-                {
-                    using var probe = new TcpListener(IPAddress.Parse($"{net}.{node}"), port);
-                    probe.Start();
-                }
-
-                return (net, port);
-            }
-            catch (SocketException)
-            {
-                // Taken: try another.
-            }
-        }
     }
 }
 

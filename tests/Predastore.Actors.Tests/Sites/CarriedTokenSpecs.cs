@@ -4,16 +4,9 @@ using Predastore.Actors.Replication;
 namespace Predastore.Actors.Tests.Sites;
 
 /// <summary>The rollback check when its tokens travel with the offers.</summary>
-public sealed class CarriedTokenSpecs : IDisposable
+public sealed class CarriedTokenSpecs : SitePairSpecs
 {
-    private readonly SitePair _pair = new();
     private readonly List<ReplicationRequest> _requests = [];
-
-    private TestSite East => _pair.East;
-
-    private TestSite West => _pair.West;
-
-    public void Dispose() => _pair.Dispose();
 
     [Theory]
     [InlineData(5, 5, 0)]

@@ -3,17 +3,9 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Tests.Sites;
 
 /// <summary>A rejoin that meets a rollback, another failover or a client. Only the former primary has the bucket "new".</summary>
-public sealed class InterruptedRejoinSpecs : IDisposable
+public sealed class InterruptedRejoinSpecs : SitePairSpecs
 {
     private const string Text = "only copy";
-
-    private readonly SitePair _pair = new();
-
-    private TestSite East => _pair.East;
-
-    private TestSite West => _pair.West;
-
-    public void Dispose() => _pair.Dispose();
 
     [Theory]
     [InlineData("never")]

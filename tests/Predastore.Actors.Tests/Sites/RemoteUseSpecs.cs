@@ -4,9 +4,8 @@ using Predastore.Actors.Sites;
 namespace Predastore.Actors.Tests.Sites;
 
 /// <summary>A remote that was set without the permission to join sites or to start migrations.</summary>
-public sealed class RemoteUseSpecs : IDisposable
+public sealed class RemoteUseSpecs : SitePairSpecs
 {
-    private readonly SitePair _pair = new();
     private readonly RemoteRow _trusted, _untrusted;
 
     public RemoteUseSpecs()
@@ -15,10 +14,6 @@ public sealed class RemoteUseSpecs : IDisposable
         _trusted = East.Bench.Ask(new Query { ListLinks = new ListLinks() }).Links.Remotes.Single();
         _untrusted = new RemoteRow(_trusted) { NotForSite = true, NotForMigration = true };
     }
-
-    private TestSite East => _pair.East;
-
-    public void Dispose() => _pair.Dispose();
 
     [Fact]
     public async Task Join_should_not_contact_it_and_it_should_not_replace_the_other_site()

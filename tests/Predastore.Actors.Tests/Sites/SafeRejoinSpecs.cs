@@ -4,19 +4,11 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Tests.Sites;
 
 /// <summary>East is the former primary. Both sites have written data/k, and only east has the bucket "new".</summary>
-public sealed class SafeRejoinSpecs : IDisposable
+public sealed class SafeRejoinSpecs : SitePairSpecs
 {
     private const uint Old = Feature.SafeRejoin - 1, New = Feature.SafeRejoin;
 
     private static readonly string[] LostWrites = ["in a new bucket", "overwritten"];
-
-    private readonly SitePair _pair = new();
-
-    private TestSite East => _pair.East;
-
-    private TestSite West => _pair.West;
-
-    public void Dispose() => _pair.Dispose();
 
     /// <summary>With GOLDEN_LOGS=DIRECTORY it writes golden logs.</summary>
     [Theory]

@@ -8,17 +8,9 @@ using Predastore.Actors.Sites;
 namespace Predastore.Actors.Tests.Sites;
 
 /// <summary>Joined sites keep comparing their root keys and settings.</summary>
-public sealed class SiteComparisonSpecs : IDisposable
+public sealed class SiteComparisonSpecs : SitePairSpecs
 {
     private const string Key = "root key admin", Password = "a new password";
-
-    private readonly SitePair _pair = new();
-
-    private TestSite East => _pair.East;
-
-    private TestSite West => _pair.West;
-
-    public void Dispose() => _pair.Dispose();
 
     [Theory]
     [InlineData(Key)]

@@ -5,16 +5,8 @@ using Predastore.Actors.Sites;
 namespace Predastore.Actors.Tests.Sites;
 
 /// <summary>Sites whose replication keys are replaced, with and without a rollback.</summary>
-public sealed class SiteKeyRotationSpecs : IDisposable
+public sealed class SiteKeyRotationSpecs : SitePairSpecs
 {
-    private readonly SitePair _pair = new();
-
-    private TestSite East => _pair.East;
-
-    private TestSite West => _pair.West;
-
-    public void Dispose() => _pair.Dispose();
-
     /// <summary>With GOLDEN_LOGS=DIRECTORY it writes the golden logs of both sites.</summary>
     [Fact]
     public async Task Rotations_should_raise_no_alarm_and_keep_a_bounded_number_of_tokens()

@@ -5,16 +5,8 @@ using Predastore.Actors.Tests.Metadata;
 
 namespace Predastore.Actors.Tests.Sites;
 
-public sealed class SiteRejoinSpecs : IDisposable
+public sealed class SiteRejoinSpecs : SitePairSpecs
 {
-    private readonly SitePair _pair = new();
-
-    private TestSite East => _pair.East;
-
-    private TestSite West => _pair.West;
-
-    public void Dispose() => _pair.Dispose();
-
     [Theory]
     [InlineData(0)]
     [InlineData(2)]

@@ -6,16 +6,8 @@ using Predastore.Actors.Sites;
 namespace Predastore.Actors.Tests.Sites;
 
 /// <summary>Sites that were restored, rolled back or cloned.</summary>
-public sealed class SiteRollbackSpecs : IDisposable
+public sealed class SiteRollbackSpecs : SitePairSpecs
 {
-    private readonly SitePair _pair = new();
-
-    private TestSite East => _pair.East;
-
-    private TestSite West => _pair.West;
-
-    public void Dispose() => _pair.Dispose();
-
     [Theory]
     [InlineData(4, 4, 0)]
     [InlineData(4, 4, 200)]

@@ -4,16 +4,8 @@ using Predastore.Actors.Sites;
 
 namespace Predastore.Actors.Tests.Sites;
 
-public sealed class SiteSettingsSpecs : IDisposable
+public sealed class SiteSettingsSpecs : SitePairSpecs
 {
-    private readonly SitePair _pair = new();
-
-    private TestSite East => _pair.East;
-
-    private TestSite West => _pair.West;
-
-    public void Dispose() => _pair.Dispose();
-
     [Fact]
     public async Task Join_should_replicate_existing_settings_under_the_keys_of_the_standby()
     {

@@ -3,14 +3,8 @@ using Predastore.Actors.Sites;
 
 namespace Predastore.Actors.Tests.Sites;
 
-public sealed class SiteSwitchoverSpecs : IAsyncLifetime, IDisposable
+public sealed class SiteSwitchoverSpecs : SitePairSpecs, IAsyncLifetime
 {
-    private readonly SitePair _pair = new();
-
-    private TestSite East => _pair.East;
-
-    private TestSite West => _pair.West;
-
     public Task InitializeAsync()
     {
         East.Make("b");
@@ -18,8 +12,6 @@ public sealed class SiteSwitchoverSpecs : IAsyncLifetime, IDisposable
     }
 
     public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose() => _pair.Dispose();
 
     [Fact]
     public async Task Switchover_should_wait_for_the_last_object_and_then_replicate_in_reverse()

@@ -3,12 +3,8 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Tests.Sites;
 
 /// <summary>Disabled users and groups in a pair of sites.</summary>
-public sealed class SiteUserStatusSpecs : IDisposable
+public sealed class SiteUserStatusSpecs : SitePairSpecs
 {
-    private readonly SitePair _pair = new();
-
-    public void Dispose() => _pair.Dispose();
-
     [Theory]
     [InlineData(IdentityType.IdentityUser, "disabled-user")]
     [InlineData(IdentityType.IdentityGroup, "disabled-group")]

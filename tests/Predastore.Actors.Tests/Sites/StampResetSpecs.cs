@@ -3,17 +3,9 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Tests.Sites;
 
 /// <summary>A primary whose hybrid clock was pushed into the future below feature level 6.</summary>
-public sealed class StampResetSpecs : IDisposable
+public sealed class StampResetSpecs : SitePairSpecs
 {
     private const ulong BandEnd = 3UL << 62;
-
-    private readonly SitePair _pair = new();
-
-    private TestSite East => _pair.East;
-
-    private TestSite West => _pair.West;
-
-    public void Dispose() => _pair.Dispose();
 
     [Theory]
     [InlineData(BandEnd - 1)]

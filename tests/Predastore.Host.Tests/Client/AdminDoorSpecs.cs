@@ -83,28 +83,15 @@ public sealed partial class AdminDoorSpecs
         Assert.Equal(file.Auths[answers.IndexOf(200)], StatusTarget.Resolve(file, null, null, _ => null).Credentials);
     }
 
-    [Fact]
-    public async Task Body_that_was_not_signed_should_not_run()
+    [Theory]
+    [InlineData("""{"say":"b"}""")]
+    [InlineData("")]
+    public async Task Body_other_than_the_signed_one_should_not_run(string sent)
     {
         await using RealDoor door = await StartAsync();
         using HttpClient http = door.Client();
         using HttpRequestMessage request = Request(door, "/_/admin/test/echo", RealDoor.Admin, """{"say":"a"}""");
-        request.Content = new StringContent("""{"say":"b"}""");
-
-        using HttpResponseMessage response = await http.SendAsync(request);
-
-        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
-        Assert.Contains("XAmzContentSHA256Mismatch", await response.Content.ReadAsStringAsync());
-        Assert.Equal(0, _runs);
-    }
-
-    [Fact]
-    public async Task Body_that_was_signed_and_is_not_there_should_not_run()
-    {
-        await using RealDoor door = await StartAsync();
-        using HttpClient http = door.Client();
-        using HttpRequestMessage request = Request(door, "/_/admin/test/echo", RealDoor.Admin, """{"say":"a"}""");
-        request.Content = new ByteArrayContent([]);
+        request.Content = new StringContent(sent);
 
         using HttpResponseMessage response = await http.SendAsync(request);
 

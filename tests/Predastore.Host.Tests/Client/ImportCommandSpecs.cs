@@ -10,16 +10,9 @@ namespace Predastore.Host.Tests.Client;
 
 public sealed class ImportCommandSpecs : IDisposable
 {
-    private readonly CommandRunner _runner = new();
+    private readonly CommandRunner _runner = RealDoor.Runner();
     private readonly TempFolder _temp = new();
     private readonly List<ImportRequest> _asked = [];
-
-    public ImportCommandSpecs()
-    {
-        _runner.Environment["AWS_ACCESS_KEY_ID"] = RealDoor.Admin.AccessKeyId;
-        _runner.Environment["AWS_SECRET_ACCESS_KEY"] = RealDoor.Admin.SecretAccessKey;
-        _runner.Environment["AWS_DEFAULT_REGION"] = RealDoor.Region;
-    }
 
     public void Dispose()
     {

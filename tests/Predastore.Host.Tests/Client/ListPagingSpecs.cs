@@ -14,14 +14,7 @@ public sealed class ListPagingSpecs : IDisposable
 
     private static readonly string[] Names = [.. Enumerable.Range(0, 2100).Select(number => $"name-{number:0000}")];
 
-    private readonly CommandRunner _runner = new();
-
-    public ListPagingSpecs()
-    {
-        _runner.Environment["AWS_ACCESS_KEY_ID"] = RealDoor.Admin.AccessKeyId;
-        _runner.Environment["AWS_SECRET_ACCESS_KEY"] = RealDoor.Admin.SecretAccessKey;
-        _runner.Environment["AWS_DEFAULT_REGION"] = RealDoor.Region;
-    }
+    private readonly CommandRunner _runner = RealDoor.Runner();
 
     public void Dispose() => _runner.Dispose();
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Predastore.Actors.Objects;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
+using Predastore.Host.Tests.Commands;
 using Predastore.Http.Admin;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
@@ -32,6 +33,17 @@ internal sealed class RealDoor : IAsyncDisposable
     public Uri Address => _endpoint.Addresses[0];
 
     public string CaFile { get; }
+
+    /// <summary>Runs commands with the key and region of <see cref="Admin"/>.</summary>
+    public static CommandRunner Runner() => new()
+    {
+        Environment =
+        {
+            ["AWS_ACCESS_KEY_ID"] = Admin.AccessKeyId,
+            ["AWS_SECRET_ACCESS_KEY"] = Admin.SecretAccessKey,
+            ["AWS_DEFAULT_REGION"] = Region,
+        },
+    };
 
     public static Task<RealDoor> StartAsync(params AdminAction[] actions) => StartAsync(new FixedAccounts([Key(Admin), Key(Tenant)]), actions);
 

@@ -9,14 +9,7 @@ namespace Predastore.Host.Tests.Client;
 
 public sealed class ReplicaCommandsSpecs : IDisposable
 {
-    private readonly CommandRunner _runner = new();
-
-    public ReplicaCommandsSpecs()
-    {
-        _runner.Environment["AWS_ACCESS_KEY_ID"] = RealDoor.Admin.AccessKeyId;
-        _runner.Environment["AWS_SECRET_ACCESS_KEY"] = RealDoor.Admin.SecretAccessKey;
-        _runner.Environment["AWS_DEFAULT_REGION"] = RealDoor.Region;
-    }
+    private readonly CommandRunner _runner = RealDoor.Runner();
 
     public void Dispose() => _runner.Dispose();
 

@@ -7,15 +7,8 @@ namespace Predastore.Host.Tests.Client;
 
 public sealed class StorageCommandsSpecs : IDisposable
 {
-    private readonly CommandRunner _runner = new();
+    private readonly CommandRunner _runner = RealDoor.Runner();
     private readonly FakeStorages _storages = new();
-
-    public StorageCommandsSpecs()
-    {
-        _runner.Environment["AWS_ACCESS_KEY_ID"] = RealDoor.Admin.AccessKeyId;
-        _runner.Environment["AWS_SECRET_ACCESS_KEY"] = RealDoor.Admin.SecretAccessKey;
-        _runner.Environment["AWS_DEFAULT_REGION"] = RealDoor.Region;
-    }
 
     public void Dispose() => _runner.Dispose();
 

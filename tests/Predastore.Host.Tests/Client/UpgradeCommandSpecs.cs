@@ -18,14 +18,7 @@ public sealed class UpgradeCommandSpecs : IDisposable
         "supports feature levels up to 1 only: install version 0.2.0 on it");
     private static readonly UpgradeNode Silent = new(3, "", 0, 0, "does not respond: start it");
 
-    private readonly CommandRunner _runner = new();
-
-    public UpgradeCommandSpecs()
-    {
-        _runner.Environment["AWS_ACCESS_KEY_ID"] = RealDoor.Admin.AccessKeyId;
-        _runner.Environment["AWS_SECRET_ACCESS_KEY"] = RealDoor.Admin.SecretAccessKey;
-        _runner.Environment["AWS_DEFAULT_REGION"] = RealDoor.Region;
-    }
+    private readonly CommandRunner _runner = RealDoor.Runner();
 
     public void Dispose() => _runner.Dispose();
 

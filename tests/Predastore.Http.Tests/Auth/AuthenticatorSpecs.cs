@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
 
@@ -117,14 +118,9 @@ public sealed class AuthenticatorSpecs
     {
         var accounts = new FixedAccounts([new AccessKey(
             "AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", new Account("123456789012", "me", "c"))]);
-        return new Authenticator(accounts, region, new FixedTime(now ?? Then), strict)
+        return new Authenticator(accounts, region, new FakeTimeProvider(now ?? Then), strict)
             .Authenticate("GET", RawTarget.Parse(target), headers);
     }
 
     private static string Refused(Action act) => Assert.Throws<S3Exception>(act).Error.Code;
-
-    private sealed class FixedTime(DateTimeOffset now) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => now;
-    }
 }

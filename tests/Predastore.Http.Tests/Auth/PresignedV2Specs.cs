@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
 
@@ -123,7 +124,7 @@ public sealed class PresignedV2Specs
             ["Date"] = "Thu, 24 Dec 2026 10:00:00 GMT",
             ["Authorization"] = "AWS AKID:VT3+RVrh3v3reTmU/c8H2YWDR7E=",
         };
-        var time = new FixedTime(new DateTimeOffset(2026, 12, 24, 10, minute, 0, TimeSpan.Zero));
+        var time = new FakeTimeProvider(new DateTimeOffset(2026, 12, 24, 10, minute, 0, TimeSpan.Zero));
         var authenticator = new Authenticator(new FixedAccounts([new AccessKey("AKID", "secret", Key.Account)]), "region-1", time);
         var target = RawTarget.Parse("/demo/a%20b" + query);
 
@@ -149,11 +150,6 @@ public sealed class PresignedV2Specs
 
     private static AuthResult Authenticate(
         JsonElement one, string target, HeaderDictionary headers, string? method = null, DateTimeOffset? now = null)
-        => new Authenticator(new FixedAccounts([Key]), "another-region-1", new FixedTime(now ?? Then)).Authenticate(
+        => new Authenticator(new FixedAccounts([Key]), "another-region-1", new FakeTimeProvider(now ?? Then)).Authenticate(
             method ?? one.GetProperty("method").GetString()!, RawTarget.Parse(target), headers, hostBucket: one.GetProperty("hostBucket").GetString()!);
-
-    private sealed class FixedTime(DateTimeOffset now) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => now;
-    }
 }

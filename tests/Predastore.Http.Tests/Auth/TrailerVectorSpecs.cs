@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
@@ -71,16 +72,12 @@ public sealed class TrailerVectorSpecs
                 + $"SignedHeaders=content-encoding;host;x-amz-content-sha256;x-amz-date;x-amz-decoded-content-length;x-amz-storage-class;x-amz-trailer,Signature={Seed}",
         };
         var key = new AccessKey("AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", new Account("123456789012", "me", "c"));
-        AuthResult auth = new Authenticator(new FixedAccounts([key]), "us-east-1", new FixedTime())
+        var time = new FakeTimeProvider(new(2013, 5, 24, 0, 0, 0, TimeSpan.Zero));
+        AuthResult auth = new Authenticator(new FixedAccounts([key]), "us-east-1", time)
             .Authenticate("PUT", RawTarget.Parse("/examplebucket/chunkObject.txt"), headers);
         var chunked = new AwsChunkedBody(
             PipeReader.Create(new MemoryStream(Encoding.ASCII.GetBytes(encoded))), Bytes, auth.Payload, auth.Chunks, ["x-amz-checksum-crc32c"]);
         return new VerifiedBody(
             chunked, new BodyExpectations(Bytes, null, null, ChecksumAlgorithm.ChecksumCrc32C, null, "x-amz-checksum-crc32c"), chunked);
-    }
-
-    private sealed class FixedTime : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => new(2013, 5, 24, 0, 0, 0, TimeSpan.Zero);
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
 
@@ -66,12 +67,7 @@ public sealed class VectorSpecs
     private static AuthResult Authenticate(string method, string target, HeaderDictionary headers)
     {
         var key = new AccessKey(File.GetProperty("accessKeyId").GetString()!, File.GetProperty("secret").GetString()!, new Account("123456789012", "me", "c"));
-        return new Authenticator(new FixedAccounts([key]), File.GetProperty("region").GetString()!, new FixedTime(File.GetProperty("time").GetDateTimeOffset()))
+        return new Authenticator(new FixedAccounts([key]), File.GetProperty("region").GetString()!, new FakeTimeProvider(File.GetProperty("time").GetDateTimeOffset()))
             .Authenticate(method, RawTarget.Parse(target), headers);
-    }
-
-    private sealed class FixedTime(DateTimeOffset now) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => now;
     }
 }

@@ -10,18 +10,12 @@ namespace Predastore.Http.Tests.Door;
 
 /// <summary>A door that closes: every request that was sent is answered, and every client learns in time that it has to go elsewhere.</summary>
 [Trait("Tier", "CI")]
-public sealed class DoorClosingSpecs : IAsyncLifetime
+public sealed class DoorClosingSpecs : DoorSpecs
 {
     private const int Clients = 12;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly byte[] Request = Encoding.ASCII.GetBytes("GET /_/health/live HTTP/1.1\r\nHost: x\r\n\r\n");
-
-    private WireDoor _door = null!;
-
-    public async Task InitializeAsync() => _door = await WireDoor.StartAsync();
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Fact]
     public async Task Client_that_keeps_its_connection_should_be_told_to_close_it()

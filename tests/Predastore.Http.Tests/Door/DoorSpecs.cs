@@ -9,13 +9,16 @@ public abstract class DoorSpecs : IAsyncLifetime
     private protected WireDoor _door = null!;
     private protected AmazonS3Client _s3 = null!;
 
-    protected virtual string Region => WireDoor.Region;
-
     public async Task InitializeAsync()
     {
-        _door = await WireDoor.StartAsync(change: options => options with { Region = Region });
+        _door = await StartDoorAsync();
         _s3 = _door.AsMain();
+        await SetUpAsync();
     }
 
     public async Task DisposeAsync() => await _door.DisposeAsync();
+
+    private protected virtual Task<WireDoor> StartDoorAsync() => WireDoor.StartAsync();
+
+    private protected virtual Task SetUpAsync() => Task.CompletedTask;
 }

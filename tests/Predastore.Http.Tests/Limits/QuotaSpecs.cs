@@ -6,28 +6,24 @@ using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Minio;
 using Predastore.Http.Tests.Admin;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Minio;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Limits;
 
 /// <summary>Quotas, as clients and administrators meet them.</summary>
-public sealed class QuotaSpecs : IAsyncLifetime
+public sealed class QuotaSpecs : DoorSpecs
 {
     private const string Full = "QuotaExceeded";
 
-    private WireDoor _door = null!;
-
     private IEnumerable<AdminAction> Admin => new QuotaAdmin(_door.Gate).Actions();
 
-    public async Task InitializeAsync()
+    private protected override async Task SetUpAsync()
     {
-        _door = await WireDoor.StartAsync();
         await _door.Store.ExecuteAsync(new Command { CountUsage = new CountUsage() }, default);
         Assert.Equal(["200", "200"], [await PutAsync("/one", 0), await PutAsync("/two", 0)]);
     }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Fact]
     public async Task Bucket_should_take_its_quota_to_the_byte_and_always_what_makes_it_smaller()

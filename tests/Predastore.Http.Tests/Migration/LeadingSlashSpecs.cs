@@ -5,23 +5,17 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Migration;
 using Predastore.Http.Tests.Admin;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Migration;
 
 /// <summary>A bucket that drops the leading slashes of keys, as MinIO does.</summary>
-public sealed class LeadingSlashSpecs : IAsyncLifetime
+public sealed class LeadingSlashSpecs : DoorSpecs
 {
-    private WireDoor _door = null!;
     private string _bucket = "";
 
-    public async Task InitializeAsync()
-    {
-        _door = await WireDoor.StartAsync();
-        _bucket = await _door.BucketAsync();
-    }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
+    private protected override async Task SetUpAsync() => _bucket = await _door.BucketAsync();
 
     [Fact]
     public async Task Every_operation_should_reach_the_key_without_its_slashes_until_that_is_switched_off()

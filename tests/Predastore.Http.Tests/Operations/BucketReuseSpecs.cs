@@ -1,19 +1,14 @@
 using Predastore.Actors.Metadata;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
 /// <summary>A bucket that goes while a request is under way, and another account's that gets its name at once.</summary>
-public sealed class BucketReuseSpecs : IAsyncLifetime
+public sealed class BucketReuseSpecs : DoorSpecs
 {
     private const string Versioning = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
     private const string Tags = "<Tagging><TagSet><Tag><Key>a</Key><Value>1</Value></Tag></TagSet></Tagging>";
-
-    private WireDoor _door = null!;
-
-    public async Task InitializeAsync() => _door = await WireDoor.StartAsync();
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Theory]
     [InlineData("PUT", "/reused", "versioning", Versioning)]

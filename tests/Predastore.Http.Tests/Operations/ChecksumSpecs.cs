@@ -3,11 +3,12 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
-public sealed class ChecksumSpecs : IAsyncLifetime
+public sealed class ChecksumSpecs : DoorSpecs
 {
     // The check values of CRC catalogues: of the text "123456789".
     private const string Text = "123456789";
@@ -27,23 +28,18 @@ public sealed class ChecksumSpecs : IAsyncLifetime
         ["xxhash128"] = Convert.ToBase64String(Convert.FromHexString("33119477EDE5DCD5E9716427681D5860")),
     };
 
-    private WireDoor _door = null!;
-    private AmazonS3Client _s3 = null!;
     private HttpClient _http = null!;
     private string _bucket = "";
 
     public static TheoryData<string> Algorithms => [.. Known.Keys];
 
     // Requests here are unsigned: what the headers say is not what an SDK would.
-    public async Task InitializeAsync()
+    private protected override async Task SetUpAsync()
     {
-        _door = await WireDoor.StartAsync();
-        (_s3, _http) = (_door.AsMain(), _door.Http());
+        _http = _door.Http();
         _bucket = await _door.BucketAsync();
         await _s3.PutBucketAclAsync(new PutBucketAclRequest { BucketName = _bucket, ACL = S3CannedACL.PublicReadWrite });
     }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Theory]
     [MemberData(nameof(Algorithms))]

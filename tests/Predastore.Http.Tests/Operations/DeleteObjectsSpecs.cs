@@ -2,22 +2,18 @@ using System.Security.Cryptography;
 using System.Text;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
-public sealed class DeleteObjectsSpecs : IAsyncLifetime
+public sealed class DeleteObjectsSpecs : DoorSpecs
 {
-    private WireDoor _door = null!;
-
-    public async Task InitializeAsync()
+    private protected override async Task SetUpAsync()
     {
-        _door = await WireDoor.StartAsync();
         foreach (string path in new[] { "/bucket", "/bucket/good" })
             Assert.Equal(200, (await _door.Call("PUT", path).SendAsync()).Status);
     }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Fact]
     public async Task What_is_wrong_with_one_item_should_be_said_of_it_and_the_others_be_deleted()

@@ -2,20 +2,15 @@ using System.Net.Sockets;
 using System.Text;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
 /// <summary>Expect: 100-continue on a bare socket: what the door says before it reads a body.</summary>
-public sealed class ExpectContinueSpecs : IAsyncLifetime
+public sealed class ExpectContinueSpecs : DoorSpecs
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
-
-    private WireDoor _door = null!;
-
-    public async Task InitializeAsync() => _door = await WireDoor.StartAsync();
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Fact]
     public async Task Denied_request_should_be_refused_without_asking_for_its_body()

@@ -10,7 +10,10 @@ namespace Predastore.Http.Tests.Operations;
 public sealed class NewBucketSpecs : DoorSpecs
 {
     // Only in this region may an owner make his bucket again.
-    protected override string Region => "us-east-1";
+    private const string Region = "us-east-1";
+
+    private protected override Task<WireDoor> StartDoorAsync()
+        => WireDoor.StartAsync(change: options => options with { Region = Region });
 
     [Theory]
     [InlineData(1u, 2)]

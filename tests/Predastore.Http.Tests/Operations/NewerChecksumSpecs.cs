@@ -2,28 +2,22 @@ using System.Text;
 using System.Xml.Linq;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
 /// <summary>All ten algorithms where one request is not enough: parts, copies, and a cluster that older programs still serve.</summary>
-public sealed class NewerChecksumSpecs : IAsyncLifetime
+public sealed class NewerChecksumSpecs : DoorSpecs
 {
     private const string Text = "123456789";
-
-    private WireDoor _door = null!;
 
     public static TheoryData<string> Algorithms => [.. ChecksumNames.All.Select(ChecksumNames.Name)];
 
     public static TheoryData<string> Newer => ["SHA512", "MD5", "XXHASH64", "XXHASH3", "XXHASH128"];
 
-    public async Task InitializeAsync()
-    {
-        _door = await WireDoor.StartAsync();
-        Assert.Equal(200, (await _door.Call("PUT", "/sums").SendAsync()).Status);
-    }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
+    private protected override async Task SetUpAsync()
+        => Assert.Equal(200, (await _door.Call("PUT", "/sums").SendAsync()).Status);
 
     [Theory]
     [MemberData(nameof(Algorithms))]

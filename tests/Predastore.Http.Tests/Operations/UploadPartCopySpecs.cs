@@ -1,28 +1,24 @@
 using System.Security.Cryptography;
 using System.Text;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
 /// <summary>A client cannot tell whether a copied part shares its data. Each copy checks ETag, checksum and content.</summary>
-public sealed class UploadPartCopySpecs : IAsyncLifetime
+public sealed class UploadPartCopySpecs : DoorSpecs
 {
     private const string Content = "0123456789";
 
     private static readonly (string, string) Kms = ("x-amz-server-side-encryption", "aws:kms");
 
-    private WireDoor _door = null!;
-
-    public async Task InitializeAsync()
+    private protected override async Task SetUpAsync()
     {
-        _door = await WireDoor.StartAsync();
         await SendAsync(_door.Call("PUT", "/source"));
         await SendAsync(_door.Call("PUT", "/target"));
         await PutSourceAsync(Content);
     }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Theory]
     [InlineData(null, Content, "shared")]

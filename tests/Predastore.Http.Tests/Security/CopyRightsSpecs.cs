@@ -1,27 +1,24 @@
 using System.Text;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Security;
 
 /// <summary>What may be read of an object does not open what lies beside it: its older versions and its tags.</summary>
-public sealed class CopyRightsSpecs : IAsyncLifetime
+public sealed class CopyRightsSpecs : DoorSpecs
 {
     private const string Versioning = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
 
-    private WireDoor _door = null!;
     private string _old = "";
 
-    public async Task InitializeAsync()
+    private protected override async Task SetUpAsync()
     {
-        _door = await WireDoor.StartAsync();
         await DoneAsync(_door.Call("PUT", "/shared"));
         await DoneAsync(_door.Call("PUT", "/shared", Encoding.UTF8.GetBytes(Versioning)) with { Query = ["versioning"] });
         _old = (await DoneAsync(_door.Call("PUT", "/shared/k", "private"u8.ToArray()))).Headers["x-amz-version-id"];
         await DoneAsync(_door.Call("PUT", "/shared/k", "public"u8.ToArray()) with { Headers = [("x-amz-acl", "public-read")] });
         await DoneAsync(Others("PUT", "/others"));
     }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Fact]
     public async Task S6_readable_current_version_should_not_open_an_older_private_one()

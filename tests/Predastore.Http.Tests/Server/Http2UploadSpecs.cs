@@ -1,22 +1,16 @@
 using System.Net;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Server;
 
 /// <summary>Uploads over HTTP/2 whose end nobody has announced, or that have none.</summary>
-public sealed class Http2UploadSpecs : IAsyncLifetime
+public sealed class Http2UploadSpecs : DoorSpecs
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    private WireDoor _door = null!;
-
-    public async Task InitializeAsync()
-    {
-        _door = await WireDoor.StartAsync();
-        Assert.Equal(200, (await _door.Call("PUT", "/bucket").SendAsync()).Status);
-    }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
+    private protected override async Task SetUpAsync()
+        => Assert.Equal(200, (await _door.Call("PUT", "/bucket").SendAsync()).Status);
 
     /// <summary>As <c>curl -T -</c> sends standard input.</summary>
     [Theory]

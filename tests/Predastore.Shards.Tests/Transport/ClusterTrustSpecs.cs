@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Time.Testing;
 using Predastore.Shards.Transport;
 using Xunit;
 
@@ -59,7 +60,7 @@ public sealed class ClusterTrustSpecs : IDisposable
     {
         IssuedCertificate own = _ca.IssueNode(1, []);
         var error = Assert.Throws<InvalidDataException>(
-            () => ClusterTrust.Load(_ca.CertificatePem, own.CertificatePem, own.KeyPem, new FixedTime(DateTimeOffset.UtcNow.AddYears(3))));
+            () => ClusterTrust.Load(_ca.CertificatePem, own.CertificatePem, own.KeyPem, new FakeTimeProvider(DateTimeOffset.UtcNow.AddYears(3))));
         Assert.Contains("every other node would refuse the node certificate: "
             + "the certificate of node 1 is not accepted by this node: it expired on", error.Message, StringComparison.Ordinal);
     }
@@ -212,10 +213,5 @@ public sealed class ClusterTrustSpecs : IDisposable
         request.CertificateExtensions.Add(san.Build());
         DateTimeOffset now = DateTimeOffset.UtcNow;
         return request.CreateSelfSigned(now.AddMinutes(-5), now.AddMinutes(5));
-    }
-
-    private sealed class FixedTime(DateTimeOffset now) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => now;
     }
 }

@@ -6,6 +6,7 @@ using System.Net.Sockets;
 using System.Runtime.Versioning;
 using System.Security.Authentication;
 using System.Text;
+using Microsoft.Extensions.Time.Testing;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Tests.Protocol;
 using Predastore.Shards.Transport;
@@ -47,7 +48,7 @@ public sealed class ListenerNegativeSpecs
         IssuedCertificate expired = harness.Ca.IssueNode(2, [], now.AddMinutes(-30), now.AddMinutes(-10));
         // Its owner's clock is behind, so it does not notice itself.
         using ClusterTrust trust = ClusterTrust.Load(
-            harness.Ca.CertificatePem, expired.CertificatePem, expired.KeyPem, new Clock(now.AddMinutes(-20)));
+            harness.Ca.CertificatePem, expired.CertificatePem, expired.KeyPem, new FakeTimeProvider(now.AddMinutes(-20)));
         await RefusedAsync(harness, kind, trust);
         await StillServesAsync(harness);
     }
@@ -309,10 +310,5 @@ public sealed class ListenerNegativeSpecs
         {
             return 0;
         }
-    }
-
-    private sealed class Clock(DateTimeOffset now) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => now;
     }
 }
