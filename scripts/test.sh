@@ -143,7 +143,7 @@ has_msquic() {
 }
 
 run_project() {
-  local project=$1 name filter=()
+  local project=$1 name filter=() settings=()
   name=$(basename "$project")
   local log=$RESULTS/$name.log output=$RESULTS/$name.running rows=$RESULTS/$name.rows started=$SECONDS
   # It counts no time but its own, on all cores; the tests beside it have deadlines.
@@ -154,6 +154,8 @@ run_project() {
   fi
   # Most nodes of the last release end before a second compilation pays.
   [[ $name != *Cluster.Tests || $MODE == long ]] || local -x DOTNET_TC_CallCountThreshold=4000
+  # Its slow classes wait for timeouts three quarters of their time, and xunit runs only one class per core.
+  [[ $MODE:$name != ci:*Actors.Tests ]] || (($(nproc) > 2)) || settings=(-- xUnit.MaxParallelThreads=3)
   case $MODE:$name in
     long:*) filter=(--filter "$(cut -f 3 "$LISTED" | sed 's/^/FullyQualifiedName=Predastore./' | paste -sd '|' -)") ;;
     quick:*Cluster.Tests) filter=(--filter Tier=Quick) ;;
@@ -164,7 +166,7 @@ run_project() {
   timed "$(short_names "$name") tests" \
     dotnet test "$project" -c "$CONFIGURATION" --no-build --results-directory "$RESULTS/$name" --logger "trx;LogFileName=$name.trx" \
     --logger 'console;verbosity=normal' ${filter[@]+"${filter[@]}"} --blame-hang-timeout "$HANG_LIMIT" --blame-hang-dump-type none \
-    > "$output" 2>&1 < /dev/null 9>&- || true
+    ${settings[@]+"${settings[@]}"} > "$output" 2>&1 < /dev/null 9>&- || true
   grep -av '^ *Passed ' "$output" > "$log" || true
   rm "$output"
   project_rows "$name" "$RESULTS/$name/$name.trx" "$log" | judge > "$rows.new"
