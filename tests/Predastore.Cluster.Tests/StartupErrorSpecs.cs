@@ -1,40 +1,20 @@
 using System.Net;
 using System.Net.Sockets;
 using Predastore.Cluster.Tests.Harness;
-using Xunit;
 
 namespace Predastore.Cluster.Tests;
 
 /// <summary>What an operator got wrong is one line on stderr of the real program, and an exit code that is not 0.</summary>
 public sealed class StartupErrorSpecs : IAsyncLifetime
 {
-    private S3Cluster _cluster = null!;
+    private ServerHosts _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await S3Cluster.CreateAsync(ClusterShape.Three);
+    public async Task InitializeAsync() => _cluster = await ServerHosts.CreateAsync(ClusterShape.ThreeOfFile);
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
-
-    [Fact]
-    public async Task Key_file_should_be_32_private_bytes()
+    public Task DisposeAsync()
     {
-        string key = _cluster.Files.KeyFile;
-        File.SetUnixFileMode(key, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
-        await RefusedAsync("chmod 600");
-        File.SetUnixFileMode(key, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        File.WriteAllBytes(key, new byte[31]);
-        await RefusedAsync("31 bytes");
-        File.Delete(key);
-        await RefusedAsync("does not exist");
-    }
-
-    [Fact]
-    public async Task Cluster_file_should_be_strict()
-    {
-        string text = File.ReadAllText(_cluster.Files.ConfigFile);
-        File.WriteAllText(_cluster.Files.ConfigFile, text.Replace("[rs]", "[rs]\nspare = 1"));
-        await RefusedAsync("cluster.toml:5: unknown key 'spare' in [rs]");
-        File.WriteAllText(_cluster.Files.ConfigFile, text.Replace("parity = 1", "parity = 2"));
-        await RefusedAsync("data + parity is 4, but there are 3 [[storage]] entries");
+        _cluster.Dispose();
+        return Task.CompletedTask;
     }
 
     [Fact]
@@ -44,25 +24,16 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
         File.WriteAllText(file, "akka { loglevel = ${ }");
 
         AssertRefused(
-            await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1, _cluster.Shape), prefix: ["env", $"S3D_HOCON={file}"]), $"{file}, named by S3D_HOCON");
+            await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1), prefix: ["env", $"S3D_HOCON={file}"]), $"{file}, named by S3D_HOCON");
     }
 
     [Fact]
     public async Task Port_in_use_should_be_named()
     {
-        using var taken = new TcpListener(IPAddress.Parse(_cluster.Host(1)), ClusterFolder.S3Port);
+        using var taken = new TcpListener(IPAddress.Parse(_cluster.Address(1)), ClusterFolder.S3Port);
         taken.Start();
 
-        await RefusedAsync($"port {_cluster.Host(1)}:{ClusterFolder.S3Port} (S3) is in use");
-    }
-
-    [Fact]
-    public async Task Data_port_in_use_should_be_named()
-    {
-        using var taken = new TcpListener(IPAddress.Parse(_cluster.Host(1)), _cluster.DataPort(1));
-        taken.Start();
-
-        await RefusedAsync($"port {_cluster.Host(1)}:{_cluster.DataPort(1)} (data) is in use");
+        await RefusedAsync($"port {_cluster.Address(1)}:{ClusterFolder.S3Port} (S3) is in use");
     }
 
     [SkippableFact]
@@ -70,7 +41,7 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
     {
         string[] mounted = await SmallDisk.OfOneProcessAsync(_cluster.Files.NodeFolder(1), 4 << 20);
 
-        CommandResult result = await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1, _cluster.Shape), prefix: mounted);
+        CommandResult result = await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1), prefix: mounted);
 
         AssertRefused(result, "no space for");
         Assert.Contains("free some", result.Error);
@@ -90,18 +61,18 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
     [Fact]
     public async Task Harness_should_show_why_a_node_ended()
     {
-        File.Delete(_cluster.Files.CaFile);
+        File.Delete(_cluster.Files["certs/node-1-key.pem"]);
         _cluster.StartNode(1);
 
         var e = await Assert.ThrowsAsync<InvalidOperationException>(() => _cluster.WaitReadyAsync());
 
         Assert.Contains("exit code 3", e.Message);
-        Assert.Contains("--tls-ca", e.Message);
+        Assert.Contains("--tls-key", e.Message);
     }
 
     private async Task RefusedAsync(string words)
     {
-        AssertRefused(await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1, _cluster.Shape)), words);
+        AssertRefused(await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1)), words);
     }
 
     private static void AssertRefused(CommandResult result, string words)

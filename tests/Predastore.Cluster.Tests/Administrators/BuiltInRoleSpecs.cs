@@ -1,4 +1,4 @@
-using Predastore.Cluster.Tests.Server;
+using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Administrators;
 

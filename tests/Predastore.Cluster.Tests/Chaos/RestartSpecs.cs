@@ -1,25 +1,20 @@
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Maintenance;
 using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Chaos;
 
-/// <summary>All nodes stop and start, in good order and by kill -9 in turn, over many keys; and one node after the other under load.</summary>
+/// <summary>All nodes stop and start, in good order and by kill -9 in turn, over many keys.</summary>
 [Collection(Alone.Name)]
 public sealed class RestartSpecs(ITestOutputHelper output)
 {
     private const string Bucket = "restarts";
     private const int PutsAtOnce = 16;
     private const int SampleKeys = 100;
-    private const int RollingObjects = 40;
-    private const int MeanBytes = 64 << 10;
-    private const int RollingTurns = 3;
 
     private static readonly TimeSpan ReadyMax = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     private readonly ChaosOptions _options = new();
 
@@ -28,9 +23,8 @@ public sealed class RestartSpecs(ITestOutputHelper output)
     public async Task Cluster_should_serve_soon_after_every_restart_of_all_nodes()
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
-        S3Cluster cluster = chaos.Nodes;
-        await cluster.RunAsync(async () =>
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
+        await chaos.RunAsync(async cluster =>
         {
             await chaos.Clients[0].PutBucketAsync(Bucket);
             await ForAllAsync(Enumerable.Range(0, _options.Keys), number => Gate(chaos, number).PutObjectAsync(
@@ -40,9 +34,9 @@ public sealed class RestartSpecs(ITestOutputHelper output)
             for (int round = 1; round <= _options.Rounds; round++)
             {
                 if (round % 2 == 0)
-                    await cluster.KillAsync([.. cluster.Nodes]);
+                    await cluster.KillAllAsync();
                 else
-                    Assert.All(await Task.WhenAll(cluster.Nodes.Select(node => cluster.Process(node).TerminateAsync())), code => Assert.Equal(0, code));
+                    await cluster.StopAsync([.. cluster.Nodes]);
                 TimeSpan took = await chaos.StartAllAsync();
                 ready.Add(took.TotalSeconds);
                 SpeedGoal.Within(ReadyMax.TotalSeconds, took.TotalSeconds, $"the start of round {round}");
@@ -56,44 +50,11 @@ public sealed class RestartSpecs(ITestOutputHelper output)
         });
     }
 
-    [SkippableFact]
-    public async Task Rolling_restart_should_fail_no_request_of_the_other_gates()
-    {
-        ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
-        S3Cluster cluster = chaos.Nodes;
-        await cluster.RunAsync(async () =>
-        {
-            AmazonS3Client[] gates = [.. cluster.Nodes.Select(node => cluster.Client(node))];
-            var objects = new ObjectSet(RollingObjects, MeanBytes, isMixed: true);
-            await gates[0].PutBucketAsync(ObjectSet.Bucket);
-            await objects.PutAllAsync(gates);
-            int requests = 0;
-            foreach (int node in Enumerable.Repeat(cluster.Nodes, RollingTurns).SelectMany(nodes => nodes))
-            {
-                await using var load = new Foreground([.. gates.Where((_, gate) => gate != node - 1)], objects, 2, Pause);
-                Assert.Equal(0, await cluster.Process(node).TerminateAsync());
-                cluster.StartNode(node);
-                await cluster.WaitReadyAsync(node);
-                Assert.True(load.Failures.IsEmpty, $"node {node}: {string.Join(Environment.NewLine, load.Failures.Take(10))}");
-                requests += load.Milliseconds.Count;
-            }
-
-            Assert.True(requests > 0, "nothing was asked meanwhile");
-            chaos.Say($"rolling restart: {RollingTurns} times all nodes, {requests} requests meanwhile, none failed");
-        });
-    }
-
     private static string Key(int number) => $"key-{number:d7}";
 
     private static AmazonS3Client Gate(ChaosCluster chaos, int number) => chaos.Clients[number % chaos.Clients.Count];
 
-    private static async Task ReadAsync(AmazonS3Client s3, string key)
-    {
-        using GetObjectResponse response = await s3.GetObjectAsync(Bucket, key);
-        using var reader = new StreamReader(response.ResponseStream);
-        Assert.Equal(key, await reader.ReadToEndAsync());
-    }
+    private static async Task ReadAsync(AmazonS3Client s3, string key) => Assert.Equal(key, await s3.TextAsync(Bucket, key));
 
     private static async Task<int> CountAsync(AmazonS3Client s3)
     {

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Chaos;
 
 /// <summary>One node after the other stops in order and starts again, under a steady load of clients that repeat nothing.</summary>
-[Collection(Alone.Name)]
+[Collection(Paired.Second)]
 public sealed class RollingRestartSpecs(ITestOutputHelper output)
 {
     private const int Clients = 6;
@@ -18,9 +18,8 @@ public sealed class RollingRestartSpecs(ITestOutputHelper output)
     public async Task Rolling_restart_should_fail_no_request()
     {
         int rounds = ChaosOptions.IsLong ? _options.Rounds : 1;
-        await using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(_options.Shape, _options, output);
-        S3Cluster cluster = chaos.Nodes;
-        await cluster.RunAsync(async () =>
+        using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(_options.Shape, _options, output);
+        await chaos.RunAsync(async cluster =>
         {
             await chaos.Clients[0].PutBucketAsync(SteadyLoad.Bucket);
             var stops = new List<double>();
@@ -30,7 +29,7 @@ public sealed class RollingRestartSpecs(ITestOutputHelper output)
                 {
                     long started = Stopwatch.GetTimestamp();
                     string when = $"round {round}, node {node}, stopped at {DateTime.UtcNow:HH:mm:ss.fff}";
-                    Assert.Equal(0, await cluster.Process(node).TerminateAsync());
+                    await cluster.StopAsync(node);
                     stops.Add(Stopwatch.GetElapsedTime(started).TotalSeconds);
                     when += $", gone at {DateTime.UtcNow:HH:mm:ss.fff}";
                     cluster.StartNode(node);

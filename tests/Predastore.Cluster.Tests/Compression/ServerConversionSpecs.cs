@@ -2,7 +2,6 @@ using System.Text.Json;
 using Amazon.S3;
 using Predastore.Actors.Maintenance;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Compression;
 
@@ -33,7 +32,7 @@ public sealed class ServerConversionSpecs : IDisposable
         ConversionEstimate estimate = JsonSerializer.Deserialize(
             await TypeAsync("estimate --json"), CompressionActions.Estimate.Answer)!;
         Assert.Matches("(?s)Estimate.* 13 objects.*metadata-only backups", await TypeAsync("convert --yes --no-wait"));
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 await _objects.CheckAsync(before, 5);

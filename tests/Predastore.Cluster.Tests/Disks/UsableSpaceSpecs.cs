@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin;
 using Xunit.Abstractions;
 
@@ -58,7 +57,7 @@ public sealed class UsableSpaceSpecs(ITestOutputHelper output)
     private static async Task<ClusterStatus> StatusAsync(OneServer server)
     {
         ClusterStatus? status = null;
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 string json = await server.AskAsync("status", "--json");

@@ -11,7 +11,7 @@ public sealed class DirectoryChangeSpecs : IDisposable
     private readonly ServerHosts _hosts = new();
     private readonly LedgerLoad _load;
 
-    public DirectoryChangeSpecs(ITestOutputHelper output) => _load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+    public DirectoryChangeSpecs(ITestOutputHelper output) => _load = LedgerLoad.Of(_hosts, output);
 
     [Fact]
     public async Task Single_server_should_move_its_only_replica_add_disks_and_start_without_its_first_one()
@@ -29,9 +29,9 @@ public sealed class DirectoryChangeSpecs : IDisposable
         await RestartAsync(all, _hosts.PathOf("typo/d4"));
         await _hosts.StatusAsync(1, status
             => status is { Raft.Copies: 2, Ring.Parity: 1, Maintenance.Work: [] }
-            && status.Warnings.Any(warning => warning.Contains("typo/d4 does not exist")));
+            && status.Warns("typo/d4 does not exist"));
         Assert.False(Path.Exists(_hosts.PathOf("typo")));
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (await _hosts.AdminAsync(1, "erasure", "show")).Contains("All objects use this scheme"),
             TimeSpan.FromMinutes(2), "the old objects have parity");
 
@@ -51,7 +51,7 @@ public sealed class DirectoryChangeSpecs : IDisposable
         StartBoth("d1");
         await _hosts.FormedAsync(1, 2);
         await WriteAndCheckAsync("two hosts");
-        await Task.WhenAll(_hosts[1].KillAsync(), _hosts[2].KillAsync());
+        await _hosts.KillAsync(1, 2);
 
         StartBoth("d{1...2}", "--weight", "3");
         await _hosts.ReadyAsync(1, 2);
@@ -78,11 +78,7 @@ public sealed class DirectoryChangeSpecs : IDisposable
         await _hosts.PrintsAsync(1, fix);
     }
 
-    public void Dispose()
-    {
-        _load.Dispose();
-        _hosts.Dispose();
-    }
+    public void Dispose() => _hosts.Dispose();
 
     private async Task RestartAsync(params string[] words)
     {
@@ -94,8 +90,6 @@ public sealed class DirectoryChangeSpecs : IDisposable
     private async Task WriteAndCheckAsync(string step)
     {
         await _hosts.ReadyAsync(1);
-        _load.Use(_hosts.Client(1));
-        await _load.DuringAsync(() => _load.AckedAsync(10));
-        await _load.CheckAsync(step);
+        await _load.WriteAndCheckAsync(_hosts.Client(1), step);
     }
 }

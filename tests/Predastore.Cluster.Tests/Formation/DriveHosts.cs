@@ -1,6 +1,5 @@
 using Predastore.Cluster.Tests.Hardware;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Cluster.Tests.Formation;
@@ -62,7 +61,7 @@ internal sealed class DriveHosts : IDisposable
     /// <summary>Applies the changes of its usual command, or of the cluster file.</summary>
     public async Task RestartAsync(int host)
     {
-        Assert.Equal(0, await Hosts[host].TerminateAsync());
+        await Hosts.StopAsync(host);
         if (HasFile)
             WriteFile();
         Start(host);

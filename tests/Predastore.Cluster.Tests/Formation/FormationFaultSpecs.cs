@@ -1,4 +1,5 @@
 using Predastore.Cluster.Tests.Growing;
+using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Formation;
@@ -59,7 +60,7 @@ public sealed class FormationFaultSpecs(ITestOutputHelper output) : IDisposable
         {
             Array.ForEach(all, one => _hosts.Start(one, line));
             await _hosts.UntilAsync(() => File.Exists(_hosts.Own(host, file)), file);
-            await Task.WhenAll(all.Select(one => _hosts[one].KillAsync()));
+            await _hosts.KillAllAsync();
 
             // No kill can be timed between the key file and the member file, so leave what it would have left.
             if ((host, file) == (1, "master.key") && !all[1..].Any(one => File.Exists(_hosts.Own(one, file))))
@@ -68,9 +69,8 @@ public sealed class FormationFaultSpecs(ITestOutputHelper output) : IDisposable
 
         Array.ForEach(all, one => _hosts.Start(one, line));
         await _hosts.ReadyAsync(all);
-        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output);
-        load.Use(all.Select(_hosts.Client));
-        await load.DuringAsync(() => load.AckedAsync(20));
+        var load = LedgerLoad.Of(_hosts, output);
+        await load.WriteAsync(20, all.Select(_hosts.Client));
 
         // This cluster has no secret, and the root password has done its only job.
         await _hosts.WipeAsync(1);

@@ -31,7 +31,7 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
         Start(3);
         await _hosts.ReadyAsync(3);
 
-        using var load = new LedgerLoad(_hosts.PathOf("ledger"), output, TimeSpan.FromMilliseconds(200));
+        var load = LedgerLoad.Of(_hosts, output, TimeSpan.FromMilliseconds(200));
         load.Use(_hosts.Client(1), _hosts.Client(2));
         await load.DuringAsync(async () =>
         {
@@ -106,7 +106,7 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
 
     private async Task RefusedAsync(string reason, params string[] words)
     {
-        CommandResult result = await S3dProcess.RunAsync(["admin", .. words, "--endpoint", _hosts.Url(1)], _hosts.Variables);
+        CommandResult result = await _hosts.TryAsync(1, ["admin", .. words]);
         output.WriteLine(result.Output + result.Error);
         Assert.NotEqual(0, result.ExitCode);
         Assert.Contains(reason, result.Output + result.Error);

@@ -14,7 +14,7 @@ public sealed class RecoverSpecs : IDisposable
     private readonly LedgerLoad _load;
     private int[] _all = [];
 
-    public RecoverSpecs(ITestOutputHelper output) => (_output, _load) = (output, new LedgerLoad(_hosts.PathOf("ledger"), output));
+    public RecoverSpecs(ITestOutputHelper output) => (_output, _load) = (output, LedgerLoad.Of(_hosts, output));
 
     [Fact]
     public async Task Rolled_back_majority_should_give_way_to_the_recovered_host()
@@ -22,7 +22,7 @@ public sealed class RecoverSpecs : IDisposable
         await FormAsync(1, 2, 3);
         foreach (int host in (int[])[1, 2])
         {
-            await _hosts.SnapshotAsync(host, _hosts.PathOf($"snapshot{host}"));
+            await _hosts[host].SnapshotAsync(_hosts.Data(host), _hosts.PathOf($"snapshot{host}"));
 
             // A slow snapshot of the leader causes an election.
             await _hosts.SettledAsync(3, nodes: 3);
@@ -87,11 +87,7 @@ public sealed class RecoverSpecs : IDisposable
         await _hosts.SettledAsync(1, nodes: 2);
     }
 
-    public void Dispose()
-    {
-        _load.Dispose();
-        _hosts.Dispose();
-    }
+    public void Dispose() => _hosts.Dispose();
 
     private void Start(params int[] hosts) => Array.ForEach(hosts, host => _hosts.Start(host, _hosts.Line(_all)));
 
@@ -119,10 +115,5 @@ public sealed class RecoverSpecs : IDisposable
         await WriteAndCheckAsync(host);
     }
 
-    private async Task WriteAndCheckAsync(int host)
-    {
-        _load.Use(_hosts.Client(host));
-        await _load.DuringAsync(() => _load.AckedAsync(10));
-        await _load.CheckAsync($"at host {host}");
-    }
+    private Task WriteAndCheckAsync(int host) => _load.WriteAndCheckAsync(_hosts.Client(host), $"at host {host}");
 }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Predastore.Cluster.Tests.Growing;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Testing.Disk;
 using Xunit.Abstractions;
 
@@ -11,7 +12,7 @@ public sealed class ReplicaRepairSpecs : IDisposable
     private readonly ServerHosts _hosts = new();
     private readonly LedgerLoad _load;
 
-    public ReplicaRepairSpecs(ITestOutputHelper output) => _load = new LedgerLoad(_hosts.PathOf("ledger"), output);
+    public ReplicaRepairSpecs(ITestOutputHelper output) => _load = LedgerLoad.Of(_hosts, output);
 
     [Fact]
     public async Task Rolled_back_founder_and_damaged_replica_should_be_replaced_but_only_with_a_quorum()
@@ -20,11 +21,11 @@ public sealed class ReplicaRepairSpecs : IDisposable
         await _hosts.WipeAsync(1);
         TemporaryFolder.Copy(_hosts.PathOf("snapshot"), _hosts.Data(1));
         Start(1);
-        await _hosts.ServesAsync(1);
-        await WriteAndCheckAsync(1, "as soon as the rolled-back founder is ready");
+        await _hosts.WaitReadyAsync(1);
+        await _load.WriteAndCheckAsync(_hosts.Client(1), "as soon as the rolled-back founder is ready");
         await ReplacedAsync(1, "/set-aside-");
 
-        await Task.WhenAll(_hosts[2].KillAsync(), _hosts[3].KillAsync());
+        await _hosts.KillAsync(2, 3);
         await File.WriteAllTextAsync(_hosts.Own(3, "node-3/db/identity"), "damaged");
         Start(3);
         await _hosts.UntilAsync(() => _hosts.LogOf(3).Contains("stop all nodes and run 's3d recover"), "the advice");
@@ -34,14 +35,10 @@ public sealed class ReplicaRepairSpecs : IDisposable
 
         // Only the two new replicas vote now, and reads need the shards that the founder had lost.
         await _hosts[2].KillAsync();
-        await WriteAndCheckAsync(3, "without the last old replica");
+        await _load.WriteAndCheckAsync(_hosts.Client(3), "without the last old replica");
     }
 
-    public void Dispose()
-    {
-        _load.Dispose();
-        _hosts.Dispose();
-    }
+    public void Dispose() => _hosts.Dispose();
 
     private void Start(int host)
         => _hosts.Start(host, [_hosts.Data(host), host == 1 ? "--advertise" : "--join", _hosts.Address(1)]);
@@ -54,19 +51,12 @@ public sealed class ReplicaRepairSpecs : IDisposable
         _hosts.Variables[ServerHosts.SecretVariable] = ServerHosts.Secret;
         Start(1);
         await _hosts.ReadyAsync(1);
-        await _hosts.SnapshotAsync(1, _hosts.PathOf("snapshot"));
+        await _hosts[1].SnapshotAsync(_hosts.Data(1), _hosts.PathOf("snapshot"));
         Start(2);
         await _hosts.UntilAsync(() => File.Exists(_hosts.Own(2, "member")), "host 2 becomes node 2");
         Start(3);
         await WholeAsync();
-        await WriteAndCheckAsync(2, "grown");
-    }
-
-    private async Task WriteAndCheckAsync(int host, string when)
-    {
-        _load.Use(_hosts.Client(host));
-        await _load.DuringAsync(() => _load.AckedAsync(10));
-        await _load.CheckAsync(when);
+        await _load.WriteAndCheckAsync(_hosts.Client(2), "grown");
     }
 
     private async Task ReplacedAsync(int host, string place)

@@ -1,7 +1,6 @@
 using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Growing;
@@ -23,6 +22,10 @@ internal sealed class LedgerLoad : IDisposable
         _workload = new Workload(_ledger, _clients, options with { Pause = pause, ReplacesKeys = true });
         output.WriteLine($"seed {options.Seed}");
     }
+
+    /// <summary>A load that lives as long as the hosts.</summary>
+    public static LedgerLoad Of(ServerHosts hosts, ITestOutputHelper output, TimeSpan pause = default)
+        => hosts.Keep(new LedgerLoad(hosts.PathOf("ledger"), output, pause));
 
     /// <summary>Takes the place of all clients so far.</summary>
     public void Use(params IEnumerable<AmazonS3Client> clients)
@@ -52,7 +55,21 @@ internal sealed class LedgerLoad : IDisposable
     public Task AckedAsync(int more)
     {
         long wanted = _workload.Acked + more;
-        return S3Cluster.WaitUntilAsync(() => Task.FromResult(_workload.Acked >= wanted), Limit, $"{more} acknowledged writes");
+        return Wait.UntilAsync(() => _workload.Acked >= wanted, Limit, $"{more} acknowledged writes");
+    }
+
+    /// <summary>Writes through other clients until so many operations are acknowledged.</summary>
+    public Task WriteAsync(int operations, params IEnumerable<AmazonS3Client> clients)
+    {
+        Use(clients);
+        return DuringAsync(() => AckedAsync(operations));
+    }
+
+    /// <summary>Ten more writes through a client, and a check through it.</summary>
+    public async Task WriteAndCheckAsync(AmazonS3Client client, string when)
+    {
+        await WriteAsync(10, client);
+        await CheckAsync(when);
     }
 
     /// <summary>Reads every key, and compares it with the ledger.</summary>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Amazon.S3;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Nodes;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin;
 using Predastore.Testing;
 
@@ -73,7 +74,7 @@ internal sealed class HardwareRound(HardwareCase test, HardwareStore store, Hard
     {
         Assert.False(
             status.Storages.Any(disk => disk.State == DiskStates.Fenced && (test.IsFull || disk.Id != _disk)),
-            $"a working disk is shown as failed: {HardwareStore.Describe(status)}");
+            $"a working disk is shown as failed: {status.Describe()}");
         string state = test.IsFull ? DiskStates.Full : DiskStates.Fenced;
         return status.Storages.All(disk => disk.State == (disk.Id == _disk ? state : DiskStates.Ok))
             && ClusterHealth.IsAtLeast(status.Health, ClusterHealth.Degraded)
@@ -129,14 +130,14 @@ internal sealed class HardwareRound(HardwareCase test, HardwareStore store, Hard
             status => status.Storages.All(disk => disk.State is DiskStates.Ok or DiskStates.Healing), StatusLimit);
         await load.DuringAsync(load.SucceedsAsync);
         await store.WaitForAsync(status => HardwareStore.IsWhole(status) && status.Redundancy?.DisksSpared >= Parity);
-        CensusResult census = await store.CensusAsync();
+        CensusResult census = await store.Hosts.CensusAsync();
         Assert.True(census.Named > 0 && census.Present == census.Named, $"{census}");
     }
 
     // Proves that the recovered disk holds its share, and that nothing was only in memory.
     private async Task RestartWithoutOthersAsync()
     {
-        await store.KillAsync();
+        await store.Hosts.KillAllAsync();
         int[] lost = [.. Others().Take(Parity)];
         _steps[^1] += lost.Length > 0 ? $" without {string.Join('+', lost)}" : "";
         await Task.WhenAll(lost.Select(store.Drives.ReplaceAsync));

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
-using Predastore.Cluster.Tests.Formation;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Testing;
 
@@ -53,7 +52,7 @@ public sealed class SleepingDriveSpecs
         {
             foreach (int host in All)
             {
-                await hosts.ServesAsync(host);
+                await hosts.WaitReadyAsync(host);
                 await hosts.StatusAsync(host, status => status.Health is "ok" or "warning");
                 await http.GetStringAsync(new Uri($"http://{hosts.Address(host)}:9464/metrics"));
             }

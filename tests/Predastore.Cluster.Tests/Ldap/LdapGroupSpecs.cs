@@ -1,7 +1,6 @@
 using Amazon.Runtime;
 using Predastore.Cluster.Tests.Administrators;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
 using static Predastore.Cluster.Tests.Ldap.LdapClient;
 
@@ -42,7 +41,7 @@ public sealed class LdapGroupSpecs : SlapdSpecs
         await AdminAsync("ldap sync");
         await AdminAsync(grant);
         Assert.True(await Store.CanWriteAsync(bob));
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => !(await Store.TypeAsync("status --json")).Contains(Warning, StringComparison.Ordinal), OneServer.Limit,
             "the warning is gone");
     }

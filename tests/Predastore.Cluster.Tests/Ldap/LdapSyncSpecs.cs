@@ -2,7 +2,6 @@ using System.Net;
 using Amazon.Runtime;
 using Predastore.Cluster.Tests.Administrators;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
 using static Predastore.Cluster.Tests.Ldap.LdapClient;
 
@@ -173,6 +172,6 @@ public sealed class LdapSyncSpecs : SlapdSpecs
         await Store.StartAsync(restored);
     }
 
-    private Task WaitAsync(AWSCredentials key, bool canWrite) => S3Cluster.WaitUntilAsync(
+    private Task WaitAsync(AWSCredentials key, bool canWrite) => Wait.UntilAsync(
         async () => await Store.CanWriteAsync(key) == canWrite, OneServer.Limit, $"the key can write: {canWrite}");
 }

@@ -1,4 +1,4 @@
-using Predastore.Cluster.Tests.Server;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Ldap;

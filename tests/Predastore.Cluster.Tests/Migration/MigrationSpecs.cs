@@ -4,7 +4,6 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin.Migration;
 using Xunit.Abstractions;
 
@@ -182,7 +181,7 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
         });
         await InClusterAsync(async (cluster, move) =>
         {
-            AmazonS3Client here = cluster.Client(2, config => config.MaxErrorRetry = 0);
+            AmazonS3Client here = cluster.OnceClient(2);
             await move.EnterAsync(minio.Url, minio.KeyId, minio.Secret, "--ca", minio.CaFile!);
             await move.RunAsync("start --no-users");
             await move.RunAsync("cut");
@@ -262,9 +261,9 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
         });
     }
 
-    private async Task InClusterAsync(Func<S3Cluster, MigrationAdministrator, Task> test)
+    private async Task InClusterAsync(Func<ServerHosts, MigrationAdministrator, Task> test)
     {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        using ServerHosts cluster = await ServerHosts.StartAsync(ClusterShape.Three, output);
         await cluster.RunAsync(() => test(cluster, new MigrationAdministrator(cluster)));
     }
 }

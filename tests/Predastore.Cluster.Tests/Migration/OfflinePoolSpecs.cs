@@ -3,7 +3,6 @@ using System.Text;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Migration;
 
@@ -34,7 +33,7 @@ public sealed class OfflinePoolSpecs
         }
 
         using HttpClient http = OneServer.Http();
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => !(await http.GetAsync(new Uri($"{minio.Url}/minio/health/cluster/read"))).IsSuccessStatusCode,
             OneServer.Limit, "MinIO has lost its read quorum");
 

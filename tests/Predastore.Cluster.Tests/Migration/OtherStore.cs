@@ -6,7 +6,6 @@ using Amazon.Runtime;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Cluster.Tests.Migration;
@@ -213,7 +212,7 @@ internal sealed class OtherStore : IDisposable
     private async Task WaitReadyAsync()
     {
         using HttpClient http = CaFile is null ? OneServer.Http() : new HttpClient(new TrustedHttp(CaFile).CreateHandler());
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 Assert.False(_process!.HasExited, await File.ReadAllTextAsync(this["log"]));

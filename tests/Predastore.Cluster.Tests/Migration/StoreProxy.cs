@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Predastore.Cluster.Tests.Server;
+using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Migration;
 

@@ -1,7 +1,6 @@
 using Amazon.S3;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Migration;
 
@@ -35,7 +34,7 @@ public abstract class VolumeImportBench : IDisposable
     }
 
     private protected static Task WaitAsync(string what, Func<Task<bool>> condition)
-        => S3Cluster.WaitUntilAsync(condition, OneServer.Limit * (2 + (Versions / 5000)), what);
+        => Wait.UntilAsync(condition, OneServer.Limit * (2 + (Versions / 5000)), what);
 
     private protected Task WaitForLogAsync(params string[] any)
         => WaitAsync(any[0], () => Task.FromResult(any.Any(Server.Process.Tail.Contains)));

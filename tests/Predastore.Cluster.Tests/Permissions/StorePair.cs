@@ -1,8 +1,8 @@
 using System.IO.Compression;
 using System.Text;
 using Predastore.Cluster.Tests.Clients;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
-using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Permissions;
 

@@ -1,7 +1,7 @@
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
-using Predastore.Cluster.Tests.Server;
+using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Power;
 

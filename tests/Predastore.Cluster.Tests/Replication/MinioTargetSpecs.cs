@@ -3,7 +3,6 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Cluster.Tests.Replication;
@@ -117,7 +116,7 @@ public sealed class MinioTargetSpecs : IDisposable
     private async Task<OutgoingReplication> SettleAsync(string bucket, long? failed = null)
     {
         OutgoingReplication? line = null;
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 string json = await _server.TypeAsync($"admin replication status --bucket {bucket} --json", exit: null);

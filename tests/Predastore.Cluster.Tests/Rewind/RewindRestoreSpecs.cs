@@ -3,9 +3,6 @@ using System.Text.Json;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
-using Predastore.Host.Commands;
-using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Users;
 using Predastore.Testing;
 using Xunit.Abstractions;
@@ -38,12 +35,10 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
     [Fact]
     public Task Restore_should_survive_its_leader_and_a_clone_its_source() => RunAsync(610);
 
-    internal async Task RunAsync(int objects)
-    {
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
-        await cluster.RunAsync(async () =>
+    internal Task RunAsync(int objects)
+        => ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
-            var admin = new Administrator(cluster);
+            Administrator admin = cluster.Admin;
             var bucket = new SampleBucket(objects);
             await bucket.CreateAsync(cluster.KeepAliveClient());
             await cluster.WaitExactAsync(Administrator.Limit);
@@ -56,12 +51,11 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
             await bucket.DeleteAsync(cluster.KeepAliveClient());
             int leader = await cluster.LeaderAsync();
             using var said = new StartWatcher(() => cluster.KillAsync(leader));
-            var context = new CommandContext { Out = said, Error = said, Environment = _ => null, Launcher = null! };
-            int exit = await CommandLine.RunAsync(["admin", .. Restore.Split(' '), "--deleted", .. admin.Target], context);
+            string[] restore = ["admin", .. Restore.Split(' '), "--deleted", .. admin.TargetOf((leader % 3) + 1)];
+            int exit = await admin.ExecuteAsync(restore, said, said);
             Assert.True(exit == 0 && said.Triggered is not null, said.ToString());
             await said.Triggered;
-            cluster.StartNode(leader);
-            await cluster.WaitReadyAsync();
+            await cluster.StartAllAsync();
             await bucket.VerifyAsync(cluster.KeepAliveClient());
             Assert.InRange(CountExtents(), 1, extents);
 
@@ -85,9 +79,8 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
                 SpeedGoal.Within(60, watch.Elapsed.TotalSeconds, $"restore {flags}");
             }
         });
-    }
 
-    private static async Task RemoveWithAwsCliAsync(S3Cluster cluster)
+    private static async Task RemoveWithAwsCliAsync(ServerHosts cluster)
     {
         const string Line = "aws --endpoint-url $S3_ENDPOINT --ca-bundle \"$S3_CA\" s3 rb --force s3://photos > /dev/null";
         string folder = cluster.Files.Path;

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Amazon.S3;
-using Predastore.Cluster.Tests.Server;
+using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Rewind;
 

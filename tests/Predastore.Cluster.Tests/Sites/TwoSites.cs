@@ -44,10 +44,10 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
 
     public static async Task RunAsync(ClusterShape shape, ITestOutputHelper output, Func<TwoSites, Task> test)
     {
-        Task<S3Cluster>[] starts = [S3Cluster.StartAsync(shape, output), S3Cluster.StartAsync(shape, output)];
+        Task<ServerHosts>[] starts = [ServerHosts.StartAsync(shape, output), ServerHosts.StartAsync(shape, output)];
         await ((Task)Task.WhenAll(starts)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await using Site? here = starts[0].IsCompletedSuccessfully ? new Site(await starts[0]) : null;
-        await using Site? there = starts[1].IsCompletedSuccessfully ? new Site(await starts[1]) : null;
+        using Site? here = starts[0].IsCompletedSuccessfully ? new Site(await starts[0]) : null;
+        using Site? there = starts[1].IsCompletedSuccessfully ? new Site(await starts[1]) : null;
         await Task.WhenAll(starts);
         await here!.Cluster.RunAsync(() => there!.Cluster.RunAsync(() => test(new TwoSites(here, there, output))));
     }
@@ -74,12 +74,7 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
         },
     });
 
-    public void Say(string line)
-    {
-        output.WriteLine(line);
-        if (new ChaosOptions().Report is { Length: > 0 } report)
-            File.AppendAllText(report, $"{DateTime.UtcNow:HH:mm:ss} {line}\n");
-    }
+    public void Say(string line) => new ChaosOptions().Say(output, line);
 
     /// <summary>Issues a key there, and enters it here.</summary>
     public async Task ConnectAsync(string accept, params string[] more)
@@ -105,7 +100,7 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
     public async Task JoinAsync()
     {
         await ConnectAsync("--site");
-        await here.AdminAsync($"site join --remote dr --address {here.Address}");
+        await here.AdminAsync($"site join --remote dr --address {here.Address} --ca {here.Cluster.CaFile}");
         await CaughtUpAsync(there);
     }
 

@@ -1,10 +1,8 @@
 using System.Text.Json.Nodes;
 using Amazon.S3;
-using Predastore.Cluster.Tests.Formation;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.RewindInterop;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Cluster.Tests.Sites;
 
 namespace Predastore.Cluster.Tests.Upgrades;
@@ -89,7 +87,7 @@ internal sealed class GoldenLevelFour(ServerHosts hosts) : IDisposable
         await TwoSites.RuleAsync(_s3, Replicated);
         await AdminAsync($"replication share --bucket {Photos} --remote dr --target {Replicated}");
         await _s3.WriteAsync(Replicated, "key", Body);
-        await S3Cluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             async () => (await _s3.GetObjectMetadataAsync(Replicated, "key")).ReplicationStatus == ReplicationStatus.Completed,
             Administrator.Limit, "the object is replicated");
     }
