@@ -5,12 +5,9 @@
 #   scripts/chaos.sh loss [OBJECTS MIB]      kill each of three nodes in turn, with OBJECTS objects of MIB in total (default 300 1024)
 #   scripts/chaos.sh restart [ROUNDS KEYS]   stop and start all nodes with KEYS keys (default 100 10000), then one after the other under load
 #   scripts/chaos.sh rolling [ROUNDS]        stop and start one node after the other under load (default 10 times all nodes); no request may fail
-#   scripts/chaos.sh revoke [ROUNDS]         take the rights of an access key that 16 clients use (default 100 times); none may get through afterwards
 #   scripts/chaos.sh events [ROUNDS]         kill nodes (default 100 times) while 16 clients write against a quota and targets of events fail; needs nats-server
-#   scripts/chaos.sh conversion              read random ranges while objects are compressed and nodes are killed
 #   scripts/chaos.sh targets                 let each kind of target fail once; needs nats-server and rabbitmq-server
 #   scripts/chaos.sh snapshot [MIB]          let a replica miss MIB of metadata (default 2048) and catch up while the others serve requests
-#   scripts/chaos.sh histories [N]           run N races (default 100) under kills, freezes and partitions, and check each for linearizability
 #   scripts/chaos.sh freeze [SECONDS]        freeze nodes (default 15 s), and measure the new leader, the other nodes and the return
 #   scripts/chaos.sh errors                  let syncs, reads and writes fail with EIO, and stall the journals under an admin change; needs strace
 #   scripts/chaos.sh disk                    fill small file systems; needs the right to mount
@@ -24,7 +21,7 @@
 #   scripts/chaos.sh growth                  wipe each pair of four disks of one machine, and grow from one disk to five hosts
 #   scripts/chaos.sh move [VERSIONS KILLS]   move in from MinIO through kills (default 100000 20), under load, with troubles, and from Garage
 #   scripts/chaos.sh sites [TEST]            replicate between two clusters of three nodes in network namespaces; needs root. TEST is one of:
-#     load, away (SITES_SECONDS=45)   overwrites (SITES_WRITES=1000000 SITES_KEYS=1000)   kills (SITES_KILLS=200)
+#     load, away (SITES_SECONDS=45)   overwrites (SITES_WRITES=1000000 SITES_KEYS=1000)
 #     verify (SITES_VERSIONS=20000 SITES_PLANTED=100)   revoked (SITES_BACKLOG=1000000)   switches (SITES_SWITCHES=20)
 #     promotion, rejoin (SITES_CHANGES=5000). SITES_DELAY_MS=50 is the time in each direction.
 #   scripts/chaos.sh foreign [KILLS]         replicate to MinIO and Garage, and kill the leader meanwhile (default 50 times); needs root
@@ -66,30 +63,21 @@ case $what in
     filter=RollingRestartSpecs
     export CHAOS_ROUNDS=${2:-10}
     ;;
-  revoke)
-    filter=RevocationSpecs
-    export CHAOS_ROUNDS=${2:-100}
-    ;;
   events)
     filter=EventChaosSpecs
     export CHAOS_ROUNDS=${2:-100}
     ;;
-  conversion) filter=ClusterConversionSpecs ;;
   targets) filter='EventTargetSpecs|FullyQualifiedName~BrokerTroubleSpecs' ;;
   snapshot)
     filter=SnapshotSpecs
     export CHAOS_MEBIBYTES=${2:-2048}
-    ;;
-  histories)
-    filter=HistorySpecs
-    export CHAOS_HISTORIES=${2:-100}
     ;;
   freeze)
     filter=FreezeSpecs
     export CHAOS_FREEZE_SECONDS=${2:-15}
     ;;
   errors) filter='DiskErrorSpecs|FullyQualifiedName~UnknownOutcomeSpecs' ;;
-  disk) filter='FullDiskSpecs|FullyQualifiedName~NoSpaceSpecs|FullyQualifiedName~RefillSpecs' ;;
+  disk) filter='OneFullDiskSpecs|FullyQualifiedName~NoSpaceSpecs|FullyQualifiedName~RefillSpecs' ;;
   sweep) filter=DamageSweepSpecs.Every ;;
   hardware) filter=HardwareSweepSpecs.Every ;;
   damage) filter='JournalDamageSpecs|FullyQualifiedName~OldImageSpecs' ;;
@@ -105,12 +93,12 @@ case $what in
       '') filter='Tests.Sites.|FullyQualifiedName~Tests.Replication.Replication' ;;
       away) filter='ReplicationSpeedSpecs.Puts_' ;;
       load | lag) filter='ReplicationSpeedSpecs.Load_' ;;
-      overwrites | kills | verify) filter="Tests.Replication.Replication&FullyQualifiedName~.${2^}_" ;;
+      overwrites | verify) filter="Tests.Replication.Replication&FullyQualifiedName~.${2^}_" ;;
       revoked | switches | promotion | rejoin) filter="Tests.Sites.&FullyQualifiedName~.${2^}_" ;;
       *) usage ;;
     esac
     verbosity=detailed
-    export SITES_WRITES=${SITES_WRITES:-1000000} SITES_KILLS=${SITES_KILLS:-200}
+    export SITES_WRITES=${SITES_WRITES:-1000000}
     export SITES_VERSIONS=${SITES_VERSIONS:-20000} SITES_BACKLOG=${SITES_BACKLOG:-1000000} SITES_SWITCHES=${SITES_SWITCHES:-20}
     export SITES_CHANGES=${SITES_CHANGES:-5000} SITES_MINUTES=${SITES_MINUTES:-10}
     ;;
@@ -130,7 +118,7 @@ case $what in
     ;;
   *) usage ;;
 esac
-[[ ${CHAOS_ROUNDS:-1} =~ ^[1-9][0-9]*$ && ${CHAOS_HISTORIES:-1} =~ ^[1-9][0-9]*$ && ${CHAOS_OBJECTS:-1} =~ ^[1-9][0-9]*$ && ${CHAOS_KEYS:-1} =~ ^[1-9][0-9]*$ && ${CHAOS_MEBIBYTES:-1} =~ ^[1-9][0-9]*$ && ${CHAOS_FREEZE_SECONDS:-1} =~ ^[1-9][0-9]*$ ]] || usage
+[[ ${CHAOS_ROUNDS:-1} =~ ^[1-9][0-9]*$ && ${CHAOS_OBJECTS:-1} =~ ^[1-9][0-9]*$ && ${CHAOS_KEYS:-1} =~ ^[1-9][0-9]*$ && ${CHAOS_MEBIBYTES:-1} =~ ^[1-9][0-9]*$ && ${CHAOS_FREEZE_SECONDS:-1} =~ ^[1-9][0-9]*$ ]] || usage
 
 export CHAOS_ORPHAN_SECONDS=${CHAOS_ORPHAN_SECONDS:-900} CHAOS_ORPHAN_INTERVAL=${CHAOS_ORPHAN_INTERVAL:-0}
 export CHAOS_LONG=1

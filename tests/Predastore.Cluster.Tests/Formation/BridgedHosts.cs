@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Formation;
@@ -8,41 +9,51 @@ namespace Predastore.Cluster.Tests.Formation;
 internal sealed class BridgedHosts : IAsyncDisposable
 {
     // RFC 2544 reserves these addresses for tests. They exist only on the bridge.
-    public static readonly string Prefix = $"198.18.{Environment.ProcessId % 256}.";
+    public static readonly string Prefix = PrefixOf(0);
 
-    private static readonly string Bridge = $"predabr{Environment.ProcessId}";
+    private readonly ConcurrentDictionary<int, NetworkNamespace> _spaces = [];
+    private readonly string _prefix, _bridge;
 
-    private readonly Dictionary<int, NetworkNamespace> _spaces = [];
-
-    private BridgedHosts()
-    {
-    }
+    private BridgedHosts(int network) => (_prefix, _bridge) = (PrefixOf(network), $"pb{Environment.ProcessId}-{network}");
 
     public ServerHosts Hosts { get; } = new();
 
     /// <summary>Where every host finds its disks.</summary>
     public string Mount => Hosts.PathOf("mnt");
 
-    /// <summary>Its test belongs in the collection <see cref="HostInterfaces"/>.</summary>
-    public static async Task<BridgedHosts> MakeAsync()
+    /// <summary>Its test belongs in the collection <see cref="HostInterfaces"/>, or in a namespace of its own.</summary>
+    /// <param name="network">Tells apart the bridges of one process. The first has the addresses of <see cref="Prefix"/>.</param>
+    public static async Task<BridgedHosts> MakeAsync(int network = 0)
     {
         Skip.IfNot(
             await S3dProcess.CanRunAsync(["unshare", "--net", "sh", "-ec", "ip link add probe type bridge; nft add table probe"]),
             "It needs root, iproute2, nftables and network bridges.");
-        await NetworkNamespace.RunAsync([], $"ip link add {Bridge} up type bridge; ip address add {Prefix}254/24 dev {Bridge}");
-        return new BridgedHosts();
+        var made = new BridgedHosts(network);
+        await NetworkNamespace.RunAsync(
+            [], $"ip link add {made._bridge} up type bridge; ip address add {made.Address(254)}/24 dev {made._bridge}");
+        return made;
+    }
+
+    /// <summary>The first address of a host.</summary>
+    public string Address(int host) => _prefix + host;
+
+    /// <summary>The command prefix that runs a program in the namespace of a host.</summary>
+    public async Task<IReadOnlyList<string>> EnterAsync(int host)
+    {
+        if (!_spaces.TryGetValue(host, out NetworkNamespace? space))
+        {
+            _spaces[host] = space = await NetworkNamespace.OnBridgeAsync(_bridge);
+            await SetAddressAsync(host, Address(host));
+        }
+
+        return space.Enter;
     }
 
     public async Task StartAsync(int host, string[] words, Dictionary<string, string>? variables = null)
     {
-        if (!_spaces.TryGetValue(host, out NetworkNamespace? space))
-        {
-            _spaces[host] = space = await NetworkNamespace.OnBridgeAsync(Bridge);
-            await SetAddressAsync(host, $"{Prefix}{host}");
-        }
-
+        IReadOnlyList<string> enter = await EnterAsync(host);
         const string Bind = "mkdir -p \"$0\" \"$1\"; mount --bind \"$0\" \"$1\"; shift; exec \"$@\"";
-        Hosts.Start(host, words, variables, [.. space.Enter, "unshare", "--mount", "sh", "-ec", Bind, Hosts.Data(host), Mount]);
+        Hosts.Start(host, words, variables, [.. enter, "unshare", "--mount", "sh", "-ec", Bind, Hosts.Data(host), Mount]);
     }
 
     public Task SetAddressAsync(int host, string address) => NetworkNamespace.RunAsync(
@@ -75,7 +86,9 @@ internal sealed class BridgedHosts : IAsyncDisposable
         {
             foreach (NetworkNamespace space in _spaces.Values)
                 space.Dispose();
-            await NetworkNamespace.RunAsync([], $"ip link delete {Bridge}");
+            await NetworkNamespace.RunAsync([], $"ip link delete {_bridge}");
         }
     }
+
+    private static string PrefixOf(int network) => $"198.18.{(Environment.ProcessId + network) % 256}.";
 }

@@ -10,7 +10,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Replication;
 
 /// <summary>
-/// Replication through kills, and after changes at the target. SITES_KILLS, SITES_VERSIONS and SITES_PLANTED are the sizes.
+/// Replication after changes at the target. SITES_VERSIONS and SITES_PLANTED are the sizes.
 /// </summary>
 [Collection(Alone.Name)]
 public sealed class ReplicationTroubleSpecs(ITestOutputHelper output)
@@ -18,44 +18,6 @@ public sealed class ReplicationTroubleSpecs(ITestOutputHelper output)
     private const string Bucket = "linked";
 
     private readonly int _seed = new ChaosOptions().Seed;
-
-    [SkippableFact]
-    public Task Kills_at_both_ends_should_lose_nothing() => TwoSites.RunAsync(output, async sites =>
-    {
-        (Site here, Site there) = (sites.Here, sites.There);
-        (int wanted, int kills, int rounds) = (TestVariables.Number("SITES_KILLS", 6), 0, 0);
-        sites.Say($"kills: seed {_seed}");
-        await sites.LinkAsync(Bucket);
-        var acknowledged = new Acknowledged(Bucket, _seed);
-        var random = new Random(_seed);
-        await using (new Writers(8, number => acknowledged.StepAsync(here.Lean, number), perSecond: 60))
-        await using (new Writers(1, number => InPartsAsync(here, number), perSecond: 0.1))
-        {
-            for (; kills < wanted; rounds++)
-            {
-                // Each kill meets a stream that has just sent something.
-                long sent = await SentAsync(here, above: -1);
-                await SentAsync(here, above: sent);
-                await Task.Delay(random.Next(500));
-                (Site Site, int Node)[] victims =
-                [
-                    .. new[] { here, there }.SelectMany(site => site.Cluster.Nodes, (site, node) => (site, node))
-                        .OrderBy(_ => random.Next()).Take(Math.Min(wanted - kills, random.Next(1, 7))),
-                ];
-                await Task.WhenAll(victims.Select(one => one.Site.Cluster.KillAsync(one.Node)));
-                kills += victims.Length;
-                await Task.WhenAll(here.StartAsync(), there.StartAsync());
-            }
-        }
-
-        await here.DrainAsync();
-        await acknowledged.RequireAllAsync(here);
-        await acknowledged.RequireAllAsync(there);
-        int versions = await StoreComparison.RequireSameAsync(here.S3, there.S3, Bucket);
-        int open = (await there.S3.ListMultipartUploadsAsync(Bucket)).MultipartUploads?.Count ?? 0;
-        sites.Say($"kills: {kills} in {rounds} rounds lost none of {acknowledged.Count} acknowledged changes. "
-            + $"Both sites have the same {versions} versions, and {open} uploads are left open at the target");
-    });
 
     [SkippableFact]
     public Task Verify_should_find_each_planted_difference_and_no_other() => TwoSites.RunAsync(output, async sites =>
@@ -92,25 +54,6 @@ public sealed class ReplicationTroubleSpecs(ITestOutputHelper output)
             planted.Where(one => one.StartsWith("extra", StringComparison.Ordinal)).Order(),
             (await VerifyAsync(here, exitCode: 0, "--repair")).Order());
     });
-
-    private static async Task<long> SentAsync(Site site, long above)
-    {
-        return Sent(await site.WaitAsync("replication status", json => Sent(json) > above));
-
-        static long Sent(JsonNode json) => (long)json["outgoing"]![0]!["sent"]!;
-    }
-
-    private static async Task InPartsAsync(Site site, long number)
-    {
-        try
-        {
-            await site.S3.InPartsAsync(Bucket, $"parts{number}", [1, 2]);
-        }
-        catch (Exception error) when (NoAnswer.Is(error))
-        {
-            // The comparison at the end covers those that came to be.
-        }
-    }
 
     // Returns the finding that it must cause.
     private static async Task<string> PlantAsync(Site source, Site target, S3ObjectVersion one, int kind)

@@ -22,10 +22,9 @@ internal sealed class Run
     private Racers? _racers;
     private int _step;
 
-    private Run(Plan plan)
+    private Run(Plan plan, Machines machines)
     {
-        (_plan, Random) = (plan, Seeded.From(plan.Seed, 0));
-        Machines = new Machines(Deployment);
+        (_plan, Machines, Random) = (plan, machines, Seeded.From(plan.Seed, 0));
         Features = [.. Deployment.Features];
         string? program = Deployment.Upgrades ? OlderPrograms.Require(OlderPrograms.Last) : null;
         Gateway = new Gateway(new Site(Machines, Deployment, 1, Deployment.Hosts, Deployment.Disks, program), Machines.Connections, Log);
@@ -60,7 +59,7 @@ internal sealed class Run
     /// <summary>Runs a plan, and saves its requests and the logs of the servers in a directory.</summary>
     public static async Task<Outcome> ExecuteAsync(Plan plan, string directory)
     {
-        var run = new Run(plan);
+        var run = new Run(plan, await Machines.MakeAsync(plan.Deployment));
         run.Log("== the servers start");
         Finding? finding = await FindAsync(run.PlayAsync);
         run.Log("== the end");

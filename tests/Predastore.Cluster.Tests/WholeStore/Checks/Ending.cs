@@ -70,5 +70,10 @@ internal static class Ending
         site.Options = ["--encryption-key-file", key];
         run.Model.Buckets.AddRange(run.Model.Backup!);
         await BackupSteps.ResumeAsync(run);
+        foreach ((DateTime time, List<Bucket> buckets) in run.Model.Moments.Take(2))
+        {
+            foreach (Bucket past in buckets)
+                await RewindSteps.RequireAliasAsync(run, time, past);
+        }
     }
 }

@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.WholeStore.Client;
 using Predastore.Cluster.Tests.WholeStore.Model;
+using Predastore.Cluster.Tests.WholeStore.Steps;
 using Predastore.Testing.Linearizability;
 
 namespace Predastore.Cluster.Tests.WholeStore.Checks;
@@ -12,9 +14,10 @@ internal sealed class Racers
 {
     public const string Bucket = "scratch";
 
-    private const int Clients = 3, RequestsPerKey = 30;
+    private const int Clients = 3, RequestsPerRound = 50;
 
     private readonly ObjectHistory _history = new();
+    private readonly ConcurrentDictionary<string, (string? Value, string? ETag)> _seen = [];
     private readonly Gateway _gateway;
     private readonly string _prefix;
     private readonly Task _all;
@@ -52,7 +55,15 @@ internal sealed class Racers
         {
             while (!_stops)
             {
-                await RequestAsync(random);
+                int number = Interlocked.Increment(ref _requests);
+                string keys = $"{_prefix}/{number / RequestsPerRound}/", key = keys + random.Next(2);
+                await (random.Next(10) switch
+                {
+                    < 3 => ReadAsync(random, key),
+                    < 8 => WriteAsync(random, key, $"{number}"),
+                    8 => RecordAsync(random, new Request("DELETE", Bucket, key), new(KeyAction.Delete, KeyOutcome.Unknown)),
+                    _ => ListAsync(random, keys),
+                });
                 await Task.Delay(random.Next(random.Of(5, 400)));
             }
         }
@@ -62,34 +73,73 @@ internal sealed class Racers
         }
     }
 
-    private async Task RequestAsync(Random random)
+    // Returns null if the outcome is unknown.
+    private async Task<Response?> SendAsync(Random random, Request request, params int[] statuses)
     {
-        int number = Interlocked.Increment(ref _requests);
-        string key = $"{_prefix}/{number / RequestsPerKey}", method = random.Of("GET", "GET", "PUT", "PUT", "DELETE");
-        bool isConditional = method == "PUT" && random.Chance(25), isFenced = !_gateway.Site.IsBeforeUpgrade;
-        Request request = new Request(method, Bucket, key).With("if-none-match", isConditional ? "*" : null) with
-        {
-            Body = method == "PUT" ? BodyOf($"{number}", random.Of(9, 9, 5000, 150_000)) : default,
-        };
-        long start = Stopwatch.GetTimestamp();
-        Response response = await _gateway.SendAsync(
-            request, random.Any(_gateway.Site.Hosts), _gateway.Site.Trouble.IsCalm ? null : TimeSpan.FromSeconds(random.Of(2, 6)));
-        long end = Stopwatch.GetTimestamp();
-        if (response.IsUnknown && method == "GET")
+        TimeSpan? patience = _gateway.Site.Trouble.IsCalm ? null : TimeSpan.FromSeconds(random.Of(2, 6));
+        Response response = await _gateway.SendAsync(request, random.Any(_gateway.Site.Hosts), patience);
+        return response.IsUnknown ? null : Finding.Expect(request, response, statuses);
+    }
+
+    private async Task ReadAsync(Random random, string key)
+    {
+        (long start, Request request, string? value) = (Stopwatch.GetTimestamp(), new Request("GET", Bucket, key), null);
+        if (await SendAsync(random, request, 200, 404) is not { } response)
             return;
-        if (!response.IsUnknown)
-            Finding.Expect(request, response, method == "GET" ? [200, 404] : isConditional ? [200, 412] : [200, 204]);
-        string? value = method == "PUT" ? $"{number}" : null;
-        if (method == "GET" && response.IsSuccess)
+        if (response.IsSuccess)
         {
             value = Encoding.ASCII.GetString(response.Body, 0, 9).Trim();
             Observer.RequireBytes(request, response.Body, BodyOf(value, response.Body.Length));
+            _seen[key] = (value, response["etag"]!);
         }
 
-        _history.Add(key, start, end, new KeyOperation(
-            method == "GET" ? KeyAction.Read : method == "PUT" ? KeyAction.Write : KeyAction.Delete,
-            response.IsUnknown ? KeyOutcome.Unknown : response.Status == 412 ? KeyOutcome.Refused : KeyOutcome.Done,
-            value, IfNoneMatch: isConditional)
-        { IsFenced = isFenced });
+        _history.Add(key, start, Stopwatch.GetTimestamp(), new KeyOperation(KeyAction.Read, KeyOutcome.Done, value));
+    }
+
+    private async Task ListAsync(Random random, string prefix)
+    {
+        long start = Stopwatch.GetTimestamp();
+        if (await SendAsync(random, new Request("GET", Bucket).Ask("prefix", prefix)) is { } list)
+            _history.AddListing(prefix, start, Stopwatch.GetTimestamp(), [.. list.All("Key").Select(key => key.Value)]);
+    }
+
+    private async Task WriteAsync(Random random, string key, string value)
+    {
+        var put = new Request("PUT", Bucket, key) { Body = BodyOf(value, random.Of(9, 9, 5000, 150_000)) };
+        Request? request = random.Next(8) switch
+        {
+            0 => await PrepareCompletionAsync(random, put),
+            1 => await PrepareCopyAsync(random, put with { Key = $"{_prefix}-source/{value}" }, key),
+            _ => put,
+        };
+        bool needsNone = random.Chance(20);
+        (string? old, string? etag) = !needsNone && random.Chance(25) ? _seen.GetValueOrDefault(key) : default;
+        if (request is not null)
+        {
+            await RecordAsync(
+                random, request.With("if-none-match", needsNone ? "*" : null).With("if-match", etag),
+                new KeyOperation(KeyAction.Write, KeyOutcome.Unknown, value, old, needsNone));
+        }
+    }
+
+    private async Task<Request?> PrepareCompletionAsync(Random random, Request put)
+    {
+        var post = new Request("POST", Bucket, put.Key);
+        return (await SendAsync(random, post.Ask("uploads")))?.Field("UploadId") is { } id
+            && await SendAsync(random, put.Ask("uploadId", id).Ask("partNumber", 1)) is { } part
+                ? post.Ask("uploadId", id).Sending(MultipartSteps.Completion([MultipartSteps.Element(1, part, null)]))
+                : null;
+    }
+
+    private async Task<Request?> PrepareCopyAsync(Random random, Request source, string key)
+        => await SendAsync(random, source) is null ? null : new Request("PUT", Bucket, key).With("x-amz-copy-source", source.Path);
+
+    private async Task RecordAsync(Random random, Request request, KeyOperation operation)
+    {
+        (long start, bool isFenced) = (Stopwatch.GetTimestamp(), !_gateway.Site.IsBeforeUpgrade);
+        Response? response = await SendAsync(
+            random, request, operation.IfNoneMatch ? [200, 412] : operation.IfMatch is null ? [] : [200, 404, 412]);
+        KeyOutcome outcome = response is null ? KeyOutcome.Unknown : response.IsSuccess ? KeyOutcome.Done : KeyOutcome.Refused;
+        _history.Add(request.Key!, start, Stopwatch.GetTimestamp(), operation with { Outcome = outcome, IsFenced = isFenced });
     }
 }

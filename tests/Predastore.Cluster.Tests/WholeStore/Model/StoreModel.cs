@@ -53,7 +53,7 @@ internal sealed class StoreModel
     /// <summary>True if a caller may read a current object, or with a prefix for the key may list it.</summary>
     public bool MayRead(Caller caller, Bucket bucket, string key, bool isPublic)
         => caller == Caller.Root || Grants(caller).Any(grant => grant.Covers(bucket.Name, key))
-            || (isPublic && (caller == Caller.Anonymous || Holder(caller) is not null));
+            || (isPublic && (caller == Caller.Anonymous || Holder(caller) is { IsDenied: false }));
 
     /// <summary>The user for whom a key or session is valid now.</summary>
     public User? Holder(Caller caller) => Users.Find(user
@@ -61,7 +61,7 @@ internal sealed class StoreModel
 
     public void EndSessions() => Users.ForEach(user => user.EndSessions());
 
-    private IEnumerable<Grant> Grants(Caller caller) => Holder(caller)?.Grants ?? [];
+    private IEnumerable<Grant> Grants(Caller caller) => Holder(caller) is { IsDenied: false } user ? user.Grants : [];
 }
 
 /// <summary>An open multipart upload.</summary>
@@ -84,6 +84,9 @@ internal sealed record User(string Name, Caller Key)
     public bool IsAdministrator { get; init; }
 
     public bool IsEnabled { get; set; } = true;
+
+    /// <summary>True while a policy denies the user all S3 actions.</summary>
+    public bool IsDenied { get; set; }
 
     public bool IsRemoved { get; set; }
 

@@ -15,14 +15,12 @@ internal sealed class Machines : IAsyncDisposable
 
     private static int _networks;
 
-    private readonly Dictionary<int, NetworkNamespace> _spaces = [];
-    private readonly int _network = Interlocked.Increment(ref _networks) % 256;
     private readonly Deployment _deployment;
     private int _drivesTaken;
 
-    public Machines(Deployment deployment)
+    private Machines(Deployment deployment, BridgedHosts network)
     {
-        _deployment = deployment;
+        (_deployment, Network) = (deployment, network);
         CaFile = deployment.TlsEngine is null ? null : WriteCertificate();
         Connections = new Connections(CaFile, deployment.UsesHttp2);
         Drives = new Drives(
@@ -30,7 +28,9 @@ internal sealed class Machines : IAsyncDisposable
             (deployment.Hosts * deployment.Disks) + 1 + SpareDrives, deployment.DiskMiB);
     }
 
-    public ServerHosts Hosts { get; } = new();
+    public BridgedHosts Network { get; }
+
+    public ServerHosts Hosts => Network.Hosts;
 
     public Drives Drives { get; }
 
@@ -40,9 +40,10 @@ internal sealed class Machines : IAsyncDisposable
 
     public int SparesLeft => (_deployment.Hosts * _deployment.Disks) + 1 + SpareDrives - _drivesTaken;
 
-    private string Bridge => $"store{_network}";
+    public static async Task<Machines> MakeAsync(Deployment deployment)
+        => new(deployment, await BridgedHosts.MakeAsync(Interlocked.Increment(ref _networks) % 256));
 
-    public string Address(int host) => $"198.18.{_network}.{host}";
+    public string Address(int host) => Network.Address(host);
 
     public string Url(string address) => $"{(CaFile is null ? "http" : "https")}://{address}:9000";
 
@@ -51,50 +52,21 @@ internal sealed class Machines : IAsyncDisposable
     public async Task SetUpAsync()
     {
         await File.WriteAllTextAsync(Hosts.PathOf("tuning.conf"), "predastore.slow { disk-latency = 2s, node-latency = 2s }");
-        await NetworkNamespace.RunAsync([], $"ip link add {Bridge} up type bridge; ip address add {Address(254)}/24 dev {Bridge}");
         Assert.True(await Drives.CompileAsync(Hosts.PathOf("baddrive.so")), "The drive faults need a C compiler.");
         Assert.Null(await Drives.MountAsync());
     }
 
     /// <summary>The command prefix that runs a program on a host.</summary>
     public async Task<string[]> EnterAsync(int host)
-    {
-        if (!_spaces.TryGetValue(host, out NetworkNamespace? space))
-        {
-            _spaces[host] = space = await NetworkNamespace.OnBridgeAsync(Bridge);
-            await NetworkNamespace.RunAsync(space.Enter, $"ip address add {Address(host)}/24 dev tests");
-        }
-
-        return [.. space.Enter, .. Drives.Prefix(Hosts.PathOf("baddrive.so"))];
-    }
+        => [.. await Network.EnterAsync(host), .. Drives.Prefix(Hosts.PathOf("baddrive.so"))];
 
     public Task ShellAsync(string script) => NetworkNamespace.RunAsync(Drives.Enter, script);
 
-    public Task DropAsync(Func<int, int, IEnumerable<string>> matches) => Task.WhenAll(_spaces.Select(to =>
-    {
-        IEnumerable<string> rules =
-            from sender in _spaces.Keys
-            where sender != to.Key
-            from match in matches(sender, to.Key)
-            select $"ip saddr {Address(sender)} {match} drop;";
-        string chain = $"chain input {{ type filter hook input priority 0; {string.Concat(rules)} }}";
-        return NetworkNamespace.RunAsync(to.Value.Enter, $"nft 'flush ruleset; table ip faults {{ {chain}; }}'");
-    }));
-
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Connections.Dispose();
         Drives.Dispose();
-        try
-        {
-            Hosts.Dispose();
-        }
-        finally
-        {
-            foreach (NetworkNamespace space in _spaces.Values)
-                space.Dispose();
-            await NetworkNamespace.RunAsync([], $"ip link delete {Bridge}");
-        }
+        return Network.DisposeAsync();
     }
 
     private string WriteCertificate()

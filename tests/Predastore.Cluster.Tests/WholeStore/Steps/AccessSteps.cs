@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Predastore.Cluster.Tests.WholeStore.Checks;
 using Predastore.Cluster.Tests.WholeStore.Client;
 using Predastore.Cluster.Tests.WholeStore.Model;
+using Predastore.Cluster.Tests.WholeStore.Servers;
 
 namespace Predastore.Cluster.Tests.WholeStore.Steps;
 
@@ -82,8 +83,50 @@ internal static class AccessSteps
     {
         if (run.Random.Any(run.Model.Users.Where(one => !one.IsRemoved)) is not { } user)
             return false;
-        switch (run.Random.Next(5))
+
+        // Requests that run beside the revocation must not leave the old permissions in a cache.
+        Grant grant = user.Grants[0];
+        Request ListingOf(Caller caller) => new Request("GET", grant.Bucket) { Caller = caller }.Ask("prefix", grant.Prefix);
+        using var revoked = new CancellationTokenSource();
+        Task load = Task.WhenAll(run.Site.Healthy.SelectMany(_ => CallersOf(user), async (host, caller) =>
         {
+            while (!revoked.IsCancellationRequested && !(await run.Gateway.SendAsync(ListingOf(caller), host)).IsUnknown)
+                await Task.Yield();
+        }));
+        try
+        {
+            await WithdrawAsync(run, user);
+        }
+        finally
+        {
+            await revoked.CancelAsync();
+        }
+
+        foreach (Caller caller in CallersOf(user).Where(caller => run.Model.Holder(caller) is null or { IsDenied: true }))
+        {
+            foreach (Member host in run.Site.Healthy)
+            {
+                if (await run.Gateway.SendAsync(ListingOf(caller), host) is { IsUnknown: false } response
+                    && run.Model.Buckets.Exists(bucket => bucket.Name == grant.Bucket))
+                    Finding.Expect(ListingOf(caller), response, Denied(caller));
+            }
+        }
+
+        await load;
+        return true;
+    }
+
+    private static async Task WithdrawAsync(Run run, User user)
+    {
+        switch (run.Random.Next(6))
+        {
+            case 2 when !user.IsAdministrator:
+                const string DenyAll = """{"Statement": {"Effect": "Deny", "Action": "s3:*", "Resource": "*"}}""";
+                (string, string)[] policy = [("UserName", user.Name), ("PolicyName", "none")];
+                await (user.IsDenied ? ChangeAsync(run, run.Gateway, "DeleteUserPolicy", policy)
+                    : ChangeAsync(run, run.Gateway, "PutUserPolicy", [.. policy, ("PolicyDocument", DenyAll)]));
+                user.IsDenied = !user.IsDenied;
+                break;
             case 0:
                 await ChangeAsync(run, run.Gateway, "RemoveUser", ("UserName", user.Name));
                 user.IsRemoved = true;
@@ -98,14 +141,6 @@ internal static class AccessSteps
                     run, run.Gateway, "SetKeyStatus", ("AccessKeyId", user.Key.KeyId!), ("Status", user.IsEnabled ? "Active" : "Inactive"));
                 break;
         }
-
-        foreach (Caller caller in CallersOf(user).Where(caller => run.Model.Holder(caller) is null))
-        {
-            Request request = new Request("GET", user.Grants[0].Bucket) { Caller = caller }.Ask("prefix", user.Grants[0].Prefix);
-            Finding.Expect(request, await run.Gateway.SettleAsync(request, run.Random), Denied(caller));
-        }
-
-        return true;
     }
 
     private static async Task<bool> KmsKeyAsync(Run run)

@@ -88,10 +88,10 @@ internal static class FaultSteps
         Member host = (await VictimAsync(run)).Host;
         int other = run.Random.Any(run.Site.Hosts.Where(one => one != host))!.Number;
         LinkFault link = run.Random.Any([LinkFault.Host, LinkFault.Host, LinkFault.DataPort, .. LinkFault.All])!;
-        var fault = new Fault(host, Service.Whole, () => run.Machines.DropAsync((_, _) => [])) { IsOfNetwork = true };
+        var fault = new Fault(host, Service.Whole, run.Machines.Network.RepairAsync) { IsOfNetwork = true };
         return await BeginAsync(
             run, $"host {host.Number} loses packets: {link.Name}{(link.IsOneLink ? $" (host {other})" : "")}", fault,
-            () => run.Machines.DropAsync(link.At(host.Number, other)));
+            () => run.Machines.Network.DropAsync(link.At(host.Number, other)));
     }
 
     private static async Task<bool> FailDiskAsync(Run run)

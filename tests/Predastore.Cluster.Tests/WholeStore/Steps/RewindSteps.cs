@@ -34,6 +34,15 @@ internal static class RewindSteps
         bucket.Keys = seen.Keys;
     }
 
+    /// <summary>Reads a bucket as it was, unless it has been deleted.</summary>
+    public static async Task RequireAliasAsync(Run run, DateTime time, Bucket past)
+    {
+        string alias = $"{past.Name}-{time:yyyyMMdd}t{time:HHmmss}z-s3alias";
+        if (run.Model.Buckets.Exists(one => one.Name == past.Name)
+            && await run.Observer.ObjectDifferenceAsync(alias, past) is { } difference)
+            throw new Finding("an alias differs from the past", difference);
+    }
+
     private static async Task<bool> StepAsync(Run run)
     {
         if (run.Model.Moments.Count == 0 || run.Random.Chance(25))
@@ -49,9 +58,7 @@ internal static class RewindSteps
         if (run.Random.Any(buckets) is not { } past)
             return false;
         Bucket? now = run.Model.Buckets.Find(one => one.Name == past.Name);
-        if (now is not null
-            && await run.Observer.ObjectDifferenceAsync($"{past.Name}-{time:yyyyMMdd}t{time:HHmmss}z-s3alias", past) is { } difference)
-            throw new Finding("an alias differs from the past", difference);
+        await RequireAliasAsync(run, time, past);
 
         bool clones = now is not null && run.Random.Chance(35);
         if (run.Random.Chance(25) || ((clones || now is null) && (run.Model.Buckets.Count >= BucketSteps.BucketsMax || !past.Objects.Any())))

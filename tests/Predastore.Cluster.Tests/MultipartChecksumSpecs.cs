@@ -4,35 +4,13 @@ using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests;
 
-/// <summary>Versions, locks, tags and attributes with the AWS SDK through different nodes of three real processes.</summary>
+/// <summary>Checksums of multipart uploads, as the AWS SDK sends and verifies them.</summary>
 [Collection(SharedCluster.Name)]
-public sealed class VersionAndLockSpecs(SharedCluster shared)
+public sealed class MultipartChecksumSpecs(SharedCluster shared)
 {
     private const int PartBytes = 5 << 20;
 
     private ServerHosts Cluster => shared.Cluster;
-
-    [Fact]
-    public Task Version_written_through_one_node_should_be_locked_at_every_other() => Cluster.RunAsync(async () =>
-    {
-        AmazonS3Client one = Cluster.Client(1), two = Cluster.Client(2), three = Cluster.Client(3);
-        await one.PutBucketAsync(new PutBucketRequest { BucketName = "locked", ObjectLockEnabledForBucket = true });
-        string version = (await one.PutObjectAsync(new PutObjectRequest
-        {
-            BucketName = "locked", Key = "k", ContentBody = "kept", ObjectLockMode = ObjectLockMode.Governance,
-            ObjectLockRetainUntilDate = DateTime.UtcNow.AddDays(1), TagSet = [new Tag { Key = "a", Value = "1" }],
-        })).VersionId;
-        AmazonS3Exception refused = await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => two.DeleteObjectAsync("locked", "k", version));
-        Assert.Equal("AccessDenied", refused.ErrorCode);
-        string marker = (await three.DeleteObjectAsync("locked", "k")).VersionId;
-        Assert.Equal([marker, version], (await two.ListVersionsAsync("locked")).Versions.Select(listed => listed.VersionId));
-        Assert.Equal("kept", await two.TextAsync("locked", "k", version));
-        Assert.Equal("1", Assert.Single((await three.GetObjectTaggingAsync(
-            new GetObjectTaggingRequest { BucketName = "locked", Key = "k", VersionId = version })).Tagging).Value);
-        await one.DeleteObjectAsync("locked", "k", marker);
-        await three.DeleteObjectAsync(new DeleteObjectRequest { BucketName = "locked", Key = "k", VersionId = version, BypassGovernanceRetention = true });
-        await two.DeleteBucketAsync("locked");
-    });
 
     [Theory]
     [InlineData("CRC32", "FULL_OBJECT")]
