@@ -30,6 +30,19 @@ project_rows() {
   fi
 }
 
+# Prints a row for each seed in the output of whole-store.sh. A run that broke off has failed, too.
+#   whole_store_rows EXIT-CODE LOG-FILE
+whole_store_rows() {
+  awk -v OFS='\t' '
+    function row(result, message) { print result, "whole-store", 0, name, message, "" }
+    /^(ok|FAILED) +seed / { name = $0; sub(/^[^ ]+ +/, "whole-store ", name) }
+    /^ok +seed / { row("passed", "") }
+    /^FAILED seed / { getline; gsub(/\t/, " "); row("failed", $0) }' "$2"
+  if ! grep -qE '^[0-9]+ passed' "$2" || { (($1 != 0)) && ! grep -q '^FAILED seed' "$2"; }; then
+    tail -n 20 "$2" | failure_row whole-store "the whole-store test broke off"
+  fi
+}
+
 # Prints "P passed, F failed, S skipped" of the rows on standard input.
 count_rows() {
   awk -F '\t' '{ n[$1]++ } END { printf "%d passed, %d failed, %d skipped\n", n["passed"], n["failed"], n["skipped"] }'

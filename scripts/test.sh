@@ -4,7 +4,7 @@
 #   scripts/test.sh --ci [WORD...]      all but the long tests, with analyzers and lint.sh; downloads clients, and needs root
 #   scripts/test.sh --long [WORD...]    the tests that .ci/skips.txt lists as long and whose name contains a word; prints a table
 # The quick tests need no download and no root. They leave out tests with the trait Tier=CI, and cluster tests without Tier=Quick.
-# With --ci, a skip that .ci/skips.txt does not list is a failure.
+# With --ci, a skip that .ci/skips.txt does not list is a failure. Without words, five minutes of whole-store.sh follow.
 # Each project prints its failures when it ends, and all others end before the cluster tests begin.
 # TEST_JOBS (default 2): test projects at the same time, beside the simulation; with --ci and --long the cluster tests run alone.
 # With --ci and --long the cluster tests run the native executable. S3D_PROGRAM names another executable, or an s3d.dll.
@@ -327,6 +327,19 @@ run_without_programs() {
   wait
 }
 
+# Every commit has its own seeds, so that the runs add up.
+run_whole_store() {
+  local log=$RESULTS/whole-store.log rows=$RESULTS/whole-store.rows tree code=0
+  [[ ! -e $RESULTS/native.rows ]] || return 0
+  tree=$(git -C "$ROOT" rev-parse 'HEAD^{tree}')
+  WHOLE_STORE_TESTS=$ROOT/tests/Predastore.Cluster.Tests/bin/$CONFIGURATION/net10.0/Predastore.Cluster.Tests.dll \
+    WHOLE_STORE_RESULTS=$RESULTS/whole-store timed "whole-store test" \
+    timeout 30m "$ROOT/scripts/whole-store.sh" --minutes 5 --shrink-minutes 3 --seed $((16#${tree:0:7})) \
+    > "$log" 2>&1 9>&- || code=$?
+  cat "$log"
+  whole_store_rows "$code" "$log" > "$rows"
+}
+
 run_all() {
   local project started=$SECONDS
   ((${#alone[@]} == 0)) || (yield_cores "$COMPUTE_NICE" && build_programs) 9>&- &
@@ -341,6 +354,7 @@ run_all() {
   for project in ${alone[@]+"${alone[@]}"}; do
     run_project "$project"
   done
+  [[ $MODE != ci || -n $WORDS ]] || run_whole_store
   stop_progress
   echo "tested in $((SECONDS - started)) s"
 }

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Drives real servers with random operations and faults, and compares them with a model. The exit code is 0 only if everything held.
+# Drives real servers with random operations and faults, and compares them with a model. It exits with 0 only if everything held.
 #   scripts/whole-store.sh                           new seeds for 5 minutes
 #   scripts/whole-store.sh --minutes N [--seed S]    the seeds S, S+1, ... for N minutes
 #   scripts/whole-store.sh --seed S [--steps 3,7,8]  one seed, or only some of its steps
-#   --shrink-minutes N   how long failures are then replayed, and cut down to the steps that they need (default 10, with one seed 0)
+#   --shrink-minutes N   how long failures are then replayed and reduced to the steps that they need (default 10; one seed: 0)
 #   --jobs N             seeds at the same time (default 3)
-# It tests S3D_PROGRAM, or else builds the native executable. UPGRADE_FROM names the older program; the default is the last release.
-# It needs root, loop devices, a C compiler, iproute2, nftables, e2fsprogs, xfsprogs and btrfs-progs, and runs in its own namespaces.
+# It tests S3D_PROGRAM, or else builds the native executable. UPGRADE_FROM names the older program (default: the last release),
+# WHOLE_STORE_TESTS the built assembly of the cluster tests, and WHOLE_STORE_RESULTS the directory for requests and logs.
+# It needs root, loop devices, a C compiler, iproute2, nftables, e2fsprogs, xfsprogs and btrfs-progs.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -38,20 +39,21 @@ unshare --net --mount true || die "the whole-store test needs root, to make name
 
 require_dotnet
 project=$ROOT/tests/Predastore.Cluster.Tests
-program=${WHOLE_STORE_TESTS:-$project/bin/Release/net10.0/Predastore.Cluster.Tests.dll}
-[[ -n ${WHOLE_STORE_TESTS:-} ]] || with_lock "$ROOT/artifacts/build.lock" compile build "$project" -c Release -v quiet -p:RunAnalyzers=false
+assembly=${WHOLE_STORE_TESTS:-$project/bin/Release/net10.0/Predastore.Cluster.Tests.dll}
+[[ -n ${WHOLE_STORE_TESTS:-} ]] \
+  || with_lock "$ROOT/artifacts/build.lock" compile build "$project" -c Release -v quiet -p:RunAnalyzers=false
 precompile_s3d
 S3D_PROGRAM=$(realpath -e "$S3D_PROGRAM") || die "S3D_PROGRAM names no file"
 if [[ -z ${UPGRADE_FROM:-} ]]; then
-  has_commit "$LAST_RELEASE" || die "this clone lacks the last release; run 'git fetch --unshallow', or name its s3d in UPGRADE_FROM"
+  has_commit "$LAST_RELEASE" || die "this clone lacks the last release; run 'git fetch --unshallow', or set UPGRADE_FROM"
   use_old_state "$LAST_RELEASE" quick
   export UPGRADE_FROM=$OLD_PROGRAM
 fi
 
-export WHOLE_STORE_SEED=${seed:-$((RANDOM * 30000 + RANDOM))} WHOLE_STORE_MINUTES=$minutes WHOLE_STORE_STEPS=$steps WHOLE_STORE_JOBS=$jobs
-export WHOLE_STORE_SHRINK_MINUTES=${shrink:-${minutes:+10}}
+export WHOLE_STORE_SEED=${seed:-$((RANDOM * 30000 + RANDOM))} WHOLE_STORE_MINUTES=$minutes WHOLE_STORE_STEPS=$steps
+export WHOLE_STORE_JOBS=$jobs WHOLE_STORE_SHRINK_MINUTES=${shrink:-${minutes:+10}}
 export WHOLE_STORE_RESULTS=${WHOLE_STORE_RESULTS:-$ROOT/artifacts/whole-store/$(date +%Y%m%d-%H%M%S)-$$}
 mkdir -p "$WHOLE_STORE_RESULTS"
 echo "whole-store test of $S3D_PROGRAM from seed $WHOLE_STORE_SEED; results in $WHOLE_STORE_RESULTS"
 # shellcheck disable=SC2016 # the inner shell expands it
-exec unshare --net --mount sh -ec 'ip link set lo up; exec dotnet "$0"' "$program"
+exec unshare --net --mount sh -ec 'ip link set lo up; exec dotnet "$0"' "$assembly"

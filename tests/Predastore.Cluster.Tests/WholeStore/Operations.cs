@@ -2,7 +2,7 @@ using Predastore.Cluster.Tests.WholeStore.Steps;
 
 namespace Predastore.Cluster.Tests.WholeStore;
 
-/// <summary>All kinds of step. To add a feature, add its operation to a class in <c>Steps</c>, and its state to the model.</summary>
+/// <summary>All kinds of step. A new feature needs an operation in <c>Steps</c>, and its state in the model.</summary>
 internal static class Operations
 {
     public static readonly Operation[] All =

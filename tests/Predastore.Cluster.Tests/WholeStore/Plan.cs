@@ -21,7 +21,8 @@ internal sealed record Deployment(
 
     public static Deployment Of(Random random)
     {
-        (int hosts, int disks) = random.Of((1, 1), (1, 1), (1, 3), (1, 4), (1, 6), (3, 1), (3, 1), (3, 2), (3, 2), (4, 1), (5, 1));
+        (int hosts, int disks) = random.Of(
+            (1, 1), (1, 1), (1, 3), (1, 4), (1, 6), (3, 1), (3, 1), (3, 2), (3, 2), (4, 1), (5, 1));
         string? engine = random.Of(null, null, "auto", "dotnet");
         PeerRole peer = random.Chance(55) ? PeerRole.None
             : random.Of(PeerRole.Standby, PeerRole.Standby, PeerRole.ReplicationTarget, PeerRole.MigrationSource);

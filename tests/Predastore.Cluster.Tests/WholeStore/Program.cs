@@ -3,7 +3,7 @@ using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.WholeStore;
 
-/// <summary>Runs seeds and reports on them. <c>scripts/whole-store.sh</c> starts it in new namespaces, and sets its variables.</summary>
+/// <summary>Runs seeds and reports on them. <c>scripts/whole-store.sh</c> starts it in new namespaces.</summary>
 internal static class Program
 {
     private const int Replays = 3;
@@ -52,7 +52,7 @@ internal static class Program
         [
             .. from first in features
                from second in features.SkipWhile(one => one != first).Skip(1)
-               select (outcomes.Count(one => one.Features.Contains(first) && one.Features.Contains(second)), $"{first} + {second}"),
+               select (outcomes.Count(one => one.Features.IsSupersetOf([first, second])), $"{first} + {second}"),
         ];
         string file = Path.Combine(Results, "pairs.txt");
         File.WriteAllLines(file, pairs.Order().Select(pair => $"{pair.Runs,4} {pair.Pair}"));
@@ -73,13 +73,14 @@ internal static class Program
         bool?[] replays = await Task.WhenAll(Enumerable.Range(0, Replays).Select(_ => FailsAsync(steps)));
         if (replays.Contains(true))
             steps = await Shrinker.ShrinkAsync(steps, FailsAsync);
+        string numbers = string.Join(',', steps.Select(step => step.Number).DefaultIfEmpty());
         string recurrence = replays[0] is null ? "There was no time to replay it"
             : $"It recurred in {replays.Count(one => one == true)} of {Replays} replays";
         Console.WriteLine($"""
 
             Seed {plan.Seed}: {first.Finding!.Kind}. {recurrence}.
               Steps: {string.Join(", ", steps.Select(step => $"{step.Number} {step.Operation.Name}"))}
-              Replay: scripts/whole-store.sh --seed {plan.Seed} --steps {string.Join(',', steps.Select(one => one.Number).DefaultIfEmpty())}
+              Replay: scripts/whole-store.sh --seed {plan.Seed} --steps {numbers}
               Requests and logs: {directory}
             """);
     }

@@ -27,7 +27,8 @@ internal sealed class Run
         (_plan, Machines, Random) = (plan, machines, Seeded.From(plan.Seed, 0));
         Features = [.. Deployment.Features];
         string? program = Deployment.Upgrades ? OlderPrograms.Require(OlderPrograms.Last) : null;
-        Gateway = new Gateway(new Site(Machines, Deployment, 1, Deployment.Hosts, Deployment.Disks, program), Machines.Connections, Log);
+        Gateway = new Gateway(
+            new Site(Machines, Deployment, 1, Deployment.Hosts, Deployment.Disks, program), Machines.Connections, Log);
         if (Deployment.Peer != PeerRole.None)
             Peer = new Gateway(new Site(Machines, Deployment, Machines.HostsMax, 1, 1, program), Machines.Connections, Log);
     }
@@ -148,8 +149,11 @@ internal sealed class Run
                 await gateway.Site.StartAsync(host);
             await gateway.HealAsync();
             await Finding.UnlessWithinAsync(60, "a new store does not raise its feature level", async ()
-                => await gateway.ReadAdminAsync("upgrade/status") is var status && (bool?)status["canFinish"] == true ? $"{status}" : null);
-            await gateway.CommandAsync("admin", "master-key", "confirm-saved", "--file", await BackupSteps.SaveKeyAsync(this, gateway.Site));
+                => await gateway.ReadAdminAsync("upgrade/status") is var status && (bool?)status["canFinish"] == true
+                    ? $"{status}"
+                    : null);
+            await gateway.CommandAsync(
+                "admin", "master-key", "confirm-saved", "--file", await BackupSteps.SaveKeyAsync(this, gateway.Site));
         }));
         await BucketSteps.CreateScratchAsync(this, Racers.Bucket);
         await Gateway.MustAsync(Health.ProbeUpload("probe"));

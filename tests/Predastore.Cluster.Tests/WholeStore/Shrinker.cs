@@ -5,10 +5,12 @@ internal static class Shrinker
 {
     /// <param name="steps">Steps that fail.</param>
     /// <param name="failsAsync">Runs some of them. Returns null if there is no time left.</param>
-    public static async Task<IReadOnlyList<Step>> ShrinkAsync(IReadOnlyList<Step> steps, Func<IReadOnlyList<Step>, Task<bool?>> failsAsync)
+    public static async Task<IReadOnlyList<Step>> ShrinkAsync(
+        IReadOnlyList<Step> steps, Func<IReadOnlyList<Step>, Task<bool?>> failsAsync)
     {
         // Slow kinds go first, so that the other attempts are quick.
-        Step[][] kinds = [.. steps.GroupBy(step => step.Operation).OrderByDescending(kind => kind.Key.Seconds).Select(kind => kind.ToArray())];
+        Step[][] kinds
+            = [.. steps.GroupBy(step => step.Operation).OrderBy(kind => -kind.Key.Seconds).Select(kind => kind.ToArray())];
         foreach (bool dropsKinds in new[] { true, false })
         {
             Step[][] units = dropsKinds ? kinds : [.. steps.Select(step => new[] { step })];

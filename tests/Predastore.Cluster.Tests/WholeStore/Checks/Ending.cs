@@ -6,7 +6,7 @@ using Predastore.Cluster.Tests.WholeStore.Steps;
 
 namespace Predastore.Cluster.Tests.WholeStore.Checks;
 
-/// <summary>After the last step: the store heals, deleted data gives its space back, and a backup restores the same model.</summary>
+/// <summary>After the last step: the store heals, deleted data frees its space, and a backup restores the model.</summary>
 internal static class Ending
 {
     private const int PreallocatedMiB = 32;
@@ -26,7 +26,8 @@ internal static class Ending
         await BackupSteps.BackUpAsync(run);
         string key = await BackupSteps.SaveKeyAsync(run, run.Site);
         await BackupSteps.OfflineAsync(
-            run, run.Site.Hosts[0], "admin", "backup", "verify", "--repository", run.Site.Repository, "--encryption-key-file", key);
+            run, run.Site.Hosts[0],
+            "admin", "backup", "verify", "--repository", run.Site.Repository, "--encryption-key-file", key);
         bool restores = run.Deployment.Peer != PeerRole.Standby && run.Random.Chance(run.Site.IsCluster ? 40 : 100);
         await RequireSpaceAsync(run);
         if (restores)

@@ -46,7 +46,7 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
         return response;
     }
 
-    /// <summary>Repeats a request that is safe to repeat until it has an outcome. With dice, any host gets the first try.</summary>
+    /// <summary>Repeats an idempotent request until it has an outcome. With dice, any host gets the first try.</summary>
     public async Task<Response> SettleAsync(Request request, Random? random = null)
     {
         Response? response = random is null ? null : await TryAsync(request, random);
@@ -123,7 +123,8 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
 
     /// <summary>Reads a path that may fail at any time. Returns null if it does.</summary>
     public async Task<Response?> PeekAsync(Member host, string path, Caller caller)
-        => await connections.SendAsync(site.Url(host), new Request("GET", "_", path) { Caller = caller }, TimeSpan.FromSeconds(15))
+        => await connections.SendAsync(
+            site.Url(host), new Request("GET", "_", path) { Caller = caller }, TimeSpan.FromSeconds(15))
             is { IsSuccess: true } response ? response : null;
 
     public async Task<JsonNode?> StatusAsync(Member host)

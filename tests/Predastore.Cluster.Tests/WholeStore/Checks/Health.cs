@@ -21,7 +21,8 @@ internal static class Health
         await trouble.EndFaultAsync();
         if (trouble.NeedsScrub)
         {
-            await Finding.UnlessWithinAsync(HealSeconds, "the store does not heal", () => ProblemAsync(gateway, countsShards: false));
+            await Finding.UnlessWithinAsync(
+                HealSeconds, "the store does not heal", () => ProblemAsync(gateway, countsShards: false));
             await ScrubAsync(gateway);
             trouble.NeedsScrub = false;
         }
@@ -30,7 +31,8 @@ internal static class Health
         trouble.Healed();
     }
 
-    public static Task ReadyAsync(this Gateway gateway, Member host) => Finding.UnlessWithinAsync(120, "a host does not start", async () =>
+    public static Task ReadyAsync(this Gateway gateway, Member host)
+        => Finding.UnlessWithinAsync(120, "a host does not start", async () =>
     {
         gateway.Site.RequireRunning();
         return await gateway.IsReadyAsync(host) ? null : $"host {host.Number} is not ready:\n{gateway.Site[host].Tail}";
@@ -82,7 +84,8 @@ internal static class Health
         if (!countsShards)
             return null;
         Response? census = await gateway.PeekAsync(gateway.Site.Hosts[0], "admin/census", Caller.Root);
-        return census is not null && JsonNode.Parse(census.Body) is { } count && (bool)count["complete"]! && (long)count["narrow"]! == 0
+        return census is not null && JsonNode.Parse(census.Body) is { } count && (bool)count["complete"]!
+            && (long)count["narrow"]! == 0
             ? null
             : $"fsck says {census?.Text}";
     }

@@ -6,8 +6,8 @@ using Predastore.Cluster.Tests.WholeStore.Servers;
 namespace Predastore.Cluster.Tests.WholeStore.Checks;
 
 /// <summary>
-/// Makes a change in the store and in the model. If its outcome is unknown, each key must show it wholly or not at all. The key is
-/// then changed again, as a client would, and from then on the failed change must not take effect.
+/// Makes a change in the store and in the model. If its outcome is unknown, each key must show it wholly or not at all. The key
+/// is then changed again, as a client would, and from then on the failed change must not take effect.
 /// </summary>
 internal static class KeyChanges
 {

@@ -5,7 +5,7 @@ using Predastore.Cluster.Tests.WholeStore.Model;
 
 namespace Predastore.Cluster.Tests.WholeStore.Checks;
 
-/// <summary>Reads what a site holds, in the terms of the model. Each body must be the bytes that were sent under its name.</summary>
+/// <summary>Reads what a site holds, in the terms of the model. Each body must be what was sent under its name.</summary>
 internal sealed class Observer(Gateway gateway, StoreModel model)
 {
     /// <summary>Set for a store that is still receiving changes: a version may then be gone between two requests.</summary>
@@ -47,13 +47,14 @@ internal sealed class Observer(Gateway gateway, StoreModel model)
             return $"{name}/{Request.Brief(wrong)} has\n    {Describe(seen[wrong])} instead of\n    {Describe(expected[wrong])}";
         if (!comparesSettings)
             return null;
-        if ((seen.Versioning, seen.HasObjectLock, seen.Encryption) != (expected.Versioning, expected.HasObjectLock, expected.Encryption))
+        if ((seen.Versioning, seen.HasObjectLock, seen.Encryption)
+            != (expected.Versioning, expected.HasObjectLock, expected.Encryption))
             return $"the bucket is {seen} instead of {expected}";
         foreach ((string setting, string? text) in expected.Settings)
         {
             Response document = await gateway.SettleAsync(new Request("GET", name).Ask(setting));
             if (text is null ? document.Status != 404 : !document.Text.Contains(text))
-                return $"the {setting} of {name} is {document.Status} {Request.Brief(document.Text, 300)}, not {text ?? "deleted"}";
+                return $"the {setting} of {name} is {Request.Brief(document.Text, 300)}, not {text ?? "deleted"}";
         }
 
         return null;
@@ -63,7 +64,8 @@ internal sealed class Observer(Gateway gateway, StoreModel model)
     public async Task<string?> DifferenceAsync(IEnumerable<Bucket> expected)
     {
         string[] names = [.. (await gateway.MustAsync(new Request("GET", ""))).All("Name").Select(name => name.Value)];
-        if (names.Except(expected.Select(bucket => bucket.Name)).FirstOrDefault(name => !name.Contains(Racers.Bucket)) is { } extra)
+        if (names.Except(expected.Select(bucket => bucket.Name))
+            .FirstOrDefault(name => !name.Contains(Racers.Bucket)) is { } extra)
             return $"the bucket {extra} should not exist";
         foreach (Bucket bucket in expected)
         {
@@ -112,7 +114,8 @@ internal sealed class Observer(Gateway gateway, StoreModel model)
             entries.AddRange(page.All("Version", "DeleteMarker"));
             if (page.Field("IsTruncated") != "true")
                 return entries;
-            request = request.Ask("key-marker", page.Field("NextKeyMarker")).Ask("version-id-marker", page.Field("NextVersionIdMarker"));
+            request = request.Ask("key-marker", page.Field("NextKeyMarker"))
+                .Ask("version-id-marker", page.Field("NextVersionIdMarker"));
         }
     }
 
@@ -145,15 +148,17 @@ internal sealed class Observer(Gateway gateway, StoreModel model)
         if (request.Method == "GET")
             RequireBytes(read, response.Body, body);
         Finding.Unless(
-            Response.Field(entry, "Size") == $"{body!.Length}" && Response.Field(entry, "ETag") == response["etag"], "wrong listing",
+            Response.Field(entry, "Size") == $"{body!.Length}" && Response.Field(entry, "ETag") == response["etag"],
+            "wrong listing",
             () => $"{entry} lists {name} with {body.Length} bytes and the ETag {response["etag"]}");
 
         (string header, string checksum) = response.Headers
-            .FirstOrDefault(pair => pair.Key.StartsWith("x-amz-checksum-", StringComparison.Ordinal) && !pair.Key.EndsWith("-type"));
+            .FirstOrDefault(pair => pair.Key.Contains("x-amz-checksum-") && !pair.Key.Contains("-type"));
         string? algorithm = header?["x-amz-checksum-".Length..];
         Finding.Unless(
             request.Method == "HEAD" || !UploadStyles.Checksums.Contains(algorithm) || checksum.Contains('-')
-            || checksum == UploadStyles.Checksum(algorithm!, body), "wrong checksum", () => $"{read} returned {header}: {checksum}");
+            || checksum == UploadStyles.Checksum(algorithm!, body),
+            "wrong checksum", () => $"{read} returned {header}: {checksum}");
         Response acl = await gateway.SettleAsync(request.Ask("acl") with { Method = "GET" });
         Response? tags = response["x-amz-tagging-count"] is null or "0" ? null
             : await gateway.SettleAsync(request.Ask("tagging") with { Method = "GET" });
@@ -163,7 +168,7 @@ internal sealed class Observer(Gateway gateway, StoreModel model)
             Checksum = algorithm is null ? "none" : $"{algorithm} {checksum}",
             Encryption = hasCustomerKey ? ObjectVersion.CustomerKey
                 : EncryptionOf(response[UploadStyles.Encryption], response[UploadStyles.Encryption + "-aws-kms-key-id"]),
-            Tags = string.Join('&', tags?.All("Tag").Select(tag => $"{Response.Field(tag, "Key")}={Response.Field(tag, "Value")}") ?? []),
+            Tags = string.Join('=', tags?.All("Key", "Value").Select(element => element.Value) ?? []),
             IsPublic = acl.Text.Contains("AllUsers"),
             HasLegalHold = response["x-amz-object-lock-legal-hold"] == "ON",
             HasRetention = response["x-amz-object-lock-mode"] is not null,

@@ -9,7 +9,7 @@ using Predastore.Testing.Linearizability;
 
 namespace Predastore.Cluster.Tests.WholeStore.Checks;
 
-/// <summary>Clients that race for a few keys at all hosts, beside the steps. The history of each key must be linearizable.</summary>
+/// <summary>Clients that race for a few keys at all hosts, beside the steps. Each key's history must be linearizable.</summary>
 internal sealed class Racers
 {
     public const string Bucket = "scratch";
@@ -27,7 +27,8 @@ internal sealed class Racers
     public Racers(Gateway gateway, string prefix, long seed)
     {
         (_gateway, _prefix) = (gateway, prefix);
-        _all = Task.WhenAll(Enumerable.Range(0, Clients).Select(client => Task.Run(() => RaceAsync(Seeded.From(seed, -1, client)))));
+        _all = Task.WhenAll(
+            Enumerable.Range(0, Clients).Select(client => Task.Run(() => RaceAsync(Seeded.From(seed, -1, client)))));
     }
 
     /// <summary>Throws what a client has found so far.</summary>
@@ -132,7 +133,9 @@ internal sealed class Racers
     }
 
     private async Task<Request?> PrepareCopyAsync(Random random, Request source, string key)
-        => await SendAsync(random, source) is null ? null : new Request("PUT", Bucket, key).With("x-amz-copy-source", source.Path);
+        => await SendAsync(random, source) is null
+            ? null
+            : new Request("PUT", Bucket, key).With("x-amz-copy-source", source.Path);
 
     private async Task RecordAsync(Random random, Request request, KeyOperation operation)
     {

@@ -48,7 +48,9 @@ internal sealed class Connections(string? caFile, bool usesHttp2) : IDisposable
             var result = new Response((int)response.StatusCode, body.ToArray(), response.Headers.NonValidated
                 .Concat(response.Content.Headers.NonValidated)
                 .ToDictionary(pair => pair.Key.ToLowerInvariant(), pair => pair.Value.ToString()));
-            return EndsWithError(request, result) ? result with { Status = result.Field("Code") == "InternalError" ? 500 : 503 } : result;
+            return EndsWithError(request, result)
+                ? result with { Status = result.Field("Code") == "InternalError" ? 500 : 503 }
+                : result;
         }
         catch (Exception error) when (NoAnswer.IsBroken(error))
         {

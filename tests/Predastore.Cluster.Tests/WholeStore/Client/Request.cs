@@ -48,7 +48,8 @@ internal sealed record Request(string Method, string Bucket, string? Key = null)
     public static string Escape(string key) => string.Join('/', key.Split('/').Select(Uri.EscapeDataString));
 
     /// <summary>Adds a query parameter, unless its value is null.</summary>
-    public Request Ask(string name, object? value) => value is null ? this : this with { Query = Query.SetItem(name, $"{value}") };
+    public Request Ask(string name, object? value)
+        => value is null ? this : this with { Query = Query.SetItem(name, $"{value}") };
 
     public Request Ask(string name) => Ask(name, "");
 

@@ -40,7 +40,8 @@ internal sealed class Signature(Caller caller, string service)
         string hash = request.PayloadHash ?? Convert.ToHexStringLower(SHA256.HashData(request.Body.Span));
         request = request.With("x-amz-date", Time).With("x-amz-content-sha256", hash).With("x-amz-security-token", caller.Token);
         return request.With(
-            "authorization", $"{Algorithm} Credential={Credential}, SignedHeaders={Names(request)}, Signature={Of(request, hash)}");
+            "authorization",
+            $"{Algorithm} Credential={Credential}, SignedHeaders={Names(request)}, Signature={Of(request, hash)}");
     }
 
     private static string Names(Request request) => string.Join(';', request.Headers.Keys);
@@ -49,6 +50,7 @@ internal sealed class Signature(Caller caller, string service)
     {
         string headers = string.Concat(request.Headers.Select(pair => $"{pair.Key}:{pair.Value}\n"));
         string canonical = $"{request.Method}\n{request.Path}\n{QueryOf(request)}\n{headers}\n{Names(request)}\n{hash}";
-        return Of($"{Algorithm}\n{Time}\n{Scope}\n{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(canonical)))}");
+        return Of(
+            $"{Algorithm}\n{Time}\n{Scope}\n{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(canonical)))}");
     }
 }

@@ -39,11 +39,13 @@ internal sealed class StoreModel
     /// <summary>Removes a bucket from all moments so far.</summary>
     public void Forget(string bucket) => Moments.ForEach(moment => moment.Buckets.RemoveAll(one => one.Name == bucket));
 
-    public long Bytes(IEnumerable<ObjectVersion> versions) => versions.Sum(one => one.Name is null ? 0L : Bodies[one.Name].Length);
+    public long Bytes(IEnumerable<ObjectVersion> versions)
+        => versions.Sum(one => one.Name is null ? 0L : Bodies[one.Name].Length);
 
     /// <summary>What counts against the quota of a bucket.</summary>
     public long UsedBytes(Bucket bucket) => bucket.Keys.Values.Sum(Bytes)
-        + Uploads.Where(upload => upload.Bucket == bucket.Name).Sum(upload => upload.Parts.Values.Sum(part => part.Body.LongLength));
+        + Uploads.Where(upload => upload.Bucket == bucket.Name)
+        .Sum(upload => upload.Parts.Values.Sum(part => part.Body.LongLength));
 
     public bool ExceedsQuota(Bucket bucket, long growth) => growth > 0 && UsedBytes(bucket) + growth > bucket.QuotaBytes;
 

@@ -96,8 +96,11 @@ internal sealed class Site
         => await S3dProcess.RunAsync(words, Variables(), await _machines.EnterAsync(host.Number), host.Program);
 
     /// <summary>Runs a command of <c>s3d</c> on a host, against its server.</summary>
-    public Task<CommandResult> CommandAsync(Member host, params string[] words) => ShellAsync(
-        host, [.. words, "--endpoint", _machines.Url("127.0.0.1"), .. _machines.CaFile is { } file ? ["--tls-ca", file] : Array.Empty<string>()]);
+    public Task<CommandResult> CommandAsync(Member host, params string[] words)
+    {
+        string[] trust = _machines.CaFile is { } file ? ["--tls-ca", file] : [];
+        return ShellAsync(host, [.. words, "--endpoint", _machines.Url("127.0.0.1"), .. trust]);
+    }
 
     private Dictionary<string, string> Variables() => new()
     {

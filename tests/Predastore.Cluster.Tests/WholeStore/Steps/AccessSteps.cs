@@ -52,16 +52,17 @@ internal static class AccessSteps
         if (user is null)
         {
             string name = run.Model.NewName("user");
-            user = new User(name, new Caller($"key-of-{name}", $"the-secret-of-{name}")) { IsAdministrator = run.Random.Chance(25) };
+            user = new User(name, new($"key-{name}", $"secret-of-{name}")) { IsAdministrator = run.Random.Chance(25) };
             (string, string)[] policy = user.IsAdministrator ? [("Policies.member.1", "ClusterAdministrator")] : [];
             await ChangeAsync(
-                run, run.Gateway, "SetUser", [("UserName", name), ("AccessKeyId", user.Key.KeyId!), ("SecretAccessKey", user.Key.Secret), .. policy]);
+                run, run.Gateway, "SetUser",
+                [("UserName", name), ("AccessKeyId", user.Key.KeyId!), ("SecretAccessKey", user.Key.Secret), .. policy]);
             run.Model.Users.Add(user);
         }
 
         var grant = new Grant(run.AnyBucket()!.Name, run.Random.Of("", "", "a/"), run.Random.Chance(70));
         await ChangeAsync(run, run.Gateway, "GrantRights", ("UserName", user.Name),
-            (grant.Writes ? "MayWrite.member.1" : "MayRead.member.1", grant.Prefix == "" ? grant.Bucket : $"{grant.Bucket}/{grant.Prefix}"));
+            ($"May{(grant.Writes ? "Write" : "Read")}.member.1", grant.Bucket + (grant.Prefix == "" ? "" : "/" + grant.Prefix)));
         user.Grants.Add(grant);
         return true;
     }
@@ -70,12 +71,13 @@ internal static class AccessSteps
     {
         if (run.Random.Any(run.Model.Users.Where(one => !one.IsAdministrator)) is not { } user)
             return false;
-        Request request = new Request("POST", "") { Caller = user.Key, Service = "sts", Body = "Action=GetSessionToken&Version=2011-06-15"u8.ToArray() }
-            .With("content-type", "application/x-www-form-urlencoded");
+        Request request = new Request("POST", "") { Caller = user.Key, Service = "sts" }
+            .Sending("Action=GetSessionToken&Version=2011-06-15").With("content-type", "application/x-www-form-urlencoded");
         Response response = await run.Gateway.SettleAsync(request, run.Random);
         if (!Finding.Expect(request, response, run.Model.Holder(user.Key) is null ? 403 : 200).IsSuccess)
             return false;
-        user.Sessions.Add((new Caller(response.Field("AccessKeyId"), response.Field("SecretAccessKey")!, response.Field("SessionToken")), true));
+        Caller session = new(response.Field("AccessKeyId"), response.Field("SecretAccessKey")!, response.Field("SessionToken"));
+        user.Sessions.Add((session, true));
         return true;
     }
 
@@ -138,7 +140,8 @@ internal static class AccessSteps
             default:
                 user.IsEnabled = !user.IsEnabled;
                 await ChangeAsync(
-                    run, run.Gateway, "SetKeyStatus", ("AccessKeyId", user.Key.KeyId!), ("Status", user.IsEnabled ? "Active" : "Inactive"));
+                    run, run.Gateway, "SetKeyStatus", ("AccessKeyId", user.Key.KeyId!),
+                    ("Status", user.IsEnabled ? "Active" : "Inactive"));
                 break;
         }
     }

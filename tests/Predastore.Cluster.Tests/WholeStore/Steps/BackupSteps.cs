@@ -32,7 +32,8 @@ internal static class BackupSteps
         await run.Gateway.CommandAsync("admin", "backup", "--repository", run.Site.Repository);
         run.Model.Backup = run.Model.Snapshot();
         if (run.Random.Chance(50))
-            await OfflineAsync(run, run.Site.Healthy[0], "admin", "backup", "prune", "--repository", run.Site.Repository, "--keep-last", "1");
+            await OfflineAsync(
+                run, run.Site.Healthy[0], "admin", "backup", "prune", "--repository", run.Site.Repository, "--keep-last", "1");
         return true;
     }
 
@@ -86,7 +87,8 @@ internal static class BackupSteps
         Member host = run.Random.Any(run.Site.Hosts)!;
         string[] directories = run.Site.Directories(host);
         if (!run.Site.IsCluster)
-            await run.Machines.ShellAsync(string.Concat(directories.Select(one => $"cd {one}/_predastore; rm -rf node-1/db disk/metadata; ")));
+            await run.Machines.ShellAsync(
+                string.Concat(directories.Select(one => $"cd {one}/_predastore; rm -rf node-1/db disk/metadata; ")));
         await OfflineAsync(run, host, ["recover", .. directories, "--yes"]);
         run.Model.Moments.Clear();
         await ResumeAsync(run);

@@ -14,7 +14,10 @@ internal static class BucketSteps
         new("create bucket", 1, CreateAsync, "CreateBucket object-lock") { Percent = 80, RunsBeforeUpgrade = true },
         new("delete bucket", 1, DeleteAsync, "DeleteBucket"),
         new("versioning", 2, VersioningAsync, "versioning") { RunsBeforeUpgrade = true },
-        new("bucket settings", 4, SettingAsync, "BucketSetting tagging cors website policy encryption Preflight") { RunsBeforeUpgrade = true },
+        new("bucket settings", 4, SettingAsync, "BucketSetting tagging cors website policy encryption Preflight")
+        {
+            RunsBeforeUpgrade = true,
+        },
         new("quota", 2, QuotaAsync, "quota/set") { RunsBeforeUpgrade = true },
         new("lifecycle", 1, ExpireAsync, "lifecycle") { Seconds = 15, NeedsHealth = true, Percent = 25 },
     ];
@@ -28,7 +31,8 @@ internal static class BucketSteps
 
     public static async Task CreateAsync(Run run, Bucket bucket)
     {
-        Request request = new Request("PUT", bucket.Name).With("x-amz-bucket-object-lock-enabled", bucket.HasObjectLock ? "true" : null);
+        Request request = new Request("PUT", bucket.Name)
+            .With("x-amz-bucket-object-lock-enabled", bucket.HasObjectLock ? "true" : null);
         await run.Gateway.MustAsync(request, run.Random);
         if (bucket is { Versioning: Versioning.Enabled, HasObjectLock: false })
             await run.Gateway.MustAsync(VersioningOf(bucket), run.Random);
@@ -90,14 +94,16 @@ internal static class BucketSteps
         bucket.QuotaBytes = bytes;
     }
 
-    private static string Rules(IEnumerable<string> rules) => $"<LifecycleConfiguration>{string.Concat(rules)}</LifecycleConfiguration>";
+    private static string Rules(IEnumerable<string> rules)
+        => $"<LifecycleConfiguration>{string.Concat(rules)}</LifecycleConfiguration>";
 
     private static string Rule(string id, string prefix, string action)
         => $"<Rule><ID>{id}</ID><Filter><Prefix>{prefix}</Prefix></Filter><Status>Enabled</Status>{action}</Rule>";
 
     private static async Task<bool> DeleteAsync(Run run)
     {
-        if (run.AnyBucket(one => one != run.Model.Buckets[0] && one is { IsReplicated: false, IsMigrating: false }) is not { } bucket)
+        if (run.AnyBucket(
+            one => one != run.Model.Buckets[0] && one is { IsReplicated: false, IsMigrating: false }) is not { } bucket)
             return false;
         var request = new Request("DELETE", bucket.Name);
         if (!bucket.Keys.IsEmpty && run.Site.Trouble.IsCalm)
@@ -126,14 +132,15 @@ internal static class BucketSteps
             0 => ("tagging", Tagging("step", text)),
             1 => ("cors", $"<CORSConfiguration><CORSRule><AllowedOrigin>http://{text}</AllowedOrigin>"
                 + "<AllowedMethod>GET</AllowedMethod></CORSRule></CORSConfiguration>"),
-            2 => ("website", $"<WebsiteConfiguration><IndexDocument><Suffix>{text}</Suffix></IndexDocument></WebsiteConfiguration>"),
+            2 => ("website",
+                $"<WebsiteConfiguration><IndexDocument><Suffix>{text}</Suffix></IndexDocument></WebsiteConfiguration>"),
             3 => ("lifecycle", IdleRules(text, random.Of(1, 400, 1000))),
             4 => ("encryption", "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
                 + $"<SSEAlgorithm>{encryption.Split(' ')[0]}</SSEAlgorithm>{keyElement}"
                 + "</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>"),
             _ => ("policy", $$"""
-                {"Version": "2012-10-17", "Id": "{{text}}", "Statement": {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject",
-                 "Resource": "arn:aws:s3:::{{bucket.Name}}/{{(text[1] == 'u' ? "*" : "nothing")}}"} }
+                {"Version": "2012-10-17", "Id": "{{text}}", "Statement": {"Effect": "Allow", "Principal": "*",
+                 "Action": "s3:GetObject", "Resource": "arn:aws:s3:::{{bucket.Name}}/{{(text[1] == 'u' ? "*" : "nothing")}}"} }
                 """),
         };
         bool deletes = random.Chance(25);

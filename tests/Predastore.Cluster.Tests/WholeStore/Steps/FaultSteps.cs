@@ -65,7 +65,8 @@ internal static class FaultSteps
     private static async Task<bool> PauseAsync(Run run)
     {
         (Site site, Member host) = (run.Site, (await VictimAsync(run)).Host);
-        return await InterruptAsync(run, $"host {host.Number} is paused", host, () => Task.Run(site[host].Freeze), () => Task.Run(site[host].Thaw));
+        return await InterruptAsync(
+            run, $"host {host.Number} is paused", host, () => Task.Run(site[host].Freeze), () => Task.Run(site[host].Thaw));
     }
 
     // Nothing serves for a single server, so it returns by itself.
@@ -104,8 +105,10 @@ internal static class FaultSteps
         run.Machines.Hosts.Logs.ExpectDiskErrors();
         if (kind is DriveFault.NoSpace or DriveFault.NoInodes)
             run.Model.Moments.Clear();
-        var fault = new Fault(host, run.Site.IsRedundant ? Service.Whole : Service.None, () => run.Machines.Drives.EndAsync(drive, kind));
-        return await BeginAsync(run, $"drive {drive} of host {host.Number}: {kind}", fault, () => run.Machines.Drives.BeginAsync(drive, kind));
+        var fault = new Fault(
+            host, run.Site.IsRedundant ? Service.Whole : Service.None, () => run.Machines.Drives.EndAsync(drive, kind));
+        return await BeginAsync(
+            run, $"drive {drive} of host {host.Number}: {kind}", fault, () => run.Machines.Drives.BeginAsync(drive, kind));
     }
 
     // Another program takes all space, which may evict the rewind history.
@@ -116,7 +119,8 @@ internal static class FaultSteps
         int[] drives = [.. run.Site.Hosts.SelectMany(host => host.Drives)];
         run.Machines.Hosts.Logs.ExpectDiskErrors();
         run.Model.Moments.Clear();
-        Task EachAsync(Func<int, DriveFault, Task> action) => Task.WhenAll(drives.Select(drive => action(drive, DriveFault.NoSpace)));
+        Task EachAsync(Func<int, DriveFault, Task> action)
+            => Task.WhenAll(drives.Select(drive => action(drive, DriveFault.NoSpace)));
         return await BeginAsync(run, "all disks fill up", new Fault(null, Service.ReadsAndDeletes, async () =>
         {
             await EachAsync(run.Machines.Drives.EndAsync);
@@ -187,7 +191,8 @@ internal static class FaultSteps
     private static async Task<bool> CheckStatusAsync(Run run)
     {
         await run.Site.Trouble.Onset;
-        await run.Gateway.RequireTruthAsync(run.Site.Trouble.Fault is { IsOfNetwork: true, Host: { } host } && run.Random.Chance(70)
+        await run.Gateway.RequireTruthAsync(
+            run.Site.Trouble.Fault is { IsOfNetwork: true, Host: { } host } && run.Random.Chance(70)
             ? host
             : run.Random.Any(run.Site.Healthy)!);
         return true;

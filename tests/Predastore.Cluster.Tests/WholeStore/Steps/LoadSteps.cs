@@ -12,7 +12,10 @@ internal static class LoadSteps
 {
     public static readonly Operation[] All =
     [
-        new("many parts", 1, ManyPartsAsync) { NeedsHealth = true, Seconds = 20, Percent = 20, Fits = one => one.Peer == PeerRole.None },
+        new("many parts", 1, ManyPartsAsync)
+        {
+            NeedsHealth = true, Seconds = 20, Percent = 20, Fits = one => one.Peer == PeerRole.None,
+        },
         new("burst", 1, BurstAsync) { NeedsHealth = true, Seconds = 15, Percent = 25 },
         new("overwrite flood", 1, FloodAsync) { NeedsHealth = true, Seconds = 30, Percent = 35, Fits = one => one.HasSmallDisks },
         new("fill the store", 1, FillAsync) { NeedsHealth = true, Seconds = 30, Percent = 35, Fits = one => one.HasSmallDisks },
@@ -21,9 +24,11 @@ internal static class LoadSteps
     private static Task EachAsync(int count, int clients, Func<int, Task> work) => Parallel.ForAsync(
         0, count, new ParallelOptions { MaxDegreeOfParallelism = clients }, async (number, _) => await work(number));
 
-    private static Request Put(string bucket, string key, byte[] body) => new("PUT", bucket, key) { Body = body, PayloadHash = Signature.Unsigned };
+    private static Request Put(string bucket, string key, byte[] body)
+        => new("PUT", bucket, key) { Body = body, PayloadHash = Signature.Unsigned };
 
-    private static async Task<long> UsableBytesAsync(Run run) => (long)(await run.Gateway.StatusAsync(run.Site.Hosts[0]))!["space"]!["usableBytes"]!;
+    private static async Task<long> UsableBytesAsync(Run run)
+        => (long)(await run.Gateway.StatusAsync(run.Site.Hosts[0]))!["space"]!["usableBytes"]!;
 
     // The parts share the data of one object, so that up to 50 GiB need not be sent.
     private static async Task<bool> ManyPartsAsync(Run run)
@@ -32,12 +37,15 @@ internal static class LoadSteps
         string? algorithm = run.Random.Of(null, "crc32", "crc32", "sha256", "sha512");
         string[] parts = new string[run.Random.Of(run.Random.Near(500, 1000), 1 + run.Random.Next(10_000), 10_000)];
         run.Log($"an upload of {parts.Length} parts with the checksum {algorithm}");
-        await run.Gateway.MustAsync(algorithm is null ? Put(bucket, "part", body) : Put(bucket, "part", body).WithTrailer(algorithm));
+        await run.Gateway.MustAsync(
+            algorithm is null ? Put(bucket, "part", body) : Put(bucket, "part", body).WithTrailer(algorithm));
         var request = new Request("POST", bucket, "large");
-        Response created = await run.Gateway.MustAsync(request.Ask("uploads").With("x-amz-checksum-algorithm", algorithm?.ToUpperInvariant()));
+        Response created = await run.Gateway.MustAsync(
+            request.Ask("uploads").With("x-amz-checksum-algorithm", algorithm?.ToUpperInvariant()));
         request = request.Ask("uploadId", created.Field("UploadId"));
-        await EachAsync(parts.Length, 16, async index => parts[index] = MultipartSteps.Element(index + 1, await run.Gateway.MustAsync(
-            request.Ask("partNumber", index + 1).With("x-amz-copy-source", $"/{bucket}/part") with { Method = "PUT" }), algorithm));
+        Request copy = request.With("x-amz-copy-source", $"/{bucket}/part") with { Method = "PUT" };
+        await EachAsync(parts.Length, 16, async n
+            => parts[n] = MultipartSteps.Element(n + 1, await run.Gateway.MustAsync(copy.Ask("partNumber", n + 1)), algorithm));
         await run.Gateway.MustAsync(request.Sending(MultipartSteps.Completion(parts)), run.Random);
         long start = run.Random.NextInt64(parts.Length) * body.Length;
         Request read = new Request("GET", bucket, "large").With("range", $"bytes={start}-{start + body.Length - 1}");
@@ -49,9 +57,11 @@ internal static class LoadSteps
     // Overload may get SlowDown, but must not break a connection, exceed the memory, or last.
     private static async Task<bool> BurstAsync(Run run)
     {
-        (string bucket, int clients, int kind) = (await BucketSteps.CreateScratchAsync(run), run.Random.Of(16, 64, 100), run.Random.Next(4));
+        (string bucket, int clients, int kind)
+            = (await BucketSteps.CreateScratchAsync(run), run.Random.Of(16, 64, 100), run.Random.Next(4));
         byte[] body = run.Random.Body(run.Random.Near(4 * Dice.KiB, 128 * Dice.KiB, Dice.MiB));
-        string tags = string.Join('&', Enumerable.Range(0, 10).Select(n => $"{n:d120}={n:d250}")), rules = BucketSteps.IdleRules("r", 1000);
+        string tags = string.Join('&', Enumerable.Range(0, 10).Select(n => $"{n:d120}={n:d250}"));
+        string rules = BucketSteps.IdleRules("r", 1000);
         await EachAsync(kind == 0 ? 1000 : 1, 8, n => run.Gateway.MustAsync(
             Put(bucket, $"{n:d1000}", kind == 0 ? [1] : body).With("x-amz-meta-long", $"{n:d1900}").With("x-amz-tagging", tags)));
         Request RequestOf(int n) => kind switch

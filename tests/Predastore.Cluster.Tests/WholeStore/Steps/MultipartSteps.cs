@@ -11,7 +11,8 @@ internal static class MultipartSteps
     public static readonly Operation[] All =
     [
         new("multipart", 8, StepAsync,
-            "CreateMultipartUpload UploadPart UploadPartCopy CompleteMultipartUpload AbortMultipartUpload ListParts ListMultipartUploads")
+            "CreateMultipartUpload UploadPart UploadPartCopy CompleteMultipartUpload AbortMultipartUpload ListParts "
+            + "ListMultipartUploads")
         {
             Percent = 70,
             RunsBeforeUpgrade = true,
@@ -35,7 +36,8 @@ internal static class MultipartSteps
     {
         Response list = await run.Gateway.MustAsync(new Request("GET", bucket).Ask("uploads"));
         foreach (Upload upload in run.Model.Uploads.Where(one => one.Bucket == bucket))
-            Finding.Unless(list.Text.Contains(upload.Id), "an open upload is not listed", () => $"{upload} is not in {list.Text}");
+            Finding.Unless(
+                list.Text.Contains(upload.Id), "an open upload is not listed", () => $"{upload} is not in {list.Text}");
         foreach (System.Xml.Linq.XElement upload in list.All("Upload"))
             await AbortAsync(run, bucket, Response.Field(upload, "Key")!, Response.Field(upload, "UploadId")!);
     }
@@ -63,7 +65,8 @@ internal static class MultipartSteps
     private static async Task<Upload> CreateAsync(Run run, Bucket bucket)
     {
         (string key, string? algorithm) = (run.Random.Key(), run.Random.Of(null, null, "crc32", "sha256"));
-        (Request request, ObjectVersion version) = WriteSteps.Describe(run, bucket, new Request("POST", bucket.Name, key), run.Model.Add([]));
+        (Request request, ObjectVersion version) = WriteSteps.Describe(
+            run, bucket, new Request("POST", bucket.Name, key), run.Model.Add([]));
         Response response = await run.Gateway.MustAsync(
             request.Ask("uploads").With("x-amz-checksum-algorithm", algorithm?.ToUpperInvariant()), run.Random);
         var upload = new Upload(bucket.Name, key, response.Field("UploadId")!, version, algorithm);
@@ -104,25 +107,30 @@ internal static class MultipartSteps
 
     private static async Task CompleteAsync(Run run, Bucket bucket, Upload upload)
     {
-        Request request = new Request("POST", bucket.Name, upload.Key).Ask("uploadId", upload.Id).WithKeyFor(upload.Version.Encryption);
+        Request request = new Request("POST", bucket.Name, upload.Key).Ask("uploadId", upload.Id)
+            .WithKeyFor(upload.Version.Encryption);
         Response listed = await run.Gateway.MustAsync(request with { Method = "GET" });
         Finding.Unless(
-            listed.All("Size").Select(size => size.Value).SequenceEqual(upload.Parts.Values.Select(part => $"{part.Body.Length}")),
+            listed.All("Size").Select(size => size.Value)
+                .SequenceEqual(upload.Parts.Values.Select(part => $"{part.Body.Length}")),
             "wrong list of parts", () => listed.Text);
 
         bool allowsSmall = run.Random.Chance(10);
         (byte[] Body, string Element)[] parts =
         [
-            .. upload.Parts.Where(part => allowsSmall || part.Value.Body.Length >= Dice.PartBytesMin || part.Key == upload.Parts.Keys.Max())
+            .. upload.Parts.Where(
+                part => allowsSmall || part.Value.Body.Length >= Dice.PartBytesMin || part.Key == upload.Parts.Keys.Max())
                 .Select(part => part.Value),
         ];
         run.Model.Bodies[upload.Version.Name!] = [.. parts.SelectMany(part => part.Body)];
         string etag = $"{WriteSteps.ETagOf([.. parts.SelectMany(part => MD5.HashData(part.Body))])[..^1]}-{parts.Length}\"";
-        ObjectVersion version = upload.Version with { ETag = upload.Version.Encryption == ObjectVersion.CustomerKey ? null : etag };
+        ObjectVersion version
+            = upload.Version with { ETag = upload.Version.Encryption == ObjectVersion.CustomerKey ? null : etag };
         int[] refusals = parts[..^1].Any(part => part.Body.Length < Dice.PartBytesMin) ? [400] : [];
         request = request.Sending(Completion(parts.Select(part => part.Element)));
         Response response = await run.ChangeAsync(
-            bucket, request, refusals, [(upload.Key, version)], freedBytes: upload.Parts.Values.Sum(part => part.Body.LongLength));
+            bucket, request, refusals, [(upload.Key, version)],
+            freedBytes: upload.Parts.Values.Sum(part => part.Body.LongLength));
         if (response.IsSuccess)
             run.Model.Uploads.Remove(upload);
         else if (response.IsUnknown)

@@ -11,13 +11,22 @@ internal static class PeerSteps
 {
     public static readonly Operation[] All =
     [
-        new("peer outage", 2, OutageAsync) { Seconds = 3, Fits = one => one.Peer is PeerRole.Standby or PeerRole.ReplicationTarget },
+        new("peer outage", 2, OutageAsync)
+        {
+            Seconds = 3, Fits = one => one.Peer is PeerRole.Standby or PeerRole.ReplicationTarget,
+        },
         new("compare peer", 1, CompareAsync, "remote/accept remote/set site/join replication")
         {
             Seconds = 5, NeedsHealth = true, Fits = one => one.Peer is PeerRole.Standby or PeerRole.ReplicationTarget,
         },
-        new("switchover", 1, SwitchAsync, "site/switch") { Seconds = 8, NeedsHealth = true, Fits = one => one.Peer == PeerRole.Standby },
-        new("failover", 1, FailOverAsync, "site/promote site/rejoin") { Seconds = 25, NeedsHealth = true, Fits = one => one.Peer == PeerRole.Standby },
+        new("switchover", 1, SwitchAsync, "site/switch")
+        {
+            Seconds = 8, NeedsHealth = true, Fits = one => one.Peer == PeerRole.Standby,
+        },
+        new("failover", 1, FailOverAsync, "site/promote site/rejoin")
+        {
+            Seconds = 25, NeedsHealth = true, Fits = one => one.Peer == PeerRole.Standby,
+        },
         new("replication commands", 2, SteerAsync, "replication/pause replication/resume replication/resend replication/verify")
         {
             Fits = one => one.Peer == PeerRole.ReplicationTarget,
@@ -33,13 +42,17 @@ internal static class PeerSteps
         if (run.Peer is not { } peer)
             return;
         PeerRole role = run.Deployment.Peer;
-        string trust = run.Machines.CaFile is { } file ? $"--ca {file}" : "--plain-http", secret = run.Machines.Hosts.PathOf("peer.secret");
+        string trust = run.Machines.CaFile is { } file ? $"--ca {file}" : "--plain-http";
+        string secret = run.Machines.Hosts.PathOf("peer.secret");
         string account = (string)(await run.Gateway.ReadAdminAsync("usage/list"))["buckets"]![0]!["account"]!;
         JsonNode? issued = role == PeerRole.MigrationSource ? null : JsonNode.Parse(
-            await peer.AdminAsync($"remote accept --name main --json {(role == PeerRole.Standby ? "--site" : "--bucket copy --deletes")}"));
+            await peer.AdminAsync(
+                $"remote accept --name main --json {(role == PeerRole.Standby ? "--site" : "--bucket copy --deletes")}"));
         await File.WriteAllTextAsync(secret, (string?)issued?["secret"] ?? Caller.Root.Secret);
-        await run.Gateway.AdminAsync($"remote set --name peer --address {peer.Site.Url(peer.Site.Hosts[0])} {trust} --secret-file {secret} "
-            + $"--key-id {issued?["key"]!["keyId"] ?? Caller.Root.KeyId}{(role == PeerRole.ReplicationTarget ? $" --allow {account}:copy --deletes" : "")}");
+        await run.Gateway.AdminAsync(
+            $"remote set --name peer --address {peer.Site.Url(peer.Site.Hosts[0])} {trust} --secret-file {secret} "
+            + $"--key-id {issued?["key"]!["keyId"] ?? Caller.Root.KeyId}"
+            + (role == PeerRole.ReplicationTarget ? $" --allow {account}:copy --deletes" : ""));
         if (role == PeerRole.Standby)
             await run.Gateway.AdminAsync($"site join --remote peer --address {run.Site.Url(run.Site.Hosts[0])} {trust}");
         if (role != PeerRole.ReplicationTarget)
@@ -49,8 +62,8 @@ internal static class PeerSteps
         await peer.MustAsync(new Request("PUT", "copy"));
         await peer.MustAsync(BucketSteps.VersioningOf(source with { Name = "copy" }));
         await run.Gateway.MustAsync(new Request("PUT", source.Name).Ask("replication").Sending(
-            $"<ReplicationConfiguration><Role>arn:aws:iam::{account}:role/any</Role><Rule><Status>Enabled</Status><Priority>1</Priority>"
-            + "<Filter></Filter><DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>"
+            $"<ReplicationConfiguration><Role>arn:aws:iam::{account}:role/any</Role><Rule><Status>Enabled</Status>"
+            + "<Priority>1</Priority><Filter></Filter><DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>"
             + "<Destination><Bucket>arn:aws:s3:::peer/copy</Bucket></Destination></Rule></ReplicationConfiguration>"));
     }
 
@@ -71,7 +84,8 @@ internal static class PeerSteps
             await run.Gateway.AdminAsync($"replication resume --bucket {source.Name}");
         // Failed versions are retried at least every five minutes.
         await Finding.UnlessWithinAsync(330, "the peer does not catch up", ()
-            => source is null ? observer.DifferenceAsync(run.Model.Buckets) : observer.DifferenceAsync(source, "copy", comparesSettings: false));
+            => source is null ? observer.DifferenceAsync(run.Model.Buckets)
+                : observer.DifferenceAsync(source, "copy", comparesSettings: false));
         return true;
     }
 
@@ -146,7 +160,8 @@ internal static class PeerSteps
 
     private static async Task<bool> SteerAsync(Run run)
     {
-        await run.Gateway.TryCommandAsync("admin", "replication", run.Random.Of("pause", "resume", "resume", "resend", "verify"), "--bucket", "source");
+        await run.Gateway.TryCommandAsync(
+            "admin", "replication", run.Random.Of("pause", "resume", "resume", "resend", "verify"), "--bucket", "source");
         return true;
     }
 
@@ -168,8 +183,9 @@ internal static class PeerSteps
             for (int count = random.Of(2, 12); count > 0; count--)
             {
                 byte[] body = random.Body();
-                await source.MustAsync(random.Chance(20) ? new Request("DELETE", name, random.Key())
-                    : new Request("PUT", name, random.Key()) { Body = body }.With(ObjectVersion.NameHeader, run.Model.Add(body)), random);
+                var put = new Request("PUT", name, random.Key()) { Body = body };
+                await source.MustAsync(
+                    random.Chance(20) ? new("DELETE", name, put.Key) : put.With(ObjectVersion.NameHeader, run.Model.Add(body)));
             }
         }
 

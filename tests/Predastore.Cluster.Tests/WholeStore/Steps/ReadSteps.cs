@@ -44,22 +44,26 @@ internal static class ReadSteps
         if (isAllowed && range is { } wanted)
             Observer.RequireBytes(request, response.Body, body.AsMemory(wanted));
         else if (isAllowed && status == 200)
-            Finding.Unless(response.Field("ObjectSize") == $"{body.Length}", "wrong attributes", () => $"{request}: {response.Text}");
+            Finding.Unless(
+                response.Field("ObjectSize") == $"{body.Length}", "wrong attributes", () => $"{request}: {response.Text}");
         return true;
     }
 
     private static async Task<bool> ListAsync(Run run)
     {
         (Bucket bucket, Random random) = (run.AnyBucket()!, run.Random);
-        (string prefix, bool groups, bool isVersion2) = (random.Of("", "", "a", "a/", "b/"), random.Chance(50), random.Chance(60));
+        (string prefix, bool groups, bool isVersion2)
+            = (random.Of("", "", "a", "a/", "b/"), random.Chance(50), random.Chance(60));
         Request request = new Request("GET", bucket.Name) { Caller = AccessSteps.AnyCaller(run) }.Ask("prefix", prefix)
             .Ask("delimiter", groups ? "/" : null).Ask("list-type", isVersion2 ? 2 : null).Ask("max-keys", random.Of(1, 2, 1000));
         if (!run.Model.MayRead(request.Caller, bucket, prefix, isPublic: false))
-            return Finding.Expect(request, await run.Gateway.SettleAsync(request, random), AccessSteps.Denied(request.Caller)) is not null;
+            return Finding.Expect(
+                request, await run.Gateway.SettleAsync(request, random), AccessSteps.Denied(request.Caller)) is not null;
         string[] expected =
         [
             .. bucket.Objects.Select(one => one.Key).Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
-                .Select(key => groups && key.IndexOf('/', prefix.Length) is >= 0 and var slash ? key[..(slash + 1)] : key).Distinct(),
+                .Select(key => groups && key.IndexOf('/', prefix.Length) is >= 0 and var slash ? key[..(slash + 1)] : key)
+                .Distinct(),
         ];
         List<string> seen = [];
         for (bool isTruncated = true; isTruncated && seen.Count <= expected.Length;)

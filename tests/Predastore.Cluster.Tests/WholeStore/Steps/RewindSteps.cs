@@ -7,7 +7,8 @@ namespace Predastore.Cluster.Tests.WholeStore.Steps;
 /// <summary>Steps that note a moment, and later read, clone or restore a bucket as it was then.</summary>
 internal static class RewindSteps
 {
-    public static readonly Operation[] All = [new("rewind", 5, StepAsync, "rewind/restore rewind/set rewind/purge") { Seconds = 1 }];
+    public static readonly Operation[] All
+        = [new("rewind", 5, StepAsync, "rewind/restore rewind/set rewind/purge") { Seconds = 1 }];
 
     /// <summary>
     /// Takes over a bucket that a restore has filled. The restore chooses the version IDs and what is noncurrent, but the current
@@ -48,7 +49,7 @@ internal static class RewindSteps
         if (run.Model.Moments.Count == 0 || run.Random.Chance(25))
         {
             // Nothing may change in the whole second.
-            DateTime second = new DateTime(DateTime.UtcNow.Ticks / TimeSpan.TicksPerSecond * TimeSpan.TicksPerSecond).AddSeconds(1);
+            DateTime second = DateTime.UnixEpoch.AddSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1);
             await Task.Delay(second.AddSeconds(1.05) - DateTime.UtcNow);
             run.Model.Moments.Add((second, run.Model.Snapshot()));
             return false;
@@ -61,7 +62,8 @@ internal static class RewindSteps
         await RequireAliasAsync(run, time, past);
 
         bool clones = now is not null && run.Random.Chance(35);
-        if (run.Random.Chance(25) || ((clones || now is null) && (run.Model.Buckets.Count >= BucketSteps.BucketsMax || !past.Objects.Any())))
+        if (run.Random.Chance(25)
+            || ((clones || now is null) && (run.Model.Buckets.Count >= BucketSteps.BucketsMax || !past.Objects.Any())))
             return true;
 
         // A restore that has started goes on by itself, so a failed command cannot simply be repeated.
@@ -71,7 +73,8 @@ internal static class RewindSteps
             await BucketSteps.SetQuotaAsync(run, now, null);
         CommandResult result = await run.Gateway.TryCommandAsync(
             $"admin rewind restore --bucket {past.Name} --at {time:s}Z --yes {(clones ? "--to " + name : "--exact")}".Split(' '));
-        Finding.Unless(result.ExitCode == 0 || result.Error.Contains("nothing to restore"), "a restore failed", () => $"{result}");
+        Finding.Unless(
+            result.ExitCode == 0 || result.Error.Contains("nothing to restore"), "a restore failed", () => $"{result}");
         await AdoptAsync(run, name, past);
         run.Features.Add(clones ? "clone" : now is null ? "undelete bucket" : "rewind restore");
         if (now is null)

@@ -47,6 +47,8 @@ internal static class StalledSteps
         return run.Gateway.SendAsync(request, host, Patience);
     }
 
+    private static Task<Task> PauseAsync(Task release) => Task.WhenAny(release, Task.Delay(DropInterval));
+
     private static Request Slowly(Request request, int fastBytes, Task release) => request with
     {
         Writer = async stream =>
@@ -57,7 +59,7 @@ internal static class StalledSteps
             {
                 await stream.WriteAsync(rest[..DropBytes]);
                 await stream.FlushAsync();
-                await Task.WhenAny(release, Task.Delay(DropInterval));
+                await PauseAsync(release);
             }
 
             await release;
@@ -87,7 +89,7 @@ internal static class StalledSteps
             Reader = async (stream, body) =>
             {
                 began.SetResult();
-                for (byte[] drop = new byte[DropBytes]; !release.IsCompleted; await Task.WhenAny(release, Task.Delay(DropInterval)))
+                for (byte[] drop = new byte[DropBytes]; !release.IsCompleted; await PauseAsync(release))
                     await body.WriteAsync(drop.AsMemory(0, await stream.ReadAsync(drop)));
                 await stream.CopyToAsync(body);
             },
@@ -104,10 +106,12 @@ internal static class StalledSteps
     // An admin request needs its permission when it ends.
     private static Func<Task>? Administer(Run run, Task release)
     {
-        if (run.Random.Any(run.Model.Users.Where(user => user.IsAdministrator && run.Model.Holder(user.Key) is not null)) is not { } admin)
+        if (run.Random.Any(run.Model.Users.Where(user => user.IsAdministrator)) is not { } admin
+            || run.Model.Holder(admin.Key) is null)
             return null;
         Request request = AccessSteps.Identity("AddUser", ("UserName", run.Model.NewName("late")));
-        request = request with { Caller = admin.Key, Body = (byte[])[.. Enumerable.Repeat((byte)' ', 250_000), .. request.Body.Span] };
+        byte[] padded = [.. Enumerable.Repeat((byte)' ', 250_000), .. request.Body.Span];
+        request = request with { Caller = admin.Key, Body = padded };
         Task<Response> sent = Send(run, Slowly(request, 0, release));
         return async () =>
         {
@@ -133,7 +137,8 @@ internal static class StalledSteps
             },
         };
         run.Log($"{request} ends after {sentBytes} bytes");
-        await run.Machines.Connections.SendAsync(run.Site.Url(run.Random.Any(run.Site.Healthy)!), request, TimeSpan.FromSeconds(5));
+        await run.Machines.Connections.SendAsync(
+            run.Site.Url(run.Random.Any(run.Site.Healthy)!), request, TimeSpan.FromSeconds(5));
         await run.RequireAsync(bucket, key, bucket[key]);
         return true;
     }

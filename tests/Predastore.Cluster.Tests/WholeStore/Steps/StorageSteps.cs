@@ -5,7 +5,7 @@ using Predastore.Cluster.Tests.WholeStore.Servers;
 
 namespace Predastore.Cluster.Tests.WholeStore.Steps;
 
-/// <summary>Steps that change how data is stored, and nothing that clients see. They do not wait for the background work.</summary>
+/// <summary>Steps that change how data is stored, and nothing that clients see. Their background work goes on.</summary>
 internal static class StorageSteps
 {
     private const string ShortDays = "lifecycle_day_seconds = 2";
@@ -13,8 +13,14 @@ internal static class StorageSteps
     public static readonly Operation[] All =
     [
         new("compression", 3, CompressAsync, "compression/set compression/convert compression/cancel"),
-        new("re-encoding", 2, RecodeAsync, "code/set") { Fits = deployment => deployment.Hosts * deployment.Disks >= 3, NeedsHealth = true, Seconds = 2 },
-        new("key rotation", 1, RotateAsync, "master-key/distribute master-key/use master-key/confirm-saved") { NeedsHealth = true, Seconds = 6 },
+        new("re-encoding", 2, RecodeAsync, "code/set")
+        {
+            Fits = deployment => deployment.Hosts * deployment.Disks >= 3, NeedsHealth = true, Seconds = 2,
+        },
+        new("key rotation", 1, RotateAsync, "master-key/distribute master-key/use master-key/confirm-saved")
+        {
+            NeedsHealth = true, Seconds = 6,
+        },
         new("cluster settings", 1, SettingsAsync, "settings/set") { NeedsHealth = true, Seconds = 15, Percent = 15 },
         new("routine commands", 2, RoutineAsync, "storage/scrub node/maintenance rewind/limit public-access/set"),
     ];
@@ -30,7 +36,8 @@ internal static class StorageSteps
         string scope = run.Random.Chance(60) ? $" --bucket {run.AnyBucket()!.Name}" : "";
         await run.Gateway.TryCommandAsync("admin", "compression", "cancel");
         await run.Gateway.AdminAsync($"compression set --mode {run.Random.Of("on", "off")}{scope}");
-        if (run.Random.Chance(70) && (await run.Gateway.TryCommandAsync($"admin compression convert --yes --no-wait{scope}".Split(' '))).ExitCode == 0)
+        if (run.Random.Chance(70)
+            && (await run.Gateway.TryCommandAsync($"admin compression convert --yes --no-wait{scope}".Split(' '))).ExitCode == 0)
             run.Features.Add("conversion");
         return true;
     }
@@ -71,11 +78,13 @@ internal static class StorageSteps
         ]);
         await run.QuiesceAsync();
         run.Site.Trouble.Disturb();
-        await run.Gateway.CommandAsync("admin", "settings", "set", "--file", file, "--data-dir", run.Site.Directories(run.Site.Hosts[0])[0]);
+        await run.Gateway.CommandAsync(
+            "admin", "settings", "set", "--file", file, "--data-dir", run.Site.Directories(run.Site.Hosts[0])[0]);
         await Finding.UnlessWithinAsync(180, "the settings are not applied", async () =>
         {
             JsonNode settings = await run.Gateway.ReadAdminAsync("settings/show");
-            return settings["nodes"].Items().All(node => (string?)node["revision"] == (string?)settings["revision"] && !(bool)node["needsRestart"]!)
+            return settings["nodes"].Items()
+                .All(node => (string?)node["revision"] == (string?)settings["revision"] && !(bool)node["needsRestart"]!)
                 ? null : settings.ToJsonString();
         });
         await run.Gateway.HealAsync();

@@ -33,7 +33,8 @@ internal static class VersionSteps
         ObjectVersion version = run.Random.Any(bucket[key])!;
         bool bypasses = bucket.HasObjectLock && run.Random.Chance(50);
         bool isLocked = version.HasLegalHold || (version.HasRetention && !bypasses);
-        Request request = new Request("DELETE", bucket.Name, key).Ask("versionId", version.Id).With(Bypass, bypasses ? "true" : null);
+        Request request = new Request("DELETE", bucket.Name, key).Ask("versionId", version.Id)
+            .With(Bypass, bypasses ? "true" : null);
         Finding.Expect(request, await run.Gateway.SettleAsync(request, run.Random), isLocked ? [403] : []);
         await run.RequireAsync(bucket, key, isLocked ? bucket[key] : bucket[key].Remove(version));
         return true;
@@ -44,10 +45,10 @@ internal static class VersionSteps
         if (run.AnyVersion() is not var (bucket, key, version))
             return false;
         Request request = new Request("PUT", bucket.Name, key).Ask("versionId", version.Id);
-        int value = run.Random.Next(1000);
+        string value = $"{run.Random.Next(1000)}";
         (request, ObjectVersion changed) = run.Random.Next(bucket.IsReplicated ? 2 : 3) switch
         {
-            0 => (request.Ask("tagging").Sending(BucketSteps.Tagging("step", $"{value}")), version with { Tags = $"step={value}" }),
+            0 => (request.Ask("tagging").Sending(BucketSteps.Tagging("step", value)), version with { Tags = $"step={value}" }),
             1 => (request.Ask("tagging") with { Method = "DELETE" }, version with { Tags = "" }),
             _ => (request.Ask("acl").With("x-amz-acl", version.IsPublic ? "private" : "public-read"),
                 version with { IsPublic = !version.IsPublic }),
@@ -61,12 +62,12 @@ internal static class VersionSteps
     {
         if (run.AnyVersion((one, _) => one.HasObjectLock) is not var (bucket, key, version))
             return false;
+        bool isOn = !version.HasLegalHold;
+        Request retention = new Request("PUT", bucket.Name, key).Ask("versionId", version.Id).Ask("retention")
+            .Sending($"<Retention><Mode>GOVERNANCE</Mode><RetainUntilDate>{WriteSteps.Until}</RetainUntilDate></Retention>");
         (Request request, ObjectVersion changed, string text) = run.Random.Chance(60)
-            ? (LegalHold(bucket.Name, key, version.Id, !version.HasLegalHold), version with { HasLegalHold = !version.HasLegalHold },
-                version.HasLegalHold ? "OFF" : "ON")
-            : (new Request("PUT", bucket.Name, key).Ask("versionId", version.Id).Ask("retention").Sending(
-                    $"<Retention><Mode>GOVERNANCE</Mode><RetainUntilDate>{WriteSteps.RetainUntil}</RetainUntilDate></Retention>"),
-                version with { HasRetention = true }, "2099");
+            ? (LegalHold(bucket.Name, key, version.Id, isOn), version with { HasLegalHold = isOn }, isOn ? "ON" : "OFF")
+            : (retention, version with { HasRetention = true }, "2099");
         await run.Gateway.MustAsync(request, run.Random);
         Response read = await run.Gateway.MustAsync(new Request("GET", bucket.Name, key) { Query = request.Query });
         Finding.Unless(read.Text.Contains(text), "a lock was not stored", () => $"after {request}, it is {read.Text}");

@@ -9,7 +9,7 @@ namespace Predastore.Cluster.Tests.WholeStore.Steps;
 /// <summary>Steps that write, copy, rename and delete objects.</summary>
 internal static class WriteSteps
 {
-    public const string RetainUntil = "2099-01-01T00:00:00Z";
+    public const string Until = "2099-01-01T00:00:00Z";
 
     private const int VersionsMax = 6;
 
@@ -40,12 +40,15 @@ internal static class WriteSteps
             HasLegalHold = locks && random.Chance(15),
             HasRetention = locks && random.Chance(15),
         };
-        run.Features.Add(version.Encryption.Split(' ')[0] switch { "aws:kms" => "SSE-KMS", "AES256" => "SSE-S3", var other => other });
+        run.Features.Add(
+            version.Encryption.Split(' ')[0] switch { "aws:kms" => "SSE-KMS", "AES256" => "SSE-S3", var other => other });
         request = request.With(ObjectVersion.NameHeader, name).Encrypted(encryption)
-            .With("x-amz-tagging", version.Tags == "" ? null : version.Tags).With("x-amz-acl", version.IsPublic ? "public-read" : null)
+            .With("x-amz-tagging", version.Tags == "" ? null : version.Tags)
+            .With("x-amz-acl", version.IsPublic ? "public-read" : null)
             .With("x-amz-object-lock-legal-hold", version.HasLegalHold ? "ON" : null);
-        return (!version.HasRetention ? request
-            : request.With("x-amz-object-lock-mode", "GOVERNANCE").With("x-amz-object-lock-retain-until-date", RetainUntil), version);
+        if (version.HasRetention)
+            request = request.With("x-amz-object-lock-mode", "GOVERNANCE").With("x-amz-object-lock-retain-until-date", Until);
+        return (request, version);
     }
 
     public static string ETagOf(byte[] body) => $"\"{Convert.ToHexStringLower(MD5.HashData(body))}\"";
@@ -83,12 +86,12 @@ internal static class WriteSteps
         version = version with { ETag = version.Encryption == ObjectVersion.CustomerKey ? null : ETagOf(body) };
         string algorithm = random.Of<string>(UploadStyles.Checksums), checksum = UploadStyles.Checksum(algorithm, body);
         ObjectVersion summed = version with { Checksum = $"{algorithm} {checksum}" };
-        bool isSigned = request.Caller != Caller.Anonymous;
+        (string header, bool isSigned) = ("x-amz-checksum-" + algorithm, request.Caller != Caller.Anonymous);
         (request, version, refusals) = random.Next(version.IsLocked ? 2 : 10) switch
         {
-            0 => (request.With("x-amz-checksum-" + algorithm, checksum), summed, refusals),
+            0 => (request.With(header, checksum), summed, refusals),
             1 => (request.WithTrailer(algorithm), summed, refusals),
-            2 => (request.With("x-amz-checksum-" + algorithm, UploadStyles.Checksum(algorithm, [.. body, 1])), version, [.. refusals, 400]),
+            2 => (request.With(header, UploadStyles.Checksum(algorithm, [.. body, 1])), version, [.. refusals, 400]),
             3 when isSigned => (request with { IsPresigned = true }, version, refusals),
             4 => (request with { IsChunked = true, PayloadHash = Signature.Unsigned }, version, refusals),
             5 or 6 when isSigned && request.Headers.Count == 1 => (request.AsForm(), version, refusals),
@@ -130,7 +133,9 @@ internal static class WriteSteps
 
     private static async Task<bool> DeleteAsync(Run run)
     {
-        (Bucket bucket, string key) = run.Random.Chance(85) && run.AnyVersion() is var (home, name, _) ? (home, name) : Target(run);
+        (Bucket bucket, string key) = run.Random.Chance(85) && run.AnyVersion() is var (home, name, _)
+            ? (home, name)
+            : Target(run);
         var request = new Request("DELETE", bucket.Name, key) { Caller = AccessSteps.AnyCaller(run) };
         await run.ChangeAsync(bucket, request, Denial(run, request.Caller, bucket, key), [(key, ObjectVersion.Marker)]);
         return true;
@@ -143,8 +148,9 @@ internal static class WriteSteps
         // Without versioning, absent keys only make the request large.
         int count = bucket.Versioning == Versioning.Off ? run.Random.Of(0, 100, 1000) : 0;
         IEnumerable<string> absent = Enumerable.Range(0, Math.Max(0, count - keys.Length)).Select(n => $"absent/{n:d60}");
-        Request request = new Request("POST", bucket.Name).Ask("delete").Sending(
-            $"<Delete>{string.Concat(keys.Concat(absent).Select(key => $"<Object><Key>{SecurityElement.Escape(key)}</Key></Object>"))}</Delete>");
+        IEnumerable<string> names
+            = keys.Concat(absent).Select(key => $"<Object><Key>{SecurityElement.Escape(key)}</Key></Object>");
+        Request request = new Request("POST", bucket.Name).Ask("delete").Sending($"<Delete>{string.Concat(names)}</Delete>");
         await run.ChangeAsync(bucket, request, [], [.. keys.Select(key => (key, ObjectVersion.Marker))], SendAsync());
         return true;
 
