@@ -53,6 +53,17 @@ public sealed class ResultsSpecs : IDisposable
             @"^3\|--- phases.*\|packages +0:05 +6\d:\d\d\|build +61:\d\d +0:\d\d\|all +0:00 +61:\d\d$", string.Join('|', lines));
     }
 
+    [Theory]
+    [InlineData(0, "ok     seed 1\nok     seed 2\n2 passed, 0 failed", "2 passed, 0 failed")]
+    [InlineData(1, "ok     seed 1\nFAILED seed 2\n  wrong bytes\n1 passed, 1 failed", "1 passed, 1 failed")]
+    [InlineData(124, "ok     seed 1\n1 passed, 0 failed", "1 passed, 1 failed")]
+    [InlineData(0, "", "0 passed, 1 failed")]
+    public async Task Whole_store_test_should_count_by_its_seeds_and_fail_if_it_breaks_off(int code, string log, string counts)
+    {
+        await File.WriteAllTextAsync(_folder["log"], log + "\n");
+        Assert.Equal([counts + ", 0 skipped"], await RunAsync([], $"whole_store_rows {code} log | count_rows"));
+    }
+
     private static string Result(string test, string outcome, string message) => $"""
         <UnitTestResult testName="Predastore.{test}" duration="00:00:01.5" outcome="{outcome}">
           <Output><ErrorInfo><Message>{message}</Message></ErrorInfo></Output>
