@@ -2,6 +2,8 @@ using System.Diagnostics;
 using Predastore.Actors.Backups;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Recovery;
+using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
 using Predastore.Shards;
@@ -137,16 +139,31 @@ public sealed class NodeBackups
     // A client behind a load balancer cannot choose a node that has a replica.
     private async Task RelayRowsAsync(Stream output, CancellationToken cancel)
     {
-        QueryResult now = await _objects.Store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel).ConfigureAwait(false);
+        QueryResult now = await _objects.Store.QueryAsync(new Query { GetCluster = new() }, cancel).ConfigureAwait(false);
         try
         {
-            await _others.ReadOtherAsync(now.ReadIndex, rows => rows.CopyToAsync(output, cancel), cancel).ConfigureAwait(false);
+            await _others.ReadOtherAsync(now.ReadIndex, CopyAsync, cancel).ConfigureAwait(false);
         }
-        catch (Exception error) when (error is IOException or ShardException or OperationCanceledException
+        catch (Exception error) when (error is IOException or InvalidDataException or ShardException or OperationCanceledException
             && !cancel.IsCancellationRequested)
         {
             throw new StoreException(
-                StoreFailure.Unavailable, $"Node {_node} cannot read the metadata of another node now: {error.Message}", error);
+                StoreFailure.Unavailable, $"Node {_node} cannot relay the metadata of another node now: {error.Message}", error);
+        }
+
+        async Task CopyAsync(Stream rows)
+        {
+            // The other node may have restarted with an older state since it was chosen.
+            byte[] header = new byte[SnapshotFormat.HeaderBytes];
+            await rows.ReadExactlyAsync(header, cancel).ConfigureAwait(false);
+            using (var start = new SnapshotFile(new MemoryStream(header)))
+            {
+                if (start.Position.Index < now.ReadIndex)
+                    throw new IOException("its replica is still catching up");
+            }
+
+            await output.WriteAsync(header, cancel).ConfigureAwait(false);
+            await rows.CopyToAsync(output, cancel).ConfigureAwait(false);
         }
     }
 

@@ -31,7 +31,10 @@ internal sealed class AdminDoor(AdminActions actions, Gate gate, CallDispatcher 
         try
         {
             bool lists = action?.Contract.Effect == AdminEffect.Reads;
-            await dispatcher.ServeAsync(http, new ApiCall(lists, () => AuthenticateActionAsync(http, raw), Admit, RunAsync));
+            await dispatcher.ServeAsync(http, new ApiCall(lists, () => AuthenticateActionAsync(http, raw), Admit, RunAsync)
+            {
+                MayRunUnready = action?.Contract.Changes == false,
+            });
         }
         catch (Exception error) when (error is AdminException or IamError)
         {

@@ -8,7 +8,11 @@ namespace Predastore.Http.Iam;
 /// <param name="Authorize">Throws unless the route is open to a caller. It has no side effects.</param>
 /// <param name="Run">Carries it out. Returns null if it has written a stream.</param>
 internal sealed record ApiCall(
-    bool Lists, Func<Task<AuthResult>> Authenticate, Action<AccessKey?> Authorize, Func<AdmittedCall, Task<ApiResponse?>> Run);
+    bool Lists, Func<Task<AuthResult>> Authenticate, Action<AccessKey?> Authorize, Func<AdmittedCall, Task<ApiResponse?>> Run)
+{
+    /// <summary>True if it changes nothing, and may work without a quorum, as a trace does.</summary>
+    public bool MayRunUnready { get; init; }
+}
 
 /// <summary>A call whose body has arrived, and whose caller was authorized after that.</summary>
 /// <param name="Key">Who signed; null for an STS call without a signature.</param>

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Admin;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
@@ -71,11 +72,12 @@ internal sealed class CallDispatcher(
 
     private async Task RunAsync(HttpContext http, ApiCall call, byte[] body, RequestMemory? memory)
     {
-        // The action would take the store for one at the lowest level, and ask for an upgrade or leave out newer rules.
-        if (!health.KnowsFeatureLevel)
-            await ready(http.RequestAborted);
         for (int attempt = 1; attempt <= AttemptsMax; attempt++)
         {
+            // The action would take the store for one at the lowest level, and ask for an upgrade or leave out newer rules.
+            bool lacksLevel = !health.KnowsFeatureLevel, skipsWait = lacksLevel && call.MayRunUnready;
+            if (lacksLevel && !skipsWait)
+                await ready(http.RequestAborted);
             AccessKey? key = (await call.Authenticate()).Key;
             call.Authorize(key);
             await using var watch = new CallerWatch(gate, key);
@@ -84,6 +86,11 @@ internal sealed class CallDispatcher(
             try
             {
                 response = await call.Run(new AdmittedCall(key, body, Open));
+            }
+            catch (AdminException error) when (skipsWait && error.Fault == AdminFault.Refused && !http.Response.HasStarted)
+            {
+                await ready(http.RequestAborted);
+                continue;
             }
             catch (Exception) when (scope is { IsOutdated: true } && !http.Response.HasStarted)
             {

@@ -11,8 +11,6 @@ namespace Predastore.Http.Tests.Server;
 /// <summary>What passes by itself: SDKs repeat it, and after a time that helps.</summary>
 public sealed class RetryAfterSpecs : IAsyncLifetime
 {
-    private static readonly AdminAction Usage = QuotaActions.Usage.By((_, _) => throw new AdminException(AdminFault.Refused, ""));
-
     private WireDoor _door = null!;
 
     public async Task InitializeAsync() => _door = await WireDoor.StartAsync();
@@ -37,17 +35,22 @@ public sealed class RetryAfterSpecs : IAsyncLifetime
     }
 
     /// <summary>It would take the store for one of the first release, and ask for an upgrade or write old formats.</summary>
-    [Fact]
-    public async Task Node_that_does_not_know_the_feature_level_should_run_no_admin_action()
+    [Theory]
+    [InlineData("quota/set", AdminFault.NotFound, 503)]
+    [InlineData("usage/list", AdminFault.Refused, 503)]
+    [InlineData("usage/list", AdminFault.NotFound, 404)]
+    public async Task Node_that_does_not_know_the_feature_level_should_change_and_refuse_nothing(
+        string route, AdminFault fault, int status)
     {
+        var error = new AdminException(fault, "");
+        AdminActions actions = new([QuotaActions.Usage.By((_, _) => throw error), QuotaActions.Set.By((_, _) => throw error)]);
         await using WireDoor door = await WireDoor.StartAsync(
-            new S3Limits { ReadyWait = TimeSpan.Zero },
-            change: options => options with { Admin = gate => new AdminActions([Usage]) });
-        S3Call call = door.Call("POST", "/_/admin/usage/list");
+            new S3Limits { ReadyWait = TimeSpan.Zero }, change: options => options with { Admin = _ => actions });
+        S3Call call = door.Call("POST", "/_/admin/" + route);
         door.NotReady = int.MaxValue;
-        Assert.Equal(409, (await call.SendAsync()).Status);
+        Assert.Equal((int)fault, (await call.SendAsync()).Status);
         door.KnowsFeatureLevel = false;
-        Assert.Equal("SlowDown", (await call.SendAsync()).Code);
+        Assert.Equal(status, (await call.SendAsync()).Status);
     }
 
     /// <summary>The web server ends a read like this at a shutdown, before it cancels the request.</summary>

@@ -12,6 +12,8 @@ namespace Predastore.Cluster.Tests.WholeStore.Checks;
 /// </summary>
 internal sealed class Gateway(Site site, Connections connections, Action<string> log)
 {
+    public static readonly TimeSpan Retrying = TimeSpan.FromSeconds(20);
+
     private static readonly TimeSpan Patient = TimeSpan.FromSeconds(60), Impatient = TimeSpan.FromSeconds(3);
 
     private int _turn;
@@ -28,6 +30,7 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
         Response response = await connections.SendAsync(site.Url(host), request, patience ?? Patient);
         string Describe() => $"{request} at host {host.Number} got {response}";
         Finding.Unless(response.Status is < 500 or 503 or 504 or 507, "internal error", Describe);
+        Finding.Unless(response.Status != 507 || request.Method is not ("GET" or "HEAD"), "a read needs space", Describe);
         if (response.IsUnknown && wasCalm())
         {
             site.RequireRunning();
@@ -40,7 +43,7 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
     /// <summary>Sends the request of a step once, to any host, and gives up soon on one that has a fault.</summary>
     public async Task<Response> TryAsync(Request request, Random random)
     {
-        Member? faulty = Trouble.Fault?.Host, host = faulty is not null && random.Chance(25) ? faulty : random.Any(site.Healthy)!;
+        Member? faulty = Trouble.Fault?.Host, host = faulty is not null && random.Chance(40) ? faulty : random.Any(site.Healthy)!;
         Response response = await SendAsync(request, host, host == faulty ? Impatient : Patient);
         log($"{request} at host {host.Number}: {Request.Brief($"{response}", 150)}");
         return response;
@@ -49,23 +52,28 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
     /// <summary>Repeats an idempotent request until it has an outcome. With dice, any host gets the first try.</summary>
     public async Task<Response> SettleAsync(Request request, Random? random = null)
     {
+        DateTime since = DateTime.UtcNow;
         Response? response = random is null ? null : await TryAsync(request, random);
         if (response is null or { IsUnknown: true })
         {
-            await RepeatAsync(request.Method is "GET" or "HEAD" or "DELETE", async ()
-                => (response = await SendAsync(request, patience: Trouble.IsCalm ? null : TimeSpan.FromSeconds(20))).IsUnknown
-                    ? $"{request} got {response}" : null);
+            Member host = Spared();
+            await RepeatAsync(request.Method is "GET" or "HEAD" or "DELETE", since: since, attempt: async ()
+                => (response = await SendAsync(request, host, Trouble.IsCalm ? null : Retrying)).IsUnknown
+                    ? $"{request} at host {host.Number} got {response}" : null);
         }
 
         return response!;
     }
+
+    /// <summary>A host that has had no fault since the site was last healthy, if there is one.</summary>
+    public Member Spared() => Next(site.IsCluster ? [.. site.Healthy.Where(host => host != Trouble.Victim?.Host)] : site.Healthy);
 
     /// <summary>As <see cref="SettleAsync"/>, for a request that must succeed.</summary>
     public async Task<Response> MustAsync(Request request, Random? random = null)
         => Finding.Expect(request, await SettleAsync(request, random));
 
     /// <summary>Repeats an attempt until it names no problem. A fault under which it need not succeed is ended.</summary>
-    public async Task RepeatAsync(bool needsNoSpace, Func<Task<string?>> attempt)
+    public async Task RepeatAsync(bool needsNoSpace, Func<Task<string?>> attempt, DateTime? since = null)
     {
         if (Trouble.Fault?.Service is Service.None || (Trouble.Fault?.Service is Service.ReadsAndDeletes && !needsNoSpace))
         {
@@ -73,9 +81,11 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
                 return;
             log("the fault ends, because the store need not serve under it");
             await Trouble.EndFaultAsync();
+            since = null;
         }
 
-        await Finding.UnlessWithinAsync(Trouble.RecoverySeconds, "requests keep failing", () =>
+        int spentSeconds = (int)((DateTime.UtcNow - since)?.TotalSeconds ?? 0);
+        await Finding.UnlessWithinAsync(Trouble.RecoverySeconds - spentSeconds, "requests keep failing", () =>
         {
             site.RequireRunning();
             return attempt();
@@ -113,6 +123,15 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
         log($"s3d {string.Join(' ', words)} on host {host.Number}: {result.ExitCode}"
             + (result.ExitCode == 0 ? "" : " " + Request.Brief(result.Error.ReplaceLineEndings(" "), 300)));
         return result;
+    }
+
+    /// <summary>Runs an admin command that the state of the store may make pointless. Returns false if it was refused.</summary>
+    public async Task<bool> OfferAsync(string line)
+    {
+        Func<bool> wasCalm = Trouble.Watch();
+        CommandResult result = await TryCommandAsync(["admin", .. line.Split(' ')]);
+        Finding.Unless(result.ExitCode is 0 or 6 || !wasCalm(), "a command failed without a fault", () => $"{line}: {result}");
+        return result.ExitCode == 0;
     }
 
     /// <summary>Runs <c>s3d admin</c> with words that are separated by spaces.</summary>

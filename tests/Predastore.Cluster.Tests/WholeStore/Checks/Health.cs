@@ -53,7 +53,7 @@ internal static class Health
             bool works = results.All(result => result.IsSuccess);
             string? health = (string?)(await gateway.StatusAsync(host))?["health"];
             string at = $"a download at host {host.Number} gets {results[0]} and an upload {results[1]}";
-            return health == (works ? "down" : "ok") ? $"{at}, but its health is {health}"
+            return (works ? health is null or "down" : health == "ok") ? $"{at}, but its health is {health}"
                 : !works && gateway.Site.Trouble.Fault is { IsOfNetwork: true } && await gateway.IsReadyAsync(host)
                     ? $"{at}, but it is ready"
                     : null;

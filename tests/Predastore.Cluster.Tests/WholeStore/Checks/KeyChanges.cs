@@ -31,6 +31,8 @@ internal static class KeyChanges
         Response response = await (sent ?? run.Gateway.TryAsync(request, run.Random));
         if (!response.IsUnknown)
             Finding.Expect(request, response, refusals);
+        else if (refusals.Length == 0)
+            await RequireWhollyOrNotAsync(run, bucket, after, isAtomic: request.Query.ContainsKey("renameObject"));
         foreach ((string key, ImmutableList<ObjectVersion> versions) in after)
         {
             if (response.IsUnknown && refusals.Length == 0)
@@ -52,9 +54,27 @@ internal static class KeyChanges
         bucket[key] = seen;
     }
 
+    // The change may still arrive while the keys are read, but only once.
+    private static async Task RequireWhollyOrNotAsync(
+        Run run, Bucket bucket, (string Key, ImmutableList<ObjectVersion> Versions)[] after, bool isAtomic, bool mayRepeat = true)
+    {
+        var observer = new Observer(run.Gateway, run.Model) { IsFollowing = mayRepeat };
+        List<(bool IsOld, bool IsNew, string Text)> keys = [];
+        foreach ((string key, ImmutableList<ObjectVersion> versions) in after)
+        {
+            ImmutableList<ObjectVersion> seen = await observer.KeyAsync(bucket.Name, key);
+            keys.Add((Observer.Matches(bucket[key], seen), Observer.Matches(versions, seen), Observer.Describe(seen)));
+        }
+
+        if (isAtomic ? keys.All(key => key.IsOld) || keys.All(key => key.IsNew) : keys.All(key => key.IsOld || key.IsNew))
+            return;
+        Finding.Unless(mayRepeat, "a failed change took effect in part", () => string.Join('\n', keys));
+        await RequireWhollyOrNotAsync(run, bucket, after, isAtomic, mayRepeat: false);
+    }
+
     private static async Task ResolveAsync(Run run, Bucket bucket, string key, List<ImmutableList<ObjectVersion>> states)
     {
-        await run.RequireAsync(bucket, key, [.. states]);
+        Member host = run.Gateway.Spared();
         bool deletes = bucket.QuotaBytes is not null || run.Site.Trouble.Fault?.Service == Service.ReadsAndDeletes
             || run.Random.Chance(25);
         byte[] body = run.Random.Body(run.Random.Of(10, 10, 200 * Dice.KiB));
@@ -63,7 +83,7 @@ internal static class KeyChanges
             : new Request("PUT", bucket.Name, key) { Body = body }.With(ObjectVersion.NameHeader, next.Name);
         await run.Gateway.RepeatAsync(deletes, async () =>
         {
-            Response response = await run.Gateway.SendAsync(request, patience: TimeSpan.FromSeconds(20));
+            Response response = await run.Gateway.SendAsync(request, host, Gateway.Retrying);
             run.Log($"then {request}: {Request.Brief($"{response}", 150)}");
             ImmutableList<ObjectVersion>[] changed = [.. states.Select(state => bucket.After(state, next))];
             states = response.IsUnknown ? [.. states.Concat(changed).DistinctBy(Observer.Describe)] : [.. changed];

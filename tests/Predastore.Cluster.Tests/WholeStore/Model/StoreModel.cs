@@ -90,6 +90,9 @@ internal sealed record User(string Name, Caller Key)
     /// <summary>True while a policy denies the user all S3 actions.</summary>
     public bool IsDenied { get; set; }
 
+    /// <summary>How often its permissions were withdrawn or given back.</summary>
+    public int Changes { get; set; }
+
     public bool IsRemoved { get; set; }
 
     public void EndSessions() => Sessions = [.. Sessions.Select(session => (session.Caller, false))];

@@ -13,6 +13,8 @@ internal sealed record Fault(Member? Host, Service Service, Func<Task> EndAsync)
     public const int HostSeconds = 50, DriveSeconds = 150;
 
     public bool IsOfNetwork { get; init; }
+
+    public bool EvictsHistory { get; init; }
 }
 
 /// <summary>The faults of one site. Requests may fail only from the start of one until the site is seen to have healed.</summary>

@@ -120,6 +120,7 @@ internal static class AccessSteps
 
     private static async Task WithdrawAsync(Run run, User user)
     {
+        user.Changes++;
         switch (run.Random.Next(6))
         {
             case 2 when !user.IsAdministrator:
@@ -139,6 +140,9 @@ internal static class AccessSteps
                 break;
             default:
                 user.IsEnabled = !user.IsEnabled;
+                user.EndSessions();
+                if (run.Site.IsBeforeUpgrade)
+                    user.Sessions.Clear();
                 await ChangeAsync(
                     run, run.Gateway, "SetKeyStatus", ("AccessKeyId", user.Key.KeyId!),
                     ("Status", user.IsEnabled ? "Active" : "Inactive"));

@@ -46,6 +46,8 @@ internal static class FaultSteps
         (int seconds, int delayMs) = (run.Random.Of(0, 0, 0, 0, 1, 4, 8, 16), run.Random.Next(60));
         run.Log($"{what}; the steps go on after {seconds} s");
         run.Site.Trouble.Fault = fault;
+        if (fault.EvictsHistory)
+            run.Model.Moments.Clear();
         run.Site.Trouble.Onset = Task.Run(async () =>
         {
             await Task.Delay(delayMs);
@@ -103,10 +105,9 @@ internal static class FaultSteps
         // A node cannot open such a disk, so it must not be restarting.
         await run.Gateway.ReadyAsync(host);
         run.Machines.Hosts.Logs.ExpectDiskErrors();
-        if (kind is DriveFault.NoSpace or DriveFault.NoInodes)
-            run.Model.Moments.Clear();
-        var fault = new Fault(
-            host, run.Site.IsRedundant ? Service.Whole : Service.None, () => run.Machines.Drives.EndAsync(drive, kind));
+        bool evicts = kind is DriveFault.NoSpace or DriveFault.NoInodes;
+        Service service = run.Site.IsRedundant ? Service.Whole : Service.None;
+        var fault = new Fault(host, service, () => run.Machines.Drives.EndAsync(drive, kind)) { EvictsHistory = evicts };
         return await BeginAsync(
             run, $"drive {drive} of host {host.Number}: {kind}", fault, () => run.Machines.Drives.BeginAsync(drive, kind));
     }
@@ -118,14 +119,13 @@ internal static class FaultSteps
         await VictimAsync(run, Fault.DriveSeconds);
         int[] drives = [.. run.Site.Hosts.SelectMany(host => host.Drives)];
         run.Machines.Hosts.Logs.ExpectDiskErrors();
-        run.Model.Moments.Clear();
         Task EachAsync(Func<int, DriveFault, Task> action)
             => Task.WhenAll(drives.Select(drive => action(drive, DriveFault.NoSpace)));
-        return await BeginAsync(run, "all disks fill up", new Fault(null, Service.ReadsAndDeletes, async () =>
-        {
-            await EachAsync(run.Machines.Drives.EndAsync);
-            run.Model.Moments.Clear();
-        }), () => EachAsync(run.Machines.Drives.BeginAsync));
+
+        // A copy-on-write file system may not keep the space that the databases have reserved for deletions.
+        Service service = run.Deployment.FileSystem == "btrfs" ? Service.None : Service.ReadsAndDeletes;
+        var fault = new Fault(null, service, () => EachAsync(run.Machines.Drives.EndAsync)) { EvictsHistory = true };
+        return await BeginAsync(run, "all disks fill up", fault, () => EachAsync(run.Machines.Drives.BeginAsync));
     }
 
     private static async Task<bool> LoseDiskAsync(Run run)

@@ -122,11 +122,19 @@ internal static class LoadSteps
         ConcurrentBag<string> stored = [];
         await EachAsync(4, 4, async client =>
         {
-            for (int n = 0; (await run.Gateway.SendAsync(Put(bucket, $"{client}-{n}", body))).IsSuccess; n++)
-                stored.Add($"{client}-{n}");
+            for (int n = 0, status = 0; status != 507; n++)
+            {
+                Request request = Put(bucket, $"{client}-{n}", body);
+                await run.Gateway.RepeatAsync(true, async ()
+                    => (status = (await run.Gateway.SendAsync(request)).Status) is 200 or 507 ? null : $"{request} got {status}");
+                if (status == 200)
+                    stored.Add(request.Key!);
+            }
         });
         string[] deleted = [.. stored.Order().Where(_ => run.Random.Chance(66))];
         run.Log($"{stored.Count} objects of {body.Length} bytes fit, of which {deleted.Length} are deleted");
+        var read = new Request("GET", bucket, stored.Order().Last());
+        Observer.RequireBytes(read, (await run.Gateway.MustAsync(read)).Body, body);
         await EachAsync(deleted.Length, 4, n => run.Gateway.MustAsync(new Request("DELETE", bucket, deleted[n])));
         await EachAsync(deleted.Length / 2, 4, n => run.Gateway.MustAsync(Put(bucket, $"new-{n}", body)));
         await BucketSteps.RemoveAsync(run, bucket);

@@ -86,6 +86,8 @@ internal static class PeerSteps
         await Finding.UnlessWithinAsync(330, "the peer does not catch up", ()
             => source is null ? observer.DifferenceAsync(run.Model.Buckets)
                 : observer.DifferenceAsync(source, "copy", comparesSettings: false));
+        if (source is { Keys.IsEmpty: false })
+            await run.Gateway.AdminAsync($"replication verify --bucket {source.Name} --deep --wait --timeout 55");
         return true;
     }
 
@@ -158,12 +160,8 @@ internal static class PeerSteps
         return true;
     }
 
-    private static async Task<bool> SteerAsync(Run run)
-    {
-        await run.Gateway.TryCommandAsync(
-            "admin", "replication", run.Random.Of("pause", "resume", "resume", "resend", "verify"), "--bucket", "source");
-        return true;
-    }
+    private static Task<bool> SteerAsync(Run run)
+        => run.Gateway.OfferAsync($"replication {run.Random.Of("pause", "resume", "resend", "verify")} --bucket source");
 
     // The bucket joins the model at the cutover, while its data may still be at the source.
     private static async Task<bool> MigrateAsync(Run run)

@@ -19,7 +19,16 @@ internal static class RewindSteps
         if (await run.Observer.ObjectDifferenceAsync(name, expected) is { } difference)
             throw new Finding("a restore has the wrong result", difference);
         Bucket seen = await run.Observer.BucketAsync(name);
-        if (run.Model.Buckets.Find(one => one.Name == name) is not { } bucket)
+        Bucket? bucket = run.Model.Buckets.Find(one => one.Name == name);
+        foreach ((string key, ObjectVersion now) in seen.Objects)
+        {
+            ObjectVersion then = expected.Current(key)!;
+            bool wasPublic = then.IsPublic || bucket?[key].Exists(old => old.IsPublic && old.Name == now.Name) == true;
+            Finding.Unless(now.Encryption == then.Encryption && (wasPublic || !now.IsPublic), "a restore has the wrong result",
+                () => $"{name}/{key} is {now}, and was {then}");
+        }
+
+        if (bucket is null)
         {
             run.Model.Buckets.Add(seen);
             return;
@@ -27,8 +36,8 @@ internal static class RewindSteps
 
         foreach (string key in bucket.Keys.Keys.Where(_ => bucket.Versioning == Versioning.Enabled))
         {
-            ObjectVersion? lost = bucket[key].Find(old
-                => old.Name is not null && !seen[key].Exists(one => (one.Id, one.Name) == (old.Id, old.Name)));
+            ObjectVersion? lost = bucket[key].Find(old => old.Name is not null
+                && !seen[key].Exists(one => (one.Id, one.Name) == (old.Id, old.Name) && (one.IsLocked || !old.IsLocked)));
             Finding.Unless(lost is null, "a restore lost a version", () => $"{name}/{key} lacks {lost}");
         }
 
@@ -46,6 +55,8 @@ internal static class RewindSteps
 
     private static async Task<bool> StepAsync(Run run)
     {
+        if (run.Site.Trouble.Fault is { EvictsHistory: true })
+            return false;
         if (run.Model.Moments.Count == 0 || run.Random.Chance(25))
         {
             // Nothing may change in the whole second.

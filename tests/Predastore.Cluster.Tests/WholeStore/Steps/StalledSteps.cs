@@ -5,10 +5,10 @@ using Predastore.Cluster.Tests.WholeStore.Servers;
 
 namespace Predastore.Cluster.Tests.WholeStore.Steps;
 
-/// <summary>Clients that vanish in the middle of a request, or slow down to 1,000 bytes/s while other steps run.</summary>
+/// <summary>Clients that vanish in the middle of a request, or slow down to 250 bytes/s while other steps run.</summary>
 internal static class StalledSteps
 {
-    private const int DropBytes = 500;
+    private const int DropBytes = 125;
 
     private static readonly TimeSpan DropInterval = TimeSpan.FromMilliseconds(500), Patience = TimeSpan.FromMinutes(15);
 
@@ -112,12 +112,14 @@ internal static class StalledSteps
         Request request = AccessSteps.Identity("AddUser", ("UserName", run.Model.NewName("late")));
         byte[] padded = [.. Enumerable.Repeat((byte)' ', 250_000), .. request.Body.Span];
         request = request with { Caller = admin.Key, Body = padded };
-        Task<Response> sent = Send(run, Slowly(request, 0, release));
+        (Task<Response> sent, int changes) = (Send(run, Slowly(request, 0, release)), admin.Changes);
         return async () =>
         {
             if (await sent is { IsUnknown: false } response)
-                Finding.Expect(request, response, run.Model.Holder(admin.Key) is null ? [403] : [200, 403]);
+                Finding.Expect(request, response, !IsValid() ? [403] : admin.Changes == changes ? [200] : [200, 403]);
         };
+
+        bool IsValid() => run.Model.Holder(admin.Key) is not null;
     }
 
     private static async Task<bool> VanishAsync(Run run)

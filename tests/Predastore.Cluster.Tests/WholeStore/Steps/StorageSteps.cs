@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Predastore.Cluster.Tests.WholeStore.Checks;
+using Predastore.Cluster.Tests.WholeStore.Client;
 using Predastore.Cluster.Tests.WholeStore.Model;
 using Predastore.Cluster.Tests.WholeStore.Servers;
 
@@ -34,10 +35,9 @@ internal static class StorageSteps
     private static async Task<bool> CompressAsync(Run run)
     {
         string scope = run.Random.Chance(60) ? $" --bucket {run.AnyBucket()!.Name}" : "";
-        await run.Gateway.TryCommandAsync("admin", "compression", "cancel");
+        await run.Gateway.OfferAsync("compression cancel");
         await run.Gateway.AdminAsync($"compression set --mode {run.Random.Of("on", "off")}{scope}");
-        if (run.Random.Chance(70)
-            && (await run.Gateway.TryCommandAsync($"admin compression convert --yes --no-wait{scope}".Split(' '))).ExitCode == 0)
+        if (run.Random.Chance(70) && await run.Gateway.OfferAsync($"compression convert --yes --no-wait{scope}"))
             run.Features.Add("conversion");
         return true;
     }
@@ -62,7 +62,10 @@ internal static class StorageSteps
             "--data-dir", run.Site.Directories(host)[0],
         ];
         await run.Gateway.CommandAsync(words);
-        run.Model.EndSessions();
+
+        // A pair of sites has a key of its own for sessions.
+        if (run.Deployment.Peer != PeerRole.Standby)
+            run.Model.EndSessions();
         run.Model.Backup = null;
         return true;
     }
@@ -91,13 +94,25 @@ internal static class StorageSteps
         return true;
     }
 
+    private static async Task<string[]> IgnoreAclsAsync(Run run)
+    {
+        await run.Gateway.AdminAsync("public-access set --acls ignore");
+        if (run.AnyVersion((one, version) => version.IsPublic && !one.IsPublic) is var (bucket, key, _))
+        {
+            var request = new Request("GET", bucket.Name, key) { Caller = Caller.Anonymous };
+            Finding.Expect(request, await run.Gateway.SettleAsync(request, run.Random), 403);
+        }
+
+        return ["public-access set --acls honour"];
+    }
+
     private static async Task<bool> RoutineAsync(Run run)
     {
         string[] lines = run.Random.Next(4) switch
         {
             0 when run.Site.Trouble.IsCalm => ["disk scrub"],
             1 => ["node maintenance --node 1 --for 1h", "node maintenance --node 1 --end"],
-            2 => ["public-access set --acls ignore", "public-access set --acls honour"],
+            2 => await IgnoreAclsAsync(run),
             _ => [$"rewind limit {run.Random.Of("--bytes 500GB", "--off")} --yes"],
         };
         foreach (string line in lines)

@@ -154,9 +154,14 @@ internal static class WriteSteps
         await run.ChangeAsync(bucket, request, [], [.. keys.Select(key => (key, ObjectVersion.Marker))], SendAsync());
         return true;
 
-        async Task<Response> SendAsync() => await run.Gateway.TryAsync(request, run.Random) is var response
-            && response.IsSuccess && response.All("Code").Any(code => code.Value is "SlowDown" or "ServiceUnavailable")
-                ? response with { Status = 503 }
-                : response;
+        async Task<Response> SendAsync()
+        {
+            Func<bool> wasCalm = run.Site.Trouble.Watch();
+            Response response = await run.Gateway.TryAsync(request, run.Random);
+            if (!response.IsSuccess || !response.All("Code").Any())
+                return response;
+            Finding.Unless(!wasCalm(), "a request failed without a fault", () => $"{request} got {response.Text}");
+            return response with { Status = 503 };
+        }
     }
 }
