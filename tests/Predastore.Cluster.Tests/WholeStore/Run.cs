@@ -65,7 +65,7 @@ internal sealed class Run
         Finding? finding = await FindAsync(run.PlayAsync);
         run.Log("== the end");
         run.Save(directory, finding);
-        await FindAsync(run.StopRacersAsync);
+        await FindAsync(() => run._racers?.StopAsync() ?? Task.CompletedTask);
         await FindAsync(run.Site.Trouble.EndFaultAsync);
         await FindAsync(() => run.Machines.DisposeAsync().AsTask());
         return new Outcome(plan, finding, run._step, run.Features, run._clock.Elapsed);
@@ -93,7 +93,8 @@ internal sealed class Run
     {
         while (Stalled.TryDequeue(out Func<Task>? finish))
             await finish();
-        await StopRacersAsync();
+        await (_racers?.JudgeAsync() ?? Task.CompletedTask);
+        _racers = null;
     }
 
     public void SwapSites() => (Gateway, Peer) = (Peer!, Gateway);
@@ -160,12 +161,6 @@ internal sealed class Run
         await BucketSteps.CreateAsync(this, new Bucket("first"));
         await BucketSteps.CreateAsync(this);
         await PeerSteps.ConnectAsync(this);
-    }
-
-    private async Task StopRacersAsync()
-    {
-        (Racers? racers, _racers) = (_racers, null);
-        await (racers?.StopAsync() ?? Task.CompletedTask);
     }
 
     private void RequireCleanLogs()

@@ -14,7 +14,7 @@ internal sealed class Racers
 {
     public const string Bucket = "scratch";
 
-    private const int Clients = 3, RequestsPerRound = 50;
+    private const int Clients = 3, Keys = 2, RequestsPerRound = 50;
 
     private readonly ObjectHistory _history = new();
     private readonly ConcurrentDictionary<string, (string? Value, string? ETag)> _seen = [];
@@ -32,12 +32,20 @@ internal sealed class Racers
     }
 
     /// <summary>Throws what a client has found so far.</summary>
-    public Task CheckAsync() => _stops ? StopAsync() : Task.CompletedTask;
+    public Task CheckAsync() => _stops ? _all : Task.CompletedTask;
 
-    public async Task StopAsync()
+    public Task StopAsync()
     {
         _stops = true;
-        await _all;
+        return _all;
+    }
+
+    /// <summary>Stops, and judges the history. It reads all keys again, because a failed write can arrive much later.</summary>
+    public async Task JudgeAsync()
+    {
+        await StopAsync();
+        for (int key = 0; key < Keys * (1 + (_requests / RequestsPerRound)); key++)
+            await ReadAsync(Random.Shared, $"{_prefix}/{key / Keys}/{key % Keys}");
         if (_history.Judge() is { } wrong)
             throw new Finding("a history is not linearizable", wrong);
     }
@@ -57,7 +65,7 @@ internal sealed class Racers
             while (!_stops)
             {
                 int number = Interlocked.Increment(ref _requests);
-                string keys = $"{_prefix}/{number / RequestsPerRound}/", key = keys + random.Next(2);
+                string keys = $"{_prefix}/{number / RequestsPerRound}/", key = keys + random.Next(Keys);
                 await (random.Next(10) switch
                 {
                     < 3 => ReadAsync(random, key),

@@ -54,7 +54,7 @@ internal static class FaultSteps
             await begin();
         });
         await Task.Delay(TimeSpan.FromSeconds(seconds));
-        return true;
+        return seconds < 4 || await CheckStatusAsync(run);
     }
 
     private static async Task<bool> KillAsync(Run run)
