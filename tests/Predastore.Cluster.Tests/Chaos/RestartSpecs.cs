@@ -39,7 +39,7 @@ public sealed class RestartSpecs(ITestOutputHelper output)
                     await cluster.StopAsync([.. cluster.Nodes]);
                 TimeSpan took = await chaos.StartAllAsync();
                 ready.Add(took.TotalSeconds);
-                SpeedGoal.Check(took <= ReadyMax, $"round {round}: ready after {took.TotalSeconds:0.0} s");
+                SpeedGoal.Within(ReadyMax.TotalSeconds, took.TotalSeconds, $"the start of round {round}");
                 await ForAllAsync(Enumerable.Range(0, SampleKeys).Select(_ => random.Next(_options.Keys)), number => ReadAsync(Gate(chaos, number), Key(number)));
             }
 

@@ -22,13 +22,13 @@ internal sealed class Run
     private Racers? _racers;
     private int _step;
 
-    private Run(Plan plan)
+    private Run(Plan plan, Machines machines)
     {
-        (_plan, Random) = (plan, Seeded.From(plan.Seed, 0));
-        Machines = new Machines(Deployment);
+        (_plan, Machines, Random) = (plan, machines, Seeded.From(plan.Seed, 0));
         Features = [.. Deployment.Features];
         string? program = Deployment.Upgrades ? OlderPrograms.Require(OlderPrograms.Last) : null;
-        Gateway = new Gateway(new Site(Machines, Deployment, 1, Deployment.Hosts, Deployment.Disks, program), Machines.Connections, Log);
+        Gateway = new Gateway(
+            new Site(Machines, Deployment, 1, Deployment.Hosts, Deployment.Disks, program), Machines.Connections, Log);
         if (Deployment.Peer != PeerRole.None)
             Peer = new Gateway(new Site(Machines, Deployment, Machines.HostsMax, 1, 1, program), Machines.Connections, Log);
     }
@@ -60,12 +60,12 @@ internal sealed class Run
     /// <summary>Runs a plan, and saves its requests and the logs of the servers in a directory.</summary>
     public static async Task<Outcome> ExecuteAsync(Plan plan, string directory)
     {
-        var run = new Run(plan);
+        var run = new Run(plan, await Machines.MakeAsync(plan.Deployment));
         run.Log("== the servers start");
         Finding? finding = await FindAsync(run.PlayAsync);
         run.Log("== the end");
         run.Save(directory, finding);
-        await FindAsync(run.StopRacersAsync);
+        await FindAsync(() => run._racers?.StopAsync() ?? Task.CompletedTask);
         await FindAsync(run.Site.Trouble.EndFaultAsync);
         await FindAsync(() => run.Machines.DisposeAsync().AsTask());
         return new Outcome(plan, finding, run._step, run.Features, run._clock.Elapsed);
@@ -93,7 +93,8 @@ internal sealed class Run
     {
         while (Stalled.TryDequeue(out Func<Task>? finish))
             await finish();
-        await StopRacersAsync();
+        await (_racers?.JudgeAsync() ?? Task.CompletedTask);
+        _racers = null;
     }
 
     public void SwapSites() => (Gateway, Peer) = (Peer!, Gateway);
@@ -149,20 +150,17 @@ internal sealed class Run
                 await gateway.Site.StartAsync(host);
             await gateway.HealAsync();
             await Finding.UnlessWithinAsync(60, "a new store does not raise its feature level", async ()
-                => await gateway.ReadAdminAsync("upgrade/status") is var status && (bool?)status["canFinish"] == true ? $"{status}" : null);
-            await gateway.CommandAsync("admin", "master-key", "confirm-saved", "--file", await BackupSteps.SaveKeyAsync(this, gateway.Site));
+                => await gateway.ReadAdminAsync("upgrade/status") is var status && (bool?)status["canFinish"] == true
+                    ? $"{status}"
+                    : null);
+            await gateway.CommandAsync(
+                "admin", "master-key", "confirm-saved", "--file", await BackupSteps.SaveKeyAsync(this, gateway.Site));
         }));
         await BucketSteps.CreateScratchAsync(this, Racers.Bucket);
         await Gateway.MustAsync(Health.ProbeUpload("probe"));
         await BucketSteps.CreateAsync(this, new Bucket("first"));
         await BucketSteps.CreateAsync(this);
         await PeerSteps.ConnectAsync(this);
-    }
-
-    private async Task StopRacersAsync()
-    {
-        (Racers? racers, _racers) = (_racers, null);
-        await (racers?.StopAsync() ?? Task.CompletedTask);
     }
 
     private void RequireCleanLogs()

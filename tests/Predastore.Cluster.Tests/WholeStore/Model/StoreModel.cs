@@ -39,11 +39,13 @@ internal sealed class StoreModel
     /// <summary>Removes a bucket from all moments so far.</summary>
     public void Forget(string bucket) => Moments.ForEach(moment => moment.Buckets.RemoveAll(one => one.Name == bucket));
 
-    public long Bytes(IEnumerable<ObjectVersion> versions) => versions.Sum(one => one.Name is null ? 0L : Bodies[one.Name].Length);
+    public long Bytes(IEnumerable<ObjectVersion> versions)
+        => versions.Sum(one => one.Name is null ? 0L : Bodies[one.Name].Length);
 
     /// <summary>What counts against the quota of a bucket.</summary>
     public long UsedBytes(Bucket bucket) => bucket.Keys.Values.Sum(Bytes)
-        + Uploads.Where(upload => upload.Bucket == bucket.Name).Sum(upload => upload.Parts.Values.Sum(part => part.Body.LongLength));
+        + Uploads.Where(upload => upload.Bucket == bucket.Name)
+        .Sum(upload => upload.Parts.Values.Sum(part => part.Body.LongLength));
 
     public bool ExceedsQuota(Bucket bucket, long growth) => growth > 0 && UsedBytes(bucket) + growth > bucket.QuotaBytes;
 
@@ -53,7 +55,7 @@ internal sealed class StoreModel
     /// <summary>True if a caller may read a current object, or with a prefix for the key may list it.</summary>
     public bool MayRead(Caller caller, Bucket bucket, string key, bool isPublic)
         => caller == Caller.Root || Grants(caller).Any(grant => grant.Covers(bucket.Name, key))
-            || (isPublic && (caller == Caller.Anonymous || Holder(caller) is not null));
+            || (isPublic && (caller == Caller.Anonymous || Holder(caller) is { IsDenied: false }));
 
     /// <summary>The user for whom a key or session is valid now.</summary>
     public User? Holder(Caller caller) => Users.Find(user
@@ -61,7 +63,7 @@ internal sealed class StoreModel
 
     public void EndSessions() => Users.ForEach(user => user.EndSessions());
 
-    private IEnumerable<Grant> Grants(Caller caller) => Holder(caller)?.Grants ?? [];
+    private IEnumerable<Grant> Grants(Caller caller) => Holder(caller) is { IsDenied: false } user ? user.Grants : [];
 }
 
 /// <summary>An open multipart upload.</summary>
@@ -84,6 +86,12 @@ internal sealed record User(string Name, Caller Key)
     public bool IsAdministrator { get; init; }
 
     public bool IsEnabled { get; set; } = true;
+
+    /// <summary>True while a policy denies the user all S3 actions.</summary>
+    public bool IsDenied { get; set; }
+
+    /// <summary>How often its permissions were withdrawn or given back.</summary>
+    public int Changes { get; set; }
 
     public bool IsRemoved { get; set; }
 

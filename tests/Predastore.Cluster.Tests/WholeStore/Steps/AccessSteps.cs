@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Predastore.Cluster.Tests.WholeStore.Checks;
 using Predastore.Cluster.Tests.WholeStore.Client;
 using Predastore.Cluster.Tests.WholeStore.Model;
+using Predastore.Cluster.Tests.WholeStore.Servers;
 
 namespace Predastore.Cluster.Tests.WholeStore.Steps;
 
@@ -51,16 +52,17 @@ internal static class AccessSteps
         if (user is null)
         {
             string name = run.Model.NewName("user");
-            user = new User(name, new Caller($"key-of-{name}", $"the-secret-of-{name}")) { IsAdministrator = run.Random.Chance(25) };
+            user = new User(name, new($"key-{name}", $"secret-of-{name}")) { IsAdministrator = run.Random.Chance(25) };
             (string, string)[] policy = user.IsAdministrator ? [("Policies.member.1", "ClusterAdministrator")] : [];
             await ChangeAsync(
-                run, run.Gateway, "SetUser", [("UserName", name), ("AccessKeyId", user.Key.KeyId!), ("SecretAccessKey", user.Key.Secret), .. policy]);
+                run, run.Gateway, "SetUser",
+                [("UserName", name), ("AccessKeyId", user.Key.KeyId!), ("SecretAccessKey", user.Key.Secret), .. policy]);
             run.Model.Users.Add(user);
         }
 
         var grant = new Grant(run.AnyBucket()!.Name, run.Random.Of("", "", "a/"), run.Random.Chance(70));
         await ChangeAsync(run, run.Gateway, "GrantRights", ("UserName", user.Name),
-            (grant.Writes ? "MayWrite.member.1" : "MayRead.member.1", grant.Prefix == "" ? grant.Bucket : $"{grant.Bucket}/{grant.Prefix}"));
+            ($"May{(grant.Writes ? "Write" : "Read")}.member.1", grant.Bucket + (grant.Prefix == "" ? "" : "/" + grant.Prefix)));
         user.Grants.Add(grant);
         return true;
     }
@@ -69,12 +71,13 @@ internal static class AccessSteps
     {
         if (run.Random.Any(run.Model.Users.Where(one => !one.IsAdministrator)) is not { } user)
             return false;
-        Request request = new Request("POST", "") { Caller = user.Key, Service = "sts", Body = "Action=GetSessionToken&Version=2011-06-15"u8.ToArray() }
-            .With("content-type", "application/x-www-form-urlencoded");
+        Request request = new Request("POST", "") { Caller = user.Key, Service = "sts" }
+            .Sending("Action=GetSessionToken&Version=2011-06-15").With("content-type", "application/x-www-form-urlencoded");
         Response response = await run.Gateway.SettleAsync(request, run.Random);
         if (!Finding.Expect(request, response, run.Model.Holder(user.Key) is null ? 403 : 200).IsSuccess)
             return false;
-        user.Sessions.Add((new Caller(response.Field("AccessKeyId"), response.Field("SecretAccessKey")!, response.Field("SessionToken")), true));
+        Caller session = new(response.Field("AccessKeyId"), response.Field("SecretAccessKey")!, response.Field("SessionToken"));
+        user.Sessions.Add((session, true));
         return true;
     }
 
@@ -82,8 +85,51 @@ internal static class AccessSteps
     {
         if (run.Random.Any(run.Model.Users.Where(one => !one.IsRemoved)) is not { } user)
             return false;
-        switch (run.Random.Next(5))
+
+        // Requests that run beside the revocation must not leave the old permissions in a cache.
+        Grant grant = user.Grants[0];
+        Request ListingOf(Caller caller) => new Request("GET", grant.Bucket) { Caller = caller }.Ask("prefix", grant.Prefix);
+        using var revoked = new CancellationTokenSource();
+        Task load = Task.WhenAll(run.Site.Healthy.SelectMany(_ => CallersOf(user), async (host, caller) =>
         {
+            while (!revoked.IsCancellationRequested && !(await run.Gateway.SendAsync(ListingOf(caller), host)).IsUnknown)
+                await Task.Yield();
+        }));
+        try
+        {
+            await WithdrawAsync(run, user);
+        }
+        finally
+        {
+            await revoked.CancelAsync();
+        }
+
+        foreach (Caller caller in CallersOf(user).Where(caller => run.Model.Holder(caller) is null or { IsDenied: true }))
+        {
+            foreach (Member host in run.Site.Healthy)
+            {
+                if (await run.Gateway.SendAsync(ListingOf(caller), host) is { IsUnknown: false } response
+                    && run.Model.Buckets.Exists(bucket => bucket.Name == grant.Bucket))
+                    Finding.Expect(ListingOf(caller), response, Denied(caller));
+            }
+        }
+
+        await load;
+        return true;
+    }
+
+    private static async Task WithdrawAsync(Run run, User user)
+    {
+        user.Changes++;
+        switch (run.Random.Next(6))
+        {
+            case 2 when !user.IsAdministrator:
+                const string DenyAll = """{"Statement": {"Effect": "Deny", "Action": "s3:*", "Resource": "*"}}""";
+                (string, string)[] policy = [("UserName", user.Name), ("PolicyName", "none")];
+                await (user.IsDenied ? ChangeAsync(run, run.Gateway, "DeleteUserPolicy", policy)
+                    : ChangeAsync(run, run.Gateway, "PutUserPolicy", [.. policy, ("PolicyDocument", DenyAll)]));
+                user.IsDenied = !user.IsDenied;
+                break;
             case 0:
                 await ChangeAsync(run, run.Gateway, "RemoveUser", ("UserName", user.Name));
                 user.IsRemoved = true;
@@ -94,18 +140,14 @@ internal static class AccessSteps
                 break;
             default:
                 user.IsEnabled = !user.IsEnabled;
+                user.EndSessions();
+                if (run.Site.IsBeforeUpgrade)
+                    user.Sessions.Clear();
                 await ChangeAsync(
-                    run, run.Gateway, "SetKeyStatus", ("AccessKeyId", user.Key.KeyId!), ("Status", user.IsEnabled ? "Active" : "Inactive"));
+                    run, run.Gateway, "SetKeyStatus", ("AccessKeyId", user.Key.KeyId!),
+                    ("Status", user.IsEnabled ? "Active" : "Inactive"));
                 break;
         }
-
-        foreach (Caller caller in CallersOf(user).Where(caller => run.Model.Holder(caller) is null))
-        {
-            Request request = new Request("GET", user.Grants[0].Bucket) { Caller = caller }.Ask("prefix", user.Grants[0].Prefix);
-            Finding.Expect(request, await run.Gateway.SettleAsync(request, run.Random), Denied(caller));
-        }
-
-        return true;
     }
 
     private static async Task<bool> KmsKeyAsync(Run run)

@@ -46,13 +46,15 @@ internal static class FaultSteps
         (int seconds, int delayMs) = (run.Random.Of(0, 0, 0, 0, 1, 4, 8, 16), run.Random.Next(60));
         run.Log($"{what}; the steps go on after {seconds} s");
         run.Site.Trouble.Fault = fault;
+        if (fault.EvictsHistory)
+            run.Model.Moments.Clear();
         run.Site.Trouble.Onset = Task.Run(async () =>
         {
             await Task.Delay(delayMs);
             await begin();
         });
         await Task.Delay(TimeSpan.FromSeconds(seconds));
-        return true;
+        return seconds < 4 || await CheckStatusAsync(run);
     }
 
     private static async Task<bool> KillAsync(Run run)
@@ -65,7 +67,8 @@ internal static class FaultSteps
     private static async Task<bool> PauseAsync(Run run)
     {
         (Site site, Member host) = (run.Site, (await VictimAsync(run)).Host);
-        return await InterruptAsync(run, $"host {host.Number} is paused", host, () => Task.Run(site[host].Freeze), () => Task.Run(site[host].Thaw));
+        return await InterruptAsync(
+            run, $"host {host.Number} is paused", host, () => Task.Run(site[host].Freeze), () => Task.Run(site[host].Thaw));
     }
 
     // Nothing serves for a single server, so it returns by itself.
@@ -88,10 +91,10 @@ internal static class FaultSteps
         Member host = (await VictimAsync(run)).Host;
         int other = run.Random.Any(run.Site.Hosts.Where(one => one != host))!.Number;
         LinkFault link = run.Random.Any([LinkFault.Host, LinkFault.Host, LinkFault.DataPort, .. LinkFault.All])!;
-        var fault = new Fault(host, Service.Whole, () => run.Machines.DropAsync((_, _) => [])) { IsOfNetwork = true };
+        var fault = new Fault(host, Service.Whole, run.Machines.Network.RepairAsync) { IsOfNetwork = true };
         return await BeginAsync(
             run, $"host {host.Number} loses packets: {link.Name}{(link.IsOneLink ? $" (host {other})" : "")}", fault,
-            () => run.Machines.DropAsync(link.At(host.Number, other)));
+            () => run.Machines.Network.DropAsync(link.At(host.Number, other)));
     }
 
     private static async Task<bool> FailDiskAsync(Run run)
@@ -102,10 +105,11 @@ internal static class FaultSteps
         // A node cannot open such a disk, so it must not be restarting.
         await run.Gateway.ReadyAsync(host);
         run.Machines.Hosts.Logs.ExpectDiskErrors();
-        if (kind is DriveFault.NoSpace or DriveFault.NoInodes)
-            run.Model.Moments.Clear();
-        var fault = new Fault(host, run.Site.IsRedundant ? Service.Whole : Service.None, () => run.Machines.Drives.EndAsync(drive, kind));
-        return await BeginAsync(run, $"drive {drive} of host {host.Number}: {kind}", fault, () => run.Machines.Drives.BeginAsync(drive, kind));
+        bool evicts = kind is DriveFault.NoSpace or DriveFault.NoInodes;
+        Service service = run.Site.IsRedundant ? Service.Whole : Service.None;
+        var fault = new Fault(host, service, () => run.Machines.Drives.EndAsync(drive, kind)) { EvictsHistory = evicts };
+        return await BeginAsync(
+            run, $"drive {drive} of host {host.Number}: {kind}", fault, () => run.Machines.Drives.BeginAsync(drive, kind));
     }
 
     // Another program takes all space, which may evict the rewind history.
@@ -115,13 +119,13 @@ internal static class FaultSteps
         await VictimAsync(run, Fault.DriveSeconds);
         int[] drives = [.. run.Site.Hosts.SelectMany(host => host.Drives)];
         run.Machines.Hosts.Logs.ExpectDiskErrors();
-        run.Model.Moments.Clear();
-        Task EachAsync(Func<int, DriveFault, Task> action) => Task.WhenAll(drives.Select(drive => action(drive, DriveFault.NoSpace)));
-        return await BeginAsync(run, "all disks fill up", new Fault(null, Service.ReadsAndDeletes, async () =>
-        {
-            await EachAsync(run.Machines.Drives.EndAsync);
-            run.Model.Moments.Clear();
-        }), () => EachAsync(run.Machines.Drives.BeginAsync));
+        Task EachAsync(Func<int, DriveFault, Task> action)
+            => Task.WhenAll(drives.Select(drive => action(drive, DriveFault.NoSpace)));
+
+        // A copy-on-write file system may not keep the space that the databases have reserved for deletions.
+        Service service = run.Deployment.FileSystem == "btrfs" ? Service.None : Service.ReadsAndDeletes;
+        var fault = new Fault(null, service, () => EachAsync(run.Machines.Drives.EndAsync)) { EvictsHistory = true };
+        return await BeginAsync(run, "all disks fill up", fault, () => EachAsync(run.Machines.Drives.BeginAsync));
     }
 
     private static async Task<bool> LoseDiskAsync(Run run)
@@ -187,7 +191,8 @@ internal static class FaultSteps
     private static async Task<bool> CheckStatusAsync(Run run)
     {
         await run.Site.Trouble.Onset;
-        await run.Gateway.RequireTruthAsync(run.Site.Trouble.Fault is { IsOfNetwork: true, Host: { } host } && run.Random.Chance(70)
+        await run.Gateway.RequireTruthAsync(
+            run.Site.Trouble.Fault is { IsOfNetwork: true, Host: { } host } && run.Random.Chance(70)
             ? host
             : run.Random.Any(run.Site.Healthy)!);
         return true;

@@ -7,7 +7,8 @@ namespace Predastore.Cluster.Tests.WholeStore.Steps;
 /// <summary>Steps that note a moment, and later read, clone or restore a bucket as it was then.</summary>
 internal static class RewindSteps
 {
-    public static readonly Operation[] All = [new("rewind", 5, StepAsync, "rewind/restore rewind/set rewind/purge") { Seconds = 1 }];
+    public static readonly Operation[] All
+        = [new("rewind", 5, StepAsync, "rewind/restore rewind/set rewind/purge") { Seconds = 1 }];
 
     /// <summary>
     /// Takes over a bucket that a restore has filled. The restore chooses the version IDs and what is noncurrent, but the current
@@ -18,7 +19,16 @@ internal static class RewindSteps
         if (await run.Observer.ObjectDifferenceAsync(name, expected) is { } difference)
             throw new Finding("a restore has the wrong result", difference);
         Bucket seen = await run.Observer.BucketAsync(name);
-        if (run.Model.Buckets.Find(one => one.Name == name) is not { } bucket)
+        Bucket? bucket = run.Model.Buckets.Find(one => one.Name == name);
+        foreach ((string key, ObjectVersion now) in seen.Objects)
+        {
+            ObjectVersion then = expected.Current(key)!;
+            bool wasPublic = then.IsPublic || bucket?[key].Exists(old => old.IsPublic && old.Name == now.Name) == true;
+            Finding.Unless(now.Encryption == then.Encryption && (wasPublic || !now.IsPublic), "a restore has the wrong result",
+                () => $"{name}/{key} is {now}, and was {then}");
+        }
+
+        if (bucket is null)
         {
             run.Model.Buckets.Add(seen);
             return;
@@ -26,20 +36,31 @@ internal static class RewindSteps
 
         foreach (string key in bucket.Keys.Keys.Where(_ => bucket.Versioning == Versioning.Enabled))
         {
-            ObjectVersion? lost = bucket[key].Find(old
-                => old.Name is not null && !seen[key].Exists(one => (one.Id, one.Name) == (old.Id, old.Name)));
+            ObjectVersion? lost = bucket[key].Find(old => old.Name is not null
+                && !seen[key].Exists(one => (one.Id, one.Name) == (old.Id, old.Name) && (one.IsLocked || !old.IsLocked)));
             Finding.Unless(lost is null, "a restore lost a version", () => $"{name}/{key} lacks {lost}");
         }
 
         bucket.Keys = seen.Keys;
     }
 
+    /// <summary>Reads a bucket as it was, unless it has been deleted.</summary>
+    public static async Task RequireAliasAsync(Run run, DateTime time, Bucket past)
+    {
+        string alias = $"{past.Name}-{time:yyyyMMdd}t{time:HHmmss}z-s3alias";
+        if (run.Model.Buckets.Exists(one => one.Name == past.Name)
+            && await run.Observer.ObjectDifferenceAsync(alias, past) is { } difference)
+            throw new Finding("an alias differs from the past", difference);
+    }
+
     private static async Task<bool> StepAsync(Run run)
     {
+        if (run.Site.Trouble.Fault is { EvictsHistory: true })
+            return false;
         if (run.Model.Moments.Count == 0 || run.Random.Chance(25))
         {
             // Nothing may change in the whole second.
-            DateTime second = new DateTime(DateTime.UtcNow.Ticks / TimeSpan.TicksPerSecond * TimeSpan.TicksPerSecond).AddSeconds(1);
+            DateTime second = DateTime.UnixEpoch.AddSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1);
             await Task.Delay(second.AddSeconds(1.05) - DateTime.UtcNow);
             run.Model.Moments.Add((second, run.Model.Snapshot()));
             return false;
@@ -49,12 +70,11 @@ internal static class RewindSteps
         if (run.Random.Any(buckets) is not { } past)
             return false;
         Bucket? now = run.Model.Buckets.Find(one => one.Name == past.Name);
-        if (now is not null
-            && await run.Observer.ObjectDifferenceAsync($"{past.Name}-{time:yyyyMMdd}t{time:HHmmss}z-s3alias", past) is { } difference)
-            throw new Finding("an alias differs from the past", difference);
+        await RequireAliasAsync(run, time, past);
 
         bool clones = now is not null && run.Random.Chance(35);
-        if (run.Random.Chance(25) || ((clones || now is null) && (run.Model.Buckets.Count >= BucketSteps.BucketsMax || !past.Objects.Any())))
+        if (run.Random.Chance(25)
+            || ((clones || now is null) && (run.Model.Buckets.Count >= BucketSteps.BucketsMax || !past.Objects.Any())))
             return true;
 
         // A restore that has started goes on by itself, so a failed command cannot simply be repeated.
@@ -64,7 +84,8 @@ internal static class RewindSteps
             await BucketSteps.SetQuotaAsync(run, now, null);
         CommandResult result = await run.Gateway.TryCommandAsync(
             $"admin rewind restore --bucket {past.Name} --at {time:s}Z --yes {(clones ? "--to " + name : "--exact")}".Split(' '));
-        Finding.Unless(result.ExitCode == 0 || result.Error.Contains("nothing to restore"), "a restore failed", () => $"{result}");
+        Finding.Unless(
+            result.ExitCode == 0 || result.Error.Contains("nothing to restore"), "a restore failed", () => $"{result}");
         await AdoptAsync(run, name, past);
         run.Features.Add(clones ? "clone" : now is null ? "undelete bucket" : "rewind restore");
         if (now is null)

@@ -5,10 +5,10 @@ using Predastore.Cluster.Tests.WholeStore.Servers;
 
 namespace Predastore.Cluster.Tests.WholeStore.Steps;
 
-/// <summary>Clients that vanish in the middle of a request, or slow down to 1,000 bytes/s while other steps run.</summary>
+/// <summary>Clients that vanish in the middle of a request, or slow down to 250 bytes/s while other steps run.</summary>
 internal static class StalledSteps
 {
-    private const int DropBytes = 500;
+    private const int DropBytes = 125;
 
     private static readonly TimeSpan DropInterval = TimeSpan.FromMilliseconds(500), Patience = TimeSpan.FromMinutes(15);
 
@@ -47,6 +47,8 @@ internal static class StalledSteps
         return run.Gateway.SendAsync(request, host, Patience);
     }
 
+    private static Task<Task> PauseAsync(Task release) => Task.WhenAny(release, Task.Delay(DropInterval));
+
     private static Request Slowly(Request request, int fastBytes, Task release) => request with
     {
         Writer = async stream =>
@@ -57,7 +59,7 @@ internal static class StalledSteps
             {
                 await stream.WriteAsync(rest[..DropBytes]);
                 await stream.FlushAsync();
-                await Task.WhenAny(release, Task.Delay(DropInterval));
+                await PauseAsync(release);
             }
 
             await release;
@@ -87,7 +89,7 @@ internal static class StalledSteps
             Reader = async (stream, body) =>
             {
                 began.SetResult();
-                for (byte[] drop = new byte[DropBytes]; !release.IsCompleted; await Task.WhenAny(release, Task.Delay(DropInterval)))
+                for (byte[] drop = new byte[DropBytes]; !release.IsCompleted; await PauseAsync(release))
                     await body.WriteAsync(drop.AsMemory(0, await stream.ReadAsync(drop)));
                 await stream.CopyToAsync(body);
             },
@@ -104,16 +106,20 @@ internal static class StalledSteps
     // An admin request needs its permission when it ends.
     private static Func<Task>? Administer(Run run, Task release)
     {
-        if (run.Random.Any(run.Model.Users.Where(user => user.IsAdministrator && run.Model.Holder(user.Key) is not null)) is not { } admin)
+        if (run.Random.Any(run.Model.Users.Where(user => user.IsAdministrator)) is not { } admin
+            || run.Model.Holder(admin.Key) is null)
             return null;
         Request request = AccessSteps.Identity("AddUser", ("UserName", run.Model.NewName("late")));
-        request = request with { Caller = admin.Key, Body = (byte[])[.. Enumerable.Repeat((byte)' ', 250_000), .. request.Body.Span] };
-        Task<Response> sent = Send(run, Slowly(request, 0, release));
+        byte[] padded = [.. Enumerable.Repeat((byte)' ', 250_000), .. request.Body.Span];
+        request = request with { Caller = admin.Key, Body = padded };
+        (Task<Response> sent, int changes) = (Send(run, Slowly(request, 0, release)), admin.Changes);
         return async () =>
         {
             if (await sent is { IsUnknown: false } response)
-                Finding.Expect(request, response, run.Model.Holder(admin.Key) is null ? [403] : [200, 403]);
+                Finding.Expect(request, response, !IsValid() ? [403] : admin.Changes == changes ? [200] : [200, 403]);
         };
+
+        bool IsValid() => run.Model.Holder(admin.Key) is not null;
     }
 
     private static async Task<bool> VanishAsync(Run run)
@@ -133,7 +139,8 @@ internal static class StalledSteps
             },
         };
         run.Log($"{request} ends after {sentBytes} bytes");
-        await run.Machines.Connections.SendAsync(run.Site.Url(run.Random.Any(run.Site.Healthy)!), request, TimeSpan.FromSeconds(5));
+        await run.Machines.Connections.SendAsync(
+            run.Site.Url(run.Random.Any(run.Site.Healthy)!), request, TimeSpan.FromSeconds(5));
         await run.RequireAsync(bucket, key, bucket[key]);
         return true;
     }

@@ -1,11 +1,12 @@
 using System.Text.Json.Nodes;
 using Predastore.Cluster.Tests.WholeStore.Checks;
+using Predastore.Cluster.Tests.WholeStore.Client;
 using Predastore.Cluster.Tests.WholeStore.Model;
 using Predastore.Cluster.Tests.WholeStore.Servers;
 
 namespace Predastore.Cluster.Tests.WholeStore.Steps;
 
-/// <summary>Steps that change how data is stored, and nothing that clients see. They do not wait for the background work.</summary>
+/// <summary>Steps that change how data is stored, and nothing that clients see. Their background work goes on.</summary>
 internal static class StorageSteps
 {
     private const string ShortDays = "lifecycle_day_seconds = 2";
@@ -13,8 +14,14 @@ internal static class StorageSteps
     public static readonly Operation[] All =
     [
         new("compression", 3, CompressAsync, "compression/set compression/convert compression/cancel"),
-        new("re-encoding", 2, RecodeAsync, "code/set") { Fits = deployment => deployment.Hosts * deployment.Disks >= 3, NeedsHealth = true, Seconds = 2 },
-        new("key rotation", 1, RotateAsync, "master-key/distribute master-key/use master-key/confirm-saved") { NeedsHealth = true, Seconds = 6 },
+        new("re-encoding", 2, RecodeAsync, "code/set")
+        {
+            Fits = deployment => deployment.Hosts * deployment.Disks >= 3, NeedsHealth = true, Seconds = 2,
+        },
+        new("key rotation", 1, RotateAsync, "master-key/distribute master-key/use master-key/confirm-saved")
+        {
+            NeedsHealth = true, Seconds = 6,
+        },
         new("cluster settings", 1, SettingsAsync, "settings/set") { NeedsHealth = true, Seconds = 15, Percent = 15 },
         new("routine commands", 2, RoutineAsync, "storage/scrub node/maintenance rewind/limit public-access/set"),
     ];
@@ -28,9 +35,9 @@ internal static class StorageSteps
     private static async Task<bool> CompressAsync(Run run)
     {
         string scope = run.Random.Chance(60) ? $" --bucket {run.AnyBucket()!.Name}" : "";
-        await run.Gateway.TryCommandAsync("admin", "compression", "cancel");
+        await run.Gateway.OfferAsync("compression cancel");
         await run.Gateway.AdminAsync($"compression set --mode {run.Random.Of("on", "off")}{scope}");
-        if (run.Random.Chance(70) && (await run.Gateway.TryCommandAsync($"admin compression convert --yes --no-wait{scope}".Split(' '))).ExitCode == 0)
+        if (run.Random.Chance(70) && await run.Gateway.OfferAsync($"compression convert --yes --no-wait{scope}"))
             run.Features.Add("conversion");
         return true;
     }
@@ -55,7 +62,10 @@ internal static class StorageSteps
             "--data-dir", run.Site.Directories(host)[0],
         ];
         await run.Gateway.CommandAsync(words);
-        run.Model.EndSessions();
+
+        // A pair of sites has a key of its own for sessions.
+        if (run.Deployment.Peer != PeerRole.Standby)
+            run.Model.EndSessions();
         run.Model.Backup = null;
         return true;
     }
@@ -71,15 +81,29 @@ internal static class StorageSteps
         ]);
         await run.QuiesceAsync();
         run.Site.Trouble.Disturb();
-        await run.Gateway.CommandAsync("admin", "settings", "set", "--file", file, "--data-dir", run.Site.Directories(run.Site.Hosts[0])[0]);
+        await run.Gateway.CommandAsync(
+            "admin", "settings", "set", "--file", file, "--data-dir", run.Site.Directories(run.Site.Hosts[0])[0]);
         await Finding.UnlessWithinAsync(180, "the settings are not applied", async () =>
         {
             JsonNode settings = await run.Gateway.ReadAdminAsync("settings/show");
-            return settings["nodes"].Items().All(node => (string?)node["revision"] == (string?)settings["revision"] && !(bool)node["needsRestart"]!)
+            return settings["nodes"].Items()
+                .All(node => (string?)node["revision"] == (string?)settings["revision"] && !(bool)node["needsRestart"]!)
                 ? null : settings.ToJsonString();
         });
         await run.Gateway.HealAsync();
         return true;
+    }
+
+    private static async Task<string[]> IgnoreAclsAsync(Run run)
+    {
+        await run.Gateway.AdminAsync("public-access set --acls ignore");
+        if (run.AnyVersion((one, version) => version.IsPublic && !one.IsPublic) is var (bucket, key, _))
+        {
+            var request = new Request("GET", bucket.Name, key) { Caller = Caller.Anonymous };
+            Finding.Expect(request, await run.Gateway.SettleAsync(request, run.Random), 403);
+        }
+
+        return ["public-access set --acls honour"];
     }
 
     private static async Task<bool> RoutineAsync(Run run)
@@ -88,7 +112,7 @@ internal static class StorageSteps
         {
             0 when run.Site.Trouble.IsCalm => ["disk scrub"],
             1 => ["node maintenance --node 1 --for 1h", "node maintenance --node 1 --end"],
-            2 => ["public-access set --acls ignore", "public-access set --acls honour"],
+            2 => await IgnoreAclsAsync(run),
             _ => [$"rewind limit {run.Random.Of("--bytes 500GB", "--off")} --yes"],
         };
         foreach (string line in lines)
