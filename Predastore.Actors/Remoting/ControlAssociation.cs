@@ -171,7 +171,7 @@ internal sealed class ControlAssociation : AssociationHandle
             }
 
             lock (_writing)
-                _connection.ShutdownAsync().Wait(_cut.Token);
+                _connection.EndSending();
         }
         catch (IOException e) when (e.InnerException is SocketException { SocketErrorCode: SocketError.TimedOut })
         {

@@ -131,8 +131,15 @@ internal sealed class TlsConnection : IDisposable
         bulk?.Gathers = false;
     }
 
-    /// <summary>Sends close_notify on a connection of the control plane.</summary>
-    public Task ShutdownAsync() => ((SslStream)Stream).ShutdownAsync();
+    /// <summary>
+    /// Ends the sending half of a control connection, without close_notify. <see cref="SslStream.ShutdownAsync"/> takes no lock,
+    /// and corrupts the native heap if another thread is reading. The frames have lengths, so none can be cut off unnoticed.
+    /// </summary>
+    public void EndSending()
+    {
+        Blocking?.SendUnsent();
+        _socket.Shutdown(SocketShutdown.Send);
+    }
 
     /// <summary>
     /// Closes the socket from any thread; pending operations fail. A control connection also discards its unsent bytes, or the

@@ -233,6 +233,22 @@ public sealed class ControlAssociationSpecs : IAsyncLifetime
     }
 
     // In turn: what a thread of the pool queues for itself would let others pass.
+    /// <summary>A TLS shutdown beside the receiving thread's read would corrupt the native heap.</summary>
+    [Fact]
+    public async Task End_should_close_the_socket_and_not_shut_the_tls_session_down()
+    {
+        (ControlAssociation near, ControlAssociation far) = await PairAsync();
+        var atNear = new Inbox(near);
+        Assert.True(near.Write(Message(5, 0)));
+        near.End();
+
+        using var received = new MemoryStream();
+        await (await _accepted.Task).Stream.CopyToAsync(received).WaitAsync(LoopbackCluster.Patience);
+        Assert.Equal((ControlWire.HeaderBytes + 5, true), (received.Length, _dialled.Stream.CanWrite));
+        _ = new Inbox(far);
+        await Task.WhenAll(atNear.Ended, EndAsync(near, far));
+    }
+
     private static Task QueueAsync(Action work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.PreferFairness, TaskScheduler.Default);
 

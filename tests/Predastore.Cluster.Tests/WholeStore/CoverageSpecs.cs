@@ -35,9 +35,8 @@ public sealed class CoverageSpecs
         string[] covered = [.. Operations.All.SelectMany(one => one.Covers.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
         string[] leftOut = [.. LeftOut.SelectMany(row => row.Names.Split(' '))];
 
-        Assert.Empty(product.Where(name => !covered.Concat(leftOut).Any(entry => Names(entry, name))));
-        Assert.Empty(covered.Concat(leftOut).Where(entry => !product.Any(name => Names(entry, name))));
-        Assert.Empty(covered.Where(name => leftOut.Any(entry => Names(entry, name))));
+        Assert.All(product, name => Assert.Single(covered.Concat(leftOut), entry => Names(entry, name)));
+        Assert.All(covered.Concat(leftOut), entry => Assert.Contains(product, name => Names(entry, name)));
 
         static bool Names(string entry, string name)
             => entry.EndsWith('/') ? name.StartsWith(entry, StringComparison.Ordinal) : entry == name;

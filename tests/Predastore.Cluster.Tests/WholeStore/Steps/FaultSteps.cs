@@ -16,7 +16,7 @@ internal static class FaultSteps
     [
         new("kill", 2, KillAsync) { Seconds = 8 },
         new("pause", 1, PauseAsync) { Seconds = 8 },
-        new("broken link", 4, BreakLinkAsync) { Seconds = 10, Percent = 70, Fits = deployment => deployment.Hosts > 1 },
+        new("broken link", 6, BreakLinkAsync) { Seconds = 4, Percent = 70, Fits = deployment => deployment.Hosts > 1 },
         new("failing disk", 2, FailDiskAsync) { Seconds = 15, Percent = 35 },
         new("full disks", 1, FillDisksAsync) { Seconds = 10, Percent = 30 },
         new("lost disk", 1, LoseDiskAsync) { Seconds = 15, Percent = 30, Fits = IsRedundant },
