@@ -10,8 +10,11 @@ namespace Predastore.Http.Iam;
 internal sealed record ApiCall(
     bool Lists, Func<Task<AuthResult>> Authenticate, Action<AccessKey?> Authorize, Func<AdmittedCall, Task<ApiResponse?>> Run)
 {
-    /// <summary>True if it changes nothing, and may work without a quorum, as a trace does.</summary>
-    public bool MayRunUnready { get; init; }
+    /// <summary>
+    /// Set if it changes nothing, and may work without a quorum, as a trace does. It then runs even before the node knows the
+    /// feature level, and this tells the failures that may be due to that.
+    /// </summary>
+    public Func<Exception, bool>? IsRefusal { get; init; }
 }
 
 /// <summary>A call whose body has arrived, and whose caller was authorized after that.</summary>

@@ -1,11 +1,9 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Admin;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
-using Predastore.Http.Server;
 
 namespace Predastore.Http.Iam;
 
@@ -16,10 +14,12 @@ namespace Predastore.Http.Iam;
 /// <param name="gate">The services of the node.</param>
 /// <param name="unsigned">Admits a large form, which must be read before its signature can be checked.</param>
 /// <param name="signed">Admits the bodies and listings of known callers.</param>
-/// <param name="health">The state of the node. Administrators must also reach one that is not ready.</param>
-/// <param name="ready">Waits until the node is ready, or refuses the call.</param>
+/// <param name="isStarting">True while a node that has just started is not ready yet.</param>
+/// <param name="knowsLevel">False until the node has read the feature level.</param>
+/// <param name="ready">Waits until the node is ready, or refuses the call. Administrators must also reach an unready one.</param>
 internal sealed class CallDispatcher(
-    Gate gate, RequestAdmission unsigned, RequestAdmission signed, INodeHealth health, Func<CancellationToken, Task> ready)
+    Gate gate, RequestAdmission unsigned, RequestAdmission signed, Func<bool> isStarting, Func<bool> knowsLevel,
+    Func<CancellationToken, Task> ready)
 {
     private const int AttemptsMax = 10;
 
@@ -62,7 +62,7 @@ internal sealed class CallDispatcher(
         bool isStored = Authenticator.KeyNamed(target, headers) is { } id && gate.Identities.File.FindKey(id) is null;
 
         // Such a node may not know yet that there are stored keys.
-        if (isStored && (health.IsStarting || !health.KnowsFeatureLevel))
+        if (isStored && (isStarting() || !knowsLevel()))
             await ready(cancel);
         AuthResult auth =
             verify(isStored || !ignoresToken ? await gate.Identities.ReadCallerAsync(target, headers, cancel) : null);
@@ -75,7 +75,7 @@ internal sealed class CallDispatcher(
         for (int attempt = 1; attempt <= AttemptsMax; attempt++)
         {
             // The action would take the store for one at the lowest level, and ask for an upgrade or leave out newer rules.
-            bool lacksLevel = !health.KnowsFeatureLevel, skipsWait = lacksLevel && call.MayRunUnready;
+            bool lacksLevel = !knowsLevel(), skipsWait = lacksLevel && call.IsRefusal is not null;
             if (lacksLevel && !skipsWait)
                 await ready(http.RequestAborted);
             AccessKey? key = (await call.Authenticate()).Key;
@@ -87,7 +87,7 @@ internal sealed class CallDispatcher(
             {
                 response = await call.Run(new AdmittedCall(key, body, Open));
             }
-            catch (AdminException error) when (skipsWait && error.Fault == AdminFault.Refused && !http.Response.HasStarted)
+            catch (Exception error) when (skipsWait && call.IsRefusal!(error) && !http.Response.HasStarted)
             {
                 await ready(http.RequestAborted);
                 continue;

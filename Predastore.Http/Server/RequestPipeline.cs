@@ -66,7 +66,8 @@ internal sealed class RequestPipeline
 
         // Administrators must get in while S3 clients hold all their shares.
         var calls = new RequestAdmission(options.Limits.Machine, divisor: 1);
-        var dispatcher = new CallDispatcher(gate, _unsigned, calls, options.Health, RequireReadyAsync);
+        var dispatcher = new CallDispatcher(
+            gate, _unsigned, calls, () => options.Health.IsStarting, () => options.Health.KnowsFeatureLevel, RequireReadyAsync);
         _admin = new AdminDoor(actions, gate, dispatcher);
         _minio = new MinioPaths(gate, () => options.Health.IsReady);
         _mc = new McDoor(gate, actions, dispatcher, options.Health.StatusAsync);
