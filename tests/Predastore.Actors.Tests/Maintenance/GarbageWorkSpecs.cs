@@ -121,8 +121,10 @@ public sealed class GarbageWorkSpecs
         Assert.Equal(0u, fixture.GarbageBacklog());
     }
 
-    [Fact]
-    public async Task Parts_of_a_deleted_upload_should_be_expanded_and_collected()
+    [Theory]
+    [InlineData(3, 50_000)]
+    [InlineData(1501, 10)]
+    public async Task Parts_of_a_deleted_upload_should_be_expanded_and_collected(int count, int bytes)
     {
         await using var fixture = new MaintenanceFixture(2, 1, 3);
         CommandResult created = await fixture.Store.ExecuteAsync(
@@ -131,10 +133,10 @@ public sealed class GarbageWorkSpecs
                 CreateUpload = new CreateUpload { Bucket = "bucket", BucketId = fixture.Bucket.Id, Upload = new UploadRow { Key = "big", Owner = "me" } },
             },
             CancellationToken.None);
-        for (uint number = 1; number <= 3; number++)
+        for (uint number = 1; number <= count; number++)
         {
             await using IStagedObject staged = await fixture.Store.StageAsync(
-                fixture.Bucket, new MemoryStream(MaintenanceFixture.Bytes(50_000, (int)number)), -1, CancellationToken.None);
+                fixture.Bucket, new MemoryStream(MaintenanceFixture.Bytes(bytes, (int)number)), -1, CancellationToken.None);
             CommandResult put = await fixture.Store.PutPartAsync(
                 staged,
                 new PutPart

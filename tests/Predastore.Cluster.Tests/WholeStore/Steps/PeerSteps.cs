@@ -86,8 +86,15 @@ internal static class PeerSteps
         await Finding.UnlessWithinAsync(330, "the peer does not catch up", ()
             => source is null ? observer.DifferenceAsync(run.Model.Buckets)
                 : observer.DifferenceAsync(source, "copy", comparesSettings: false));
-        if (source is { Keys.IsEmpty: false })
-            await run.Gateway.AdminAsync($"replication verify --bucket {source.Name} --deep --wait --timeout 55");
+        if (source is not { Keys.IsEmpty: false })
+            return true;
+
+        // The comparison skips the versions whose arrival the source has not recorded yet.
+        DateTime now = DateTime.UtcNow;
+        await Finding.UnlessWithinAsync(330, "the peer does not catch up", async ()
+            => (await run.Gateway.ReadAdminAsync("replication/status"))["outgoing"]![0]! is var link
+                && (DateTimeOffset?)link["completeUntil"] > now ? null : link.ToJsonString());
+        await run.Gateway.AdminAsync($"replication verify --bucket {source.Name} --deep --wait --timeout 55");
         return true;
     }
 
