@@ -15,7 +15,6 @@ public sealed class ClusterFolder(ServerHosts hosts)
     public const int S3Port = 8443, ControlPort = 6660;
 
     private readonly ClusterShape _shape = hosts.Shape;
-    private readonly Dictionary<int, SmallDisk> _disks = [];
 
     public string Path { get; } = hosts.PathOf("");
 
@@ -34,9 +33,6 @@ public sealed class ClusterFolder(ServerHosts hosts)
 
     /// <summary>Everything of one node.</summary>
     public string NodeFolder(int node) => this[$"node-{node}"];
-
-    /// <summary>The file system of a node's data; only with <see cref="ClusterShape.NodeDiskBytes"/>.</summary>
-    public SmallDisk Disk(int node) => _disks[node];
 
     /// <summary>The metadata replica of a node, unless it has moved.</summary>
     public string DbFolder(int node) => _shape.HasFile ? $"{NodeFolder(node)}/db" : $"{Home(node)}/node-{node}/db";
@@ -82,7 +78,7 @@ public sealed class ClusterFolder(ServerHosts hosts)
         Directory.CreateDirectory(this["certs"]);
         File.WriteAllText(this["node.conf"], _shape.Hocon);
         foreach (int node in hosts.Nodes.Where(_ => _shape.NodeDiskBytes > 0))
-            _disks[node] = hosts.Keep(SmallDisk.Mount(NodeFolder(node), _shape.NodeDiskBytes));
+            hosts.Keep(SmallDisk.Mount(NodeFolder(node), _shape.NodeDiskBytes));
         if (_shape.HasFile)
             await WriteClusterFileAsync();
         else
