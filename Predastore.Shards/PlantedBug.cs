@@ -20,7 +20,7 @@ internal enum PlantedBug
     /// <summary>Compaction points rows at copies that are not durable.</summary>
     CompactedNotSynced,
 
-    /// <summary>The name of a write's shards lacks its session.</summary>
+    /// <summary>The name of a write's shards lacks most of its write id.</summary>
     UnversionedShardKey,
 
     /// <summary>A write is acknowledged as soon as it can be read.</summary>
@@ -223,6 +223,9 @@ internal enum PlantedBug
 
     /// <summary>A replica that starts with less of the log than it has held is taken for current.</summary>
     LogMarkIgnored,
+
+    /// <summary>Every session counts its writes from 1, so a repeated session id repeats the names of shards.</summary>
+    WriteIdsReused,
 }
 
 /// <summary>

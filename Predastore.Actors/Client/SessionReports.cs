@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Shards;
@@ -83,10 +84,15 @@ internal sealed class SessionReports(SessionSettings settings)
             return SessionStep.Refused;
         }
 
+        settings.Holder.Current = new WriteSession(result.Session, result.Index, FirstCounter());
         RenewNonce();
-        settings.Holder.Current = new WriteSession(result.Session, result.Index);
         return SessionStep.Opened;
     }
+
+    // Write ids name shards. Metadata that was rolled back or cloned gives a session id out a second time until a disk has
+    // shown that, so each session counts from a random place in the lower half.
+    private uint FirstCounter()
+        => Planted.Has(PlantedBug.WriteIdsReused) ? 1 : 1 + (BinaryPrimitives.ReadUInt32BigEndian(_nonce) >> 1);
 
     private void RenewNonce()
     {

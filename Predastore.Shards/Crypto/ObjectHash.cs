@@ -28,7 +28,7 @@ public readonly struct ObjectHash : IEquatable<ObjectHash>, IComparable<ObjectHa
     public static ObjectHash Compute(Guid clusterId, ulong writeId)
     {
         if (Planted.Has(PlantedBug.UnversionedShardKey))
-            writeId = (uint)writeId;
+            writeId %= 16;
         Span<byte> input = stackalloc byte[24];
         clusterId.TryWriteBytes(input, bigEndian: true, out _);
         BinaryPrimitives.WriteUInt64BigEndian(input[16..], writeId);

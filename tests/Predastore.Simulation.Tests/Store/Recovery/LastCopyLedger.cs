@@ -17,7 +17,6 @@ internal sealed class LastCopyLedger(RecoverySimulation store)
     private static readonly KnownLimit RemovedDisk = new("removed-disk"), ReleasedShards = new("released-shards");
     private static readonly KnownLimit Reencoded = new("re-encoded-since-backup");
 
-    // With the digest, because a clone gives the same names to other bytes.
     private readonly Dictionary<uint, HashSet<(ShardKey Shard, UInt128 Digest)>> _disks = [];
     private readonly Dictionary<string, List<DataRow>> _byEtag = [];
     private readonly Dictionary<ByteString, List<DataRow>> _byDataId = [];
@@ -50,7 +49,13 @@ internal sealed class LastCopyLedger(RecoverySimulation store)
             encodings.Add(replace.Data);
     }
 
-    public void AddShard(uint storageId, ShardKey shard, UInt128 digest) => _disks[storageId].Add((shard, digest));
+    /// <summary>A disk serves the newest shard of a name, so other bytes under that name would hide an object.</summary>
+    public void AddShard(uint storageId, ShardKey shard, UInt128 digest)
+    {
+        if (_disks[storageId].Any(other => other.Shard == shard && other.Digest != digest))
+            store.Fail(new InvariantException($"disk {storageId} got other bytes under the name of {shard.ObjectHash}"));
+        _disks[storageId].Add((shard, digest));
+    }
 
     /// <summary>Checks all writes after a disk was opened or has deleted shards.</summary>
     public void Check(uint storageId, SegmentStore disk)

@@ -57,6 +57,7 @@ internal sealed record RecoveryPlan(ClusterSettings Store, IReadOnlyList<Operato
         nameof(PlantedBug.UnknownShardsCollected) => OperatorAction.Restore,
         nameof(PlantedBug.JumpedClockBelieved) => OperatorAction.ClockAhead,
         nameof(PlantedBug.LogMarkIgnored) => OperatorAction.RollBackReplica,
+        nameof(PlantedBug.WriteIdsReused) => OperatorAction.CloneMetadata,
         _ => null,
     };
 
