@@ -14,7 +14,7 @@ namespace Predastore.Actors.Maintenance;
 /// </summary>
 internal sealed class GarbageWork(MaintenanceParts parts, ILogger log)
 {
-    private const uint PartsPerStep = 500, PartsMax = 10_000;
+    private const uint PartsPerStep = 500;
     private const uint PagesOfBatch = 32;
 
     // Commits on that disk wait for a delete, and all writes of the cluster for a command.
@@ -27,7 +27,6 @@ internal sealed class GarbageWork(MaintenanceParts parts, ILogger log)
     private readonly ConcurrentDictionary<uint, long> _pinnedAt = [];
     private readonly ConcurrentDictionary<uint, ByteString> _after = [];
     private readonly ConcurrentDictionary<uint, bool> _foundRows = [];
-    private readonly ConcurrentDictionary<uint, HashSet<ByteString>> _expanded = [];
 
     /// <summary>True if the last batch of a partition was not empty.</summary>
     public bool FoundRows(uint partition) => _foundRows.GetValueOrDefault(partition);
@@ -54,7 +53,7 @@ internal sealed class GarbageWork(MaintenanceParts parts, ILogger log)
             while (page.Truncated && batch.Count < PagesOfBatch * parts.Settings.PageRows && !parts.IsOver(started));
 
             _foundRows[partition] = batch.Count > 0;
-            await ExpandAsync(partition, batch, cancel).ConfigureAwait(false);
+            await ExpandAsync(batch, cancel).ConfigureAwait(false);
             await CollectAsync(batch, cancel).ConfigureAwait(false);
             _after[partition] = page.Truncated || SkipsPinned(partition) ? after : ByteString.Empty;
         }
@@ -84,21 +83,15 @@ internal sealed class GarbageWork(MaintenanceParts parts, ILogger log)
         }
     }
 
-    // One step finishes most uploads. One that is still there in the next round is large, and gets all the steps that it needs.
-    private async Task ExpandAsync(uint partition, IReadOnlyList<GarbageRow> garbage, CancellationToken cancel)
+    private async Task ExpandAsync(IReadOnlyList<GarbageRow> garbage, CancellationToken cancel)
     {
-        GarbageRow[] uploads = [.. garbage.Where(row => row.WhatCase == GarbageRow.WhatOneofCase.UploadId)];
-        HashSet<ByteString> earlier = _expanded.GetValueOrDefault(partition) ?? [];
-        _expanded[partition] = [.. uploads.Select(upload => upload.UploadId)];
-        foreach (GarbageRow upload in uploads)
+        foreach (GarbageRow upload in garbage.Where(row => row.WhatCase == GarbageRow.WhatOneofCase.UploadId))
         {
-            var key = new GarbageKey { Index = upload.Index, Id = upload.Id };
-            for (uint steps = earlier.Contains(upload.UploadId) ? PartsMax / PartsPerStep : 1; steps > 0; steps--)
-            {
-                var command = new Command { ExpandGarbage = new ExpandGarbage { Row = key, Limit = PartsPerStep } };
-                if ((await parts.Proposer.RunAsync(command, cancel).ConfigureAwait(false)).Code != ResultCode.ResultOk)
-                    break;
-            }
+            var step = new ExpandGarbage { Row = new GarbageKey { Index = upload.Index, Id = upload.Id }, Limit = PartsPerStep };
+            CommandResult result;
+            do
+                result = await parts.Proposer.RunAsync(new Command { ExpandGarbage = step }, cancel).ConfigureAwait(false);
+            while (result.PartsRemain);
         }
     }
 

@@ -335,6 +335,9 @@ public static class Feature
     /// <summary>A remote records the uses for which its author lacked the permission.</summary>
     public const uint RemoteUses = 6;
 
-    /// <summary>A cluster has the session key of a pair of sites only while it is in that pair.</summary>
+    /// <summary>The session key of a pair of sites ends with the pair, and with a master key of either site.</summary>
     public const uint PairSessionsEnd = 6;
+
+    /// <summary>The result of <see cref="ExpandGarbage"/> says whether the upload has more parts.</summary>
+    public const uint RemainingParts = 6;
 }

@@ -49,7 +49,8 @@ internal sealed partial class CommandApplier
             DropPartData(part);
         }
 
-        if (!HasParts(row.UploadId)) _rows.DeleteGarbage(row);
+        if (HasParts(row.UploadId)) return new CommandResult { PartsRemain = _rows.FeatureLevel >= Feature.RemainingParts };
+        _rows.DeleteGarbage(row);
         return Ok();
     }
 }

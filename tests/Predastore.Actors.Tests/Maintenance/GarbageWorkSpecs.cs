@@ -127,6 +127,7 @@ public sealed class GarbageWorkSpecs
     public async Task Parts_of_a_deleted_upload_should_be_expanded_and_collected(int count, int bytes)
     {
         await using var fixture = new MaintenanceFixture(2, 1, 3);
+        fixture.RaiseLevel();
         CommandResult created = await fixture.Store.ExecuteAsync(
             new Command
             {
