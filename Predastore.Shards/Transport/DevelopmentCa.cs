@@ -36,11 +36,14 @@ public sealed class DevelopmentCa : IDisposable
     public static DevelopmentCa Create(string name, TimeProvider? time = null)
     {
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        return Create(name, key, time ?? TimeProvider.System);
+        return Create(name, key, time ?? TimeProvider.System, Backdate);
     }
 
-    /// <summary>The same with an existing key. All CAs with one name and key accept each other's certificates.</summary>
-    public static DevelopmentCa Create(string name, ECDsa key, TimeProvider time)
+    /// <summary>
+    /// The same with an existing key, and valid since <paramref name="backdate"/> ago. All CAs with one name and key accept each
+    /// other's certificates.
+    /// </summary>
+    public static DevelopmentCa Create(string name, ECDsa key, TimeProvider time, TimeSpan backdate)
     {
         var request = new CertificateRequest(Subject(name), key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, critical: true));
@@ -48,7 +51,7 @@ public sealed class DevelopmentCa : IDisposable
             new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         DateTimeOffset now = time.GetUtcNow();
-        return new DevelopmentCa(request.CreateSelfSigned(now - Backdate, now + CaValidity), time);
+        return new DevelopmentCa(request.CreateSelfSigned(now - backdate, now + CaValidity), time);
     }
 
     /// <summary>Reads a CA back from its two PEM texts.</summary>

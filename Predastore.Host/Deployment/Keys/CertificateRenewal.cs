@@ -16,7 +16,7 @@ internal sealed class CertificateRenewal(LocalMember member, ClusterTrust trust,
     /// <summary>True for a certificate that is a month old, or that a wrong clock has dated ahead.</summary>
     public static bool IsDue(ClusterTrust trust, TimeProvider time)
     {
-        TimeSpan age = time.GetUtcNow() - new DateTimeOffset(trust.Certificate.NotBefore);
+        TimeSpan age = time.GetUtcNow() - new DateTimeOffset(trust.Certificate.NotBefore) - ClusterAuthority.Backdate;
         return age < TimeSpan.Zero || age > RenewAfter;
     }
 

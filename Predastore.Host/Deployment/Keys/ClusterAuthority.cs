@@ -12,6 +12,12 @@ namespace Predastore.Host.Deployment.Keys;
 /// </summary>
 internal sealed class ClusterAuthority
 {
+    /// <summary>
+    /// How long before their issue certificates are valid: as long as after it. A host whose clock is ahead can then connect,
+    /// compare the clocks, and say what is wrong.
+    /// </summary>
+    public static readonly TimeSpan Backdate = TimeSpan.FromDays(825);
+
     private const int KeyBytes = 32;
 
     private readonly byte[] _key;
@@ -51,7 +57,7 @@ internal sealed class ClusterAuthority
     public static ClusterTrust Issue(uint node, IReadOnlyList<ClusterAuthority> trusted, TimeProvider time)
     {
         using DevelopmentCa issuer = trusted[0].Open(time);
-        IssuedCertificate own = issuer.IssueNode(node, []);
+        IssuedCertificate own = issuer.IssueNode(node, [], time.GetUtcNow() - Backdate);
         string roots = string.Join('\n', trusted.Select(authority => authority.CertificatePem(time)));
         var trust = ClusterTrust.Load(roots, own.CertificatePem, own.KeyPem, time);
         trust.StableSecret = Convert.FromHexString(trusted[0].Derive($"secret of node {node}"));
@@ -77,7 +83,7 @@ internal sealed class ClusterAuthority
     public DevelopmentCa Open(TimeProvider time)
     {
         using ECDsa key = SigningKey();
-        return DevelopmentCa.Create($"Predastore cluster {KeyId}", key, time);
+        return DevelopmentCa.Create($"Predastore cluster {KeyId}", key, time, Backdate);
     }
 
     private ECDsa SigningKey()

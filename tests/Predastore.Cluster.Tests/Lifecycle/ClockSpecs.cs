@@ -16,8 +16,7 @@ public sealed class ClockSpecs(ITestOutputHelper output)
     public async Task Clock_that_is_hours_wrong_should_be_named_in_every_log()
     {
         Dictionary<string, string> wrong = [];
-        // A host of s3d server would date its own certificate ahead, and the others would refuse it before any comparison.
-        ClusterShape shape = ClusterShape.ThreeOfFile with { NodeEnvironment = (_, node) => node == Wrong ? wrong : [] };
+        ClusterShape shape = ClusterShape.Three with { NodeEnvironment = (_, node) => node == Wrong ? wrong : [] };
         await ServerHosts.RunAsync(shape, output, async cluster =>
         {
             wrong["LD_PRELOAD"] = await WrongClock.CompileAsync(cluster.PathOf("wrongclock.so"));
