@@ -3,18 +3,19 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Formation;
 using Predastore.Cluster.Tests.Growing;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Links;
 
-/// <summary>The partition that every run has time for. It measures no time; <see cref="LinkSpecs"/> does, under load.</summary>
+/// <summary>The partition that every run has time for. <see cref="LinkSpecs"/> measures the pauses.</summary>
 [Collection(HostInterfaces.Name)]
 public sealed class PartitionSpecs(ITestOutputHelper output)
 {
     private const string Bucket = "partition";
     private const string Key = "key";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Patience = SpeedGoal.Limit(10);
     private static readonly TimeSpan RefusalTime = TimeSpan.FromSeconds(3);
 
     [SkippableFact]

@@ -57,7 +57,11 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
         if (response is null or { IsUnknown: true })
         {
             Member host = Spared();
-            await RepeatAsync(request.Method is "GET" or "HEAD" or "DELETE", since: since, attempt: async ()
+            Service needs = request.Method switch
+            {
+                "GET" or "HEAD" => Service.Reads, "DELETE" => Service.ReadsAndDeletes, _ => Service.Whole,
+            };
+            await RepeatAsync(needs, since: since, attempt: async ()
                 => (response = await SendAsync(request, host, Trouble.IsCalm ? null : Retrying)).IsUnknown
                     ? $"{request} at host {host.Number} got {response}" : null);
         }
@@ -73,9 +77,9 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
         => Finding.Expect(request, await SettleAsync(request, random));
 
     /// <summary>Repeats an attempt until it names no problem. A fault under which it need not succeed is ended.</summary>
-    public async Task RepeatAsync(bool needsNoSpace, Func<Task<string?>> attempt, DateTime? since = null)
+    public async Task RepeatAsync(Service needs, Func<Task<string?>> attempt, DateTime? since = null)
     {
-        if (Trouble.Fault?.Service is Service.None || (Trouble.Fault?.Service is Service.ReadsAndDeletes && !needsNoSpace))
+        if (Trouble.Fault?.Service < needs)
         {
             if (await attempt() is null)
                 return;
@@ -96,7 +100,7 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
     public async Task<string> CommandAsync(params string[] words)
     {
         CommandResult? result = null;
-        await RepeatAsync(false, async () =>
+        await RepeatAsync(Service.Whole, async () =>
         {
             Func<bool> wasCalm = Trouble.Watch();
             result = await TryCommandAsync(words);

@@ -81,7 +81,7 @@ internal static class KeyChanges
         ObjectVersion next = deletes ? ObjectVersion.Marker : new(run.Model.Add(body)) { Encryption = bucket.Encryption };
         Request request = deletes ? new Request("DELETE", bucket.Name, key)
             : new Request("PUT", bucket.Name, key) { Body = body }.With(ObjectVersion.NameHeader, next.Name);
-        await run.Gateway.RepeatAsync(deletes, async () =>
+        await run.Gateway.RepeatAsync(deletes ? Service.ReadsAndDeletes : Service.Whole, async () =>
         {
             Response response = await run.Gateway.SendAsync(request, host, Gateway.Retrying);
             run.Log($"then {request}: {Request.Brief($"{response}", 150)}");

@@ -48,6 +48,7 @@ internal sealed class Racers
             await ReadAsync(Random.Shared, $"{_prefix}/{key / Keys}/{key % Keys}");
         if (_history.Judge() is { } wrong)
             throw new Finding("a history is not linearizable", wrong);
+        Finding.Unless(_history.Undecided == 0, "a history is undecided", () => $"{_history.Undecided} keys of {_prefix}");
     }
 
     private static byte[] BodyOf(string value, int size)

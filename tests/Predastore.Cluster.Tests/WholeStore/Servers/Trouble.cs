@@ -1,7 +1,7 @@
 namespace Predastore.Cluster.Tests.WholeStore.Servers;
 
-/// <summary>What the manual promises while a fault lasts.</summary>
-internal enum Service { Whole, ReadsAndDeletes, None }
+/// <summary>What the manual promises while a fault lasts. Each includes those before it.</summary>
+internal enum Service { None, Reads, ReadsAndDeletes, Whole }
 
 /// <summary>A fault that lasts until it is ended.</summary>
 /// <param name="Host">The host whose own requests may fail. The other hosts of a cluster only pause.</param>

@@ -26,6 +26,17 @@ internal static class AccessSteps
 
     public static IEnumerable<Caller> CallersOf(User user) => user.Sessions.Select(session => session.Caller).Prepend(user.Key);
 
+    /// <summary>Requests temporary credentials. Returns null if the expected status is a refusal.</summary>
+    public static async Task<Caller?> NewSessionAsync(Run run, Caller caller, int status)
+    {
+        Request request = new Request("POST", "") { Caller = caller, Service = "sts" }
+            .Sending("Action=GetSessionToken&Version=2011-06-15").With("content-type", "application/x-www-form-urlencoded");
+        Response response = Finding.Expect(request, await run.Gateway.SettleAsync(request, run.Random), status);
+        return response.IsSuccess
+            ? new(response.Field("AccessKeyId"), response.Field("SecretAccessKey")!, response.Field("SessionToken"))
+            : null;
+    }
+
     public static Request Identity(string action, params (string Name, string Value)[] parameters)
     {
         var call = new JsonObject
@@ -69,14 +80,9 @@ internal static class AccessSteps
 
     private static async Task<bool> SessionAsync(Run run)
     {
-        if (run.Random.Any(run.Model.Users.Where(one => !one.IsAdministrator)) is not { } user)
+        if (run.Random.Any(run.Model.Users.Where(one => !one.IsAdministrator)) is not { } user
+            || await NewSessionAsync(run, user.Key, run.Model.Holder(user.Key) is null ? 403 : 200) is not { } session)
             return false;
-        Request request = new Request("POST", "") { Caller = user.Key, Service = "sts" }
-            .Sending("Action=GetSessionToken&Version=2011-06-15").With("content-type", "application/x-www-form-urlencoded");
-        Response response = await run.Gateway.SettleAsync(request, run.Random);
-        if (!Finding.Expect(request, response, run.Model.Holder(user.Key) is null ? 403 : 200).IsSuccess)
-            return false;
-        Caller session = new(response.Field("AccessKeyId"), response.Field("SecretAccessKey")!, response.Field("SessionToken"));
         user.Sessions.Add((session, true));
         return true;
     }

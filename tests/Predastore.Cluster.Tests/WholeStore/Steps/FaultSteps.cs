@@ -123,7 +123,7 @@ internal static class FaultSteps
             => Task.WhenAll(drives.Select(drive => action(drive, DriveFault.NoSpace)));
 
         // A copy-on-write file system may not keep the space that the databases have reserved for deletions.
-        Service service = run.Deployment.FileSystem == "btrfs" ? Service.None : Service.ReadsAndDeletes;
+        Service service = run.Deployment.FileSystem == "btrfs" ? Service.Reads : Service.ReadsAndDeletes;
         var fault = new Fault(null, service, () => EachAsync(run.Machines.Drives.EndAsync)) { EvictsHistory = true };
         return await BeginAsync(run, "all disks fill up", fault, () => EachAsync(run.Machines.Drives.BeginAsync));
     }

@@ -125,7 +125,7 @@ internal static class LoadSteps
             for (int n = 0, status = 0; status != 507; n++)
             {
                 Request request = Put(bucket, $"{client}-{n}", body);
-                await run.Gateway.RepeatAsync(true, async ()
+                await run.Gateway.RepeatAsync(Service.None, async ()
                     => (status = (await run.Gateway.SendAsync(request)).Status) is 200 or 507 ? null : $"{request} got {status}");
                 if (status == 200)
                     stored.Add(request.Key!);

@@ -61,11 +61,17 @@ internal static class StorageSteps
             "admin", "master-key", "rotate", "--save-to", run.Machines.Hosts.PathOf(run.Model.NewName("rotated")),
             "--data-dir", run.Site.Directories(host)[0],
         ];
+        var probe = new Request("GET", "") { Caller = (await AccessSteps.NewSessionAsync(run, Caller.Root, 200))! };
         await run.Gateway.CommandAsync(words);
 
-        // A pair of sites has a key of its own for sessions.
-        if (run.Deployment.Peer != PeerRole.Standby)
-            run.Model.EndSessions();
+        // A pair of sites replaces its key of the sessions afterwards.
+        foreach (Member each in run.Site.Hosts)
+        {
+            await Finding.UnlessWithinAsync(run.Deployment.Peer == PeerRole.Standby ? 30 : 0, "a session goes on", async ()
+                => (await run.Gateway.SendAsync(probe, each)).IsSuccess ? $"{probe} succeeds at host {each.Number}" : null);
+        }
+
+        run.Model.EndSessions();
         run.Model.Backup = null;
         return true;
     }
