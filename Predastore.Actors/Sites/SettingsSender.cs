@@ -34,6 +34,9 @@ internal sealed class SettingsSender(SiteContext context)
     /// <summary>A time before the last request that the other site has answered as the standby.</summary>
     public long StandbySeenMs { get; private set; }
 
+    /// <summary>What the standby has last reported as its <see cref="SessionKeyRenewal.RemovedMasterKey"/>.</summary>
+    public string StandbyRemovedMasterKey { get; private set; } = "";
+
     /// <summary>Starts a run, or joins the one in progress.</summary>
     /// <returns>The state of the standby; null if there was nothing to send.</returns>
     /// <exception cref="ReplicationException">The standby does not accept the settings.</exception>
@@ -155,7 +158,8 @@ internal sealed class SettingsSender(SiteContext context)
             secrets.Export(page.Items);
 
         (page.UntilMs, page.Origin) = (view.ObjectsRecoveryPointMs ?? 0, view.Row.PeerOrigin);
-        SiteState peer = (await context.CallAsync(view, new SiteCall { Settings = page }, cancel).ConfigureAwait(false)).State;
+        SiteResponse response = await context.CallAsync(view, new SiteCall { Settings = page }, cancel).ConfigureAwait(false);
+        (SiteState peer, StandbyRemovedMasterKey) = (response.State, response.RemovedMasterKey);
         return peer.Role == SiteRole.SiteStandby && peer.Era == view.Row.Era
             ? peer
             : throw new ReplicationException(

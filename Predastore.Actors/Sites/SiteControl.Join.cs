@@ -83,7 +83,7 @@ public sealed partial class SiteControl
 
         await context.ClearFlagsAsync(view, cancel).ConfigureAwait(false);
         await context.AllowContactAsync(view, cancel).ConfigureAwait(false);
-        var lead = new JoinSite { Remote = remote, Peer = response.State, SessionKey = Wrapped(Random(32)) };
+        var lead = new JoinSite { Remote = remote, Peer = response.State, SessionKey = SessionKeyRenewal.NewKey(context.Masters) };
         var change = new ChangeSite { Lead = lead };
         if (view.ReportedLevel > 0)
             change.PeerLevel = response.FeatureLevel;

@@ -18,6 +18,7 @@ public sealed class SiteSender(SiteContext context)
     private static readonly TimeSpan UnpairedPause = TimeSpan.FromSeconds(2);
 
     private readonly SettingsSender _settings = new(context);
+    private readonly SessionKeyRenewal _sessionKey = new(context);
 
     /// <summary>Runs on the Raft leader of each site.</summary>
     public Job Job => new(
@@ -53,6 +54,9 @@ public sealed class SiteSender(SiteContext context)
 
         if (health.IsKnown && health.Problem != view.Row.Problem)
             await context.ChangeAsync(view, new ChangeSite { Problem = health.Problem }, round.Cancel).ConfigureAwait(false);
+
+        if (view.Row.Role == SiteRole.SitePrimary)
+            await _sessionKey.RunAsync(view, _settings.StandbyRemovedMasterKey, round.Cancel).ConfigureAwait(false);
 
         await context.ClearFlagsAsync(view, round.Cancel).ConfigureAwait(false);
         await SweepDroppedBucketAsync(view, round).ConfigureAwait(false);

@@ -72,8 +72,8 @@ internal sealed record Session
     [JsonIgnore]
     public ulong? WrappingKeyId { get; init; }
 
-    /// <summary>Identifies the key of a pair of sites that opened the token; null for a master key.</summary>
-    [JsonIgnore]
+    /// <summary>Identifies the key of a pair of sites that opened the token; null for a master key. Records keep it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ulong? SiteKeyId { get; init; }
 
     /// <summary>True if it comes from <see cref="ToRecord"/>, not from a token. It must never authenticate a request.</summary>

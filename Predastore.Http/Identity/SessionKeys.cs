@@ -23,14 +23,17 @@ internal static class SessionKeys
     public static async Task<KeyWrap?> ForOpeningAsync(IObjectStore store, MasterKeys masters, CancellationToken cancel)
         => await ReadAsync(store, cancel) is { } site ? Of(site.SessionKey, masters) : null;
 
-    /// <summary>True if the key of a pair has opened the session, and the cluster no longer has that key.</summary>
+    /// <summary>
+    /// True if the key of a pair has opened the session, and the cluster no longer has that key. The record of a session ends
+    /// only with the pair, so that a key rotation stops no restore.
+    /// </summary>
     public static bool HasLostItsKey(Session session, PrincipalBuilder rows, MasterKeys masters)
     {
         if (session.SiteKeyId is null)
             return false;
         IdentityRow? row = rows.Find(IdentityType.IdentitySiteKey, SiteRow.SessionKeyId);
         using KeyWrap? now = row is null ? null : Of(row.Secret, masters);
-        return now?.KeyId != session.SiteKeyId;
+        return session.IsRecord ? now is null : now?.KeyId != session.SiteKeyId;
     }
 
     private static async Task<SitePage?> ReadAsync(IObjectStore store, CancellationToken cancel)

@@ -90,12 +90,19 @@ public sealed class SessionTokenSpecs : IAsyncLifetime
     public async Task Token_of_a_pair_should_end_with_the_pair_also_in_caches_and_in_the_next_pair()
     {
         await JoinAsync();
-        AccessKey first = _door.Session(await _door.DoneAsync("GetSessionToken"));
+        IamReply reply = await _door.DoneAsync("GetSessionToken");
+        AccessKey first = _door.Session(reply);
         Assert.Equal(["200", "200"], [await ListAsync(first), await _door.S3Async(first, "GET", "/", at: _door.Other)]);
+
+        Identities identities = _door.Door.Gate.Identities;
+        AccessKey caller = (await identities.FindCallerAsync(first.Id, reply["SessionToken"], default))!;
+        Session record = Session.FromRecord(caller.Session!.ToRecord());
+        Assert.NotNull(await identities.ReadAsync(record, default));
 
         SitePage site = (await _door.Door.Store.QueryAsync(new Query { GetSite = new() }, default)).Site;
         await RunAsync(new() { ChangeSite = new() { Leave = true, Era = site.Row.Era } });
         Assert.NotEqual("200", await ListAsync(first));
+        Assert.Null(await identities.ReadAsync(record, default));
         await JoinAsync();
         Assert.NotEqual("200", await _door.S3Async(first, "GET", "/", at: _door.Other));
 
