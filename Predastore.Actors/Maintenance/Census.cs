@@ -29,6 +29,7 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
 
     private readonly List<string> _problems = [];
     private readonly HashSet<uint> _silent = [];
+    private readonly HashSet<ulong> _buckets = [];
     private uint _next;
     private long _rows, _named, _present, _missing, _wrong, _unreachable, _narrow, _crowded;
 
@@ -100,7 +101,12 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
             IReadOnlyList<ShardRow?> found = await shards.StatAsync(
                 new StatShardsRequest(storageId, [.. wanted.Select(item => KeyOf(item.Row, item.Shard))]), cancel).ConfigureAwait(false);
             for (int i = 0; i < wanted.Length; i++)
-                Judge(storageId, wanted[i].Row, wanted[i].Shard, found[i]);
+            {
+                if (found[i] is null && !await HasBucketAsync(wanted[i].Row, cancel).ConfigureAwait(false))
+                    _named--;
+                else
+                    Judge(storageId, wanted[i].Row, wanted[i].Shard, found[i]);
+            }
         }
         catch (Exception error) when (error is ShardException or IOException)
         {
@@ -108,6 +114,22 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
             if (_silent.Add(storageId))
                 Tell($"Disk {storageId} does not respond: {error.Message}");
         }
+    }
+
+    // The parts of a deleted bucket keep their data rows until they are collected, and a backup has none of their shards.
+    private async Task<bool> HasBucketAsync(DataRow row, CancellationToken cancel)
+    {
+        foreach (ulong id in row.Keys.Select(key => key.BucketId))
+        {
+            if (_buckets.Contains(id)
+                || (await QueryAsync(new Query { GetBucket = new() { Id = id } }, cancel).ConfigureAwait(false)).Bucket is not null)
+            {
+                _buckets.Add(id);
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private void Judge(uint storageId, DataRow row, int shard, ShardRow? found)

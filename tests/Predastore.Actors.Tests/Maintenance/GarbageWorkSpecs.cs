@@ -1,5 +1,7 @@
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
@@ -128,6 +130,37 @@ public sealed class GarbageWorkSpecs
     {
         await using var fixture = new MaintenanceFixture(2, 1, 3);
         fixture.RaiseLevel();
+        await UploadAndAbortAsync(fixture, count, bytes);
+        for (int round = 0; round < 3; round++)
+        {
+            fixture.Report();
+            await fixture.RoundAsync();
+        }
+
+        Assert.Equal(0u, fixture.GarbageBacklog());
+        fixture.AssertCensus();
+    }
+
+    [Fact]
+    public async Task Fsck_should_not_miss_the_parts_of_a_deleted_bucket_that_a_backup_has_left_out()
+    {
+        await using var fixture = new MaintenanceFixture(2, 1, 3);
+        await UploadAndAbortAsync(fixture, 1, 50_000);
+        fixture.Stores[1].Delete([.. fixture.Stores.Rows(1).Select(row => new ShardToDelete(row.Key, null))]);
+        Assert.Equal((3, 1), await CountAsync());
+
+        await fixture.Store.ExecuteAsync(new Command { DeleteBucket = new() { Name = "bucket" } }, default);
+        Assert.Equal((2, 0), await CountAsync());
+
+        async Task<(long Named, long Missing)> CountAsync()
+        {
+            CensusResult census = await new Census(1, fixture.Metadata, fixture.Stores, fixture.Refresh()).RunAsync(default);
+            return (census.Named, census.Missing);
+        }
+    }
+
+    private static async Task UploadAndAbortAsync(MaintenanceFixture fixture, int count, int bytes)
+    {
         CommandResult created = await fixture.Store.ExecuteAsync(
             new Command
             {
@@ -151,13 +184,5 @@ public sealed class GarbageWorkSpecs
 
         await fixture.Store.ExecuteAsync(
             new Command { AbortUpload = new AbortUpload { Bucket = "bucket", Key = "big", UploadId = created.UploadId } }, CancellationToken.None);
-        for (int round = 0; round < 3; round++)
-        {
-            fixture.Report();
-            await fixture.RoundAsync();
-        }
-
-        Assert.Equal(0u, fixture.GarbageBacklog());
-        fixture.AssertCensus();
     }
 }
