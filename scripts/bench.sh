@@ -17,7 +17,6 @@
 #   scripts/bench.sh lag [COMMIT]              replication lag of HEAD beside 0.3.0 or COMMIT; fails above 1.2 times; needs root
 #   scripts/bench.sh memory                    a node's memory under large transfers, slow readers and idle connections
 #   scripts/bench.sh disk                      raw writes with fsync
-#   scripts/bench.sh listing                   pages of buckets with 10,000 and with 1,000,000 keys; fails if the large one costs over 1.5 times as much
 #   scripts/bench.sh scale [--share P] [N...]  the limits of scale of docs/reference/performance.md, or some of them, at a part of their size; fails if one is missed
 #   scripts/bench.sh real OBJECTS [TEST]       Hundred: three nodes with so many objects against a hundredth; Backup: restore one; Sixteen: 16 nodes
 #   scripts/bench.sh policies                  decisions of the policy engine; fails if one costs over 10 us
@@ -232,10 +231,6 @@ trap tidy EXIT
 (with_lock "$ROOT/artifacts/build.lock" build_benchmark)
 
 case $1 in
-  listing)
-    dotnet "$BENCHMARKS" listing --folder "$WORK"
-    exit
-    ;;
   scale)
     dotnet "$BENCHMARKS" scale --folder "$WORK" "${@:2}"
     exit

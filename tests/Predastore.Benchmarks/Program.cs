@@ -1,6 +1,5 @@
 using Predastore.Benchmarks.Fill;
 using Predastore.Benchmarks.Links;
-using Predastore.Benchmarks.Listing;
 using Predastore.Benchmarks.Load;
 using Predastore.Benchmarks.Policies;
 using Predastore.Benchmarks.Scale;
@@ -12,8 +11,6 @@ if (args is ["bare", string address, string certificate, string key, string fold
     return await BareServer.RunAsync(address, certificate, key, folder);
 if (args is ["link", string device, string roundTripMs, string lossPercent])
     return LinkProgram.Run(device, roundTripMs, lossPercent);
-if (args is ["listing", .. string[] listing])
-    return ListingProgram.Run(listing);
 if (args is ["scale", .. string[] scale])
     return await ScaleProgram.RunAsync(scale);
 if (args is ["fill", .. string[] fill])

@@ -20,7 +20,7 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
         await UseAsync();
 
         string[] monitoring = ["config/monitoring/alerts.yml", "config/monitoring/alerts_test.yml", "config/monitoring/grafana.json", "docs/reference/metrics.md"];
-        Dictionary<string, string[]> named = monitoring.ToDictionary(file => file, file => Names(File.ReadAllText(Path.Combine(Root(), file))));
+        Dictionary<string, string[]> named = monitoring.ToDictionary(file => file, file => Names(File.ReadAllText(Path.Combine(Checkout.Root, file))));
         Assert.All(named.Values, names => Assert.True(names.Length > 10));
 
         // The first look at the other clocks, and the first scrub, take a moment.
@@ -40,14 +40,6 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
         Assert.Empty(texts.SelectMany(Families).Where(name => name.StartsWith("predastore_", StringComparison.Ordinal)).Except(named["docs/reference/metrics.md"]).Order());
         await CheckRedundancyAsync();
     });
-
-    private static string Root()
-    {
-        string folder = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(folder, "Predastore.sln")))
-            folder = Path.GetDirectoryName(folder) ?? throw new InvalidOperationException("the tests run outside the checkout");
-        return folder;
-    }
 
     private static string[] Names(string text) => [.. Name().Matches(text).Select(match => match.Value).Distinct()];
 

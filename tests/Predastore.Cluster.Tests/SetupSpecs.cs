@@ -6,12 +6,9 @@ using Predastore.Cluster.Tests.Harness;
 namespace Predastore.Cluster.Tests;
 
 /// <summary>A cluster from nothing but <c>s3d setup</c>: each node gets only the files of its host, as from the installed package.</summary>
-public sealed class SetupSpecs : IDisposable
+public sealed class SetupSpecs : HostsSpecs
 {
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(120);
-    private readonly ServerHosts _hosts = new();
-
-    public void Dispose() => _hosts.Dispose();
 
     [Fact]
     public async Task Three_hosts_should_become_a_cluster_and_tell_systemd()

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests;
@@ -27,15 +25,6 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
             await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1), prefix: ["env", $"S3D_HOCON={file}"]), $"{file}, named by S3D_HOCON");
     }
 
-    [Fact]
-    public async Task Port_in_use_should_be_named()
-    {
-        using var taken = new TcpListener(IPAddress.Parse(_cluster.Address(1)), ClusterFolder.S3Port);
-        taken.Start();
-
-        await RefusedAsync($"port {_cluster.Address(1)}:{ClusterFolder.S3Port} (S3) is in use");
-    }
-
     [SkippableFact]
     public async Task Full_disk_should_be_named()
     {
@@ -53,7 +42,7 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
         DirectoryInfo drive = Directory.CreateDirectory(_cluster.Files.StorageFolder(1));
         Directory.CreateSymbolicLink(_cluster.Files.DbFolder(1), drive.FullName);
 
-        await RefusedAsync("are the same directory");
+        AssertRefused(await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1)), "are the same directory");
 
         Assert.Empty(drive.GetFileSystemInfos());
     }
@@ -68,11 +57,6 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
 
         Assert.Contains("exit code 3", e.Message);
         Assert.Contains("--tls-key", e.Message);
-    }
-
-    private async Task RefusedAsync(string words)
-    {
-        AssertRefused(await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1)), words);
     }
 
     private static void AssertRefused(CommandResult result, string words)

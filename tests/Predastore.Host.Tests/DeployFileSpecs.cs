@@ -6,6 +6,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Setup;
 using Predastore.Host.Tests.Client;
 using Predastore.Host.Tests.Commands;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests;
@@ -92,7 +93,7 @@ public sealed partial class DeployFileSpecs
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable), (answers["startup"], answers["liveness"], answers["readiness"]));
     }
 
-    private static string Read(string file) => File.ReadAllText(Path.Combine(Repository.Root, file));
+    private static string Read(string file) => File.ReadAllText(Path.Combine(Checkout.Root, file));
 
     // The unit's ExecStart, lists in YAML, and lines of the manual.
     private static IEnumerable<string[]> CommandLines(string text)

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests;
@@ -28,7 +29,7 @@ public sealed partial class DocumentLinkSpecs
     [Fact]
     public void Packaged_pages_should_link_only_to_packaged_files()
     {
-        string docs = Path.Combine(Repository.Root, "docs"), security = Path.Combine(Repository.Root, "SECURITY.md");
+        string docs = Path.Combine(Checkout.Root, "docs"), security = Path.Combine(Checkout.Root, "SECURITY.md");
 
         Assert.Empty(
             from file in MarkdownFiles().Where(IsPackaged)
@@ -44,19 +45,19 @@ public sealed partial class DocumentLinkSpecs
     {
         (string File, string Target)[] links =
         [
-            .. from file in Files(Repository.Root)
+            .. from file in Files(Checkout.Root)
                where SourceExtensions.Contains(Path.GetExtension(file))
                from match in PagePath().Matches(File.ReadAllText(file))
                select (file, "docs/" + match.Groups[1].Value),
         ];
 
-        AssertResolved(links, _ => Repository.Root);
+        AssertResolved(links, _ => Checkout.Root);
     }
 
     [Fact]
     public void Long_tests_named_in_markdown_should_be_listed()
     {
-        string listed = string.Concat(LongTests().Matches(File.ReadAllText(Path.Combine(Repository.Root, ".ci", "skips.txt")))
+        string listed = string.Concat(LongTests().Matches(File.ReadAllText(Path.Combine(Checkout.Root, ".ci", "skips.txt")))
             .Select(match => match.Groups[1].Value));
         string[] words =
         [
@@ -85,7 +86,7 @@ public sealed partial class DocumentLinkSpecs
         string[] broken =
         [
             .. links.Where(link => !Resolves(link.File, baseFolderOf(link.File), link.Target))
-                .Select(link => $"{Path.GetRelativePath(Repository.Root, link.File)}: {link.Target}").Distinct(),
+                .Select(link => $"{Path.GetRelativePath(Checkout.Root, link.File)}: {link.Target}").Distinct(),
         ];
 
         Assert.NotEmpty(links);
@@ -111,7 +112,7 @@ public sealed partial class DocumentLinkSpecs
         .GroupBy(anchor => anchor)
         .SelectMany(same => same.Select((anchor, index) => index == 0 ? anchor : $"{anchor}-{index}"));
 
-    private static IEnumerable<string> MarkdownFiles() => Files(Repository.Root).Where(file => Path.GetExtension(file) == ".md");
+    private static IEnumerable<string> MarkdownFiles() => Files(Checkout.Root).Where(file => Path.GetExtension(file) == ".md");
 
     // A directory with _predastore in it holds the data of a server that was started in the clone.
     private static IEnumerable<string> Files(string folder) => Directory.EnumerateFiles(folder).Concat(

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests;
@@ -65,7 +66,7 @@ public sealed partial class FloorSpecs
 
         public Project(string name)
         {
-            (_name, Root) = (name, Path.Combine(Repository.Root, $"Predastore.{name}"));
+            (_name, Root) = (name, Path.Combine(Checkout.Root, $"Predastore.{name}"));
             Floors = [.. File.ReadLines(Path.Combine(Root, "README.md")).SkipWhile(line => line != "|---|---|").Skip(1)
                 .TakeWhile(line => line.Length > 0).Select(line => FloorRow().Match(line).Groups[1].Value)];
             _types = [.. Floors.SelectMany(Sources, (floor, file) => $"{floor}.{Path.GetFileName(file).Split('.')[0]}")];

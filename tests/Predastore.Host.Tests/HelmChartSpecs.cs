@@ -2,9 +2,9 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
 using Predastore.Host.Config;
-using Predastore.Host.Setup;
 using Predastore.Host.Tests.Commands;
 using Predastore.Host.Tests.Deploy;
+using Predastore.Testing;
 using static Predastore.Host.Tests.Deploy.Helm;
 
 namespace Predastore.Host.Tests;
@@ -45,13 +45,13 @@ public sealed class HelmChartSpecs
         using var runner = new CommandRunner();
         string text = await RenderAsync(values);
         WriteSecrets(temp, text);
-        string script = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "deploy/helm/predastore/files/node.sh"));
+        string script = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "deploy/helm/predastore/files/node.sh"));
         script = Regex.Replace(script, "/etc/predastore(-settings)?|/tmp", temp.Path).Replace("exec s3d", "echo -n");
         var start = new ProcessStartInfo("bash", ["-c", $"{script}\nNODE=1 run_node"]);
         foreach (Match variable in Regex.Matches(text, "{name: ([A-Z_]+), value: \"(.*)\"}"))
             start.Environment[variable.Groups[1].Value] = variable.Groups[2].Value;
 
-        string line = await ExternalProgram.RunAsync(start, 0);
+        string line = (await ExternalProgram.RunAsync(start)).Require();
 
         Assert.Matches(pattern, line);
         Assert.True(await runner.RunAsync([.. line.Split(' '), "--check"]) == 0, runner.Error.ToString());

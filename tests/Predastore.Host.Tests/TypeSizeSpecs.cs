@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests;
@@ -18,7 +19,7 @@ public sealed partial class TypeSizeSpecs
     [InlineData("Host")]
     public void Type_should_stay_within_the_line_limit_across_its_files(string project)
     {
-        string root = Path.Combine(Repository.Root, $"Predastore.{project}");
+        string root = Path.Combine(Checkout.Root, $"Predastore.{project}");
         Dictionary<string, int> sizes = LinesByType(Directory.EnumerateFiles(root, "*.cs", SearchOption.AllDirectories)
             .Where(file => Path.GetRelativePath(root, file).Split(Path.DirectorySeparatorChar)[0] is not ("bin" or "obj"))
             .Select(File.ReadAllText));

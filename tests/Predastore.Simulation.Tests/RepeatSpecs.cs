@@ -1,4 +1,3 @@
-using Predastore.Actors.Objects;
 using Predastore.Shards;
 using Predastore.Shards.Protocol;
 using Predastore.Simulation.Tests.Raft;

@@ -59,13 +59,7 @@ public sealed class Slapd : IDisposable
         string file = Path.Combine(Home, "change.ldif");
         File.WriteAllText(file, ldif + "\n");
         string[] arguments = ["-a", "-M", "-x", "-H", Url, "-D", Admin, "-w", AdminPassword, "-f", file];
-        using Process process = Process.Start(
-            new ProcessStartInfo("ldapmodify", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        process.BeginOutputReadLine();
-        if (!process.WaitForExit(Timeout))
-            process.Kill();
-        if (process.ExitCode != 0)
-            throw new InvalidOperationException(process.StandardError.ReadToEnd());
+        ExternalProgram.RunAsync(["ldapmodify", .. arguments]).Result.Require();
     }
 
     public void Stop()

@@ -1,5 +1,4 @@
 using CsCheck;
-using Predastore.Actors.Backups;
 using Predastore.Actors.Backups.Repositories;
 using Predastore.Testing;
 using Xunit;

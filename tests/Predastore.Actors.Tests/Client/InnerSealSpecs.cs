@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Tests.Maintenance;
 using Predastore.Shards.Crypto;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Client;
 
@@ -25,7 +26,7 @@ public sealed class InnerSealSpecs : IDisposable
     {
         await using MaintenanceFixture fixture = Fixture(shards, 1, shards + 1, places);
         await PutAsync(fixture, "key", size);
-        byte[] plain = MaintenanceFixture.Bytes(size, 1);
+        byte[] plain = Noise.Bytes(size, 1);
 
         Assert.Equal(plain, await ReadAsync(fixture, 0, size));
         var random = new Random(size);
@@ -57,7 +58,7 @@ public sealed class InnerSealSpecs : IDisposable
         await fixture.RoundAsync();
         fixture.Lose(row, 2);
         fixture.Lose(row, 3);
-        Assert.Equal(MaintenanceFixture.Bytes(300_000, 1), await ReadAsync(fixture, 0, 300_000));
+        Assert.Equal(Noise.Bytes(300_000, 1), await ReadAsync(fixture, 0, 300_000));
     }
 
     [Fact]
@@ -85,7 +86,7 @@ public sealed class InnerSealSpecs : IDisposable
         for (int i = 0; i < sizes.Length; i++)
         {
             byte[] salt = [(byte)i, .. new byte[ChunkLayout.SaltBytes - 1]];
-            await using IStagedObject staged = await StageAsync(fixture, MaintenanceFixture.Bytes(sizes[i], i), salt);
+            await using IStagedObject staged = await StageAsync(fixture, Noise.Bytes(sizes[i], i), salt);
             CommandResult part = await fixture.Store.PutPartAsync(
                 staged,
                 new PutPart
@@ -135,7 +136,7 @@ public sealed class InnerSealSpecs : IDisposable
 
     private async Task<CommandResult> PutAsync(MaintenanceFixture fixture, string key, int size)
     {
-        await using IStagedObject staged = await StageAsync(fixture, MaintenanceFixture.Bytes(size, 1), new byte[ChunkLayout.SaltBytes]);
+        await using IStagedObject staged = await StageAsync(fixture, Noise.Bytes(size, 1), new byte[ChunkLayout.SaltBytes]);
         var put = new PutVersion { Bucket = "bucket", Version = new VersionRow { Key = key, Etag = "e", Owner = "me", InnerSeal = Seal() } };
         CommandResult result = await fixture.Store.PutAsync(staged, put, CancellationToken.None);
         Assert.Equal(ResultCode.ResultOk, result.Code);

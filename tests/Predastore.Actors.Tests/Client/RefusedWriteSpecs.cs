@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Tests.Maintenance;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Client;
 
@@ -13,7 +14,7 @@ public sealed class RefusedWriteSpecs
     {
         await using var fixture = new MaintenanceFixture(2, 1, 3);
         fixture.RaiseLevel();
-        byte[] body = MaintenanceFixture.Bytes(300_000, 1);
+        byte[] body = Noise.Bytes(300_000, 1);
         QueryResult known = fixture.Metadata.Ask(new Query { GetBucket = new() { Name = "bucket" } });
         var basis = new DecidedOn { BucketGeneration = known.Bucket.Generation, IdentityIndex = known.IdentityIndex };
         var put = new PutVersion { Bucket = "bucket", Version = new() { Key = "key" }, DecidedOn = basis };

@@ -12,12 +12,9 @@ using Xunit.Abstractions;
 namespace Predastore.Actors.Tests.Damage;
 
 /// <summary>Flipped bits of the Raft journal, the metadata state, identity files and wrapped keys, on real files.</summary>
-public sealed class MetadataFlipSpecs(ITestOutputHelper output) : IDisposable
+public sealed class MetadataFlipSpecs(ITestOutputHelper output) : FolderSpecs
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private readonly TemporaryFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task Flips_of_the_journal_should_be_seen_or_cost_nothing_that_was_synced()
@@ -25,7 +22,7 @@ public sealed class MetadataFlipSpecs(ITestOutputHelper output) : IDisposable
         int seed = Seeds.Next();
         output.WriteLine($"seed {seed}");
         var random = new Random(seed);
-        string pristine = Path.Combine(_folder.Path, "pristine");
+        string pristine = Path.Combine(Temp.Path, "pristine");
         List<JournalRecord> written = [];
         using (var store = new JournalStore(new RocksKvFactory(), pristine, new FileDisk()))
         {
@@ -42,7 +39,7 @@ public sealed class MetadataFlipSpecs(ITestOutputHelper output) : IDisposable
         int rounds = Flips.Count(12);
         for (int round = 0; round < rounds; round++)
         {
-            string copy = Path.Combine(_folder.Path, $"copy{round}");
+            string copy = Path.Combine(Temp.Path, $"copy{round}");
             TemporaryFolder.Copy(pristine, copy);
             string where = Flips.FlipSome(copy, random);
             List<JournalRecord>? read = await ReadAsync(copy);
@@ -73,7 +70,7 @@ public sealed class MetadataFlipSpecs(ITestOutputHelper output) : IDisposable
         int seed = Seeds.Next();
         output.WriteLine($"seed {seed}");
         var random = new Random(seed);
-        string pristine = Path.Combine(_folder.Path, "state");
+        string pristine = Path.Combine(Temp.Path, "state");
         byte[] expected;
         using (MetadataStore store = Bench.Open(new RocksKvFactory(), pristine))
         {
@@ -92,7 +89,7 @@ public sealed class MetadataFlipSpecs(ITestOutputHelper output) : IDisposable
         int rounds = Flips.Count(12);
         for (int round = 0; round < rounds; round++)
         {
-            string copy = Path.Combine(_folder.Path, $"state{round}");
+            string copy = Path.Combine(Temp.Path, $"state{round}");
             TemporaryFolder.Copy(pristine, copy);
             string where = Flips.FlipSome(copy, random);
             byte[]? hash = HashOf(copy);
@@ -111,19 +108,19 @@ public sealed class MetadataFlipSpecs(ITestOutputHelper output) : IDisposable
     public void Every_bit_of_an_identity_file_should_be_seen()
     {
         var identity = new DiskIdentity(Guid.NewGuid(), IdentityKind.Storage, 3, Guid.NewGuid(), 0, 0);
-        IdentityFile.Write(new FileDisk(), _folder.Path, identity);
-        string path = Path.Combine(_folder.Path, IdentityFile.Name);
+        IdentityFile.Write(new FileDisk(), Temp.Path, identity);
+        string path = Path.Combine(Temp.Path, IdentityFile.Name);
         for (int at = 0; at < IdentityFile.Bytes; at++)
         {
             for (int bit = 0; bit < 8; bit++)
             {
                 Flips.FlipBit(path, at, bit);
-                Assert.Throws<IdentityException>(() => IdentityFile.TryRead(new FileDisk(), _folder.Path));
+                Assert.Throws<IdentityException>(() => IdentityFile.TryRead(new FileDisk(), Temp.Path));
                 Flips.FlipBit(path, at, bit);
             }
         }
 
-        Assert.Equal(identity, IdentityFile.TryRead(new FileDisk(), _folder.Path));
+        Assert.Equal(identity, IdentityFile.TryRead(new FileDisk(), Temp.Path));
     }
 
     [Fact]

@@ -11,12 +11,9 @@ using Xunit.Abstractions;
 namespace Predastore.Actors.Tests.Damage;
 
 /// <summary>Flipped bits of segment files and of the index beside them, on real files and RocksDB.</summary>
-public sealed class SegmentFlipSpecs(ITestOutputHelper output) : IDisposable
+public sealed class SegmentFlipSpecs(ITestOutputHelper output) : FolderSpecs
 {
     private const int Objects = 24;
-    private readonly TemporaryFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task Every_flip_in_a_live_extent_should_be_found_never_served_and_repaired()
@@ -114,13 +111,13 @@ public sealed class SegmentFlipSpecs(ITestOutputHelper output) : IDisposable
 
     private async Task<MaintenanceFixture> FilledAsync()
     {
-        var fixture = new MaintenanceFixture(3, 2, 5, folder: _folder.Path);
+        var fixture = new MaintenanceFixture(3, 2, 5, folder: Temp.Path);
         for (int i = 0; i < Objects; i++)
             await fixture.PutAsync($"k{i}", Content(i).Length, i);
         return fixture;
     }
 
-    private static byte[] Content(int number) => MaintenanceFixture.Bytes(4200 + (number * 9001), number);
+    private static byte[] Content(int number) => Noise.Bytes(4200 + (number * 9001), number);
 
     private static async Task<string?> CheckAsync(MaintenanceFixture fixture, DataRow row, uint shard)
     {
@@ -149,7 +146,7 @@ public sealed class SegmentFlipSpecs(ITestOutputHelper output) : IDisposable
     private async Task<ulong> ScrubAsync(MaintenanceFixture fixture, uint storageId)
     {
         var scrub = new ScrubWork(
-            fixture.Parts, storageId, fixture.Stores[storageId], new(new FileDisk(), _folder.Path, ScrubWork.FileName), NullLogger.Instance);
+            fixture.Parts, storageId, fixture.Stores[storageId], new(new FileDisk(), Temp.Path, ScrubWork.FileName), NullLogger.Instance);
         scrub.BeginNow();
         do
             await fixture.StepAsync(scrub);

@@ -92,12 +92,7 @@ internal sealed class CopyBench : ICopySource, IMetadata, IDisposable
     public static RebuiltState Rebuild(StoredCopy copy, MasterKeys masters)
         => RebuiltState.From(copy, masters, new MemoryDisk(), new MemoryKvFactory(), "/scratch", default);
 
-    public void Execute(Command command)
-    {
-        command.FeatureLevel = CommandLevel.Of(command);
-        CommandResult result = Rows.Execute(command);
-        Assert.True(result.Code == ResultCode.ResultOk, result.ToString());
-    }
+    public void Execute(Command command) => Rows.Must(command);
 
     /// <summary>Stores an object inside its metadata record.</summary>
     public void Put(string key, int bytes = 10)

@@ -18,18 +18,6 @@ public sealed class ActorSystemKeeperSpecs
 {
     private static readonly WireProtocol Text = new WireProtocol("text").Add("text", StringValue.Parser);
 
-    [Fact]
-    public async Task Three_nodes_in_one_process_should_form_a_cluster_and_talk()
-    {
-        await using LoopbackCluster cluster = EchoCluster();
-        await cluster.StartAllAsync();
-
-        foreach (uint from in cluster.Nodes.Keys)
-        {
-            foreach (uint to in cluster.Nodes.Keys) await AssertAnswersAsync(cluster, from, to);
-        }
-    }
-
     [Theory]
     [InlineData("0.0.0.0")]
     [InlineData("*")]

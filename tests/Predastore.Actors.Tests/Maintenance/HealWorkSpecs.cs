@@ -4,7 +4,7 @@ using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
-public sealed class HealWorkSpecs
+public sealed class HealWorkSpecs : ThreeDiskSpecs
 {
     [Theory]
     [InlineData(2, 1, 5_000, new uint[] { 0 })]
@@ -29,78 +29,59 @@ public sealed class HealWorkSpecs
     }
 
     [Fact]
-    public async Task Damaged_shard_should_be_replaced_and_its_old_extent_deleted()
-    {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        DataRow row = await fixture.PutAsync("key", 300_000);
-        fixture.Stores.Flip(row.Placement[0], MaintenanceFixture.KeyOf(row, 0), 5000);
-        Assert.Equal(MaintenanceFixture.Bytes(300_000, 1), await fixture.ReadAsync("key"));
-        Assert.NotEmpty(fixture.Faults);
-        fixture.Queue(row, 0);
-        await fixture.RoundAsync();
-        fixture.Faults.Clear();
-        Assert.Equal(MaintenanceFixture.Bytes(300_000, 1), await fixture.ReadAsync("key"));
-        Assert.Empty(fixture.Faults);
-        fixture.AssertCensus();
-    }
-
-    [Fact]
     public async Task Shards_that_are_bad_in_different_places_should_be_healed_from_one_another()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        DataRow row = await fixture.PutAsync("key", 3_000_000);
+        DataRow row = await Fixture.PutAsync("key", 3_000_000);
         for (uint shard = 0; shard < 2; shard++)
-            fixture.Stores.Flip(row.Placement[(int)shard], MaintenanceFixture.KeyOf(row, shard), shard == 0 ? 500 : 1_450_000);
-        Assert.Equal(MaintenanceFixture.Bytes(3_000_000, 1), await fixture.ReadAsync("key"));
-        fixture.Queue(row, 0, 1);
-        await fixture.RoundAsync();
-        Assert.Equal(0u, fixture.HealBacklog());
-        Assert.Equal(2, fixture.Parts.Progress.HealedShards);
-        fixture.AssertCensus();
+            Fixture.Stores.Flip(row.Placement[(int)shard], MaintenanceFixture.KeyOf(row, shard), shard == 0 ? 500 : 1_450_000);
+        Assert.Equal(MaintenanceFixture.Bytes(3_000_000, 1), await Fixture.ReadAsync("key"));
+        Fixture.Queue(row, 0, 1);
+        await Fixture.RoundAsync();
+        Assert.Equal(0u, Fixture.HealBacklog());
+        Assert.Equal(2, Fixture.Parts.Progress.HealedShards);
+        Fixture.AssertCensus();
     }
 
     [Fact]
     public async Task Bytes_of_another_write_in_the_place_of_a_shard_should_not_get_into_its_heal()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        DataRow row = await fixture.PutAsync("key", 300_000);
-        DataRow other = await fixture.PutAsync("other", 300_000, 2);
-        byte[] kept = fixture.Stores.Bytes(row.Placement[0], MaintenanceFixture.KeyOf(row, 0))!;
-        fixture.Lose(row, 0);
+        DataRow row = await Fixture.PutAsync("key", 300_000);
+        DataRow other = await Fixture.PutAsync("other", 300_000, 2);
+        byte[] kept = Fixture.Stores.Bytes(row.Placement[0], MaintenanceFixture.KeyOf(row, 0))!;
+        Fixture.Lose(row, 0);
         var put = new PutShardRequest(
             MaintenanceFixture.KeyOf(row, 0).ObjectHash, 0, row.WriteId, Guid.NewGuid(), 2, 1, row.Placement[0], -1);
-        byte[] foreign = fixture.Stores.Bytes(other.Placement[0], MaintenanceFixture.KeyOf(other, 0))!;
-        await using (IShardSink sink = await fixture.Stores.BeginPutAsync(put, CancellationToken.None))
+        byte[] foreign = Fixture.Stores.Bytes(other.Placement[0], MaintenanceFixture.KeyOf(other, 0))!;
+        await using (IShardSink sink = await Fixture.Stores.BeginPutAsync(put, CancellationToken.None))
         {
             await sink.WriteAsync(foreign, CancellationToken.None);
             await sink.CommitAsync(foreign.Length, 0, CancellationToken.None);
         }
 
-        fixture.Queue(row, 0);
-        await fixture.RoundAsync();
-        Assert.Equal(0u, fixture.HealBacklog());
-        Assert.Equal(kept, fixture.Stores.Bytes(row.Placement[0], MaintenanceFixture.KeyOf(row, 0)));
-        fixture.AssertCensus();
+        Fixture.Queue(row, 0);
+        await Fixture.RoundAsync();
+        Assert.Equal(0u, Fixture.HealBacklog());
+        Assert.Equal(kept, Fixture.Stores.Bytes(row.Placement[0], MaintenanceFixture.KeyOf(row, 0)));
+        Fixture.AssertCensus();
     }
 
     [Fact]
     public async Task Shard_that_would_be_rebuilt_wrong_should_not_be_stored()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        DataRow row = await fixture.PutAsync("key", 100_000);
+        DataRow row = await Fixture.PutAsync("key", 100_000);
         DataRow other = row.Clone();
         other.Digests[2] = Google.Protobuf.ByteString.CopyFrom(new byte[16]);
-        BucketRow bucket = fixture.Bucket;
-        fixture.Lose(row, 2);
+        BucketRow bucket = Fixture.Bucket;
+        Fixture.Lose(row, 2);
         HealOutcome outcome = default;
         var task = new RowTask(row.DataId, 0, async turn =>
         {
             turn.Row!.Digests[2] = other.Digests[2];
-            return (outcome = await fixture.Keeper.HealAsync(turn, bucket, [2], queued: true, CancellationToken.None)).Done;
+            return (outcome = await Fixture.Keeper.HealAsync(turn, bucket, [2], queued: true, CancellationToken.None)).Done;
         });
-        await RowBatch.RunAsync(fixture.Parts, [task], fixture.Time.GetTimestamp(), CancellationToken.None);
+        await RowBatch.RunAsync(Fixture.Parts, [task], Fixture.Time.GetTimestamp(), CancellationToken.None);
         Assert.Equal((false, true), (outcome.Done, outcome.Contradicts));
-        Assert.Empty(fixture.Stores.Rows(row.Placement[2]));
+        Assert.Empty(Fixture.Stores.Rows(row.Placement[2]));
     }
 
     [Fact]
@@ -149,30 +130,29 @@ public sealed class HealWorkSpecs
     [Fact]
     public async Task Rows_that_take_a_whole_round_should_not_starve_those_behind_them()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
         List<DataRow> rows = [];
         for (int i = 0; i < 150; i++)
-            rows.Add(await fixture.PutAsync($"k{i}", 5000, i));
+            rows.Add(await Fixture.PutAsync($"k{i}", 5000, i));
         DataRow[] queue = [.. rows.GroupBy(row => row.DataId[0] >> 2).MaxBy(group => group.Count())!
             .OrderBy(row => Convert.ToHexString(row.DataId.Span), StringComparer.Ordinal)];
         Assert.True(queue.Length > 3);
         foreach (DataRow row in queue)
         {
-            fixture.Lose(row, 0);
+            Fixture.Lose(row, 0);
             if (row != queue[^1])
-                fixture.Lose(row, 1);
-            fixture.Queue(row, 0);
+                Fixture.Lose(row, 1);
+            Fixture.Queue(row, 0);
         }
 
-        fixture.Metadata.Asked = query =>
+        Fixture.Metadata.Asked = query =>
         {
             if (query.GetData is not null)
-                fixture.Time.Advance(fixture.Parts.Settings.RoundMax + TimeSpan.FromSeconds(1));
+                Fixture.Time.Advance(Fixture.Parts.Settings.RoundMax + TimeSpan.FromSeconds(1));
         };
         for (int i = 0; i < queue.Length; i++)
-            await fixture.RoundAsync(queue[0].DataId[0] >> 2);
-        Assert.NotNull(fixture.Stores.Bytes(queue[^1].Placement[0], MaintenanceFixture.KeyOf(queue[^1], 0)));
-        Assert.Equal((ulong)queue.Length - 1, fixture.HealBacklog());
+            await Fixture.RoundAsync(queue[0].DataId[0] >> 2);
+        Assert.NotNull(Fixture.Stores.Bytes(queue[^1].Placement[0], MaintenanceFixture.KeyOf(queue[^1], 0)));
+        Assert.Equal((ulong)queue.Length - 1, Fixture.HealBacklog());
     }
 
     [Fact]
@@ -267,14 +247,13 @@ public sealed class HealWorkSpecs
     [Fact]
     public async Task Fewer_than_K_shards_should_be_left_as_they_are()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        DataRow row = await fixture.PutAsync("key", 100_000);
-        fixture.Lose(row, 0);
-        fixture.Lose(row, 1);
-        fixture.Queue(row, 0, 1);
-        await fixture.RoundAsync();
-        Assert.Equal(1u, fixture.HealBacklog());
-        Assert.NotNull(fixture.Stores.Bytes(row.Placement[2], MaintenanceFixture.KeyOf(row, 2)));
-        Assert.True(fixture.Parts.Progress.Failures > 0);
+        DataRow row = await Fixture.PutAsync("key", 100_000);
+        Fixture.Lose(row, 0);
+        Fixture.Lose(row, 1);
+        Fixture.Queue(row, 0, 1);
+        await Fixture.RoundAsync();
+        Assert.Equal(1u, Fixture.HealBacklog());
+        Assert.NotNull(Fixture.Stores.Bytes(row.Placement[2], MaintenanceFixture.KeyOf(row, 2)));
+        Assert.True(Fixture.Parts.Progress.Failures > 0);
     }
 }

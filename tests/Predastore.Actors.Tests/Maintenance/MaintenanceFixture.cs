@@ -13,6 +13,7 @@ using Predastore.Actors.Topology;
 using Predastore.Shards.Compression;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
+using Predastore.Testing;
 using RingMember = Predastore.Actors.Metadata.RingMember;
 
 namespace Predastore.Actors.Tests.Maintenance;
@@ -106,12 +107,7 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
 
     public RowKeeper Keeper => new(Parts, NullLogger.Instance);
 
-    public static byte[] Bytes(int count, int seed)
-    {
-        byte[] bytes = new byte[count];
-        new Random(seed).NextBytes(bytes);
-        return bytes;
-    }
+    public static byte[] Bytes(int count, int seed) => Noise.Bytes(count, seed);
 
     public static RingMember Member(uint id) => new() { StorageId = id, Node = id, Host = "h" + id, Weight = 1 };
 

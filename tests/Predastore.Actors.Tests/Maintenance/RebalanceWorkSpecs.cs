@@ -1,7 +1,6 @@
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Actors.Topology;
 
 namespace Predastore.Actors.Tests.Maintenance;
 

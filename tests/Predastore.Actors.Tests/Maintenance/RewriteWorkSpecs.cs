@@ -5,7 +5,7 @@ using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
-public sealed class RewriteWorkSpecs
+public sealed class RewriteWorkSpecs : ThreeDiskSpecs
 {
     [Theory]
     [InlineData(5_000)]
@@ -34,24 +34,23 @@ public sealed class RewriteWorkSpecs
     [Fact]
     public async Task Slow_disk_should_postpone_a_rewrite_but_not_the_repair_of_a_lost_shard()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        fixture.Stores.Down[2] = true;
-        await fixture.PutAsync("intact", 100_000);
-        DataRow damaged = await fixture.PutAsync("damaged", 100_000);
-        fixture.Stores.Down.Clear();
-        fixture.Stores.Slow = damaged.Placement[0];
-        await fixture.RoundAsync();
-        fixture.Lose(damaged, 0);
-        fixture.Queue(damaged, 0);
+        Fixture.Stores.Down[2] = true;
+        await Fixture.PutAsync("intact", 100_000);
+        DataRow damaged = await Fixture.PutAsync("damaged", 100_000);
+        Fixture.Stores.Down.Clear();
+        Fixture.Stores.Slow = damaged.Placement[0];
+        await Fixture.RoundAsync();
+        Fixture.Lose(damaged, 0);
+        Fixture.Queue(damaged, 0);
 
-        await fixture.RoundAsync();
-        Assert.Equal(1u, fixture.Row("intact").DataShards);
-        Assert.Equal(1, fixture.Parts.Progress.HealedShards);
+        await Fixture.RoundAsync();
+        Assert.Equal(1u, Fixture.Row("intact").DataShards);
+        Assert.Equal(1, Fixture.Parts.Progress.HealedShards);
 
-        fixture.Stores.Slow = null;
-        await fixture.RoundAsync();
-        Assert.Equal(2u, fixture.Row("intact").DataShards);
-        Assert.Equal(0u, fixture.HealBacklog());
+        Fixture.Stores.Slow = null;
+        await Fixture.RoundAsync();
+        Assert.Equal(2u, Fixture.Row("intact").DataShards);
+        Assert.Equal(0u, Fixture.HealBacklog());
     }
 
     [Fact]
@@ -127,42 +126,40 @@ public sealed class RewriteWorkSpecs
     [Fact]
     public async Task Copy_in_another_bucket_should_stay_readable()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        fixture.Stores.Down[2] = true;
-        await fixture.PutAsync("key", 200_000);
-        BucketRow other = fixture.NewBucket("other");
-        await using (IObjectReader source = await fixture.Store.OpenAsync(
+        Fixture.Stores.Down[2] = true;
+        await Fixture.PutAsync("key", 200_000);
+        BucketRow other = Fixture.NewBucket("other");
+        await using (IObjectReader source = await Fixture.Store.OpenAsync(
             new GetVersion { Bucket = "bucket", Key = "key" }, CancellationToken.None))
         {
-            CommandResult copied = await fixture.Store.CopyAsync(
+            CommandResult copied = await Fixture.Store.CopyAsync(
                 source, other,
                 new PutVersion { Bucket = "other", BucketId = other.Id, Version = new VersionRow { Key = "copy", Etag = "e", Owner = "me" } },
                 CancellationToken.None);
             Assert.Equal(ResultCode.ResultOk, copied.Code);
         }
 
-        fixture.Stores.Down.Clear();
-        await fixture.RoundAsync();
-        Assert.Equal(3, fixture.Row("copy", other).Placement.Count);
-        Assert.Equal(MaintenanceFixture.Bytes(200_000, 1), await fixture.ReadAsync("copy", other));
-        Assert.Equal(MaintenanceFixture.Bytes(200_000, 1), await fixture.ReadAsync("key"));
-        await fixture.CollectAsync();
-        fixture.AssertCensus();
+        Fixture.Stores.Down.Clear();
+        await Fixture.RoundAsync();
+        Assert.Equal(3, Fixture.Row("copy", other).Placement.Count);
+        Assert.Equal(MaintenanceFixture.Bytes(200_000, 1), await Fixture.ReadAsync("copy", other));
+        Assert.Equal(MaintenanceFixture.Bytes(200_000, 1), await Fixture.ReadAsync("key"));
+        await Fixture.CollectAsync();
+        Fixture.AssertCensus();
     }
 
     [Fact]
     public async Task Object_with_a_shard_that_is_rebuilt_wrong_should_be_written_anew()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        DataRow row = await PutContradictingAsync(fixture, parity: 2);
-        fixture.Lose(row, 2);
-        fixture.Queue(row, 2);
-        await fixture.RoundAsync();
-        Assert.NotEqual(row.ObjectHash, fixture.Row("key").ObjectHash);
-        Assert.Equal(MaintenanceFixture.Bytes(200_000, 1), await fixture.ReadAsync("key"));
-        Assert.Equal(0u, fixture.HealBacklog());
-        await fixture.CollectAsync();
-        fixture.AssertCensus();
+        DataRow row = await PutContradictingAsync(Fixture, parity: 2);
+        Fixture.Lose(row, 2);
+        Fixture.Queue(row, 2);
+        await Fixture.RoundAsync();
+        Assert.NotEqual(row.ObjectHash, Fixture.Row("key").ObjectHash);
+        Assert.Equal(MaintenanceFixture.Bytes(200_000, 1), await Fixture.ReadAsync("key"));
+        Assert.Equal(0u, Fixture.HealBacklog());
+        await Fixture.CollectAsync();
+        Fixture.AssertCensus();
     }
 
     [Fact]
@@ -183,22 +180,21 @@ public sealed class RewriteWorkSpecs
     [Fact]
     public async Task Rewrite_that_loses_to_a_delete_should_leave_nothing()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        fixture.Stores.Down[2] = true;
-        await fixture.PutAsync("key", 200_000);
-        fixture.Stores.Down.Clear();
-        fixture.Metadata.Before = command =>
+        Fixture.Stores.Down[2] = true;
+        await Fixture.PutAsync("key", 200_000);
+        Fixture.Stores.Down.Clear();
+        Fixture.Metadata.Before = command =>
         {
             if (command.ReplaceData is null)
                 return;
-            fixture.Metadata.Before = null;
-            fixture.Delete("key");
+            Fixture.Metadata.Before = null;
+            Fixture.Delete("key");
         };
-        await fixture.RoundAsync();
-        await fixture.CollectAsync();
-        await fixture.CollectAsync();
+        await Fixture.RoundAsync();
+        await Fixture.CollectAsync();
+        await Fixture.CollectAsync();
         for (uint id = 1; id <= 3; id++)
-            Assert.Empty(fixture.Stores.Rows(id));
+            Assert.Empty(Fixture.Stores.Rows(id));
     }
 
     // As after a bit that flipped in memory before a parity shard was sealed.

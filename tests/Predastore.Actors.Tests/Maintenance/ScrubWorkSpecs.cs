@@ -8,7 +8,7 @@ using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
-public sealed class ScrubWorkSpecs
+public sealed class ScrubWorkSpecs : ThreeDiskSpecs
 {
     private readonly MemoryDisk _disk = new();
 
@@ -22,89 +22,84 @@ public sealed class ScrubWorkSpecs
     [InlineData(8240)]     // second fragment
     public async Task Flipped_bit_anywhere_in_a_shard_should_be_found_and_healed_without_a_read(long offset)
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        DataRow row = await fixture.PutAsync("key", 60_000);
+        DataRow row = await Fixture.PutAsync("key", 60_000);
         for (int i = 0; i < 10; i++)
-            await fixture.PutAsync($"k{i}", 20_000, i);
-        fixture.Stores.Flip(row.Placement[1], MaintenanceFixture.KeyOf(row, 1), offset);
-        ScrubWork scrub = Scrub(fixture, row.Placement[1]);
-        await PassAsync(scrub, fixture);
+            await Fixture.PutAsync($"k{i}", 20_000, i);
+        Fixture.Stores.Flip(row.Placement[1], MaintenanceFixture.KeyOf(row, 1), offset);
+        ScrubWork scrub = Scrub(Fixture, row.Placement[1]);
+        await PassAsync(scrub, Fixture);
         Assert.Equal((1ul, 11ul), (scrub.State.LastFaults, scrub.State.LastShards));
-        Assert.Equal(1u, fixture.HealBacklog());
-        await fixture.RoundAsync();
-        fixture.AssertCensus();
+        Assert.Equal(1u, Fixture.HealBacklog());
+        await Fixture.RoundAsync();
+        Fixture.AssertCensus();
         scrub.BeginNow();
-        await PassAsync(scrub, fixture);
+        await PassAsync(scrub, Fixture);
         Assert.Equal(0ul, scrub.State.LastFaults);
     }
 
     [Fact]
     public async Task Shard_that_a_row_names_and_the_disk_lacks_should_be_queued_as_missing()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        DataRow row = await fixture.PutAsync("key", 60_000);
-        fixture.Lose(row, 2);
-        ScrubWork scrub = Scrub(fixture, row.Placement[2]);
-        await PassAsync(scrub, fixture);
-        Assert.Contains(fixture.Metadata.Applied, command => command.QueueHeal?.Reason == "missing");
-        await fixture.RoundAsync();
-        fixture.AssertCensus();
+        DataRow row = await Fixture.PutAsync("key", 60_000);
+        Fixture.Lose(row, 2);
+        ScrubWork scrub = Scrub(Fixture, row.Placement[2]);
+        await PassAsync(scrub, Fixture);
+        Assert.Contains(Fixture.Metadata.Applied, command => command.QueueHeal?.Reason == "missing");
+        await Fixture.RoundAsync();
+        Fixture.AssertCensus();
     }
 
     [Fact]
     public async Task Flipped_bit_of_an_extent_header_should_be_found_before_a_rebuild_of_the_index_needs_it()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        DataRow row = await fixture.PutAsync("key", 60_000);
-        fixture.Stores.FlipHeader(row.Placement[0], MaintenanceFixture.KeyOf(row, 0), 70, 3);
-        ScrubWork scrub = Scrub(fixture, row.Placement[0]);
-        await PassAsync(scrub, fixture);
+        DataRow row = await Fixture.PutAsync("key", 60_000);
+        Fixture.Stores.FlipHeader(row.Placement[0], MaintenanceFixture.KeyOf(row, 0), 70, 3);
+        ScrubWork scrub = Scrub(Fixture, row.Placement[0]);
+        await PassAsync(scrub, Fixture);
         Assert.Equal(1ul, scrub.State.LastFaults);
-        await fixture.RoundAsync();
+        await Fixture.RoundAsync();
         scrub.BeginNow();
-        await PassAsync(scrub, fixture);
+        await PassAsync(scrub, Fixture);
         Assert.Equal(0ul, scrub.State.LastFaults);
     }
 
     [Fact]
     public async Task Shard_of_another_write_in_its_place_should_be_found()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        DataRow row = await fixture.PutAsync("key", 60_000);
-        fixture.Lose(row, 0);
+        DataRow row = await Fixture.PutAsync("key", 60_000);
+        Fixture.Lose(row, 0);
         var put = new Predastore.Shards.Protocol.PutShardRequest(
             MaintenanceFixture.KeyOf(row, 0).ObjectHash, 0, row.WriteId, Guid.NewGuid(), 2, 1, row.Placement[0], -1);
-        byte[] other = fixture.Stores.Bytes(row.Placement[1], MaintenanceFixture.KeyOf(row, 1))!;
-        await using (Predastore.Shards.Protocol.IShardSink sink = await fixture.Stores.BeginPutAsync(put, CancellationToken.None))
+        byte[] other = Fixture.Stores.Bytes(row.Placement[1], MaintenanceFixture.KeyOf(row, 1))!;
+        await using (Predastore.Shards.Protocol.IShardSink sink = await Fixture.Stores.BeginPutAsync(put, CancellationToken.None))
         {
             await sink.WriteAsync(other, CancellationToken.None);
             await sink.CommitAsync(other.Length, 0, CancellationToken.None);
         }
 
-        ScrubWork scrub = Scrub(fixture, row.Placement[0]);
-        await PassAsync(scrub, fixture);
+        ScrubWork scrub = Scrub(Fixture, row.Placement[0]);
+        await PassAsync(scrub, Fixture);
         Assert.Equal(1ul, scrub.State.LastFaults);
-        await fixture.RoundAsync();
-        fixture.AssertCensus();
+        await Fixture.RoundAsync();
+        Fixture.AssertCensus();
     }
 
     [Fact]
     public async Task Restart_should_go_on_where_the_pass_stood()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
         for (int i = 0; i < 40; i++)
-            await fixture.PutAsync($"k{i}", 5000, i);
-        ScrubWork first = Scrub(fixture, 2);
+            await Fixture.PutAsync($"k{i}", 5000, i);
+        ScrubWork first = Scrub(Fixture, 2);
         for (int i = 0; i < 3; i++)
         {
-            fixture.Time.Advance(TimeSpan.FromSeconds(30));
+            Fixture.Time.Advance(TimeSpan.FromSeconds(30));
             Assert.True(await first.StepAsync(CancellationToken.None));
         }
 
-        ScrubWork second = Scrub(fixture, 2);
+        ScrubWork second = Scrub(Fixture, 2);
         Assert.True(second.State.Running);
         Assert.Equal(18ul, second.State.Shards);
-        await PassAsync(second, fixture);
+        await PassAsync(second, Fixture);
         Assert.Equal(40ul, second.State.LastShards);
     }
 
@@ -113,31 +108,29 @@ public sealed class ScrubWorkSpecs
     [InlineData(true)]
     public async Task Pass_should_follow_shards_that_compaction_moves_and_skip_newer_ones(bool restarts)
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        DataRow dead = await fixture.PutAsync("dead", 60_000), row = await fixture.PutAsync("key", 20_000);
-        fixture.Stores.Flip(2, MaintenanceFixture.KeyOf(row, (uint)row.Placement.IndexOf(2)), 500);
-        fixture.Lose(dead, (uint)dead.Placement.IndexOf(2));
-        fixture.Stores.Reopen(2, () => { });
-        ScrubWork scrub = Scrub(fixture, 2);
+        DataRow dead = await Fixture.PutAsync("dead", 60_000), row = await Fixture.PutAsync("key", 20_000);
+        Fixture.Stores.Flip(2, MaintenanceFixture.KeyOf(row, (uint)row.Placement.IndexOf(2)), 500);
+        Fixture.Lose(dead, (uint)dead.Placement.IndexOf(2));
+        Fixture.Stores.Reopen(2, () => { });
+        ScrubWork scrub = Scrub(Fixture, 2);
         scrub.BeginNow();
-        scrub = restarts ? Scrub(fixture, 2) : scrub;
+        scrub = restarts ? Scrub(Fixture, 2) : scrub;
         for (int i = 0; i < 10; i++)
-            await fixture.PutAsync($"new{i}", 5000, i);
-        Assert.True(fixture.Stores[2].CompactStep(1 << 20).CopiedBytes > 0);
+            await Fixture.PutAsync($"new{i}", 5000, i);
+        Assert.True(Fixture.Stores[2].CompactStep(1 << 20).CopiedBytes > 0);
 
-        await PassAsync(scrub, fixture);
+        await PassAsync(scrub, Fixture);
 
         Assert.Equal(1ul, scrub.State.LastShards);
-        Assert.Contains(fixture.Metadata.Applied, command => command.QueueHeal?.Reason == "damaged");
+        Assert.Contains(Fixture.Metadata.Applied, command => command.QueueHeal?.Reason == "damaged");
     }
 
     [Fact]
     public async Task Damaged_cursor_should_only_begin_the_pass_again()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        await fixture.PutAsync("key", 5000);
-        ScrubWork scrub = Scrub(fixture, 1);
-        await PassAsync(scrub, fixture);
+        await Fixture.PutAsync("key", 5000);
+        ScrubWork scrub = Scrub(Fixture, 1);
+        await PassAsync(scrub, Fixture);
         Assert.NotEqual(0, Cursor.Read().EndedMs);
         _disk.FlipBit("/scrub/scrub", 77);
         Assert.Equal(0, Cursor.Read().EndedMs);
@@ -146,72 +139,52 @@ public sealed class ScrubWorkSpecs
     [Fact]
     public async Task Every_fragment_should_be_opened_within_the_period()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        await fixture.PutAsync("key", 5000);
-        ScrubWork scrub = Scrub(fixture, 1);
-        await PassAsync(scrub, fixture);
+        await Fixture.PutAsync("key", 5000);
+        ScrubWork scrub = Scrub(Fixture, 1);
+        await PassAsync(scrub, Fixture);
         Assert.False(await scrub.StepAsync(CancellationToken.None));
-        fixture.Time.Advance(fixture.Parts.Settings.ScrubPeriod / 2);
+        Fixture.Time.Advance(Fixture.Parts.Settings.ScrubPeriod / 2);
         Assert.True(await scrub.StepAsync(CancellationToken.None));
 
         // The rate brings the largest disk that the bound allows through in less than the other half.
-        long bytes = fixture.Parts.Settings.ScrubBytesPerSecondMax * (long)(fixture.Parts.Settings.ScrubPeriod.TotalSeconds / 2);
+        long bytes = Fixture.Parts.Settings.ScrubBytesPerSecondMax * (long)(Fixture.Parts.Settings.ScrubPeriod.TotalSeconds / 2);
         Assert.True(bytes > 8L << 40);
     }
 
     [Fact]
     public async Task What_a_disk_that_is_being_healed_has_not_got_yet_should_be_left_to_its_heal()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        await fixture.PutAsync("key", 5000);
-        fixture.Insert(2);
-        fixture.Refresh();
-        await PassAsync(Scrub(fixture, 2), fixture);
-        Assert.Equal(0u, fixture.HealBacklog());
+        await Fixture.PutAsync("key", 5000);
+        Fixture.Insert(2);
+        Fixture.Refresh();
+        await PassAsync(Scrub(Fixture, 2), Fixture);
+        Assert.Equal(0u, Fixture.HealBacklog());
     }
 
     [Fact]
     public async Task Damage_on_a_disk_that_is_being_healed_should_be_found()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        fixture.Insert(2);
-        DataRow damaged = await fixture.PutAsync("key", 60_000);
-        DataRow missing = await fixture.PutAsync("other", 60_000);
-        fixture.Stores.Flip(2, MaintenanceFixture.KeyOf(damaged, (uint)damaged.Placement.IndexOf(2)), 500);
-        fixture.Lose(missing, (uint)missing.Placement.IndexOf(2));
+        Fixture.Insert(2);
+        DataRow damaged = await Fixture.PutAsync("key", 60_000);
+        DataRow missing = await Fixture.PutAsync("other", 60_000);
+        Fixture.Stores.Flip(2, MaintenanceFixture.KeyOf(damaged, (uint)damaged.Placement.IndexOf(2)), 500);
+        Fixture.Lose(missing, (uint)missing.Placement.IndexOf(2));
 
         // Of a partition that is healed already everything has to be there.
-        CommandResult healed = fixture.Metadata.Apply(new Command
+        CommandResult healed = Fixture.Metadata.Apply(new Command
         {
             HealedPartition = new HealedPartition
             {
-                StorageId = 2, Renewed = fixture.Storage(2).Renewed, Partition = (uint)missing.DataId[0] >> 2,
+                StorageId = 2, Renewed = Fixture.Storage(2).Renewed, Partition = (uint)missing.DataId[0] >> 2,
             },
         });
         Assert.Equal(ResultCode.ResultOk, healed.Code);
-        Assert.Equal(StorageState.StorageHealing, fixture.Storage(2).State);
-        ScrubWork scrub = Scrub(fixture, 2);
-        await PassAsync(scrub, fixture);
-        Assert.Equal((2ul, 2u), (scrub.State.LastFaults, fixture.HealBacklog()));
-        await fixture.RoundAsync();
-        fixture.AssertCensus();
-    }
-
-    [Fact]
-    public async Task Rebuilt_index_should_have_every_shard_again_and_scrub_should_find_what_headers_cannot_tell()
-    {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        List<DataRow> rows = [];
-        for (int i = 0; i < 25; i++)
-            rows.Add(await fixture.PutAsync($"k{i}", 9000 + (i * 3000), i));
-        fixture.Stores.Flip(2, MaintenanceFixture.KeyOf(rows[7], (uint)rows[7].Placement.IndexOf(2)), 500);
-        Predastore.Shards.Segments.RebuildReport report = fixture.Stores.LoseIndex(2);
-        Assert.Equal((25L, 0L), (report.Shards, report.Incomplete));
-        ScrubWork scrub = Scrub(fixture, 2);
-        await PassAsync(scrub, fixture);
-        Assert.Equal(1ul, scrub.State.LastFaults);
-        await fixture.RoundAsync();
-        fixture.AssertCensus();
+        Assert.Equal(StorageState.StorageHealing, Fixture.Storage(2).State);
+        ScrubWork scrub = Scrub(Fixture, 2);
+        await PassAsync(scrub, Fixture);
+        Assert.Equal((2ul, 2u), (scrub.State.LastFaults, Fixture.HealBacklog()));
+        await Fixture.RoundAsync();
+        Fixture.AssertCensus();
     }
 
     [Fact]

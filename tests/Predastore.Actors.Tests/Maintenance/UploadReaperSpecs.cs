@@ -6,37 +6,35 @@ using Predastore.Actors.Tests.Hosting;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
-public sealed class UploadReaperSpecs
+public sealed class UploadReaperSpecs : ThreeDiskSpecs
 {
     [Fact]
     public async Task Upload_begun_a_week_ago_should_be_aborted_and_a_younger_one_kept()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
         for (int i = 0; i < 130; i++)
-            await CreateAsync(fixture, $"old{i}");
-        fixture.Time.Advance(TimeSpan.FromDays(7) - TimeSpan.FromHours(1));
-        await CreateAsync(fixture, "young");
-        ClockGuard clock = Guard(fixture, () => []);
-        await UploadReaper.ReapAsync(fixture.Parts, clock, NullLogger.Instance);
-        Assert.Equal(131u, Open(fixture));
-        fixture.Time.Advance(TimeSpan.FromHours(2));
-        await UploadReaper.ReapAsync(fixture.Parts, clock, NullLogger.Instance);
-        Assert.Equal(1u, Open(fixture));
+            await CreateAsync(Fixture, $"old{i}");
+        Fixture.Time.Advance(TimeSpan.FromDays(7) - TimeSpan.FromHours(1));
+        await CreateAsync(Fixture, "young");
+        ClockGuard clock = Guard(Fixture, () => []);
+        await UploadReaper.ReapAsync(Fixture.Parts, clock, NullLogger.Instance);
+        Assert.Equal(131u, Open(Fixture));
+        Fixture.Time.Advance(TimeSpan.FromHours(2));
+        await UploadReaper.ReapAsync(Fixture.Parts, clock, NullLogger.Instance);
+        Assert.Equal(1u, Open(Fixture));
     }
 
     [Fact]
     public async Task Clock_that_jumped_should_reap_nothing_until_the_others_agree()
     {
-        await using var fixture = new MaintenanceFixture(2, 1, 3);
-        await CreateAsync(fixture, "young");
-        DateTimeOffset others = fixture.Time.GetUtcNow();
-        ClockGuard clock = Guard(fixture, () => [others, others]);
-        fixture.Time.Advance(TimeSpan.FromDays(7) + TimeSpan.FromHours(1));
-        await UploadReaper.ReapAsync(fixture.Parts, clock, NullLogger.Instance);
-        Assert.Equal(1u, Open(fixture));
-        others = fixture.Time.GetUtcNow() - ClockGuard.OffsetMax;
-        await UploadReaper.ReapAsync(fixture.Parts, clock, NullLogger.Instance);
-        Assert.Equal(0u, Open(fixture));
+        await CreateAsync(Fixture, "young");
+        DateTimeOffset others = Fixture.Time.GetUtcNow();
+        ClockGuard clock = Guard(Fixture, () => [others, others]);
+        Fixture.Time.Advance(TimeSpan.FromDays(7) + TimeSpan.FromHours(1));
+        await UploadReaper.ReapAsync(Fixture.Parts, clock, NullLogger.Instance);
+        Assert.Equal(1u, Open(Fixture));
+        others = Fixture.Time.GetUtcNow() - ClockGuard.OffsetMax;
+        await UploadReaper.ReapAsync(Fixture.Parts, clock, NullLogger.Instance);
+        Assert.Equal(0u, Open(Fixture));
     }
 
     [Theory]

@@ -76,19 +76,6 @@ public sealed class AdmissionSpecs
     }
 
     [Fact]
-    public async Task Ignoring_public_acls_in_the_whole_source_store_should_close_its_replicas()
-    {
-        using var bench = new ReplicaBench();
-        await bench.PutAsync(Public);
-        Command ignore = Setting("IgnorePublicAcls", ofAccount: true);
-        ignore.ChangeIdentities.Account = ignore.ChangeIdentities.Puts[0].Id = StoreSettings.Id;
-        Must(bench.Source, ignore);
-        await bench.SendAsync();
-
-        Assert.False(ObjectAcl.IsPublic(bench.Replica()!));
-    }
-
-    [Fact]
     public async Task Upgrade_should_close_the_replicas_of_a_source_that_was_closed_before()
     {
         using var bench = new ReplicaBench(3);

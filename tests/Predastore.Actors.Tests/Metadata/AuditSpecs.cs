@@ -4,19 +4,15 @@ using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class AuditSpecs : IDisposable
+public sealed class AuditSpecs : BenchSpecs
 {
     private const string Administrator = "administrator AKIAADMIN", User = "arn:aws:iam::000000000001:user/ann";
-
-    private readonly Bench _bench = new();
 
     public AuditSpecs()
     {
         _bench.Put(_bench.Bucket(), "key");
         Raise(2);
     }
-
-    public void Dispose() => _bench.Dispose();
 
     [Fact]
     public void Pages_should_show_every_row_once_whatever_its_kind_and_level()

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Tests.Golden;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
 
@@ -66,6 +67,35 @@ public sealed class Bench : IDisposable
         return Store.Apply([entry])[0];
     }
 
+    /// <summary>Executes a command at the feature level that it needs.</summary>
+    public CommandResult Propose(Command command)
+    {
+        command.FeatureLevel = CommandLevel.Of(command);
+        return Execute(command);
+    }
+
+    /// <summary>As <see cref="Propose"/>, and asserts the result.</summary>
+    public CommandResult Must(Command command, ResultCode expected = ResultCode.ResultOk)
+    {
+        CommandResult result = Propose(command);
+        Assert.True(result.Code == expected, $"{command.OpCase}: {result}");
+        return result;
+    }
+
+    /// <summary>Raises the feature level step by step, from 1.</summary>
+    public void RaiseTo(uint last)
+    {
+        for (uint level = 2; level <= last; level++)
+            Must(new() { RaiseLevel = new() { Level = level, Origin = 7 } });
+    }
+
+    /// <summary>Writes its log as a golden one, if <c>GOLDEN_LOGS</c> names a folder.</summary>
+    public void WriteGoldenLog(string name)
+    {
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+            new GoldenLog(GoldenLog.HashOf(Store), Log).Write(Path.Combine(folder, $"{name}.log.gz"));
+    }
+
     public QueryResult Ask(Query query) => Store.Answer(query);
 
     public ulong NextWriteId() => ((ulong)Session << 32) | ++_counter;
@@ -129,10 +159,10 @@ public sealed class Bench : IDisposable
 
     public Counters Counters() => Ask(new Query { GetCluster = new GetCluster() }).Counters;
 
-    public List<GarbageRow> Garbage()
+    public List<GarbageRow> Garbage(ulong? oldestRead = null)
     {
         // Reports that nothing older is read, so that all garbage shows.
-        Execute(new Command { ReportSession = new ReportSession { Session = Session, OldestRead = Index + 1 } });
+        Execute(new Command { ReportSession = new ReportSession { Session = Session, OldestRead = oldestRead ?? Index + 1 } });
         var rows = new List<GarbageRow>();
         for (uint p = 0; p < 64; p++) rows.AddRange(Ask(new Query { WalkGarbage = new WalkGarbage { Partition = p } }).Garbage);
         return rows;

@@ -1,22 +1,17 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Tests.Golden;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class CallerScopeSpecs : IDisposable
+public sealed class CallerScopeSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
     private int _changes;
 
     public CallerScopeSpecs()
     {
-        for (uint level = 2; level <= Feature.AuthorizedCommands; level++)
-            _bench.Execute(new Command { RaiseLevel = new() { Level = level, Origin = 7 }, FeatureLevel = level });
+        _bench.RaiseTo(Feature.AuthorizedCommands);
     }
 
     private ulong Now => _bench.Store.AppliedIndex;
-
-    public void Dispose() => _bench.Dispose();
 
     /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of authorized commands.</summary>
     [Fact]
@@ -33,8 +28,7 @@ public sealed class CallerScopeSpecs : IDisposable
         Assert.Equal(ResultCode.ResultOk, await ProposeAsync(scope, Cursor()));
 
         Assert.Equal((1, "set", true, false), (confirmations, StoredCursor(), scope.HasCommitted, scope.IsOutdated));
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "authorized-commands.log.gz"));
+        _bench.WriteGoldenLog("authorized-commands");
     }
 
     [Fact]

@@ -3,16 +3,12 @@ using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class ChangeIdentitiesSpecs : IDisposable
+public sealed class ChangeIdentitiesSpecs : BenchSpecs
 {
     private const string Account = "111111111111";
 
-    private readonly Bench _bench = new();
-
     public ChangeIdentitiesSpecs()
         => _bench.Execute(new Command { FeatureLevel = 2, RaiseLevel = new RaiseLevel { Level = 2, Version = "9.9.9" } });
-
-    public void Dispose() => _bench.Dispose();
 
     [Fact]
     public void Change_should_be_refused_if_the_account_has_changed_since_it_was_read()

@@ -1,26 +1,22 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Tests.Golden;
 
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>Retention under a clock that jumps, in a bucket with a compliance default of 30 days.</summary>
-public sealed class ClockRecordSpecs : IDisposable
+public sealed class ClockRecordSpecs : BenchSpecs
 {
     private const long Day = TimeSpan.MillisecondsPerDay;
 
-    private readonly Bench _bench = new();
     private readonly BucketRow _bucket;
 
     public ClockRecordSpecs()
     {
         _bucket = _bench.Bucket(objectLock: true);
         var rule = new DefaultRetention { Mode = LockMode.LockCompliance, Days = 30 };
-        Run(new() { UpdateBucket = new() { Name = "b", SetDefaultRetention = true, DefaultRetention = rule } });
-        Run(new() { RaiseLevel = new() { Level = 2 } });
-        Run(new() { RaiseLevel = new() { Level = 3, Origin = 7 } });
+        _bench.Must(new() { UpdateBucket = new() { Name = "b", SetDefaultRetention = true, DefaultRetention = rule } });
+        _bench.Must(new() { RaiseLevel = new() { Level = 2 } });
+        _bench.Must(new() { RaiseLevel = new() { Level = 3, Origin = 7 } });
     }
-
-    public void Dispose() => _bench.Dispose();
 
     [Theory]
     [InlineData(false, 395)]
@@ -76,34 +72,33 @@ public sealed class ClockRecordSpecs : IDisposable
         PutAt(31);
         RecordAt(400, accept: true);
         var mark = new Command { MarkRollback = new() { Reason = "a disk says so", IfOrigin = 7, Origin = 8 } };
-        Run(mark);
-        Run(SafetyHolds.Release(SafetyHolds.JobsName));
-        Run(mark);
+        _bench.Must(mark);
+        _bench.Must(SafetyHolds.Release(SafetyHolds.JobsName));
+        _bench.Must(mark);
 
         QueryResult rows = _bench.Ask(new Query { GetCluster = new() });
         Assert.Equal(new SafetyHolds { Shards = "a disk says so" }, rows.Holds);
         Assert.Equal((8u, _bench.NowMs), (rows.Counters.Origin, rows.Counters.Clock.LastMs));
         Assert.Equal(ResultCode.ResultSessionClosed, _bench.Put(_bucket, "late").Code);
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "clock-and-rollback.log.gz"));
+        _bench.WriteGoldenLog("clock-and-rollback");
     }
 
     private void Raise()
     {
-        Run(new() { RaiseLevel = new() { Level = Feature.ClockChecks } });
+        _bench.Must(new() { RaiseLevel = new() { Level = Feature.ClockChecks } });
         RecordAt(0);
     }
 
     private void RecordAt(long day, bool accept = false)
     {
         _bench.NowMs = Bench.Start + (day * Day);
-        Run(new() { RecordClock = new() { Accept = accept } });
+        _bench.Must(new() { RecordClock = new() { Accept = accept } });
     }
 
     private VersionRow PutAt(long day)
     {
         _bench.NowMs = Bench.Start + (day * Day);
-        Run(_bench.PutCommand(_bucket, "key"));
+        _bench.Must(_bench.PutCommand(_bucket, "key"));
         return _bench.Get("b", "key").Version;
     }
 
@@ -111,11 +106,5 @@ public sealed class ClockRecordSpecs : IDisposable
     {
         _bench.NowMs = Bench.Start + (day * Day);
         return _bench.Delete("b", "key", VersionId.Format(version)).Code;
-    }
-
-    private void Run(Command command)
-    {
-        command.FeatureLevel = CommandLevel.Of(command);
-        Assert.Equal(ResultCode.ResultOk, _bench.Execute(command).Code);
     }
 }

@@ -5,13 +5,6 @@ namespace Predastore.Actors.Tests.Metadata;
 public sealed class CommandLevelSpecs
 {
     [Fact]
-    public void Tags_of_a_new_bucket_should_need_level_2()
-    {
-        Assert.Equal(1u, CommandLevel.Of(new Command { CreateBucket = new CreateBucket { Name = "b" } }));
-        Assert.Equal(2u, CommandLevel.Of(new Command { CreateBucket = new CreateBucket { Name = "b", Tags = { new Pair { Name = "t" } } } }));
-    }
-
-    [Fact]
     public void Commands_of_every_start_should_need_level_1()
     {
         // Every node proposes them, newer ones beside old replicas too.

@@ -3,26 +3,24 @@ using Predastore.Actors.Tests.Golden;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class CompressionCommandSpecs : IDisposable
+public sealed class CompressionCommandSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
     private readonly BucketRow _bucket;
 
     public CompressionCommandSpecs() => _bucket = _bench.Bucket();
 
     private Conversion Conversion => _bench.Counters().Conversion;
 
-    public void Dispose() => _bench.Dispose();
-
     /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of compression.</summary>
     [Fact]
     public void Conversion_should_replace_only_what_the_settings_allow_and_end_with_its_last_partition()
     {
         for (uint level = 2; level <= Feature.Rewind; level++)
-            Run(new() { RaiseLevel = new() { Level = level, Origin = 7, RewindSeconds = level == Feature.Rewind ? 3600u : 0 } });
+            _bench.Must(
+                new() { RaiseLevel = new() { Level = level, Origin = 7, RewindSeconds = level == Feature.Rewind ? 3600u : 0 } });
         DataRow text = Put("text"), kms = Put("kms", "key"), inHistory = Put("deleted", "key");
         _bench.Delete("b", "deleted");
-        Run(new() { RaiseLevel = new() { Level = Feature.Compression, Compresses = true } });
+        _bench.Must(new() { RaiseLevel = new() { Level = Feature.Compression, Compresses = true } });
         for (int step = 0; step < 3; step++)
             Change(new() { MarkKms = 1 });
         Assert.True(_bench.Counters() is { Compresses: true, HasAllKmsMarks: true });
@@ -60,8 +58,7 @@ public sealed class CompressionCommandSpecs : IDisposable
             Change(new() { Progress = new() { Id = Conversion.Id, Partition = partition, Percent = 100 } });
         Assert.True(Conversion is { IsRunning: false, Cancelled: false, Rows: 1, BytesBefore: 100, BytesAfter: 30 });
         Change(new() { Cancel = true }, ResultCode.ResultInvalidState);
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "compression.log.gz"));
+        _bench.WriteGoldenLog("compression");
     }
 
     [Fact]
@@ -75,7 +72,7 @@ public sealed class CompressionCommandSpecs : IDisposable
     {
         Command put = _bench.PutCommand(_bucket, key);
         (put.PutVersion.Version.OldKmsKey, put.PutVersion.Data.Codec) = (kmsKey, codec);
-        Run(put);
+        _bench.Must(put);
         return _bench.Get("b", key, data: true).Data;
     }
 
@@ -83,17 +80,11 @@ public sealed class CompressionCommandSpecs : IDisposable
     {
         var data = new DataRow(Bench.Data(_bench.NextWriteId(), _bucket.Id)) { Codec = DataCodec.CodecZstd, StoredSize = 30 };
         var replace = new ReplaceData { DataId = old.DataId, Generation = 1, Data = data, Conversion = Conversion.Id };
-        Run(new() { ReplaceData = replace }, expected);
+        _bench.Must(new() { ReplaceData = replace }, expected);
     }
 
-    private void Set(BucketCompression mode) => Run(new() { UpdateBucket = new() { Name = "b", Compression = mode } });
+    private void Set(BucketCompression mode) => _bench.Must(new() { UpdateBucket = new() { Name = "b", Compression = mode } });
 
     private void Change(ChangeCompression change, ResultCode expected = ResultCode.ResultOk)
-        => Run(new() { ChangeCompression = change }, expected);
-
-    private void Run(Command command, ResultCode expected = ResultCode.ResultOk)
-    {
-        command.FeatureLevel = CommandLevel.Of(command);
-        Assert.Equal(expected, _bench.Execute(command).Code);
-    }
+        => _bench.Must(new() { ChangeCompression = change }, expected);
 }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Raft;
@@ -9,7 +10,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>Rows that cannot be read any more: told, never served, and made again from the log or a peer.</summary>
-public sealed class DamageSpecs
+public sealed class DamageSpecs : BenchSpecs
 {
     [Fact]
     public void Damaged_block_met_while_running_should_be_told_and_the_state_begin_anew()
@@ -130,15 +131,14 @@ public sealed class DamageSpecs
     [Fact]
     public void Recorded_start_of_a_replica_should_be_known()
     {
-        using var bench = new Bench();
         byte[] nonce = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16];
-        bench.Execute(new Command
+        _bench.Execute(new Command
         {
             RegisterReplica = new RegisterReplica { Node = 3, Incarnation = 77, Boots = 5, Nonce = Google.Protobuf.ByteString.CopyFrom(nonce) },
         });
         using var machine = new MetadataMachine("/replica", new MemoryDisk(), new MemoryKvFactory());
         machine.Open("");
-        machine.Apply([.. bench.Log.Select(entry => new CommittedEntry(new LogPosition(entry.Index, entry.Term), true, entry.Data))]);
+        machine.Apply([.. _bench.Log.Select(entry => new CommittedEntry(new LogPosition(entry.Index, entry.Term), true, entry.Data))]);
 
         Assert.Equal(new ReplicaStart(5, 0x0102030405060708), machine.StartOf(new ReplicaId(3, 77)));
         Assert.Equal(default, machine.StartOf(new ReplicaId(3, 78)));
@@ -149,18 +149,18 @@ public sealed class DamageSpecs
     {
         var disk = new MemoryDisk(capacityBytes: 1_000_000);
         disk.CreateDirectory("/replica");
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         var space = new MetadataSpace(disk, "/replica", time);
         Assert.True(space.HasRoom);
 
         using (IDiskFile file = disk.Open("/replica/f", DiskOpenMode.CreateNew))
             file.Write(0, new byte[977_000]);
         Assert.True(space.HasRoom, "asked a moment ago");
-        time.Now += TimeSpan.FromSeconds(3);
+        time.Advance(TimeSpan.FromSeconds(3));
         Assert.False(space.HasRoom);
         Assert.True(space.Exempts(new Command { ChangeRewind = new() { Restore = new() } }));
         disk.DeleteFile("/replica/f");
-        time.Now += TimeSpan.FromSeconds(3);
+        time.Advance(TimeSpan.FromSeconds(3));
         Assert.True(space.HasRoom);
 
         Assert.True(MetadataSpace.Grows(new Command { PutVersion = new PutVersion() }));
@@ -196,17 +196,9 @@ public sealed class DamageSpecs
 
         public void Delete(string directory) => _inner.Delete(directory);
 
-        private sealed class Kv(DamagedViews owner, IOrderedKv inner) : IOrderedKv
+        private sealed class Kv(DamagedViews owner, IOrderedKv inner) : KvWrapper(inner)
         {
-            public byte[]? Get(ReadOnlySpan<byte> key) => inner.Get(key);
-
-            public void Write(KvBatch batch, bool sync) => inner.Write(batch, sync);
-
-            public void Flush() => inner.Flush();
-
-            public IKvView View() => new ViewOf(owner, inner.View());
-
-            public void Dispose() => inner.Dispose();
+            public override IKvView View() => new ViewOf(owner, base.View());
         }
 
         private sealed class ViewOf(DamagedViews owner, IKvView inner) : IKvView
@@ -217,14 +209,5 @@ public sealed class DamageSpecs
 
             public void Dispose() => inner.Dispose();
         }
-    }
-
-    private sealed class ManualTime : TimeProvider
-    {
-        public TimeSpan Now { get; set; }
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Now.Ticks;
     }
 }

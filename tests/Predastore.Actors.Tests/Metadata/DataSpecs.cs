@@ -4,14 +4,11 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class DataSpecs : IDisposable
+public sealed class DataSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
     private readonly BucketRow _bucket;
 
     public DataSpecs() => _bucket = _bench.Bucket();
-
-    public void Dispose() => _bench.Dispose();
 
     [Fact]
     public void Copy_should_share_the_bytes_and_keep_them_until_the_last_reference()

@@ -1,13 +1,10 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Tests.Golden;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class DefinitionSpecs : IDisposable
+public sealed class DefinitionSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
-
     /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of the cluster definition.</summary>
     [Fact]
     public void Definition_should_replace_only_the_version_that_was_read()
@@ -21,20 +18,13 @@ public sealed class DefinitionSpecs : IDisposable
             [Set(0, 1, "first"), Set(0, 2, "rival"), Set(1, 1, "not newer"), Set(1, 2, ""), Set(1, 9, "after a restore")]);
         DefinitionRow stored = _bench.Ask(new Query { GetDefinition = new() }).Definition;
         Assert.Equal((9ul, "after a restore"), (stored.Version, stored.Document.ToStringUtf8()));
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "cluster-definition.log.gz"));
+        _bench.WriteGoldenLog("cluster-definition");
     }
-
-    public void Dispose() => _bench.Dispose();
 
     private ResultCode Set(ulong read, ulong version, string text) => Run(new()
     {
         SetDefinition = new() { IfVersion = read, Row = new() { Version = version, Document = ByteString.CopyFromUtf8(text) } },
     });
 
-    private ResultCode Run(Command command)
-    {
-        command.FeatureLevel = CommandLevel.Of(command);
-        return _bench.Execute(command).Code;
-    }
+    private ResultCode Run(Command command) => _bench.Propose(command).Code;
 }

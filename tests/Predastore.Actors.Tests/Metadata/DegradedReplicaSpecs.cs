@@ -8,25 +8,21 @@ using Predastore.Testing;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>What the cluster records of replicas at a third-party target.</summary>
-public sealed class DegradedReplicaSpecs : IDisposable
+public sealed class DegradedReplicaSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
     private readonly BucketRow _bucket;
     private readonly ulong _link;
 
     public DegradedReplicaSpecs()
     {
-        for (uint level = 2; level <= Feature.DegradedReplicas; level++)
-            Run(new() { RaiseLevel = new() { Level = level, Origin = 7 } });
+        _bench.RaiseTo(Feature.DegradedReplicas);
         _bucket = _bench.Bucket();
         var allowed = new RemoteAllowance { Account = _bucket.Owner, Pattern = "*" };
-        Run(new() { PutRemote = new() { Name = "far", KeyId = "id", Allows = { allowed } } });
+        _bench.Must(new() { PutRemote = new() { Name = "far", KeyId = "id", Allows = { allowed } } });
         var link = new BucketLink { Remote = "far", Target = "copy", Rules = { new ReplicationFilter() } };
-        _link = Run(new() { UpdateBucket = new() { Name = _bucket.Name, Links = new() { Items = { link } } } })
+        _link = _bench.Must(new() { UpdateBucket = new() { Name = _bucket.Name, Links = new() { Items = { link } } } })
             .Bucket.Links[0].Id;
     }
-
-    public void Dispose() => _bench.Dispose();
 
     /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of degraded replicas.</summary>
     [Fact]
@@ -45,8 +41,7 @@ public sealed class DegradedReplicaSpecs : IDisposable
         Change(new() { Compared = new() { StartedMs = startedMs, Findings = { finding } } });
         Assert.Equal(["stays"], Degraded());
         Assert.True(Backlog("stays").Copy is { Rewrite: true, Id: "theirs", Dropped: ["tag:a", "checksum"] });
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "degraded-replicas.log.gz"));
+        _bench.WriteGoldenLog("degraded-replicas");
 
         Change(new() { Remove = true });
         Change(new() { Sweep = 99 });
@@ -84,7 +79,7 @@ public sealed class DegradedReplicaSpecs : IDisposable
 
     private void Send(string key, params string[] dropped)
     {
-        VersionRow row = Run(_bench.PutCommand(_bucket, key)).Version;
+        VersionRow row = _bench.Must(_bench.PutCommand(_bucket, key)).Version;
         Acknowledge(key, new S3Replica { Position = row.Position, Id = "theirs", Dropped = { dropped } });
     }
 
@@ -105,13 +100,5 @@ public sealed class DegradedReplicaSpecs : IDisposable
     }
 
     private ReplicationStreamRow Change(ChangeLink change)
-        => Run(new() { ChangeLink = new(change) { Link = _link } }).Links.Links[0];
-
-    private CommandResult Run(Command command)
-    {
-        command.FeatureLevel = CommandLevel.Of(command);
-        CommandResult result = _bench.Execute(command);
-        Assert.Equal(ResultCode.ResultOk, result.Code);
-        return result;
-    }
+        => _bench.Must(new() { ChangeLink = new(change) { Link = _link } }).Links.Links[0];
 }

@@ -4,12 +4,13 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Raft;
+using Predastore.Actors.Tests.Golden;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class FeatureLevelSpecs
+public sealed class FeatureLevelSpecs : BenchSpecs
 {
     [Theory]
     [InlineData(1)]
@@ -17,17 +18,16 @@ public sealed class FeatureLevelSpecs
     [InlineData(3)]
     public void Replicas_of_both_programs_should_have_the_same_rows_until_the_level_is_raised(int seed)
     {
-        using var bench = new Bench();
-        bench.Execute(Init(min: 1, max: 2));
-        RandomLog.Run(bench, new Random(seed), 150);
-        using var old = new MetadataStore(Open(bench.Factory, "/old"), levelMax: 1);
-        old.Apply(bench.Log);
-        Assert.Equal(Hash(bench.Store), Hash(old));
+        _bench.Execute(Init(min: 1, max: 2));
+        RandomLog.Run(_bench, new Random(seed), 150);
+        using var old = new MetadataStore(Open(_bench.Factory, "/old"), levelMax: 1);
+        old.Apply(_bench.Log);
+        Assert.Equal(GoldenLog.HashOf(_bench.Store), GoldenLog.HashOf(old));
 
         // The old program stops in front of the entry, and keeps what it has.
-        ulong before = bench.Index;
-        Assert.Equal(ResultCode.ResultOk, Raise(bench, 2).Code);
-        UnknownCommandException halt = Assert.Throws<UnknownCommandException>(() => old.Apply(bench.Log));
+        ulong before = _bench.Index;
+        Assert.Equal(ResultCode.ResultOk, Raise(_bench, 2).Code);
+        UnknownCommandException halt = Assert.Throws<UnknownCommandException>(() => old.Apply(_bench.Log));
         Assert.Contains("install version 9.9.9 or a newer one on this node", halt.Message, StringComparison.Ordinal);
         Assert.Equal(before, old.AppliedIndex);
     }
@@ -35,38 +35,36 @@ public sealed class FeatureLevelSpecs
     [Fact]
     public void Level_should_rise_step_by_step_and_answer_a_repeat()
     {
-        using var bench = new Bench();
-        Assert.Equal(ResultCode.ResultConflict, Raise(bench, 1 + FeatureLevels.Max, carried: 2).Code);
-        Assert.Equal(1u, Row(bench).FeatureLevel);
+        Assert.Equal(ResultCode.ResultConflict, Raise(_bench, 1 + FeatureLevels.Max, carried: 2).Code);
+        Assert.Equal(1u, Row(_bench).FeatureLevel);
         for (uint level = 2; level <= FeatureLevels.Max; level++)
         {
-            Assert.Equal(level, Raise(bench, level).Cluster.FeatureLevel);
-            Assert.Equal(level, Raise(bench, level).Cluster.FeatureLevel);
+            Assert.Equal(level, Raise(_bench, level).Cluster.FeatureLevel);
+            Assert.Equal(level, Raise(_bench, level).Cluster.FeatureLevel);
         }
 
-        Assert.Equal(ResultCode.ResultConflict, Raise(bench, 1).Code);
-        Assert.Equal(FeatureLevels.Max, Row(bench).FeatureLevel);
+        Assert.Equal(ResultCode.ResultConflict, Raise(_bench, 1).Code);
+        Assert.Equal(FeatureLevels.Max, Row(_bench).FeatureLevel);
     }
 
     [Fact]
     public void Raised_level_should_be_replayed_to_the_same_rows_and_close_the_database_to_the_old_program()
     {
-        using var bench = new Bench();
-        RandomLog.Run(bench, new Random(5), 60);
-        Raise(bench, 2);
-        RandomLog.Run(bench, new Random(6), 60);
-        foreach (int batch in new[] { 1, 7, bench.Log.Count })
+        RandomLog.Run(_bench, new Random(5), 60);
+        Raise(_bench, 2);
+        RandomLog.Run(_bench, new Random(6), 60);
+        foreach (int batch in new[] { 1, 7, _bench.Log.Count })
         {
             string folder = $"/replay{batch}";
-            using (var replay = new MetadataStore(Open(bench.Factory, folder)))
+            using (var replay = new MetadataStore(Open(_bench.Factory, folder)))
             {
-                for (int at = 0; at < bench.Log.Count; at += batch)
-                    replay.Apply(bench.Log.GetRange(at, Math.Min(batch, bench.Log.Count - at)));
-                Assert.Equal(Hash(bench.Store), Hash(replay));
+                for (int at = 0; at < _bench.Log.Count; at += batch)
+                    replay.Apply(_bench.Log.GetRange(at, Math.Min(batch, _bench.Log.Count - at)));
+                Assert.Equal(GoldenLog.HashOf(_bench.Store), GoldenLog.HashOf(replay));
                 replay.Flush();
             }
 
-            InvalidDataException refused = Assert.Throws<InvalidDataException>(() => new MetadataStore(Open(bench.Factory, folder), levelMax: 1));
+            InvalidDataException refused = Assert.Throws<InvalidDataException>(() => new MetadataStore(Open(_bench.Factory, folder), levelMax: 1));
             Assert.Contains("install the version that the other nodes run", refused.Message, StringComparison.Ordinal);
         }
     }
@@ -74,24 +72,22 @@ public sealed class FeatureLevelSpecs
     [Fact]
     public void Snapshot_should_have_the_schema_of_the_cluster()
     {
-        using var bench = new Bench();
-        RandomLog.Run(bench, new Random(7), 50);
-        Assert.Equal(1u, Carry(bench));
-        Raise(bench, 2);
-        Assert.Equal(2u, Carry(bench));
+        RandomLog.Run(_bench, new Random(7), 50);
+        Assert.Equal(1u, Carry(_bench));
+        Raise(_bench, 2);
+        Assert.Equal(2u, Carry(_bench));
     }
 
     [Fact]
     public void Program_without_the_level_should_be_refused_once_the_level_is_in_force()
     {
-        using var bench = new Bench();
         Command[] old = [Init(0, 0), Storage(0), Session(0)], later = [Init(3, 4), Storage(4, min: 3), Session(4, min: 3)];
         foreach (Command command in old.Concat(later))
-            Assert.Equal(ResultCode.ResultOk, bench.Execute(command).Code);
-        Raise(bench, 2);
+            Assert.Equal(ResultCode.ResultOk, _bench.Execute(command).Code);
+        Raise(_bench, 2);
         foreach (Command command in old)
         {
-            CommandResult refused = bench.Execute(command);
+            CommandResult refused = _bench.Execute(command);
             Assert.Equal(ResultCode.ResultRefused, refused.Code);
             Assert.Equal(
                 "the program of this node serves feature level 1 only, and the cluster has feature level 2: "
@@ -101,22 +97,21 @@ public sealed class FeatureLevelSpecs
 
         foreach (Command command in later)
         {
-            string refusal = bench.Execute(command).Message;
+            string refusal = _bench.Execute(command).Message;
             Assert.Contains("serves feature levels 3 to 4", refusal, StringComparison.Ordinal);
             Assert.Contains("bring the cluster to feature level 3 first", refusal, StringComparison.Ordinal);
         }
         foreach (Command command in new[] { Init(1, 2), Storage(2), Session(2) })
-            Assert.Equal(ResultCode.ResultOk, bench.Execute(command).Code);
+            Assert.Equal(ResultCode.ResultOk, _bench.Execute(command).Code);
     }
 
     [Fact]
     public void Command_above_the_level_in_force_should_change_nothing()
     {
-        using var bench = new Bench();
         var create = new Command { FeatureLevel = 2, CreateBucket = new CreateBucket { Name = "tagged", Tags = { new Pair { Name = "a", Value = "b" } } } };
-        Assert.Equal(ResultCode.ResultUnsupported, bench.Execute(create).Code);
-        Raise(bench, 2);
-        Assert.Equal(ResultCode.ResultOk, bench.Execute(create).Code);
+        Assert.Equal(ResultCode.ResultUnsupported, _bench.Execute(create).Code);
+        Raise(_bench, 2);
+        Assert.Equal(ResultCode.ResultOk, _bench.Execute(create).Code);
     }
 
     private static CommandResult Raise(Bench bench, uint level, uint? carried = null) => bench.Execute(new Command
@@ -162,10 +157,4 @@ public sealed class FeatureLevelSpecs
     }
 
     private static IOrderedKv Open(MemoryKvFactory factory, string folder) => factory.Open(folder, new OrderedKvOptions(WriteAheadLog: false));
-
-    private static string Hash(MetadataStore store)
-    {
-        using IKvView view = store.View();
-        return Convert.ToHexString(MetadataStore.Hash(view));
-    }
 }

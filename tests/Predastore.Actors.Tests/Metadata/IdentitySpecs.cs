@@ -4,12 +4,8 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class IdentitySpecs : IDisposable
+public sealed class IdentitySpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
-
-    public void Dispose() => _bench.Dispose();
-
     [Fact]
     public void Init_should_refuse_another_cluster_or_key_and_only_warn_of_another_file()
     {

@@ -1,9 +1,8 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Tests.Golden;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class LdapRowSpecs
+public sealed class LdapRowSpecs : BenchSpecs
 {
     private static readonly IdentityRow[] Rows =
     [
@@ -38,17 +37,14 @@ public sealed class LdapRowSpecs
         Assert.Equal(
             [Feature.Ldap, Feature.LdapGroupIds, Feature.LdapGroupIds],
             new[] { GroupOf("", ""), GroupOf("1", ""), GroupOf("", "gone") }.Select(row => Setting.Of(row).Level));
-        using var bench = new Bench();
-        for (uint level = 2; level <= Feature.LdapGroupIds; level++)
-            bench.Execute(new Command { RaiseLevel = new() { Level = level, Origin = 7 }, FeatureLevel = level });
+        _bench.RaiseTo(Feature.LdapGroupIds);
 
-        bench.Execute(
+        _bench.Execute(
             new Command { ChangeIdentities = new() { Puts = { GroupOf("1", "gone") } }, FeatureLevel = Feature.LdapGroupIds });
 
         var find = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityGroup, Id = "group" } } };
-        Assert.Equal(GroupOf("1", "gone").Directory, bench.Ask(new Query { FindIdentities = find }).Identities[0].Directory);
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "ldap-group.log.gz"));
+        Assert.Equal(GroupOf("1", "gone").Directory, _bench.Ask(new Query { FindIdentities = find }).Identities[0].Directory);
+        _bench.WriteGoldenLog("ldap-group");
 
         static IdentityRow GroupOf(string uuid, string revoked) => new()
         {
@@ -63,15 +59,12 @@ public sealed class LdapRowSpecs
     [Fact]
     public void Rows_should_keep_the_configuration_and_what_the_directory_said()
     {
-        using var bench = new Bench();
-        for (uint level = 2; level <= Feature.Ldap; level++)
-            bench.Execute(new Command { RaiseLevel = new() { Level = level, Origin = 7 }, FeatureLevel = level });
+        _bench.RaiseTo(Feature.Ldap);
 
-        bench.Execute(new Command { ChangeIdentities = new() { Puts = { Rows } }, FeatureLevel = Feature.Ldap }.Clone());
+        _bench.Execute(new Command { ChangeIdentities = new() { Puts = { Rows } }, FeatureLevel = Feature.Ldap }.Clone());
 
         var find = new FindIdentities { Names = { Rows.Select(row => new IdentityName { Kind = row.Kind, Id = row.Id }) } };
-        Assert.Equal(Rows, bench.Ask(new Query { FindIdentities = find }).Identities.Select(row => Setting.Of(row).Identity));
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "ldap-detached.log.gz"));
+        Assert.Equal(Rows, _bench.Ask(new Query { FindIdentities = find }).Identities.Select(row => Setting.Of(row).Identity));
+        _bench.WriteGoldenLog("ldap-detached");
     }
 }

@@ -13,31 +13,16 @@ public sealed class ListingCostSpecs
     private const int Folders = 20;
 
     [Theory]
-    [InlineData("")]
-    [InlineData("folder-07/")]
-    public void Page_of_prefixes_should_cost_the_same_however_many_keys_they_hold(string after)
+    [InlineData("/", "", 50, 1)]
+    [InlineData("/", "folder-07/", 50, 1)]
+    [InlineData("", "folder-03/0000", 50, 1)]
+    [InlineData("", "", 2, 30)]
+    public void Page_should_cost_the_same_however_many_keys_and_versions_are_behind_it(
+        string delimiter, string after, int keysPerFolder, int versionsPerKey)
     {
-        int few = Moves(keysPerFolder: 2, versionsPerKey: 1, new ListVersions { Delimiter = "/", After = after, Limit = 10 });
-        int many = Moves(keysPerFolder: 50, versionsPerKey: 1, new ListVersions { Delimiter = "/", After = after, Limit = 10 });
-        Assert.Equal(few, many);
-        Assert.InRange(many, 10, 3 * 10);
-    }
-
-    [Fact]
-    public void Page_of_keys_should_cost_the_same_however_many_versions_they_have()
-    {
-        int few = Moves(keysPerFolder: 2, versionsPerKey: 2, new ListVersions { Limit = 10 });
-        int many = Moves(keysPerFolder: 2, versionsPerKey: 30, new ListVersions { Limit = 10 });
-        Assert.Equal(few, many);
-        Assert.InRange(many, 10, 3 * 10);
-    }
-
-    [Fact]
-    public void Page_of_keys_should_cost_the_same_however_many_keys_follow()
-    {
-        int few = Moves(keysPerFolder: 2, versionsPerKey: 1, new ListVersions { After = "folder-03/0000", Limit = 10 });
-        int many = Moves(keysPerFolder: 50, versionsPerKey: 1, new ListVersions { After = "folder-03/0000", Limit = 10 });
-        Assert.Equal(few, many);
+        var page = new ListVersions { Delimiter = delimiter, After = after, Limit = 10 };
+        int many = Moves(keysPerFolder, versionsPerKey, page);
+        Assert.Equal(Moves(keysPerFolder: 2, Math.Min(2, versionsPerKey), page), many);
         Assert.InRange(many, 10, 3 * 10);
     }
 

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public class ListingSpecs
+public class ListingSpecs : BenchSpecs
 {
     private static readonly string[] s_letters = ["a", "b", "/", "//", "\0", "é", "😀", "\uffff", "+", "\u0001"];
 
@@ -15,8 +15,7 @@ public class ListingSpecs
     public void Pages_should_join_to_the_naive_listing(int seed)
     {
         var random = new Random(seed);
-        using var bench = new Bench();
-        BucketRow bucket = bench.Bucket(versioning: Versioning.Enabled);
+        BucketRow bucket = _bench.Bucket(versioning: Versioning.Enabled);
         var newest = new Dictionary<string, bool>();
         var versions = new List<(string Key, Position Position)>();
         for (int i = 0; i < 120; i++)
@@ -25,13 +24,13 @@ public class ListingSpecs
             bool deleted = random.Next(4) == 0;
             if (deleted)
             {
-                string marker = bench.Delete("b", key).MarkerVersionId;
+                string marker = _bench.Delete("b", key).MarkerVersionId;
                 Assert.True(VersionId.TryParse(marker, out Position at));
                 versions.Add((key, at));
             }
             else
             {
-                versions.Add((key, bench.Put(bucket, key).Version.Position));
+                versions.Add((key, _bench.Put(bucket, key).Version.Position));
             }
 
             newest[key] = !deleted;
@@ -45,13 +44,13 @@ public class ListingSpecs
             uint limit = (uint)random.Next(1, 7);
             string told = $"seed {seed} round {round}: prefix '{prefix}' delimiter '{delimiter}' after '{after}' limit {limit}";
             List<string> expected = Naive(newest.Where(n => n.Value).Select(n => n.Key), prefix, delimiter, after);
-            Assert.True(expected.SequenceEqual(Pages(bench, prefix, delimiter, after, limit)), told);
+            Assert.True(expected.SequenceEqual(Pages(_bench, prefix, delimiter, after, limit)), told);
         }
 
         var all = versions.OrderBy(v => Encoding.UTF8.GetBytes(v.Key), Bytewise).ThenByDescending(v => v.Position.Index).ToList();
         foreach (uint limit in new uint[] { 1, 3, 1000 })
         {
-            List<ListEntry> listed = AllVersions(bench, limit);
+            List<ListEntry> listed = AllVersions(_bench, limit);
             Assert.True(all.SequenceEqual(listed.Select(e => (e.Version.Key, e.Version.Position))), $"seed {seed} limit {limit}");
             Assert.Equal(newest.Count, listed.Count(e => e.IsLatest));
         }
@@ -60,9 +59,8 @@ public class ListingSpecs
     [Fact]
     public void Limit_of_zero_should_be_empty_and_not_truncated()
     {
-        using var bench = new Bench();
-        bench.Put(bench.Bucket(), "k");
-        QueryResult page = bench.Ask(new Query { ListVersions = new ListVersions { Bucket = "b" } });
+        _bench.Put(_bench.Bucket(), "k");
+        QueryResult page = _bench.Ask(new Query { ListVersions = new ListVersions { Bucket = "b" } });
         Assert.Empty(page.Entries);
         Assert.False(page.Truncated);
     }

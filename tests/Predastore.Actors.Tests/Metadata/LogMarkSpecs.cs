@@ -3,17 +3,15 @@ using Predastore.Actors.Tests.Golden;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class LogMarkSpecs
+public sealed class LogMarkSpecs : BenchSpecs
 {
     /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of log marks.</summary>
     [Fact]
     public void Replica_that_starts_with_less_than_it_has_held_should_be_refused_whatever_its_boot_count()
     {
-        using var bench = new Bench();
-        bench.Put(bench.Bucket(), "object");
+        _bench.Put(_bench.Bucket(), "object");
         Assert.NotEqual(ResultCode.ResultOk, Register("original", boots: 1, opened: 10, held: 20).Code);
-        for (uint level = 2; level <= Feature.LogMarks; level++)
-            Run(new() { RaiseLevel = new() { Level = level, Origin = 7 } });
+        _bench.RaiseTo(Feature.LogMarks);
         Assert.Equal(ResultCode.ResultOk, Register("original", boots: 1, opened: 10, held: 20).Code);
         Assert.Equal(ResultCode.ResultOk, Register("original", boots: 2, opened: 10, held: 500).Code);
 
@@ -26,10 +24,9 @@ public sealed class LogMarkSpecs
         // A start that is still applying its log lowers nothing.
         Assert.Equal(ResultCode.ResultOk, Register("restarted", boots: 92, opened: 500, held: 300).Code);
         Assert.Equal(ResultCode.ResultRefused, Register("rolled back", boots: 93, opened: 499, held: 0).Code);
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "log-marks.log.gz"));
+        _bench.WriteGoldenLog("log-marks");
 
-        CommandResult Register(string process, ulong boots, ulong opened, ulong held) => Run(new()
+        CommandResult Register(string process, ulong boots, ulong opened, ulong held) => _bench.Propose(new()
         {
             RegisterReplica = new()
             {
@@ -41,11 +38,5 @@ public sealed class LogMarkSpecs
                 Held = held,
             },
         });
-
-        CommandResult Run(Command command)
-        {
-            command.FeatureLevel = CommandLevel.Of(command);
-            return bench.Execute(command);
-        }
     }
 }

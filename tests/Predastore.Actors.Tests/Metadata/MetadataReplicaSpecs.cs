@@ -7,15 +7,19 @@ using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class MetadataReplicaSpecs
+public sealed class MetadataReplicaSpecs : IDisposable
 {
+    private readonly MetadataMachine _machine = new("/state", new MemoryDisk(), new MemoryKvFactory());
+
+    public MetadataReplicaSpecs() => _machine.Open("");
+
+    public void Dispose() => _machine.Dispose();
+
     [Fact]
     public async Task Query_should_not_be_answered_from_rows_before_its_read_index()
     {
         // The replica was restarted between the read index and the answer: its database lost what was not flushed.
-        using var machine = new MetadataMachine("/state", new MemoryDisk(), new MemoryKvFactory());
-        machine.Open("");
-        var replica = new MetadataReplica(new FixedGroup(readIndex: 5), machine);
+        var replica = new MetadataReplica(new FixedGroup(readIndex: 5), _machine);
         StoreException error = await Assert.ThrowsAsync<StoreException>(() => replica.QueryAsync(
             new Query { GetCluster = new GetCluster() }, TimeSpan.FromSeconds(5), CancellationToken.None));
         Assert.Equal(StoreFailure.Unavailable, error.Failure);
@@ -24,9 +28,7 @@ public sealed class MetadataReplicaSpecs
     [Fact]
     public async Task Command_should_not_be_refused_by_a_replica_that_has_not_applied_the_first_one()
     {
-        using var machine = new MetadataMachine("/state", new MemoryDisk(), new MemoryKvFactory());
-        machine.Open("");
-        var replica = new MetadataReplica(new FixedGroup(readIndex: 5), machine);
+        var replica = new MetadataReplica(new FixedGroup(readIndex: 5), _machine);
         StoreException error = await Assert.ThrowsAsync<StoreException>(() => replica.ProposeAsync(
             new Command { FeatureLevel = 1, RegisterStorage = new RegisterStorage() }, TimeSpan.FromSeconds(5), CancellationToken.None));
         Assert.Equal(StoreFailure.Unavailable, error.Failure);
@@ -35,9 +37,7 @@ public sealed class MetadataReplicaSpecs
     [Fact]
     public async Task Command_above_the_level_of_the_cluster_should_be_refused()
     {
-        using var machine = new MetadataMachine("/state", new MemoryDisk(), new MemoryKvFactory());
-        machine.Open("");
-        var replica = new MetadataReplica(new FixedGroup(readIndex: 0), machine);
+        var replica = new MetadataReplica(new FixedGroup(readIndex: 0), _machine);
         CommandResult result = await replica.ProposeAsync(
             new Command { FeatureLevel = 1, RegisterStorage = new RegisterStorage() }, TimeSpan.FromSeconds(5), CancellationToken.None);
         Assert.Equal(ResultCode.ResultUnsupported, result.Code);
@@ -52,13 +52,11 @@ public sealed class MetadataReplicaSpecs
     [InlineData(FeatureLevels.Max, FeatureLevels.Max + 1, false)]
     public async Task Level_should_be_raised_by_one_step_that_this_program_knows(uint inForce, uint level, bool proposed)
     {
-        using var machine = new MetadataMachine("/state", new MemoryDisk(), new MemoryKvFactory());
-        machine.Open("");
         IEnumerable<Command> raises = Enumerable.Range(2, (int)inForce - 1)
             .Select(next => new Command { FeatureLevel = (uint)next, RaiseLevel = new RaiseLevel { Level = (uint)next } });
-        machine.Apply([.. raises.Prepend(Bench.Init())
+        _machine.Apply([.. raises.Prepend(Bench.Init())
             .Select((command, i) => new CommittedEntry(new LogPosition((ulong)i + 1, 1), true, command.ToByteArray()))]);
-        var replica = new MetadataReplica(new FixedGroup(readIndex: 0), machine);
+        var replica = new MetadataReplica(new FixedGroup(readIndex: 0), _machine);
         Task<CommandResult> asked = replica.ProposeAsync(
             new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level } }, TimeSpan.FromSeconds(5), CancellationToken.None);
         if (proposed)
@@ -70,9 +68,7 @@ public sealed class MetadataReplicaSpecs
     [Fact]
     public async Task Command_that_this_program_does_not_know_should_be_refused_and_not_proposed()
     {
-        using var machine = new MetadataMachine("/state", new MemoryDisk(), new MemoryKvFactory());
-        machine.Open("");
-        var replica = new MetadataReplica(new FixedGroup(readIndex: 0), machine);
+        var replica = new MetadataReplica(new FixedGroup(readIndex: 0), _machine);
         CommandResult result = await replica.ProposeAsync(new Command(), TimeSpan.FromSeconds(5), CancellationToken.None);
         Assert.Equal(ResultCode.ResultUnsupported, result.Code);
     }
@@ -80,9 +76,7 @@ public sealed class MetadataReplicaSpecs
     [Fact]
     public void Snapshot_whose_folder_is_gone_should_not_be_installed_as_an_empty_state()
     {
-        using var machine = new MetadataMachine("/state", new MemoryDisk(), new MemoryKvFactory());
-        machine.Open("");
-        Assert.ThrowsAny<IOException>(() => machine.Install("state-9"));
+        Assert.ThrowsAny<IOException>(() => _machine.Install("state-9"));
     }
 
     private sealed class FixedGroup(ulong readIndex) : IRaftGroup

@@ -1,11 +1,10 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Tests.Golden;
 using Predastore.Actors.Tests.Sites;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class MinioOriginalSpecs
+public sealed class MinioOriginalSpecs : BenchSpecs
 {
     // An original decides no request, and revocations would wait behind it.
     [Fact]
@@ -26,7 +25,6 @@ public sealed class MinioOriginalSpecs
     [Fact]
     public void Rows_should_keep_what_a_client_of_MinIO_wrote_in_its_order()
     {
-        using var bench = new Bench();
         var original = new MinioOriginal { Policy = "{}", TranslationSha256 = ByteString.CopyFrom(1), KeyName = "" };
         var key = new IdentityRow { Kind = IdentityType.IdentityKey, Id = "key", Folded = "key", Minio = original };
         Command[] commands =
@@ -38,13 +36,12 @@ public sealed class MinioOriginalSpecs
         ];
 
         Assert.All(commands, command => Assert.Equal(
-            ResultCode.ResultOk, bench.Execute(new Command(command) { FeatureLevel = CommandLevel.Of(command) }).Code));
+            ResultCode.ResultOk, _bench.Execute(new Command(command) { FeatureLevel = CommandLevel.Of(command) }).Code));
 
         var find = new FindIdentities { Names = { new IdentityName { Kind = key.Kind, Id = key.Id } } };
-        Assert.Equal(original, bench.Ask(new Query { FindIdentities = find }).Identities[0].Minio);
-        Assert.Equal(["z", "a"], bench.Ask(new Query { ListOutboxes = new() }).Outboxes[0].Target.MinioSettings.Keys);
-        Assert.Equal("b", bench.Ask(new Query { ListLinks = new() }).Links.Remotes[0].MinioSourceBucket);
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "minio-originals.log.gz"));
+        Assert.Equal(original, _bench.Ask(new Query { FindIdentities = find }).Identities[0].Minio);
+        Assert.Equal(["z", "a"], _bench.Ask(new Query { ListOutboxes = new() }).Outboxes[0].Target.MinioSettings.Keys);
+        Assert.Equal("b", _bench.Ask(new Query { ListLinks = new() }).Links.Remotes[0].MinioSourceBucket);
+        _bench.WriteGoldenLog("minio-originals");
     }
 }

@@ -1,5 +1,4 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Tests.Golden;
 using static Predastore.Actors.Tests.Metadata.StreamBench;
 
 namespace Predastore.Actors.Tests.Metadata;
@@ -43,8 +42,7 @@ public sealed class NewChainRescanSpecs : IDisposable
         Assert.Equal(2, _streams.Send().Length);
         Assert.Equal(Source.NowMs, _streams.Link.CompleteUntilMs(Source.NowMs));
         Assert.Equal(ResultCode.ResultOk, Expire(Source, "k", _version));
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } directory)
-            new GoldenLog(GoldenLog.HashOf(Source.Store), Source.Log).Write(Path.Combine(directory, $"rescan-{cause}.log.gz"));
+        Source.WriteGoldenLog($"rescan-{cause}");
     }
 
     [Fact]

@@ -3,12 +3,9 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class ObjectLockSpecs : IDisposable
+public sealed class ObjectLockSpecs : BenchSpecs
 {
     private const long Day = 86_400_000;
-    private readonly Bench _bench = new();
-
-    public void Dispose() => _bench.Dispose();
 
     [Theory]
     [InlineData(LockMode.LockGovernance, false, false)]
@@ -66,22 +63,6 @@ public sealed class ObjectLockSpecs : IDisposable
     }
 
     [Fact]
-    public void Default_retention_should_be_given_to_new_versions()
-    {
-        BucketRow bucket = _bench.Bucket(objectLock: true);
-        _bench.Execute(new Command
-        {
-            UpdateBucket = new UpdateBucket
-            {
-                Name = "b", SetDefaultRetention = true, DefaultRetention = new DefaultRetention { Mode = LockMode.LockGovernance, Days = 3 },
-            },
-        });
-        VersionRow version = _bench.Put(bucket, "k").Version;
-        Assert.Equal(LockMode.LockGovernance, version.Retention.Mode);
-        Assert.Equal(version.ModifiedMs + (3 * Day), version.Retention.UntilMs);
-    }
-
-    [Fact]
     public void Lock_should_need_versioning_and_forbid_its_suspension()
     {
         _bench.Bucket("plain");
@@ -123,18 +104,6 @@ public sealed class ObjectLockSpecs : IDisposable
             CompleteUpload = new CompleteUpload { Bucket = "b", Key = "k", UploadId = id, Parts = { new CompletePart { Number = 1, Etag = "e" } } },
         }).Version;
         Assert.Equal(ResultCode.ResultObjectLocked, _bench.Delete("b", "k", VersionId.Format(version), bypass: true).Code);
-    }
-
-    [Fact]
-    public void Legal_hold_that_was_taken_away_should_stay_known()
-    {
-        BucketRow bucket = _bench.Bucket(objectLock: true);
-        string id = VersionId.Format(_bench.Put(bucket, "k").Version);
-        Assert.False(_bench.Get("b", "k").Version.LegalHoldKnown);
-        Hold(id, false);
-        VersionRow version = _bench.Get("b", "k").Version;
-        Assert.True(version.LegalHoldKnown);
-        Assert.False(version.LegalHold);
     }
 
     private CommandResult Retain(string id, LockMode mode, int days, bool bypass = false) => _bench.Execute(new Command

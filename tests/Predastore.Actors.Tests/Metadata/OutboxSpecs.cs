@@ -7,9 +7,8 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>What enters an outbox, and what leaves it.</summary>
-public sealed class OutboxSpecs : IDisposable
+public sealed class OutboxSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
     private readonly TargetRow _target = new() { Name = "t", BytesMax = 1000, DaysMax = 2 };
     private readonly BucketRow _bucket;
 
@@ -25,8 +24,6 @@ public sealed class OutboxSpecs : IDisposable
     private QueryResult Page => _bench.Ask(new Query { ListEvents = new ListEvents { Target = "t" } });
 
     private OutboxRow Outbox => Page.Outboxes[0].Outbox;
-
-    public void Dispose() => _bench.Dispose();
 
     [Fact]
     public void Only_a_change_should_make_an_event()

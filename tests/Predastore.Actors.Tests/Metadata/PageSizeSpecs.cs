@@ -4,13 +4,9 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>Clients choose the size of rows, so a page is bounded in bytes too.</summary>
-public sealed class PageSizeSpecs : IDisposable
+public sealed class PageSizeSpecs : BenchSpecs
 {
     private const int Rows = 1000;
-
-    private readonly Bench _bench = new();
-
-    public void Dispose() => _bench.Dispose();
 
     [Theory]
     [InlineData(false)]

@@ -1,16 +1,11 @@
 using Google.Protobuf;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Tests.Golden;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class PinSpecs : IDisposable
+public sealed class PinSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
-
-    public void Dispose() => _bench.Dispose();
-
     /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of pins.</summary>
     [Fact]
     public void Pins_should_end_with_their_session_but_the_wait_for_copies_should_survive_a_restart()
@@ -18,32 +13,33 @@ public sealed class PinSpecs : IDisposable
         BucketRow bucket = _bench.Bucket();
         _bench.Put(bucket, "old");
         DataRow old = _bench.Get("b", "old", data: true).Data;
-        for (uint level = 2; level <= Feature.Pins; level++)
-            Run(new() { RaiseLevel = new() { Level = level, Origin = 7 } });
-        ByteString upload = Run(new() { CreateUpload = new() { Bucket = "b", Upload = new() { Key = "k" } } }).UploadId;
-        Run(new() { PutPart = new() { Bucket = "b", Key = "k", UploadId = upload, Part = new() { Number = 1 }, Data = Data() } });
+        _bench.RaiseTo(Feature.Pins);
+        ByteString upload = _bench.Propose(
+            new() { CreateUpload = new() { Bucket = "b", Upload = new() { Key = "k" } } }).UploadId;
+        _bench.Propose(
+            new() { PutPart = new() { Bucket = "b", Key = "k", UploadId = upload, Part = new() { Number = 1 }, Data = Data() } });
         var pins = new Pins { Since = _bench.Index, Uploads = { upload }, Copied = _bench.Index };
-        ulong aborted = Run(new() { AbortUpload = new() { Bucket = "b", Key = "k", UploadId = upload } }).Index;
-        CommandResult replaced = Run(new() { ReplaceData = new() { DataId = old.DataId, Generation = 1, Data = Data() } });
+        ulong aborted = _bench.Propose(new() { AbortUpload = new() { Bucket = "b", Key = "k", UploadId = upload } }).Index;
+        CommandResult replaced = _bench.Propose(
+            new() { ReplaceData = new() { DataId = old.DataId, Generation = 1, Data = Data() } });
         Assert.Equal((0ul, replaced.Index), (old.Written, replaced.Data.Written));
 
-        Run(new() { ReportSession = new() { Session = _bench.Session, OldestRead = _bench.Index + 1, Pins = pins } });
+        _bench.Propose(new() { ReportSession = new() { Session = _bench.Session, OldestRead = _bench.Index + 1, Pins = pins } });
         var expand = new Command { ExpandGarbage = new() { Row = new() { Index = aborted, Id = upload } } };
-        Assert.Equal(ResultCode.ResultConflict, Run(expand).Code);
+        Assert.Equal(ResultCode.ResultConflict, _bench.Propose(expand).Code);
         Assert.Empty(Collectable());
 
-        uint next = Run(new() { OpenSession = new() { Node = 1, LevelMax = Feature.Pins } }).Session;
+        uint next = _bench.Propose(new() { OpenSession = new() { Node = 1, LevelMax = Feature.Pins } }).Session;
         Assert.Equal([upload], Collectable());
-        Assert.Equal(ResultCode.ResultOk, Run(expand).Code);
-        Run(new() { CloseSession = new() { Session = next } });
+        Assert.Equal(ResultCode.ResultOk, _bench.Propose(expand).Code);
+        _bench.Propose(new() { CloseSession = new() { Session = next } });
         Assert.Contains(old.DataId, Collectable());
 
-        next = Run(new() { OpenSession = new() { Node = 1, LevelMax = Feature.Pins } }).Session;
+        next = _bench.Propose(new() { OpenSession = new() { Node = 1, LevelMax = Feature.Pins } }).Session;
         pins = new Pins { Data = { Pins.KeyOf(old.DataId) }, Snapshots = { new SnapshotPin { Since = 1, Until = aborted } } };
-        Run(new() { ReportSession = new() { Session = next, OldestRead = _bench.Index, Pins = pins } });
+        _bench.Propose(new() { ReportSession = new() { Session = next, OldestRead = _bench.Index, Pins = pins } });
         Assert.Empty(Collectable());
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "pins.log.gz"));
+        _bench.WriteGoldenLog("pins");
 
         DataRow Data() => Bench.Data(_bench.NextWriteId(), bucket.Id);
     }
@@ -52,14 +48,12 @@ public sealed class PinSpecs : IDisposable
     [Fact]
     public void Data_should_get_the_index_of_its_commit_whatever_the_command_says()
     {
-        for (uint level = 2; level <= Feature.Pins; level++)
-            Run(new() { RaiseLevel = new() { Level = level, Origin = 7 } });
+        _bench.RaiseTo(Feature.Pins);
         Command put = _bench.PutCommand(_bench.Bucket(), "k");
         put.PutVersion.Data.Written = 1000;
 
-        Assert.Equal(Run(put).Index, _bench.Get("b", "k", data: true).Data.Written);
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "written-index.log.gz"));
+        Assert.Equal(_bench.Propose(put).Index, _bench.Get("b", "k", data: true).Data.Written);
+        _bench.WriteGoldenLog("written-index");
     }
 
     [Fact]
@@ -77,10 +71,4 @@ public sealed class PinSpecs : IDisposable
     private ByteString[] Collectable() => [.. Enumerable.Range(0, 64)
         .SelectMany(partition => _bench.Ask(new() { WalkGarbage = new() { Partition = (uint)partition } }).Garbage)
         .Select(row => row.Id)];
-
-    private CommandResult Run(Command command)
-    {
-        command.FeatureLevel = CommandLevel.Of(command);
-        return _bench.Execute(command);
-    }
 }

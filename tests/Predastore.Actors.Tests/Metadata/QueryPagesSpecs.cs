@@ -4,13 +4,9 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class QueryPagesSpecs : IDisposable
+public sealed class QueryPagesSpecs : BenchSpecs
 {
     private static readonly string[] Names = ["a", "b", "c", "d", "e"];
-
-    private readonly Bench _bench = new();
-
-    public void Dispose() => _bench.Dispose();
 
     [Fact]
     public async Task Pages_should_have_every_row_once_and_leave_the_query_unchanged()

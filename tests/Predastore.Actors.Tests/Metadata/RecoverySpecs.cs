@@ -3,7 +3,6 @@ using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Bootstrap;
-using Predastore.Actors.Raft.Core;
 using Predastore.Shards.Disk;
 using Xunit;
 

@@ -1,24 +1,18 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
-using Predastore.Actors.Tests.Golden;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>The rename command. Reference counts and usage are checked after each one.</summary>
-public sealed class RenameSpecs : IDisposable
+public sealed class RenameSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
-
     public RenameSpecs()
     {
-        for (uint level = 2; level <= Feature.Rename; level++)
-            Run(new() { RaiseLevel = new() { Level = level, Origin = 7 } });
-        Run(new() { CountUsage = new() { Limit = 100 } });
+        _bench.RaiseTo(Feature.Rename);
+        _bench.Must(new() { CountUsage = new() { Limit = 100 } });
     }
-
-    public void Dispose() => _bench.Dispose();
 
     /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of renames.</summary>
     [Fact]
@@ -28,7 +22,7 @@ public sealed class RenameSpecs : IDisposable
         foreach ((Versioning state, int versions) in cases)
         {
             BucketRow bucket = _bench.Bucket($"b{versions}", state);
-            Run(_bench.PutCommand(bucket, "old", "moved", 6UL << 30));
+            _bench.Must(_bench.PutCommand(bucket, "old", "moved", 6UL << 30));
             _bench.Put(bucket, "new", "replaced");
             ByteString data = _bench.Get(bucket.Name, "old", data: true).Data.DataId;
             var rename = new RenameKey { Bucket = bucket.Name, Token = Token(versions) };
@@ -44,8 +38,7 @@ public sealed class RenameSpecs : IDisposable
             Assert.Equal(versions, _bench.Ask(new() { ListVersions = all }).Entries.Count);
         }
 
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "renames.log.gz"));
+        _bench.WriteGoldenLog("renames");
     }
 
     [Theory]
@@ -57,7 +50,7 @@ public sealed class RenameSpecs : IDisposable
     {
         _bench.Put(_bench.Bucket(versioning: before), "old");
         _bench.Versions("b", now);
-        Run(new() { UpdateBucket = new() { Name = "b", Quota = new() { Bytes = 100 } } });
+        _bench.Must(new() { UpdateBucket = new() { Name = "b", Quota = new() { Bytes = 100 } } });
 
         Assert.Equal(code, Rename(new() { Bucket = "b" }));
     }
@@ -67,7 +60,7 @@ public sealed class RenameSpecs : IDisposable
     {
         BucketRow bucket = _bench.Bucket(objectLock: true);
         var rule = new DefaultRetention { Mode = LockMode.LockGovernance, Days = 1 };
-        Run(new() { UpdateBucket = new() { Name = "b", SetDefaultRetention = true, DefaultRetention = rule } });
+        _bench.Must(new() { UpdateBucket = new() { Name = "b", SetDefaultRetention = true, DefaultRetention = rule } });
         _bench.Put(bucket, "old");
         Assert.Equal(ResultCode.ResultObjectLocked, Rename(new() { Bucket = "b" }));
 
@@ -81,9 +74,10 @@ public sealed class RenameSpecs : IDisposable
     {
         BucketRow bucket = _bench.Bucket();
         var allowed = new RemoteAllowance { Account = bucket.Owner, Pattern = "*" };
-        Run(new() { PutRemote = new() { Name = "far", KeyId = "id", Allows = { allowed } } });
+        _bench.Must(new() { PutRemote = new() { Name = "far", KeyId = "id", Allows = { allowed } } });
         var link = new BucketLink { Remote = "far", Target = "copy", Rules = { new ReplicationFilter() } };
-        ulong id = Run(new() { UpdateBucket = new() { Name = "b", Links = new() { Items = { link } } } }).Bucket.Links[0].Id;
+        ulong id = _bench.Must(new() { UpdateBucket = new() { Name = "b", Links = new() { Items = { link } } } })
+            .Bucket.Links[0].Id;
         _bench.Put(bucket, "old");
 
         Rename(new() { Bucket = "b" });
@@ -113,13 +107,5 @@ public sealed class RenameSpecs : IDisposable
         ResultCode code = _bench.Execute(new() { FeatureLevel = Feature.Rename, RenameKey = rename }).Code;
         RowCensus.Check(_bench.Store, "after a rename");
         return code;
-    }
-
-    private CommandResult Run(Command command)
-    {
-        command.FeatureLevel = CommandLevel.Of(command);
-        CommandResult result = _bench.Execute(command);
-        Assert.True(result.Code == ResultCode.ResultOk, result.ToString());
-        return result;
     }
 }

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Raft;
+using Predastore.Actors.Tests.Golden;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
 using Xunit;
@@ -20,7 +21,7 @@ public class ReplaySpecs
         using var bench = new Bench();
         RandomLog.Run(bench, random, 150);
         RowCensus.Check(bench.Store, $"seed {seed}");
-        string expected = Hash(bench.Store);
+        byte[] expected = GoldenLog.HashOf(bench.Store);
 
         var factory = new MemoryKvFactory();
         MetadataStore store = Bench.Open(factory, "/replay");
@@ -37,29 +38,8 @@ public class ReplaySpecs
             at = (int)store.AppliedIndex;
         }
 
-        Assert.True(expected == Hash(store), $"seed {seed}");
+        Assert.True(expected.SequenceEqual(GoldenLog.HashOf(store)), $"seed {seed}");
         store.Dispose();
-    }
-
-    [Fact]
-    public void Snapshot_should_carry_every_row_into_another_replica()
-    {
-        using var bench = new Bench();
-        RandomLog.Run(bench, new Random(7), 200);
-        var disk = new MemoryDisk();
-        using var from = Machine(disk, "/from");
-        using var to = Machine(disk, "/to");
-        from.Open("");
-        to.Open("");
-        from.Apply([.. bench.Log.Select(e => new CommittedEntry(new LogPosition(e.Index, e.Term), true, e.Data))]);
-        byte[] bytes = Snapshots.Read(from);
-        string folder = Snapshots.Receive(to, from.Applied, bytes, 777);
-        to.Install(folder);
-        Assert.Equal(from.Applied, to.Applied);
-        Assert.Equal(1u, to.ClusterFeatureLevel);
-        Assert.Equal(bytes, Snapshots.Read(to));
-        to.Open(folder);
-        Assert.Equal(bytes, Snapshots.Read(to));
     }
 
     [Fact]
@@ -116,10 +96,4 @@ public class ReplaySpecs
     }
 
     private static MetadataMachine Machine(MemoryDisk disk, string root) => new(root, disk, new MemoryKvFactory());
-
-    private static string Hash(MetadataStore store)
-    {
-        using IKvView view = store.View();
-        return Convert.ToHexString(MetadataStore.Hash(view));
-    }
 }

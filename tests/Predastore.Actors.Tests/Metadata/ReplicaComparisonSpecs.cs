@@ -8,20 +8,17 @@ using Predastore.Testing.Disk;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>The comparison of the replicas' hashes.</summary>
-public sealed class ReplicaComparisonSpecs : IDisposable
+public sealed class ReplicaComparisonSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
     private ulong _index;
 
     public ReplicaComparisonSpecs()
     {
         for (uint level = 2; level <= Feature.ReplicaHashes; level++)
-            Assert.Equal(ResultCode.ResultOk, Run(new() { RaiseLevel = new RaiseLevel { Level = level } }).Code);
+            Assert.Equal(ResultCode.ResultOk, _bench.Propose(new() { RaiseLevel = new RaiseLevel { Level = level } }).Code);
     }
 
     private SafetyHolds Holds => _bench.Ask(new Query { GetCluster = new GetCluster() }).Holds;
-
-    public void Dispose() => _bench.Dispose();
 
     // A word is a comparison, with a character for each node: its hash, "." if it is offline, "?" if it has lost the state,
     // and "_" if it is no member.
@@ -73,8 +70,7 @@ public sealed class ReplicaComparisonSpecs : IDisposable
             code => Assert.Equal(ResultCode.ResultConflict, code));
         Assert.Null(Holds.Divergence);
         Assert.Equal((ResultCode.ResultOk, true), (Report(_index, 3, 'x'), Holds.PausesDeletions));
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "replica-hashes.log.gz"));
+        _bench.WriteGoldenLog("replica-hashes");
     }
 
     /// <summary>With GOLDEN_LOGS=FOLDER it writes a golden log.</summary>
@@ -82,13 +78,13 @@ public sealed class ReplicaComparisonSpecs : IDisposable
     public void Report_of_an_earlier_replica_of_the_node_should_be_refused()
     {
         var replica = new ReplicaHash { Node = 1, Incarnation = 2 };
-        ulong index = Run(new() { CompareReplicas = new() { Begin = { replica, new ReplicaHash { Node = 2 } } } }).Index;
+        ulong index = _bench.Propose(
+            new() { CompareReplicas = new() { Begin = { replica, new ReplicaHash { Node = 2 } } } }).Index;
 
         Assert.Equal(ResultCode.ResultConflict, Report(index, 1, 'x'));
         replica.Hash = Bench.Bytes("hash");
-        Assert.Equal(ResultCode.ResultOk, Run(new() { CompareReplicas = new() { Index = index, Report = replica } }).Code);
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "replaced-replica.log.gz"));
+        _bench.Must(new() { CompareReplicas = new() { Index = index, Report = replica } });
+        _bench.WriteGoldenLog("replaced-replica");
     }
 
     [Theory]
@@ -132,7 +128,7 @@ public sealed class ReplicaComparisonSpecs : IDisposable
     {
         var begin = new CompareReplicas { Index = _index };
         begin.Begin.Add(from one in hashes.Index() where one.Item != '_' select new ReplicaHash { Node = (uint)one.Index + 1 });
-        _index = Run(new() { CompareReplicas = begin }).Index;
+        _index = _bench.Propose(new() { CompareReplicas = begin }).Index;
         foreach ((int at, char hash) in hashes.Index().Where(one => one.Item is not ('_' or '.')))
             Assert.Equal(ResultCode.ResultOk, Report(_index, (uint)at + 1, hash));
     }
@@ -140,12 +136,6 @@ public sealed class ReplicaComparisonSpecs : IDisposable
     private ResultCode Report(ulong index, uint node, char hash)
     {
         var report = new ReplicaHash { Node = node, Hash = hash == '?' ? ByteString.Empty : ByteString.CopyFrom((byte)hash) };
-        return Run(new() { CompareReplicas = new CompareReplicas { Index = index, Report = report } }).Code;
-    }
-
-    private CommandResult Run(Command command)
-    {
-        command.FeatureLevel = CommandLevel.Of(command);
-        return _bench.Execute(command);
+        return _bench.Propose(new() { CompareReplicas = new CompareReplicas { Index = index, Report = report } }).Code;
     }
 }

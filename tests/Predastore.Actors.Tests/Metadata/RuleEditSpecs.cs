@@ -1,5 +1,4 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Tests.Golden;
 using static Predastore.Actors.Tests.Metadata.RulePair;
 
 namespace Predastore.Actors.Tests.Metadata;
@@ -80,8 +79,7 @@ public sealed class RuleEditSpecs
         pair.TrySet([Rule()], "other");
         pair.Share("other");
         pair.TrySet([Rule()], "other");
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(pair.Source.Store), pair.Source.Log).Write(Path.Combine(folder, "rule-edits.log.gz"));
+        pair.Source.WriteGoldenLog("rule-edits");
     }
 
     [Fact]

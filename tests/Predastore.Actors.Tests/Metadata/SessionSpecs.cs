@@ -7,12 +7,8 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class SessionSpecs : IDisposable
+public sealed class SessionSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
-
-    public void Dispose() => _bench.Dispose();
-
     [Fact]
     public void Retry_of_a_write_id_should_answer_the_first_result_and_change_nothing()
     {
@@ -94,15 +90,15 @@ public sealed class SessionSpecs : IDisposable
         ulong readIndex = _bench.Index;
         _bench.Delete("b", "k");
         ulong deleted = _bench.Index;
-        Assert.Empty(Walk(readIndex));
-        Assert.Empty(Walk(deleted));
-        Assert.Single(Walk(deleted + 1));
+        Assert.Empty(_bench.Garbage(readIndex));
+        Assert.Empty(_bench.Garbage(deleted));
+        Assert.Single(_bench.Garbage(deleted + 1));
 
         // A session that tells nothing counts as reading since its report before.
         _bench.Put(bucket, "k");
         _bench.Delete("b", "k");
-        Assert.Single(Walk(ulong.MaxValue));
-        Assert.Equal(2, Walk(ulong.MaxValue).Count);
+        Assert.Single(_bench.Garbage(ulong.MaxValue));
+        Assert.Equal(2, _bench.Garbage(ulong.MaxValue).Count);
     }
 
     [Fact]
@@ -115,7 +111,7 @@ public sealed class SessionSpecs : IDisposable
             _bench.Delete("b", "k");
         }
 
-        List<GarbageRow> all = Walk(_bench.Index + 1);
+        List<GarbageRow> all = _bench.Garbage(_bench.Index + 1);
         Assert.Equal(200, all.Count);
         List<GarbageRow> paged = [];
         for (uint p = 0; p < 64; p++)
@@ -209,13 +205,4 @@ public sealed class SessionSpecs : IDisposable
     {
         ReportSession = new ReportSession { Session = _bench.Session, Low = low, OldestRead = _bench.Index },
     });
-
-    private List<GarbageRow> Walk(ulong oldestRead)
-    {
-        _bench.Execute(new Command { ReportSession = new ReportSession { Session = _bench.Session, OldestRead = oldestRead } });
-        var rows = new List<GarbageRow>();
-        for (uint p = 0; p < 64; p++)
-            rows.AddRange(_bench.Ask(new Query { WalkGarbage = new WalkGarbage { Partition = p } }).Garbage);
-        return rows;
-    }
 }

@@ -5,16 +5,14 @@ using Predastore.Actors.Tests.Golden;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>Parts that share the data of an object in another bucket. All references are recounted after each command.</summary>
-public sealed class SharedPartSpecs : IDisposable
+public sealed class SharedPartSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
     private readonly BucketRow _target;
     private readonly DataRow _data;
 
     public SharedPartSpecs()
     {
-        for (uint level = 2; level <= Feature.SharedParts; level++)
-            Run(new() { RaiseLevel = new() { Level = level, Origin = 7 } });
+        _bench.RaiseTo(Feature.SharedParts);
         Run(new() { CountUsage = new() { Limit = 100 } });
         _target = _bench.Bucket("target");
         _bench.Put(_bench.Bucket("source"), "k");
@@ -22,8 +20,6 @@ public sealed class SharedPartSpecs : IDisposable
     }
 
     private DataRow? Data => _bench.Ask(new Query { GetData = new() { DataId = _data.DataId } }).Data;
-
-    public void Dispose() => _bench.Dispose();
 
     /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of shared parts.</summary>
     [Fact]
@@ -50,8 +46,7 @@ public sealed class SharedPartSpecs : IDisposable
         ExpandGarbage();
         Assert.Equal(_data.DataId, Assert.Single(_bench.Garbage()).Id);
         Assert.Equal(ResultCode.ResultConflict, Share(Create(), 1));
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "shared-parts.log.gz"));
+        _bench.WriteGoldenLog("shared-parts");
     }
 
     [Fact]

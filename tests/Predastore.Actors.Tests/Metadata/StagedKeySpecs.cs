@@ -1,25 +1,20 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Tests.Golden;
 
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>The keys of data that several buckets share, in the state machine.</summary>
-public sealed class StagedKeySpecs : IDisposable
+public sealed class StagedKeySpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
     private readonly BucketRow _source;
 
     public StagedKeySpecs()
     {
-        for (uint level = 2; level < Feature.StagedKeys; level++)
-            Run(new() { RaiseLevel = new() { Level = level, Origin = 7 } });
+        _bench.RaiseTo(Feature.StagedKeys - 1);
         _source = _bench.Bucket("source");
         _bench.Put(_source, "k");
     }
 
     private DataRow Row => _bench.Get("source", "k", data: true).Data;
-
-    public void Dispose() => _bench.Dispose();
 
     /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of staged keys.</summary>
     [Fact]
@@ -43,13 +38,12 @@ public sealed class StagedKeySpecs : IDisposable
         Assert.Equal((null, null), (Row.Staged, Assert.Single(_bench.Garbage()).Data.Staged));
         Assert.Equal(ResultCode.ResultConflict, Stage(first, others));
 
-        Run(new() { ChangeCompression = new() { MarkIncompressible = Row.DataId } });
+        _bench.Must(new() { ChangeCompression = new() { MarkIncompressible = Row.DataId } });
         Assert.Equal(DataCodec.CodecIncompressible, Row.Codec);
         Delete("a");
         CopyTo("c");
         Assert.DoesNotContain(Row.Keys, key => key.BucketId == others[0]);
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "staged-keys.log.gz"));
+        _bench.WriteGoldenLog("staged-keys");
     }
 
     [Theory]
@@ -70,7 +64,7 @@ public sealed class StagedKeySpecs : IDisposable
         Assert.Empty(lasting.Append(_source.Id).Except(Row.Keys.Select(key => key.BucketId)));
     }
 
-    private void Upgrade() => Run(new() { RaiseLevel = new() { Level = Feature.StagedKeys } });
+    private void Upgrade() => _bench.Must(new() { RaiseLevel = new() { Level = Feature.StagedKeys } });
 
     private DataRow NewData() => Bench.Data(_bench.NextWriteId(), _source.Id);
 
@@ -79,31 +73,23 @@ public sealed class StagedKeySpecs : IDisposable
         BucketRow target = _bench.Bucket(name);
         var source = new CopySource { BucketId = _source.Id, Key = "k", Position = _bench.Get("source", "k").Version.Position };
         source.Keys.Add(new RewrappedKey { DataId = Row.DataId, Key = new() { BucketId = target.Id } });
-        Run(new() { PutVersion = new() { Bucket = name, Version = new() { Key = "k" }, Source = source } });
+        _bench.Must(new() { PutVersion = new() { Bucket = name, Version = new() { Key = "k" }, Source = source } });
         return target.Id;
     }
 
     private void Delete(string bucket)
     {
         _bench.Delete(bucket, "k");
-        Run(new() { DeleteBucket = new() { Name = bucket } });
+        _bench.Must(new() { DeleteBucket = new() { Name = bucket } });
     }
 
     private ResultCode Stage(DataRow made, params ulong[] buckets)
     {
         var keys = new StagedKeys { ObjectHash = made.ObjectHash };
         keys.Keys.AddRange(buckets.Select(id => new WrappedKey { BucketId = id, Blob = made.ObjectHash }));
-        return Execute(new() { StageKeys = new() { DataId = Row.DataId, Generation = 1, Keys = keys } });
+        return _bench.Propose(new() { StageKeys = new() { DataId = Row.DataId, Generation = 1, Keys = keys } }).Code;
     }
 
     private ResultCode Replace(DataRow made)
-        => Execute(new() { ReplaceData = new() { DataId = Row.DataId, Generation = 1, Data = made } });
-
-    private void Run(Command command) => Assert.Equal(ResultCode.ResultOk, Execute(command));
-
-    private ResultCode Execute(Command command)
-    {
-        command.FeatureLevel = CommandLevel.Of(command);
-        return _bench.Execute(command).Code;
-    }
+        => _bench.Propose(new() { ReplaceData = new() { DataId = Row.DataId, Generation = 1, Data = made } }).Code;
 }

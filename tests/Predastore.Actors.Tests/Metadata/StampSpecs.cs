@@ -2,10 +2,8 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class StampSpecs : IDisposable
+public sealed class StampSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
-
     [Fact]
     public void Ids_should_keep_their_form_and_order_across_the_raise_and_a_clock_that_goes_back()
     {
@@ -96,8 +94,6 @@ public sealed class StampSpecs : IDisposable
             RowCensus.Check(bench.Store, $"seed {seed}");
         }
     }
-
-    public void Dispose() => _bench.Dispose();
 
     private static void Raise(Bench bench)
     {

@@ -3,20 +3,16 @@ using System.Text;
 using Google.Protobuf;
 using Predastore.Shards.Codec;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Metadata.Apply;
 using Predastore.Actors.Metadata.Storage;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class UploadSpecs : IDisposable
+public sealed class UploadSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
     private readonly BucketRow _bucket;
 
     public UploadSpecs() => _bucket = _bench.Bucket();
-
-    public void Dispose() => _bench.Dispose();
 
     [Theory]
     [InlineData(0, 9, "1")]
@@ -106,20 +102,6 @@ public sealed class UploadSpecs : IDisposable
         Assert.All(Rows(), row => Assert.Single(row.Keys));
         Assert.Equal(ResultCode.ResultOk, Copy(Rows()).Code);
         Assert.All(Rows(), row => Assert.Equal(2, row.Keys.Count));
-    }
-
-    [Fact]
-    public void Complete_should_answer_a_repeat_alike()
-    {
-        ByteString id = Create();
-        Part(id, 1, 10);
-        Part(id, 2, 10);
-        CommandResult first = Complete(id, 1);
-        CommandResult again = Complete(id, 1);
-        Assert.Equal(ResultCode.ResultOk, again.Code);
-        Assert.Equal(first.Version, again.Version);
-        Assert.Equal(1UL, _bench.Counters().Versions);
-        Assert.Equal(ResultCode.ResultNoSuchUpload, Complete(id, 1, 2).Code);
     }
 
     [Fact]

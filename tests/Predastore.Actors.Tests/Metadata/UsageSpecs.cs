@@ -6,7 +6,7 @@ using Predastore.Testing.Disk;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>The usage rows against a count by listings.</summary>
-public sealed class UsageSpecs
+public sealed class UsageSpecs : BenchSpecs
 {
     private static readonly Command Raise = new() { RaiseLevel = new RaiseLevel { Level = 2 } };
 
@@ -15,12 +15,11 @@ public sealed class UsageSpecs
     public void Count_between_writes_should_be_exact_and_the_same_in_any_batches(int seed)
     {
         var random = new Random(seed);
-        using var bench = new Bench();
-        bench.Execute(Raise.Clone());
-        RandomLog.Run(bench, random, 400);
+        _bench.Execute(Raise.Clone());
+        RandomLog.Run(_bench, random, 400);
 
         // Steps of the count take the place of reports, so all positions stay.
-        MetadataEntry[] log = [.. bench.Log.Select(entry => entry.Index > 100 && Command.Parser.ParseFrom(entry.Data.Span).ReportSession is not null
+        MetadataEntry[] log = [.. _bench.Log.Select(entry => entry.Index > 100 && Command.Parser.ParseFrom(entry.Data.Span).ReportSession is not null
             ? entry with { Data = Step((uint)random.Next(1, 4)).ToByteArray() }
             : entry)];
         using MetadataStore single = Bench.Open(new MemoryKvFactory(), "/single"), batched = Bench.Open(new MemoryKvFactory(), "/batched");

@@ -4,13 +4,9 @@ using Predastore.Actors.Tests.Golden;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>The commands that verify a migration, and those of clients during it.</summary>
-public sealed class VerificationPassSpecs : IDisposable
+public sealed class VerificationPassSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
-
     private MigrationRow Row => _bench.Ask(new Query { ListMoves = new ListMoves { Bucket = "b" } }).Moves.Moves[0];
-
-    public void Dispose() => _bench.Dispose();
 
     /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of a verified migration.</summary>
     [Fact]
@@ -51,8 +47,7 @@ public sealed class VerificationPassSpecs : IDisposable
         Run(new() { ChangeMove = new() { Bucket = "b", Sweep = 99 } });
         Run(new() { ChangeMove = new() { Bucket = "b", Sweep = 99 } });
         Assert.Equal(MigrationPhase.Done, Row.Move.Phase);
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "verified-migration.log.gz"));
+        _bench.WriteGoldenLog("verified-migration");
     }
 
     /// <summary>An exception in the state machine would halt every replica.</summary>

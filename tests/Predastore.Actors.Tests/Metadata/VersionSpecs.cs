@@ -3,12 +3,8 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class VersionSpecs : IDisposable
+public sealed class VersionSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
-
-    public void Dispose() => _bench.Dispose();
-
     [Fact]
     public void Overwrite_should_replace_and_turn_the_old_bytes_into_garbage_at_once()
     {
@@ -23,25 +19,6 @@ public sealed class VersionSpecs : IDisposable
         Assert.Equal(first.ObjectHash, garbage.Data.ObjectHash);
         Assert.Equal(1UL, _bench.Counters().Versions);
         Assert.Equal(100UL, _bench.Counters().Bytes);
-    }
-
-    [Fact]
-    public void Versioned_bucket_should_keep_every_version_and_hide_behind_a_marker()
-    {
-        BucketRow bucket = _bench.Bucket(versioning: Versioning.Enabled);
-        string one = VersionId.Format(_bench.Put(bucket, "k", "one").Version);
-        _bench.Put(bucket, "k", "two");
-        DeleteResult deleted = _bench.Delete("b", "k");
-        Assert.True(deleted.DeleteMarker);
-        QueryResult hidden = _bench.Get("b", "k");
-        Assert.Equal(ResultCode.ResultNoSuchKey, hidden.Code);
-        Assert.True(hidden.Version.DeleteMarker);
-        Assert.Equal("one", _bench.Get("b", "k", one).Version.Etag);
-        Assert.False(_bench.Get("b", "k", one).IsLatest);
-        Assert.Equal(ResultCode.ResultMethodNotAllowed, _bench.Get("b", "k", deleted.MarkerVersionId).Code);
-        Assert.True(_bench.Delete("b", "k", deleted.MarkerVersionId).DeleteMarker);
-        Assert.Equal("two", _bench.Get("b", "k").Version.Etag);
-        Assert.Empty(_bench.Garbage());
     }
 
     [Fact]

@@ -1,17 +1,14 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Tests.Golden;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class WriteFencingSpecs : IDisposable
+public sealed class WriteFencingSpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
     private readonly BucketRow _bucket;
 
     public WriteFencingSpecs()
     {
-        for (uint level = 2; level <= Feature.Fencing; level++)
-            _bench.Execute(new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level, Origin = 7 } });
+        _bench.RaiseTo(Feature.Fencing);
         _bucket = _bench.Bucket();
     }
 
@@ -73,8 +70,7 @@ public sealed class WriteFencingSpecs : IDisposable
         ChangeRing();
         _bench.Execute(Fenced(OnDisks(1, 2, 3)));
         _bench.Execute(Fenced(OnDisks(1, 3, 5)));
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "fencing.log.gz"));
+        _bench.WriteGoldenLog("fencing");
     }
 
     [Fact]
@@ -122,8 +118,6 @@ public sealed class WriteFencingSpecs : IDisposable
         ChangeRing();
         Assert.Equal(expected, _bench.Execute(Fenced(OnDisks(disks))).Code);
     }
-
-    public void Dispose() => _bench.Dispose();
 
     private static Command Deletion(IEnumerable<string> keys)
         => new() { DeleteVersions = new() { Bucket = "b", Items = { keys.Select(key => new DeleteItem { Key = key }) } } };

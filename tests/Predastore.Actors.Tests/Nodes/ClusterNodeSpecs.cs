@@ -1,5 +1,4 @@
 using System.Net;
-using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Tests.Hosting;
 using Predastore.Shards.Crypto;

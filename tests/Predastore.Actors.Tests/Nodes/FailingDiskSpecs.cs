@@ -6,7 +6,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Tests.Hosting;
-using Predastore.Actors.Tests.Maintenance;
 using Predastore.Shards.Disk;
 using Predastore.Testing;
 using Predastore.Testing.Disk;
@@ -100,7 +99,7 @@ public sealed class FailingDiskSpecs : IAsyncLifetime, IDisposable
 
     private static bool IsOn(int disk, DiskCall call) => call.Path.Contains($"/disk-{disk}/", StringComparison.Ordinal);
 
-    private static byte[] BodyOf(int key) => MaintenanceFixture.Bytes(key % 8 == 0 ? 300_000 : 20_000, key);
+    private static byte[] BodyOf(int key) => Noise.Bytes(key % 8 == 0 ? 300_000 : 20_000, key);
 
     private Dictionary<uint, long> Lacking() => WorkLeft.Lacking(_node.Reports.LastSeen!, [_node.Reports.Own()]);
 

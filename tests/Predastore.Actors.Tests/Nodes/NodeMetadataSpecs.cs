@@ -3,7 +3,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Repair;
 using Predastore.Actors.Tests.Client;
-using Predastore.Shards;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Nodes;

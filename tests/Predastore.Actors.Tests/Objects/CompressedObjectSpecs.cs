@@ -5,7 +5,6 @@ using Predastore.Actors.Objects;
 using Predastore.Actors.Tests.Client;
 using Predastore.Shards;
 using Predastore.Shards.Compression;
-using Predastore.Shards.Protocol;
 using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Objects;
@@ -54,7 +53,7 @@ public sealed class CompressedObjectSpecs
     public async Task Incompressible_object_should_keep_the_older_format()
     {
         await using var fixture = new StreamFixture(2, 1, 3);
-        byte[] body = StreamFixture.Bytes(700_000, 1);
+        byte[] body = Noise.Bytes(700_000, 1);
         DataRow row = await UploadAsync(fixture, body);
         Assert.Equal((DataCodec.CodecIncompressible, 0ul), (row.Codec, row.StoredSize));
         Assert.Equal(body, await fixture.ReadAsync(row.AsStored(), 0, body.Length));

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Objects;
 
@@ -15,7 +16,7 @@ public sealed class CopiesSpecs
     public async Task Only_a_small_object_of_an_upgraded_cluster_should_be_copies(int bytes, uint level, int setting, bool copies)
     {
         await using var fixture = new StreamFixture(4, 2, 6, new UploadLimits { CopiesBytesMax = setting }, level: level);
-        byte[] body = StreamFixture.Bytes(bytes, 1);
+        byte[] body = Noise.Bytes(bytes, 1);
 
         await using StagedShards staged = await UploadAsync(fixture, body);
 
@@ -32,7 +33,7 @@ public sealed class CopiesSpecs
         await using var fixture = new StreamFixture(1, 2, 3, level: Feature.Copies);
         for (int i = 0; i < 10; i++)
         {
-            byte[] body = StreamFixture.Bytes(50_000, i);
+            byte[] body = Noise.Bytes(50_000, i);
             await using StagedShards staged = await UploadAsync(fixture, body);
             using DataReader reader = new(
                 fixture.Shards, staged.Row, fixture.Keys.Unwrap(fixture.Bucket, staged.Row.Keys),

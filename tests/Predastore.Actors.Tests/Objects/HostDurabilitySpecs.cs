@@ -25,7 +25,7 @@ public sealed class HostDurabilitySpecs
         await using var fixture = new StreamFixture(k, m, hosts * disksPerHost, Impatient, disksPerHost, FeatureLevels.Max);
         TakeDown(fixture, from: disksPerHost + 1);
 
-        StoreException error = await Assert.ThrowsAsync<StoreException>(() => UploadAsync(fixture, StreamFixture.Bytes(size, 1)));
+        StoreException error = await Assert.ThrowsAsync<StoreException>(() => UploadAsync(fixture, Noise.Bytes(size, 1)));
 
         Assert.Equal(StoreFailure.Unavailable, error.Failure);
     }
@@ -41,7 +41,7 @@ public sealed class HostDurabilitySpecs
         await using var fixture = new StreamFixture(k, m, hosts * disksPerHost, disksPerHost: disksPerHost);
         foreach (uint disk in TakeDown(fixture, from: (2 * disksPerHost) + 1))
             fixture.Shards.Suspect(disk);
-        byte[] body = StreamFixture.Bytes(OneBatch, 1);
+        byte[] body = Noise.Bytes(OneBatch, 1);
 
         await using StagedShards staged = await UploadAsync(fixture, body);
 
@@ -59,7 +59,7 @@ public sealed class HostDurabilitySpecs
         {
             await using var fixture = new StreamFixture(2, 2, 4, disksPerHost: 2, level: FeatureLevels.Max);
             fixture.Shards.FailAfterBytes[failing] = size / 4;
-            byte[] body = StreamFixture.Bytes(size, 1);
+            byte[] body = Noise.Bytes(size, 1);
 
             await using StagedShards staged = await UploadAsync(fixture, body);
 

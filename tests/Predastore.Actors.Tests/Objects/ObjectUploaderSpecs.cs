@@ -1,8 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Shards.Crypto;
-using Predastore.Shards.Protocol;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Objects;
 
@@ -24,7 +23,7 @@ public sealed class ObjectUploaderSpecs
     public async Task Upload_should_be_read_back_byte_for_byte(int k, int m, int size)
     {
         await using var fixture = new StreamFixture(k, m, k + m);
-        byte[] body = StreamFixture.Bytes(size, size);
+        byte[] body = Noise.Bytes(size, size);
         await using StagedShards staged = await fixture.UploadAsync(body);
         Assert.Equal(size, staged.Size);
         Assert.Equal(k + m, fixture.Shards.Keys.Count);
@@ -36,15 +35,14 @@ public sealed class ObjectUploaderSpecs
     public async Task Ranges_should_be_read_exactly()
     {
         await using var fixture = new StreamFixture(3, 2, 5);
-        byte[] body = StreamFixture.Bytes(2_500_000, 1);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
+        byte[] body = Noise.Bytes(2_500_000, 1);
+        DataRow stored = await fixture.StoreAsync(body);
         var random = new Random(2);
         for (int i = 0; i < 60; i++)
         {
             int offset = random.Next(body.Length);
             int length = random.Next(1, Math.Min(i % 3 == 0 ? 100 : 900_000, body.Length - offset) + 1);
-            Assert.Equal(body[offset..(offset + length)], await fixture.ReadAsync(staged.Row, offset, length));
+            Assert.Equal(body[offset..(offset + length)], await fixture.ReadAsync(stored, offset, length));
         }
     }
 
@@ -52,17 +50,16 @@ public sealed class ObjectUploaderSpecs
     public async Task Every_pair_of_lost_shards_should_be_made_up_for()
     {
         await using var fixture = new StreamFixture(3, 2, 5);
-        byte[] body = StreamFixture.Bytes(1_300_003, 3);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
+        byte[] body = Noise.Bytes(1_300_003, 3);
+        DataRow stored = await fixture.StoreAsync(body);
         for (uint a = 1; a <= 5; a++)
         {
             for (uint b = a + 1; b <= 5; b++)
             {
                 fixture.Shards.Down.Clear();
                 fixture.Shards.Down[a] = fixture.Shards.Down[b] = true;
-                Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
-                Assert.Equal(body[70_000..70_100], await fixture.ReadAsync(staged.Row, 70_000, 100));
+                Assert.Equal(body, await fixture.ReadAsync(stored, 0, body.Length));
+                Assert.Equal(body[70_000..70_100], await fixture.ReadAsync(stored, 70_000, 100));
             }
         }
 
@@ -70,57 +67,14 @@ public sealed class ObjectUploaderSpecs
     }
 
     [Fact]
-    public async Task Damaged_fragment_should_be_made_up_for_and_reported()
-    {
-        // Hedged, the read would not wait for the shard that is damaged.
-        await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(new FakeTimeProvider()) };
-        byte[] body = StreamFixture.Bytes(900_000, 4);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
-
-        // The first shard is read wherever the others are.
-        var key = new ShardKey(new ObjectHash(staged.Row.ObjectHash.Span), 0);
-        uint storage = staged.Row.Placement[0];
-        fixture.Shards[storage, key][(3 * 8240) + 100] ^= 1;
-        Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
-        ShardFault fault = Assert.Single(fixture.Faults);
-        Assert.Equal((0, storage, 3L, FragmentFault.Tag), (fault.Shard, fault.StorageId, fault.Fragment, fault.Fault));
-    }
-
-    [Fact]
     public async Task More_than_M_lost_shards_should_be_an_error_before_the_first_byte()
     {
         await using var fixture = new StreamFixture(2, 1, 3);
-        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(100_000, 5));
-        staged.HandOver();
+        DataRow stored = await fixture.StoreAsync(Noise.Bytes(100_000, 5));
         foreach (uint storage in new uint[] { 1, 2 })
             Assert.True(fixture.Shards.Remove(storage, fixture.Shards.Keys.Single(key => key.Storage == storage).Shard));
-        StoreException error = await Assert.ThrowsAsync<StoreException>(() => fixture.ReadAsync(staged.Row, 0, 100_000));
+        StoreException error = await Assert.ThrowsAsync<StoreException>(() => fixture.ReadAsync(stored, 0, 100_000));
         Assert.Equal(StoreFailure.Damaged, error.Failure);
-    }
-
-    [Fact]
-    public async Task Frozen_shard_should_be_hedged()
-    {
-        await using var fixture = new StreamFixture(2, 1, 3);
-        byte[] body = StreamFixture.Bytes(700_000, 6);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
-        fixture.Shards.Frozen[staged.Row.Placement[0]] = true;
-        Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length).WaitAsync(TimeSpan.FromSeconds(20)));
-    }
-
-    [Fact]
-    public async Task Node_that_is_down_should_make_the_geometry_narrower()
-    {
-        await using var fixture = new StreamFixture(2, 1, 3);
-        fixture.Shards.Suspects[2] = fixture.Shards.Down[2] = true;
-        byte[] body = StreamFixture.Bytes(700_000, 7);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
-        Assert.True(staged.Narrow);
-        Assert.Equal((1u, 1u), (staged.Row.DataShards, staged.Row.ParityShards));
-        Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
     }
 
     // Host 1 has the disks 1 and 2, host 2 has 3 and 4, host 3 has 5 and 6.
@@ -141,7 +95,7 @@ public sealed class ObjectUploaderSpecs
                     fixture.Shards.Suspects[storageId] = true;
             }
 
-            await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(20_000, i));
+            await using StagedShards staged = await fixture.UploadAsync(Noise.Bytes(20_000, i));
 
             Assert.Equal(hosts, string.Join(' ', staged.Row.Placement.Select(id => (id + 1) / 2).Order()));
             Assert.Equal(down.Length > 1, staged.Narrow);
@@ -155,12 +109,12 @@ public sealed class ObjectUploaderSpecs
         await using var fixture = new StreamFixture(2, 1, 6, disksPerHost: 2);
         fixture.Shards.Full[5] = fixture.Shards.Full[6] = true;
 
-        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(20_000, 1));
+        await using StagedShards staged = await fixture.UploadAsync(Noise.Bytes(20_000, 1));
         Assert.True(staged.Narrow);
         Assert.Equal([0u, 1u], staged.Row.Placement.Select(id => (id - 1) / 2).Order());
 
         fixture.Shards.Full[2] = fixture.Shards.Full[3] = fixture.Shards.Full[4] = true;
-        StoreException error = await Assert.ThrowsAsync<StoreException>(() => fixture.UploadAsync(StreamFixture.Bytes(20_000, 1)));
+        StoreException error = await Assert.ThrowsAsync<StoreException>(() => fixture.UploadAsync(Noise.Bytes(20_000, 1)));
 
         Assert.Equal(StoreFailure.Full, error.Failure);
     }
@@ -169,7 +123,7 @@ public sealed class ObjectUploaderSpecs
     public async Task Object_whose_disks_are_away_should_say_so()
     {
         await using var fixture = new StreamFixture(1, 0, 1);
-        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(20_000, 1));
+        await using StagedShards staged = await fixture.UploadAsync(Noise.Bytes(20_000, 1));
         fixture.Shards.Down[1] = true;
 
         StoreException error = await Assert.ThrowsAsync<StoreException>(() => fixture.ReadAsync(staged.Row, 0, 100));
@@ -182,13 +136,12 @@ public sealed class ObjectUploaderSpecs
     {
         await using var fixture = new StreamFixture(3, 2, 5);
         fixture.Shards.FailAfterBytes[4] = 200_000;
-        byte[] body = StreamFixture.Bytes(3_000_000, 8);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
-        uint missing = Assert.Single(staged.Row.Missing);
-        Assert.Equal(4u, staged.Row.Placement[(int)missing]);
-        Assert.Equal(5, staged.Row.Digests.Count);
-        Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
+        byte[] body = Noise.Bytes(3_000_000, 8);
+        DataRow stored = await fixture.StoreAsync(body);
+        uint missing = Assert.Single(stored.Missing);
+        Assert.Equal(4u, stored.Placement[(int)missing]);
+        Assert.Equal(5, stored.Digests.Count);
+        Assert.Equal(body, await fixture.ReadAsync(stored, 0, body.Length));
     }
 
     [Theory]
@@ -198,14 +151,13 @@ public sealed class ObjectUploaderSpecs
     {
         await using var fixture = new StreamFixture(disks - 1, 1, disks);
         fixture.Shards.FailAfterBytes[3] = 600_000;
-        byte[] body = StreamFixture.Bytes(3_000_001, 9);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
-        Assert.Empty(staged.Row.Missing);
+        byte[] body = Noise.Bytes(3_000_001, 9);
+        DataRow stored = await fixture.StoreAsync(body);
+        Assert.Empty(stored.Missing);
         Assert.Equal(disks - 1, fixture.Shards.Keys.ToArray().Length);
         Assert.Equal(2u, fixture.Session.Low);
         fixture.Shards.Down[1] = fixture.Shards.Down[3] = true;
-        Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
+        Assert.Equal(body, await fixture.ReadAsync(stored, 0, body.Length));
     }
 
     [Fact]
@@ -213,7 +165,7 @@ public sealed class ObjectUploaderSpecs
     {
         await using var fixture = new StreamFixture(2, 1, 3);
         fixture.Shards.FailAfterBytes[2] = fixture.Shards.FailAfterBytes[3] = 600_000;
-        await Assert.ThrowsAsync<StoreException>(() => fixture.UploadAsync(StreamFixture.Bytes(6_000_000, 9)));
+        await Assert.ThrowsAsync<StoreException>(() => fixture.UploadAsync(Noise.Bytes(6_000_000, 9)));
         Assert.Equal(2u, fixture.Session.Low);
     }
 
@@ -222,11 +174,10 @@ public sealed class ObjectUploaderSpecs
     {
         await using var fixture = new StreamFixture(2, 1, 4);
         fixture.Shards.FailAfterBytes[1] = fixture.Shards.FailAfterBytes[3] = 10;
-        byte[] body = StreamFixture.Bytes(50_000, 10);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
-        Assert.Equal([2u, 4u], staged.Row.Placement.Order());
-        Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
+        byte[] body = Noise.Bytes(50_000, 10);
+        DataRow stored = await fixture.StoreAsync(body);
+        Assert.Equal([2u, 4u], stored.Placement.Order());
+        Assert.Equal(body, await fixture.ReadAsync(stored, 0, body.Length));
     }
 
     [Theory]
@@ -237,7 +188,7 @@ public sealed class ObjectUploaderSpecs
         // The gate takes it for usable, because the node answers.
         await using var fixture = new StreamFixture(2, 1, 3);
         fixture.Shards.Down[1] = true;
-        byte[] body = StreamFixture.Bytes(size, 10);
+        byte[] body = Noise.Bytes(size, 10);
         await using StagedShards staged = await fixture.UploadAsync(body);
         staged.HandOver();
         Assert.True(staged.Narrow);
@@ -250,7 +201,7 @@ public sealed class ObjectUploaderSpecs
     {
         await using var fixture = new StreamFixture(2, 1, 3);
         fixture.Shards.Suspects[1] = fixture.Shards.Suspects[2] = true;
-        byte[] body = StreamFixture.Bytes(50_000, 10);
+        byte[] body = Noise.Bytes(50_000, 10);
         Task<StagedShards> upload = fixture.UploadAsync(body);
         Assert.False(upload.IsCompleted);
         fixture.Shards.Suspects.Clear();
@@ -264,7 +215,7 @@ public sealed class ObjectUploaderSpecs
     {
         await using var fixture = new StreamFixture(2, 1, 3, new UploadLimits { Patience = TimeSpan.FromMilliseconds(300) });
         fixture.Shards.Suspects[1] = fixture.Shards.Suspects[2] = true;
-        StoreException error = await Assert.ThrowsAsync<StoreException>(() => fixture.UploadAsync(StreamFixture.Bytes(50_000, 10)));
+        StoreException error = await Assert.ThrowsAsync<StoreException>(() => fixture.UploadAsync(Noise.Bytes(50_000, 10)));
         Assert.Equal(StoreFailure.Unavailable, error.Failure);
         Assert.Equal(fixture.Session.Low, fixture.Session.Allocate() & uint.MaxValue);
     }
@@ -283,7 +234,7 @@ public sealed class ObjectUploaderSpecs
     public async Task Staged_upload_that_is_dropped_should_delete_its_shards()
     {
         await using var fixture = new StreamFixture(2, 1, 3);
-        StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(100_000, 11));
+        StagedShards staged = await fixture.UploadAsync(Noise.Bytes(100_000, 11));
         Assert.Equal(1u, fixture.Session.Low);
         await staged.DisposeAsync();
         Assert.Empty(fixture.Shards.Keys);

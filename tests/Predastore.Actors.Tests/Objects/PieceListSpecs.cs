@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Objects;
 
@@ -14,7 +15,7 @@ public sealed class PieceListSpecs
     public async Task Readers_should_not_grow_with_the_parts_that_were_read()
     {
         await using var fixture = new StreamFixture(2, 1, 3);
-        byte[] body = StreamFixture.Bytes(Parts * PartBytes, 1);
+        byte[] body = Noise.Bytes(Parts * PartBytes, 1);
         QueryResult version = await VersionAsync(fixture, body);
         using var pieces = new PieceList(fixture.Context, version, 0, body.Length);
         var output = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
@@ -42,7 +43,7 @@ public sealed class PieceListSpecs
     public async Task Disposing_should_end_the_readers_of_pieces_that_were_never_read()
     {
         await using var fixture = new StreamFixture(2, 1, 3);
-        QueryResult version = await VersionAsync(fixture, StreamFixture.Bytes(3 * PartBytes, 2));
+        QueryResult version = await VersionAsync(fixture, Noise.Bytes(3 * PartBytes, 2));
         var pieces = new PieceList(fixture.Context, version, 0, 3 * PartBytes);
         while (await pieces.NextAsync(CancellationToken.None) is not null)
         {

@@ -15,7 +15,7 @@ public sealed class PiecePrefetcherSpecs
     private const int Piece = 512 << 10;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
-    private static readonly byte[] Body = StreamFixture.Bytes(4 * PieceListSpecs.PartBytes, 1);
+    private static readonly byte[] Body = Noise.Bytes(4 * PieceListSpecs.PartBytes, 1);
 
     [Theory]
     [InlineData(1, 2, 3)]
@@ -57,7 +57,7 @@ public sealed class PiecePrefetcherSpecs
         await using StreamFixture fixture = Fixture(2, 1, permits: 9, cores);
         DataRow row;
         do
-            row = await StoreAsync(fixture);
+            row = await fixture.StoreAsync(Body);
         while (row.Placement[localShard] != 1);
         Damage(fixture, row, localShard, fragment: 75);
 
@@ -75,7 +75,7 @@ public sealed class PiecePrefetcherSpecs
     public async Task Damage_in_the_only_copy_should_end_the_response_before_the_damaged_slice(int cores, int damaged, int sent)
     {
         await using StreamFixture fixture = Fixture(1, 0, permits: 9, cores);
-        DataRow row = await StoreAsync(fixture);
+        DataRow row = await fixture.StoreAsync(Body);
         Damage(fixture, row, 0, damaged);
         await using ObjectReader reader = fixture.Open(row);
         await reader.StartAsync(0, Body.Length, default);
@@ -94,7 +94,7 @@ public sealed class PiecePrefetcherSpecs
     public async Task Unaligned_ranges_should_be_reconstructed_without_three_data_shards(int cores)
     {
         await using StreamFixture fixture = Fixture(8, 3, permits: 9, cores);
-        DataRow row = await StoreAsync(fixture);
+        DataRow row = await fixture.StoreAsync(Body);
         row.Missing.Add([0, 3, 7]);
 
         foreach ((int from, int to) in new[] { (0, Body.Length), (70_001, Body.Length - 5), (190_000, 200_001) })
@@ -110,7 +110,7 @@ public sealed class PiecePrefetcherSpecs
     public async Task Next_part_should_be_opened_once_and_megabytes_before_it_is_needed(bool clientLeaves)
     {
         await using StreamFixture fixture = Fixture(1, 0, permits: 1, cores: 1);
-        byte[] body = StreamFixture.Bytes(20 * Piece, 2);
+        byte[] body = Noise.Bytes(20 * Piece, 2);
         QueryResult version = await PieceListSpecs.VersionAsync(fixture, body, partBytes: 10 * Piece);
         await using var reader = new ObjectReader(fixture.Context, version, fixture.Session, fixture.Session.BeginRead());
         await reader.StartAsync(0, body.Length - 7, default);
@@ -143,12 +143,5 @@ public sealed class PiecePrefetcherSpecs
     {
         var key = new ShardKey(new ObjectHash(row.ObjectHash.Span), (uint)shard);
         fixture.Shards[row.Placement[shard], key][FragmentLayout.OffsetOf(fragment) + 100] ^= 1;
-    }
-
-    private static async Task<DataRow> StoreAsync(StreamFixture fixture)
-    {
-        await using StagedShards staged = await fixture.UploadAsync(Body);
-        staged.HandOver();
-        return staged.Row;
     }
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Objects;
 
@@ -15,7 +16,7 @@ public sealed class ReadContextSpecs
         {
             Hedge = new HedgeDelay(new FakeTimeProvider()),
         };
-        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(2 * Piece, 1));
+        await using StagedShards staged = await fixture.UploadAsync(Noise.Bytes(2 * Piece, 1));
         ObjectReader[] readers = [.. Enumerable.Range(0, Downloads).Select(_ => fixture.Open(staged.Row))];
 
         foreach (ObjectReader reader in readers)

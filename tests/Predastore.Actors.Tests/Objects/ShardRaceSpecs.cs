@@ -4,6 +4,7 @@ using Predastore.Actors.Objects;
 using Predastore.Actors.Tests.Client;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Striping;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Objects;
 
@@ -15,10 +16,9 @@ public sealed class ShardRaceSpecs
     public async Task Shard_whose_first_read_ends_after_its_second_should_count_once()
     {
         await using var fixture = new StreamFixture(3, 1, 4);
-        byte[] body = StreamFixture.Bytes(3 * Cell, 1);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
-        DataRow row = staged.Row;
+        byte[] body = Noise.Bytes(3 * Cell, 1);
+        DataRow stored = await fixture.StoreAsync(body);
+        DataRow row = stored;
 
         // The first two are continued where they are set: whoever waits for them has seen the one before the other comes.
         var second = new TaskCompletionSource();
@@ -56,14 +56,13 @@ public sealed class ShardRaceSpecs
     public async Task Node_that_stops_should_be_read_only_where_there_is_no_choice(bool choice)
     {
         await using var fixture = new StreamFixture(2, 1, 3);
-        byte[] body = StreamFixture.Bytes(2 * Cell, 5);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
-        uint leaving = staged.Row.Placement[0];
+        byte[] body = Noise.Bytes(2 * Cell, 5);
+        DataRow stored = await fixture.StoreAsync(body);
+        uint leaving = stored.Placement[0];
         fixture.Shards.Leaving[leaving] = true;
         if (!choice)
-            fixture.Shards.Down[staged.Row.Placement[2]] = true;
-        using var reader = fixture.OpenData(staged.Row);
+            fixture.Shards.Down[stored.Placement[2]] = true;
+        using var reader = fixture.OpenData(stored);
 
         var whole = new IndexRange(0, 1);
         Dictionary<int, ShardRun> runs = await reader.ReadShardsAsync(new Dictionary<int, IndexRange> { [0] = whole, [1] = whole }, CancellationToken.None);
@@ -82,7 +81,7 @@ public sealed class ShardRaceSpecs
     public async Task Slow_disk_should_be_read_only_where_there_is_no_choice(int length, bool choice)
     {
         await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(new FakeTimeProvider()) };
-        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(2 * Cell, 5));
+        await using StagedShards staged = await fixture.UploadAsync(Noise.Bytes(2 * Cell, 5));
         fixture.Shards.Slow = staged.Row.Placement[0];
         if (!choice)
             fixture.Shards.Down[staged.Row.Placement[2]] = true;
@@ -98,11 +97,10 @@ public sealed class ShardRaceSpecs
     {
         var time = new FakeTimeProvider();
         await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(time) };
-        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(2 * Cell, 3));
-        staged.HandOver();
+        DataRow stored = await fixture.StoreAsync(Noise.Bytes(2 * Cell, 3));
         var data = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         fixture.Shards.OnRead = (_, _) => data.Task;
-        using DataReader reader = fixture.OpenData(staged.Row);
+        using DataReader reader = fixture.OpenData(stored);
         long started = time.GetTimestamp();
 
         Task<Dictionary<int, ShardRun>> race = reader.ReadShardsAsync(
@@ -110,7 +108,7 @@ public sealed class ShardRaceSpecs
         await ScriptedMetadata.UntilAsync(() =>
         {
             time.Advance(HedgeDelay.Min);
-            return fixture.Shards.Reads.ContainsKey(staged.Row.Placement[2]);
+            return fixture.Shards.Reads.ContainsKey(stored.Placement[2]);
         });
 
         Assert.InRange(time.GetElapsedTime(started), HedgeDelay.Max, TimeSpan.MaxValue);
@@ -124,9 +122,8 @@ public sealed class ShardRaceSpecs
     {
         var time = new FakeTimeProvider();
         await using var fixture = new StreamFixture(2, 2, 4);
-        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(2 * Cell, 3));
-        staged.HandOver();
-        DataRow row = staged.Row.Clone();
+        DataRow stored = await fixture.StoreAsync(Noise.Bytes(2 * Cell, 3));
+        DataRow row = stored.Clone();
         row.Missing.Add(0);
         fixture.Shards.OnRead = (storage, _) =>
         {
@@ -147,9 +144,8 @@ public sealed class ShardRaceSpecs
     {
         var time = new FakeTimeProvider();
         await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(time) };
-        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(2 * Cell, 3));
-        staged.HandOver();
-        DataRow row = staged.Row;
+        DataRow stored = await fixture.StoreAsync(Noise.Bytes(2 * Cell, 3));
+        DataRow row = stored;
 
         // Continued where it is set: when the first of the two has ended, everybody knows.
         var first = new TaskCompletionSource();
@@ -182,9 +178,8 @@ public sealed class ShardRaceSpecs
     {
         var time = new FakeTimeProvider();
         await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(time) };
-        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(2 * Cell, 4));
-        staged.HandOver();
-        DataRow row = staged.Row;
+        DataRow stored = await fixture.StoreAsync(Noise.Bytes(2 * Cell, 4));
+        DataRow row = stored;
         fixture.Shards.OnRead = static (_, _) => Task.Delay(Timeout.Infinite);
         using var reader = fixture.OpenData(row);
         using var cancel = new CancellationTokenSource();
@@ -211,18 +206,17 @@ public sealed class ShardRaceSpecs
     {
         var time = new FakeTimeProvider();
         await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(time) };
-        byte[] body = StreamFixture.Bytes(100_000, 5);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
+        byte[] body = Noise.Bytes(100_000, 5);
+        DataRow stored = await fixture.StoreAsync(body);
         fixture.Shards.Down[1] = fixture.Shards.Down[2] = true;
         int asked = 0;
         fixture.Metadata.OnQuery = _ =>
         {
             Interlocked.Increment(ref asked);
-            return Task.FromResult(new QueryResult { Data = staged.Row });
+            return Task.FromResult(new QueryResult { Data = stored });
         };
         long started = time.GetTimestamp();
-        Task<byte[]> read = fixture.ReadAsync(staged.Row, 0, body.Length);
+        Task<byte[]> read = fixture.ReadAsync(stored, 0, body.Length);
         await ScriptedMetadata.UntilAsync(() =>
         {
             time.Advance(TimeSpan.FromMilliseconds(10));
@@ -247,10 +241,9 @@ public sealed class ShardRaceSpecs
     public async Task Read_without_places_should_be_busy_and_not_damaged()
     {
         await using var fixture = new StreamFixture(2, 1, 3);
-        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(100_000, 2));
-        staged.HandOver();
+        DataRow stored = await fixture.StoreAsync(Noise.Bytes(100_000, 2));
         fixture.Shards.Busy[1] = fixture.Shards.Busy[2] = true;
-        StoreException error = await Assert.ThrowsAsync<StoreException>(() => fixture.ReadAsync(staged.Row, 0, 100_000));
+        StoreException error = await Assert.ThrowsAsync<StoreException>(() => fixture.ReadAsync(stored, 0, 100_000));
         Assert.Equal(StoreFailure.Busy, error.Failure);
     }
 }

@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Tests.Client;
 using Predastore.Shards.Protocol;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Objects;
 
@@ -12,7 +13,7 @@ public sealed class ShardStreamSpecs
     private const int Piece = 512 << 10;
     private const int Pieces = 8;
 
-    private static readonly byte[] Body = StreamFixture.Bytes((Pieces * Piece) - 12_345, 1);
+    private static readonly byte[] Body = Noise.Bytes((Pieces * Piece) - 12_345, 1);
 
     private readonly FakeTimeProvider _time = new();
 
@@ -24,7 +25,7 @@ public sealed class ShardStreamSpecs
     public async Task Download_should_ask_K_shards_once_and_read_all_that_it_asked_for(int k, int m, int offset, int rest)
     {
         await using StreamFixture fixture = Fixture(k, m);
-        DataRow row = await StoreAsync(fixture);
+        DataRow row = await fixture.StoreAsync(Body);
 
         Assert.Equal(Body[offset..^rest], await fixture.ReadAsync(row, offset, Body.Length - offset - rest));
 
@@ -41,7 +42,7 @@ public sealed class ShardStreamSpecs
         await using StreamFixture fixture = Fixture(2, 1);
         DataRow row;
         do
-            row = await StoreAsync(fixture, bytes);
+            row = await fixture.StoreAsync(Body[..(bytes)]);
         while (row.Placement[2] != 1);
 
         Assert.Equal(Body[..bytes], await fixture.ReadAsync(row, 0, bytes));
@@ -53,7 +54,7 @@ public sealed class ShardStreamSpecs
     public async Task Shard_that_fails_on_the_way_should_be_replaced_by_a_stream_of_another()
     {
         await using StreamFixture fixture = Fixture(2, 1);
-        DataRow row = await StoreAsync(fixture);
+        DataRow row = await fixture.StoreAsync(Body);
         uint failing = RemoteOf(row);
         fixture.Shards.OnRead = (storage, read) => storage == failing && read == 3
             ? throw new ShardException(ShardError.Unavailable, "the node is gone")
@@ -71,7 +72,7 @@ public sealed class ShardStreamSpecs
     public async Task Late_stream_should_be_given_up_only_if_it_stays_late(int lateForPieces, int streams)
     {
         await using StreamFixture fixture = Fixture(2, 1);
-        DataRow row = await StoreAsync(fixture);
+        DataRow row = await fixture.StoreAsync(Body);
         uint late = RemoteOf(row);
         var goesOn = new TaskCompletionSource();
         fixture.Shards.OnRead = (storage, read) =>
@@ -102,7 +103,7 @@ public sealed class ShardStreamSpecs
     {
         await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(_time), Streams = new Permits(1) };
         using IDisposable? taken = fixture.Streams.TryTake(1);
-        DataRow row = await StoreAsync(fixture);
+        DataRow row = await fixture.StoreAsync(Body);
 
         Assert.Equal(Body, await fixture.ReadAsync(row, 0, Body.Length));
 
@@ -116,7 +117,7 @@ public sealed class ShardStreamSpecs
     public async Task Plain_connection_that_fails_should_be_replaced_by_TLS_and_blame_no_disk(string third, int readsOverTls)
     {
         await using StreamFixture fixture = Fixture(2, 1);
-        DataRow row = await StoreAsync(fixture);
+        DataRow row = await fixture.StoreAsync(Body);
         UsePlain(fixture, third);
 
         Assert.Equal(Body, await fixture.ReadAsync(row, 0, Body.Length));
@@ -130,7 +131,7 @@ public sealed class ShardStreamSpecs
     public async Task Damage_that_TLS_confirms_should_be_reported()
     {
         await using StreamFixture fixture = Fixture(2, 1);
-        DataRow row = await StoreAsync(fixture);
+        DataRow row = await fixture.StoreAsync(Body);
         UsePlain(fixture, "whole");
         (uint storage, ShardKey shard) = fixture.Shards.Keys.Single(key => key.Storage == RemoteOf(row));
         fixture.Shards[storage, shard][1_000_000] ^= 1;
@@ -145,13 +146,6 @@ public sealed class ShardStreamSpecs
 
     // Of the shards on other nodes, a download reads the first.
     private static uint RemoteOf(DataRow row) => row.Placement.First(storage => storage != 1);
-
-    private static async Task<DataRow> StoreAsync(StreamFixture fixture, int? bytes = null)
-    {
-        await using StagedShards staged = await fixture.UploadAsync(Body[..(bytes ?? Body.Length)]);
-        staged.HandOver();
-        return staged.Row;
-    }
 
     // The clock stands still, so no read is late by chance.
     private StreamFixture Fixture(int k, int m) => new(k, m, k + m) { Hedge = new HedgeDelay(_time) };

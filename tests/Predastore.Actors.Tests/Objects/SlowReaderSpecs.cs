@@ -1,7 +1,9 @@
 using System.IO.Pipelines;
 using Microsoft.Extensions.Time.Testing;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Tests.Client;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Objects;
 
@@ -20,10 +22,9 @@ public sealed class SlowReaderSpecs
     {
         var time = new FakeTimeProvider();
         await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(time) };
-        byte[] body = StreamFixture.Bytes(bytes, 1);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
-        await using ObjectReader reader = fixture.Open(staged.Row);
+        byte[] body = Noise.Bytes(bytes, 1);
+        DataRow stored = await fixture.StoreAsync(body);
+        await using ObjectReader reader = fixture.Open(stored);
         await reader.StartAsync(0, body.Length, CancellationToken.None);
         Assert.False(AllFree(fixture));
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: PacedOutput.SliceBytes, resumeWriterThreshold: 1));
@@ -55,12 +56,11 @@ public sealed class SlowReaderSpecs
     public async Task Downloads_that_find_no_place_should_read_small_pieces_and_be_right(int places, int offset, int length)
     {
         await using var fixture = new StreamFixture(3, 2, 5) { Pieces = new Permits(places), Beginnings = new Permits(places) };
-        byte[] body = StreamFixture.Bytes(BodyBytes, 2);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
+        byte[] body = Noise.Bytes(BodyBytes, 2);
+        DataRow stored = await fixture.StoreAsync(body);
         int before = fixture.Shards.Reads.Values.Sum();
 
-        Assert.Equal(body[offset..(offset + length)], await fixture.ReadAsync(staged.Row, offset, length).WaitAsync(Patience));
+        Assert.Equal(body[offset..(offset + length)], await fixture.ReadAsync(stored, offset, length).WaitAsync(Patience));
 
         int reads = fixture.Shards.Reads.Values.Sum() - before;
         int small = (length - LargePiece) / ObjectReader.SmallPieceBytes;
@@ -75,11 +75,10 @@ public sealed class SlowReaderSpecs
     {
         var time = new FakeTimeProvider();
         await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(time) };
-        byte[] body = StreamFixture.Bytes(BodyBytes, 3);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
+        byte[] body = Noise.Bytes(BodyBytes, 3);
+        DataRow stored = await fixture.StoreAsync(body);
         using var cancel = new CancellationTokenSource();
-        await using (ObjectReader reader = fixture.Open(staged.Row))
+        await using (ObjectReader reader = fixture.Open(stored))
         {
             await reader.StartAsync(0, body.Length, cancel.Token);
             var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 2 * LargePiece, resumeWriterThreshold: LargePiece));
@@ -103,10 +102,9 @@ public sealed class SlowReaderSpecs
     {
         var time = new FakeTimeProvider();
         await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(time) };
-        byte[] body = StreamFixture.Bytes(400_000, 5);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
-        await using ObjectReader reader = fixture.Open(staged.Row);
+        byte[] body = Noise.Bytes(400_000, 5);
+        DataRow stored = await fixture.StoreAsync(body);
+        await using ObjectReader reader = fixture.Open(stored);
         await reader.StartAsync(0, body.Length, CancellationToken.None);
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 2, resumeWriterThreshold: 1));
         Task copy = CopyAsync(reader, pipe.Writer);
@@ -128,11 +126,10 @@ public sealed class SlowReaderSpecs
     public async Task Only_as_many_stalled_clients_as_there_are_permits_should_hold_a_large_slice()
     {
         await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(new FakeTimeProvider()), LargeSlices = new Permits(1) };
-        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(BodyBytes, 4));
-        staged.HandOver();
+        DataRow stored = await fixture.StoreAsync(Noise.Bytes(BodyBytes, 4));
         using var cancel = new CancellationTokenSource();
         List<Task> copies = [];
-        await using ObjectReader first = fixture.Open(staged.Row), second = fixture.Open(staged.Row);
+        await using ObjectReader first = fixture.Open(stored), second = fixture.Open(stored);
         foreach ((ObjectReader reader, int held) in new[] { (first, PacedOutput.LargeSliceBytes), (second, PacedOutput.SliceBytes) })
         {
             await reader.StartAsync(0, BodyBytes, cancel.Token);

@@ -44,7 +44,7 @@ public sealed class SpinUpSpecs
     {
         await using var fixture = new StreamFixture(2, 1, 3, new UploadLimits { Time = _time });
         fixture.Shards.OnWrite = SleepAsync;
-        Task<StagedShards> upload = fixture.UploadAsync(StreamFixture.Bytes(size, 1));
+        Task<StagedShards> upload = fixture.UploadAsync(Noise.Bytes(size, 1));
 
         await SpinUpAsync(disks: 3);
 
@@ -57,7 +57,7 @@ public sealed class SpinUpSpecs
     public async Task Download_should_wait_for_sleeping_disks()
     {
         await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new(_time) };
-        byte[] body = StreamFixture.Bytes(300_000, 1);
+        byte[] body = Noise.Bytes(300_000, 1);
         await using StagedShards staged = await fixture.UploadAsync(body);
         fixture.Shards.OnRead = SleepAsync;
         Task<byte[]> download = fixture.ReadAsync(staged.Row, 0, body.Length);

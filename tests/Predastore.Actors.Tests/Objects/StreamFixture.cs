@@ -68,13 +68,6 @@ internal sealed class StreamFixture : IAsyncDisposable
 
     public List<ShardFault> Faults { get; } = [];
 
-    public static byte[] Bytes(int count, int seed)
-    {
-        byte[] bytes = new byte[count];
-        new Random(seed).NextBytes(bytes);
-        return bytes;
-    }
-
     public static byte[] BytesOf(IPiece piece)
     {
         byte[] bytes = new byte[piece.Length];
@@ -85,6 +78,14 @@ internal sealed class StreamFixture : IAsyncDisposable
 
     public Task<StagedShards> UploadAsync(byte[] body)
         => Uploader.UploadAsync(Bucket, new MemoryStream(body), -1, CancellationToken.None);
+
+    /// <summary>Uploads an object whose shards stay.</summary>
+    public async Task<DataRow> StoreAsync(byte[] body)
+    {
+        await using StagedShards staged = await UploadAsync(body);
+        staged.HandOver();
+        return staged.Row;
+    }
 
     public async Task<byte[]> ReadAsync(DataRow row, long offset, long length)
     {

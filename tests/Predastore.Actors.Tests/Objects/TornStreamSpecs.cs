@@ -1,7 +1,6 @@
 using System.IO.Pipelines;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 using Predastore.Testing;
@@ -33,7 +32,7 @@ public sealed class TornStreamSpecs
         fixture.Shards.Frozen[5] = true;
         using var cancel = new CancellationTokenSource();
         Task<StagedShards> upload = fixture.Uploader.UploadAsync(
-            fixture.Bucket, new MemoryStream(StreamFixture.Bytes(100_000, 1)), -1, cancel.Token);
+            fixture.Bucket, new MemoryStream(Noise.Bytes(100_000, 1)), -1, cancel.Token);
         await UntilAsync(() => fixture.Shards.OpenSinks == 4);
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => upload.WaitAsync(Patience));
@@ -45,10 +44,9 @@ public sealed class TornStreamSpecs
     public async Task Read_that_is_cut_should_not_end_before_its_write()
     {
         await using var fixture = new StreamFixture(2, 1, 3);
-        byte[] body = StreamFixture.Bytes(3_000_000, 2);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
-        await using ObjectReader reader = fixture.Open(staged.Row);
+        byte[] body = Noise.Bytes(3_000_000, 2);
+        DataRow stored = await fixture.StoreAsync(body);
+        await using ObjectReader reader = fixture.Open(stored);
         await reader.StartAsync(0, body.Length, CancellationToken.None);
         var output = new SlowWriter(stallAt: 2);
         using var cancel = new CancellationTokenSource();
@@ -65,10 +63,9 @@ public sealed class TornStreamSpecs
     public async Task Read_should_follow_shards_that_were_moved_since_it_began()
     {
         await using var fixture = new StreamFixture(2, 1, 6);
-        byte[] body = StreamFixture.Bytes(1_300_000, 3);
-        await using StagedShards staged = await fixture.UploadAsync(body);
-        staged.HandOver();
-        DataRow moved = staged.Row.Clone();
+        byte[] body = Noise.Bytes(1_300_000, 3);
+        DataRow stored = await fixture.StoreAsync(body);
+        DataRow moved = stored.Clone();
         moved.Generation++;
         uint[] free = [.. Enumerable.Range(1, 6).Select(id => (uint)id).Except(moved.Placement)];
         for (int shard = 0; shard < 3; shard++)
@@ -79,7 +76,7 @@ public sealed class TornStreamSpecs
 
         fixture.Metadata.OnQuery = query => Task.FromResult(
             new QueryResult { Data = query.GetData.DataId == moved.DataId ? moved : null });
-        Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
+        Assert.Equal(body, await fixture.ReadAsync(stored, 0, body.Length));
     }
 
     private static Task UntilAsync(Func<bool> holds) => Poll.UntilAsync(holds, Patience);

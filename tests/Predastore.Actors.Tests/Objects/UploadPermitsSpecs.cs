@@ -1,9 +1,9 @@
-using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Tests.Client;
 using Predastore.Shards;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Objects;
 
@@ -40,14 +40,14 @@ public sealed class UploadPermitsSpecs
         await ScriptedMetadata.UntilAsync(() => bodies.All(body => body.Stalled));
 
         StoreException error = await Assert.ThrowsAsync<StoreException>(
-            () => fixture.UploadAsync(StreamFixture.Bytes(100_000, 1)).WaitAsync(Patience));
+            () => fixture.UploadAsync(Noise.Bytes(100_000, 1)).WaitAsync(Patience));
         Assert.Equal(StoreFailure.Busy, error.Failure);
         Assert.Empty(fixture.Shards.Suspects);
 
         await cancel.CancelAsync();
         foreach (Task<StagedShards> upload in first)
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => upload.WaitAsync(Patience));
-        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(100_000, 1));
+        await using StagedShards staged = await fixture.UploadAsync(Noise.Bytes(100_000, 1));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class UploadPermitsSpecs
         await using var fixture = new StreamFixture(2, 1, 3);
         fixture.Shards.Busy[2] = true;
         StoreException error = await Assert.ThrowsAsync<StoreException>(
-            () => fixture.UploadAsync(StreamFixture.Bytes(100_000, 2)));
+            () => fixture.UploadAsync(Noise.Bytes(100_000, 2)));
         Assert.Equal(StoreFailure.Busy, error.Failure);
         Assert.Empty(fixture.Shards.Suspects);
         Assert.Equal(0, fixture.Shards.OpenSinks);
@@ -74,7 +74,7 @@ public sealed class UploadPermitsSpecs
     {
         await using var fixture = new StreamFixture(2, 1, 3, new UploadLimits { OpenMax = TimeSpan.FromMilliseconds(100) });
         fixture.Shards.Frozen[2] = true;
-        byte[] body = StreamFixture.Bytes(size, size);
+        byte[] body = Noise.Bytes(size, size);
         await using StagedShards staged = await fixture.UploadAsync(body);
         staged.HandOver();
         Assert.True(staged.Narrow);
@@ -105,7 +105,7 @@ public sealed class UploadPermitsSpecs
         using var cancel = new CancellationTokenSource();
         StallingBody[] bodies = [.. Enumerable.Range(0, 10).Select(_ => new StallingBody(10_000))];
         Task stalled = Task.WhenAll(bodies.Select(body => fixture.Uploader.UploadAsync(fixture.Bucket, body, -1, cancel.Token)));
-        byte[] bytes = StreamFixture.Bytes(1_600_000, 1);
+        byte[] bytes = Noise.Bytes(1_600_000, 1);
         Task<StagedShards[]> queued = Task.WhenAll(Enumerable.Range(0, 10).Select(_ => fixture.UploadAsync(bytes)));
 
         await ScriptedMetadata.UntilAsync(() => bodies[0].Stalled);

@@ -28,7 +28,7 @@ public sealed class UploadPipelineSpecs
             writes.Enqueue(storageId);
             return storageId == 1 ? disk.Task : Task.CompletedTask;
         };
-        byte[] bytes = StreamFixture.Bytes(12 * Batch, 1);
+        byte[] bytes = Noise.Bytes(12 * Batch, 1);
         using var body = new MemoryStream(bytes);
         using var cancel = new CancellationTokenSource();
 
@@ -150,7 +150,7 @@ public sealed class UploadPipelineSpecs
     public async Task Reads_that_span_fragments_at_any_offset_should_be_stored_exactly(int readBytes)
     {
         await using var fixture = new StreamFixture(2, 1, 3);
-        byte[] bytes = StreamFixture.Bytes((2 * Batch) + 100_003, readBytes);
+        byte[] bytes = Noise.Bytes((2 * Batch) + 100_003, readBytes);
         using var body = new ShortReads(bytes, readBytes);
 
         await using StagedShards staged = await fixture.Uploader.UploadAsync(fixture.Bucket, body, -1, default);

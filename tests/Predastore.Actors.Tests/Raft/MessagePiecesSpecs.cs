@@ -1,5 +1,5 @@
 using Predastore.Actors.Raft;
-using Predastore.Actors.Tests.Objects;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Raft;
 
@@ -14,7 +14,7 @@ public sealed class MessagePiecesSpecs
         for (int round = 0; round < 60; round++)
         {
             byte[][] messages =
-                [.. Enumerable.Range(0, 2).Select(n => StreamFixture.Bytes((round % 4 * MessagePieces.PieceBytesMax) + 1, n))];
+                [.. Enumerable.Range(0, 2).Select(n => Noise.Bytes((round % 4 * MessagePieces.PieceBytesMax) + 1, n))];
             MessagePiece[][] split = [.. messages.Select(message => MessagePieces.Split(message).ToArray())];
             foreach (int at in Enumerable.Range(0, split[0].Length).Where(_ => random.Next(5) > 0))
             {

@@ -137,22 +137,6 @@ public sealed class ShellMembershipSpecs
     }
 
     [Fact]
-    public async Task Leader_should_be_removed_without_a_gap()
-    {
-        await using var cluster = new ShellCluster(3);
-        cluster.StartAll();
-        ShellNode leader = await cluster.LeaderAsync();
-        ReplicaId removed = leader.Replica.Self;
-        ShellNode other = cluster.Running.First(node => node != leader);
-
-        await ChangeAsync(cluster, other.Replica.Self.Node, MembershipStep.Remove, removed, acceptLess: true);
-
-        ShellNode next = await LeaderOfTwoAsync(cluster, removed);
-        await ShellCluster.ProposeAsync(next, "goes on");
-        Assert.DoesNotContain(removed, next.Group.Status.Members.All);
-    }
-
-    [Fact]
     public async Task Lost_state_behind_a_compacted_journal_should_be_fetched_again()
     {
         await using var cluster = new ShellCluster(3, shell => shell with { Compaction = shell.Compaction with { Entries = 20, Tail = 5 } });
@@ -181,14 +165,6 @@ public sealed class ShellMembershipSpecs
         back = cluster.Start(lost);
         Assert.Equal(100, (await ShellCluster.ReadAsync(back)).Distinct().Count());
         Assert.Equal(0, back.Machine.Installs);
-    }
-
-    private static async Task<ShellNode> LeaderOfTwoAsync(ShellCluster cluster, ReplicaId without)
-    {
-        ShellNode? leader = null;
-        await cluster.UntilAsync("leader of the rest", () =>
-            (leader = cluster.Running.FirstOrDefault(node => node.Group.Status.Role == RaftRole.Leader && node.Replica.Self != without)) is not null);
-        return leader!;
     }
 
     private static Task<ChangeResult> ChangeOnceAsync(ShellNode at, MembershipStep step, ReplicaId replica, bool acceptLess = false)

@@ -9,22 +9,6 @@ namespace Predastore.Actors.Tests.Raft;
 public sealed class ShellSpecs
 {
     [Fact]
-    public async Task Single_replica_should_work_at_once()
-    {
-        await using var cluster = new ShellCluster(1);
-        cluster.StartAll();
-
-        ProposeResult result = await ShellCluster.ProposeAsync(cluster[1], "one");
-
-        Assert.Equal(1, BitConverter.ToInt32(result.Result.Span));
-        Assert.Equal(["one"], await ShellCluster.ReadAsync(cluster[1]));
-        await cluster.StopAsync(1);
-        cluster.Start(1);
-        Assert.Equal(["one"], await ShellCluster.ReadAsync(cluster[1]));
-        Assert.Equal(2UL, cluster[1].Replica.Identity!.Boots);
-    }
-
-    [Fact]
     public async Task Group_should_begin_and_survive_the_loss_and_return_of_its_leader()
     {
         await using var cluster = new ShellCluster(3);

@@ -130,8 +130,7 @@ public abstract class HistoryBench : IDisposable
     /// <summary>Writes the commands so far into the directory <c>GOLDEN_LOGS</c>, if that is set.</summary>
     protected void WriteGoldenLog(string name)
     {
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } directory)
-            new GoldenLog(GoldenLog.HashOf(Bench.Store), Bench.Log).Write(Path.Combine(directory, $"{name}.log.gz"));
+        Bench.WriteGoldenLog(name);
     }
 
     private List<ListEntry> Entries(ListVersions query)

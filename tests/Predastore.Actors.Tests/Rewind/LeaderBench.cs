@@ -125,13 +125,7 @@ internal sealed class LeaderBench : TimeProvider, ILeaderRows, IDisposable
         return Task.FromResult(Bench.Execute(command));
     }
 
-    public CommandResult Run(Command command)
-    {
-        command.FeatureLevel = CommandLevel.Of(command);
-        CommandResult result = Bench.Execute(command);
-        Assert.True(result.Code == ResultCode.ResultOk, $"{result}");
-        return result;
-    }
+    public CommandResult Run(Command command) => Bench.Must(command);
 
     public void Set(BucketRow bucket, uint keep, bool locked = false) => Run(new()
     {

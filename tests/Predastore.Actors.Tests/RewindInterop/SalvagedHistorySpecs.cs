@@ -9,10 +9,8 @@ using Predastore.Testing.Disk;
 namespace Predastore.Actors.Tests.RewindInterop;
 
 /// <summary>A state with history whose rows are missing or outdated, as after the loss of a block or a table file.</summary>
-public sealed class SalvagedHistorySpecs : IDisposable
+public sealed class SalvagedHistorySpecs : BenchSpecs
 {
-    private readonly Bench _bench = new();
-
     // All rows after each step of the scenario.
     private readonly List<Dictionary<ByteString, byte[]>> _states = [];
 
@@ -43,8 +41,6 @@ public sealed class SalvagedHistorySpecs : IDisposable
                 _states[^1][ByteString.CopyFrom(cursor.Key)] = cursor.Value.ToArray();
         }
     }
-
-    public void Dispose() => _bench.Dispose();
 
     [Fact]
     public void Sound_state_should_not_change()

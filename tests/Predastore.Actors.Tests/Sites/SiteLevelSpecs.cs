@@ -3,41 +3,38 @@ using Predastore.Actors.Sites;
 
 namespace Predastore.Actors.Tests.Sites;
 
-public sealed class SiteLevelSpecs
+public sealed class SiteLevelSpecs : SitePairSpecs
 {
     [Fact]
     public async Task Join_should_refuse_a_standby_that_cannot_store_the_identities()
     {
-        using var pair = new SitePair();
-        pair.Upgrade();
-        pair.East.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
-        pair.East.SetKey("app", "its-secret", key => key.Delegated = true);
+        _pair.Upgrade();
+        _pair.East.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
+        _pair.East.SetKey("app", "its-secret", key => key.Delegated = true);
 
-        Assert.Contains("Upgrade it first", (await Assert.ThrowsAsync<SiteException>(() => pair.JoinAsync())).Message);
-        Assert.Equal(SiteRole.SiteNone, pair.West.View.Row.Role);
+        Assert.Contains("Upgrade it first", (await Assert.ThrowsAsync<SiteException>(() => _pair.JoinAsync())).Message);
+        Assert.Equal(SiteRole.SiteNone, _pair.West.View.Row.Role);
     }
 
     [Fact]
     public async Task Join_should_refuse_a_standby_that_cannot_store_the_import_records()
     {
-        using var pair = new SitePair();
-        pair.Upgrade();
-        pair.West.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
-        pair.East.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
-        pair.East.Must(new Command { RaiseLevel = new() { Level = Feature.ImportRecords } });
+        _pair.Upgrade();
+        _pair.West.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
+        _pair.East.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
+        _pair.East.Must(new Command { RaiseLevel = new() { Level = Feature.ImportRecords } });
         var record = new IdentityRow { Kind = IdentityType.IdentityImportRecord, Id = "hash", Folded = "hash" };
-        pair.East.Must(new Command { ChangeIdentities = new() { Account = "imported", Puts = { record } } });
+        _pair.East.Must(new Command { ChangeIdentities = new() { Account = "imported", Puts = { record } } });
 
-        Assert.Contains("level 6 on the standby", (await Assert.ThrowsAsync<SiteException>(() => pair.JoinAsync())).Message);
+        Assert.Contains("level 6 on the standby", (await Assert.ThrowsAsync<SiteException>(() => _pair.JoinAsync())).Message);
     }
 
     [Fact]
     public async Task Admin_permissions_should_reach_only_a_standby_that_guards_them()
     {
-        using var pair = new SitePair();
-        pair.Upgrade();
-        await pair.JoinAsync();
-        pair.East.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
+        _pair.Upgrade();
+        await _pair.JoinAsync();
+        _pair.East.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
         IdentityRow[] rows =
         [
             new() { Kind = IdentityType.IdentityPolicy, Versions = { new PolicyVersion { Scope = PolicyScope.Cluster } } },
@@ -47,21 +44,21 @@ public sealed class SiteLevelSpecs
         ];
         Array.ForEach(rows, row => (row.Id, row.Folded) = ("ann", "ann"));
         Assert.All(rows, row => Assert.Equal(Feature.Administrators, Setting.Of(row).Level));
-        pair.East.Must(new Command { ChangeIdentities = new() { Account = "admins", Puts = { rows } } });
+        _pair.East.Must(new Command { ChangeIdentities = new() { Account = "admins", Puts = { rows } } });
         var find = new Query
         {
             FindIdentities = new() { Names = { rows.Select(row => new IdentityName { Kind = row.Kind, Id = "ann" }) } },
         };
 
-        await pair.RunAsync(withObjects: false);
-        Assert.All(pair.West.Bench.Ask(find).Identities, row => Assert.Empty(row.Id));
-        Assert.True(pair.East.View.CommonLevel < Feature.Administrators);
-        Assert.Equal(0u, pair.West.View.Row.PeerLevel);
+        await _pair.RunAsync(withObjects: false);
+        Assert.All(_pair.West.Bench.Ask(find).Identities, row => Assert.Empty(row.Id));
+        Assert.True(_pair.East.View.CommonLevel < Feature.Administrators);
+        Assert.Equal(0u, _pair.West.View.Row.PeerLevel);
 
-        pair.West.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
-        await pair.RunAsync(rounds: 30);
-        Assert.All(pair.West.Bench.Ask(find).Identities, row => Assert.True(row.AffectsAdministration));
-        Assert.All([pair.East, pair.West], site => Assert.Equal(Feature.Administrators, site.View.CommonLevel));
-        pair.East.WriteGoldenLog("administrators");
+        _pair.West.Must(new Command { RaiseLevel = new() { Level = Feature.Administrators } });
+        await _pair.RunAsync(rounds: 30);
+        Assert.All(_pair.West.Bench.Ask(find).Identities, row => Assert.True(row.AffectsAdministration));
+        Assert.All([_pair.East, _pair.West], site => Assert.Equal(Feature.Administrators, site.View.CommonLevel));
+        _pair.East.WriteGoldenLog("administrators");
     }
 }

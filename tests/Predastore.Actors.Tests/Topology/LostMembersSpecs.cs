@@ -19,24 +19,18 @@ public sealed class LostMembersSpecs
         Assert.Equal([Id(3)], Look(lost, 2, 1, silent: [3]));
     }
 
-    [Fact]
-    public void Node_without_a_majority_should_go_itself()
-    {
-        var lost = new LostMembers(StableAfter);
-        Look(lost, 0, 1, silent: [2, 3]);
-
-        Assert.Equal([Id(1)], Look(lost, 2, 1, silent: [2, 3]));
-    }
-
     [Theory]
-    [InlineData(1, new[] { 3, 4 }, new[] { 3, 4 })]
-    [InlineData(3, new[] { 1, 2 }, new[] { 3 })]
-    public void Half_with_the_lowest_address_should_stay(int self, int[] silent, int[] gone)
+    [InlineData(1, 3, null, new[] { 2, 3 }, new[] { 1 })] // A node without a majority goes itself.
+    [InlineData(1, 4, null, new[] { 3, 4 }, new[] { 3, 4 })] // The half with the lowest address stays.
+    [InlineData(3, 4, null, new[] { 1, 2 }, new[] { 3 })]
+    [InlineData(1, 5, 2, new[] { 3, 4, 5 }, new[] { 3, 4, 5 })] // Only members with a replica count, if there are any.
+    [InlineData(1, 3, 0, new[] { 3 }, new[] { 3 })]
+    public void Side_with_the_majority_should_stay(int self, int members, int? voters, int[] silent, int[] gone)
     {
         var lost = new LostMembers(StableAfter);
-        Look(lost, 0, self, silent, members: 4);
+        Look(lost, 0, self, silent, members, voters);
 
-        Assert.Equal(gone.Select(Id).Order(), Look(lost, 2, self, silent, members: 4).Order());
+        Assert.Equal(gone.Select(Id).Order(), Look(lost, 2, self, silent, members, voters).Order());
     }
 
     // Each member is found silent a moment after the one before: one by one they would be a minority every time.
@@ -49,24 +43,6 @@ public sealed class LostMembersSpecs
         Assert.Empty(Look(lost, 2, 1, silent: [3, 4, 5], members: 5));
 
         Assert.Equal([Id(1)], Look(lost, 4, 1, silent: [3, 4, 5], members: 5));
-    }
-
-    [Fact]
-    public void Only_members_with_a_replica_should_count_where_there_are_any()
-    {
-        var lost = new LostMembers(StableAfter);
-        Look(lost, 0, 1, silent: [3, 4, 5], members: 5, voters: 2);
-
-        Assert.Equal([Id(3), Id(4), Id(5)], Look(lost, 2, 1, silent: [3, 4, 5], members: 5, voters: 2).Order());
-    }
-
-    [Fact]
-    public void Members_should_count_where_none_has_a_replica()
-    {
-        var lost = new LostMembers(StableAfter);
-        Look(lost, 0, 1, silent: [3], members: 3, voters: 0);
-
-        Assert.Equal([Id(3)], Look(lost, 2, 1, silent: [3], members: 3, voters: 0));
     }
 
     [Fact]

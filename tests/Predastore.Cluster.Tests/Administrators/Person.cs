@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Predastore.Cluster.Tests.WholeStore.Client;
 using Predastore.Http.Outbound;
 using Predastore.Http.Policies;
 
@@ -46,20 +47,14 @@ internal sealed record Person(string? Id = null, string Secret = "", string? Tok
     /// <summary>Calls IAM or STS, whose signatures name their own service.</summary>
     public async Task<string> FormAsync(HttpClient node, string service, string form)
     {
-        string time = SigV4Signer.TimestampOf(DateTimeOffset.UtcNow), scope = $"{time[..8]}/us-east-1/{service}/aws4_request";
-        string canonical = $"POST\n/\n\nhost:{node.BaseAddress!.Authority}\nx-amz-date:{time}\n\nhost;x-amz-date\n{Hash(form)}";
-        byte[] signature = scope.Split('/').Append($"AWS4-HMAC-SHA256\n{time}\n{scope}\n{Hash(canonical)}").Aggregate(
-            Encoding.UTF8.GetBytes("AWS4" + Secret), (key, part) => HMACSHA256.HashData(key, Encoding.UTF8.GetBytes(part)));
+        var unsigned = new Request("POST", "") { Body = Encoding.UTF8.GetBytes(form) };
+        Request signed = new Signature(new(Id, Secret), service).Sign(unsigned, node.BaseAddress!.Authority);
         using var request = new HttpRequestMessage(HttpMethod.Post, "/");
         request.Content = new StringContent(form, null, "application/x-www-form-urlencoded");
-        request.Headers.Add("x-amz-date", time);
-        request.Headers.TryAddWithoutValidation("Authorization",
-            $"AWS4-HMAC-SHA256 Credential={Id}/{scope}, SignedHeaders=host;x-amz-date, "
-            + $"Signature={Convert.ToHexStringLower(signature)}");
+        foreach ((string name, string value) in signed.Headers)
+            request.Headers.TryAddWithoutValidation(name, value);
         using HttpResponseMessage response = await node.SendAsync(request);
         return await response.Content.ReadAsStringAsync();
-
-        static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }
 
     public async Task<Person> SessionAsync(HttpClient node, string more = "")

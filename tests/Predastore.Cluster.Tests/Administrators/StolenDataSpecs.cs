@@ -1,20 +1,15 @@
 using System.Text;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Administrators;
 
 /// <summary>The table of SECURITY.md that says what a stolen disk or backup reveals.</summary>
-public sealed class StolenDataSpecs : IDisposable
+public sealed class StolenDataSpecs : OneServerSpecs
 {
     private const string Name = "name-q7x2k9w4", Metadata = "metadata-z3v8m1c6", Content = "content-h5j0p2r8";
     private const string KeyId = "key-of-ann", Secret = "secret-b4n7t1y6d9f2g5l8s3e0u6i1a";
-
-    private readonly OneServer _server = new();
-
-    public void Dispose() => _server.Dispose();
 
     [Fact]
     public async Task Disks_and_backups_without_the_master_key_should_reveal_no_content_and_no_secret()

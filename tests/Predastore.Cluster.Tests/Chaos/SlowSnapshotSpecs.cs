@@ -2,6 +2,7 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Links;
+using Predastore.Cluster.Tests.Migration;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Chaos;
@@ -69,8 +70,7 @@ public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
     private static async Task FillAsync(AmazonS3Client s3)
     {
         await s3.PutBucketAsync(Bucket);
-        await s3.PutBucketVersioningAsync(
-            new() { BucketName = Bucket, VersioningConfig = new() { Status = VersionStatus.Enabled } });
+        await s3.VersioningAsync(Bucket, VersionStatus.Enabled);
         for (int batch = 0; batch < Batches; batch++)
         {
             IEnumerable<KeyVersion> keys = Enumerable.Range(batch * KeysEach, KeysEach)

@@ -32,11 +32,6 @@ public sealed class Workload(Ledger ledger, IReadOnlyList<AmazonS3Client> client
     private long _acked;
     private long _unknown;
 
-    /// <summary>Uploads that were begun and are neither complete nor aborted, as far as the writers know.</summary>
-    public int OpenUploads => Volatile.Read(ref _openUploads);
-
-    private int _openUploads;
-
     /// <summary>Writes until cancelled; returns when every operation has ended.</summary>
     public Task RunAsync(CancellationToken stop)
     {
@@ -137,7 +132,6 @@ public sealed class Workload(Ledger ledger, IReadOnlyList<AmazonS3Client> client
         try
         {
             upload = (await s3.InitiateMultipartUploadAsync(Bucket, key, CancellationToken.None)).UploadId;
-            Interlocked.Increment(ref _openUploads);
             for (int offset = 0, number = 1; offset < body.Length; offset += Content.PartBytes, number++)
             {
                 int size = Math.Min(Content.PartBytes, body.Length - offset);
@@ -158,7 +152,6 @@ public sealed class Workload(Ledger ledger, IReadOnlyList<AmazonS3Client> client
 
         await s3.CompleteMultipartUploadAsync(
             new CompleteMultipartUploadRequest { BucketName = Bucket, Key = key, UploadId = upload, PartETags = parts }, CancellationToken.None);
-        Interlocked.Decrement(ref _openUploads);
     }
 
     private sealed class NotSentException(Exception inner) : Exception(inner.Message, inner);

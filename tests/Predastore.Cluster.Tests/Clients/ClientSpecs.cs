@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Clients;
@@ -77,40 +78,13 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
     internal static async Task<(int Code, string Said)> RunAsync(
         string file, IEnumerable<string> args, string folder, Dictionary<string, string> environment, TimeSpan? timeout = null)
     {
-        var start = new ProcessStartInfo(file, args)
-        {
-            WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false,
-        };
+        var start = new ProcessStartInfo(file, args) { WorkingDirectory = folder };
 
         // A retry would hide a server error.
         start.Environment["AWS_MAX_ATTEMPTS"] = "1";
         foreach ((string name, string value) in environment)
             start.Environment[name] = value;
-        Process process;
-        try
-        {
-            process = Process.Start(start)!;
-        }
-        catch (System.ComponentModel.Win32Exception missing)
-        {
-            return (-1, missing.Message);
-        }
-
-        using (process)
-        {
-            Task<string> said = process.StandardOutput.ReadToEndAsync(), complained = process.StandardError.ReadToEndAsync();
-            using var limit = new CancellationTokenSource(timeout ?? Limit);
-            try
-            {
-                await process.WaitForExitAsync(limit.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                process.Kill(entireProcessTree: true);
-                return (-1, $"not done within {timeout ?? Limit}:{System.Environment.NewLine}{await said}{await complained}");
-            }
-
-            return (process.ExitCode, $"{await said}{await complained}");
-        }
+        (int code, string output, string error) = await ExternalProgram.RunAsync(start, timeout ?? Limit);
+        return (code, output + error);
     }
 }

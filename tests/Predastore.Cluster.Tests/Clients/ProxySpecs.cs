@@ -5,7 +5,6 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Manual;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Shards.Transport;
 using Predastore.Testing;
 using Xunit.Abstractions;
@@ -13,7 +12,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Clients;
 
 /// <summary>Real clients behind real proxies, with the configurations of docs/guides/tls.md.</summary>
-public sealed class ProxySpecs(ITestOutputHelper output) : IDisposable
+public sealed class ProxySpecs(ITestOutputHelper output) : OneServerSpecs
 {
     private const string Probe = "type $0 delta-python && python3 -c 'import boto3' "
         + "&& cd \"$JS_PACKAGES-2/node_modules/aws-sdk\" && cd \"$JS_PACKAGES/node_modules/@aws-sdk/s3-request-presigner\"";
@@ -24,11 +23,7 @@ public sealed class ProxySpecs(ITestOutputHelper output) : IDisposable
         ("boto3", "python3", "boto3_round.py"),
     ];
 
-    private readonly OneServer _server = new();
-
     private string Address => $"{_server.Host}:8443";
-
-    public void Dispose() => _server.Dispose();
 
     [SkippableTheory]
     [InlineData("nginx", "-p \"$PWD\" -e stderr -c nginx.conf")]

@@ -7,14 +7,11 @@ using Predastore.Http.Admin.Compression;
 
 namespace Predastore.Cluster.Tests.Compression;
 
-public sealed class ServerConversionSpecs : IDisposable
+public sealed class ServerConversionSpecs : OneServerSpecs
 {
     private const int Ranges = 100;
 
-    private readonly OneServer _server = new();
     private readonly RangedObjects _objects = new();
-
-    public void Dispose() => _server.Dispose();
 
     [Fact]
     public async Task Conversion_should_survive_a_kill_with_the_loss_of_the_metadata_and_wait_for_the_recovery_hold()

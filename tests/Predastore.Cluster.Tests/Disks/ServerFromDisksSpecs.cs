@@ -8,9 +8,8 @@ using Predastore.Testing.Disk;
 namespace Predastore.Cluster.Tests.Disks;
 
 /// <summary><c>s3d restore --from-disks --server</c>, with the master key in the directories.</summary>
-public sealed class ServerFromDisksSpecs : IDisposable
+public sealed class ServerFromDisksSpecs : OneServerSpecs
 {
-    private readonly OneServer _server = new();
     private readonly ObjectSet _objects = new(6, 100_000, isMixed: true);
 
     private string Data => _server["data"];
@@ -18,8 +17,6 @@ public sealed class ServerFromDisksSpecs : IDisposable
     private string Db => Path.Combine(Data, "_predastore/node-1/db");
 
     private string[] Copies => Directory.GetDirectories(Path.Combine(Data, "_predastore/disk/metadata-copy"));
-
-    public void Dispose() => _server.Dispose();
 
     [Fact]
     public async Task Restore_should_use_what_is_readable_and_list_what_is_not()

@@ -6,9 +6,8 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary>Hosts that restart with other directories than before.</summary>
-public sealed class DirectoryChangeSpecs : IDisposable
+public sealed class DirectoryChangeSpecs : HostsSpecs
 {
-    private readonly ServerHosts _hosts = new();
     private readonly LedgerLoad _load;
 
     public DirectoryChangeSpecs(ITestOutputHelper output) => _load = LedgerLoad.Of(_hosts, output);
@@ -77,8 +76,6 @@ public sealed class DirectoryChangeSpecs : IDisposable
         _hosts.Start(1, _hosts.Line(1, 2));
         await _hosts.PrintsAsync(1, fix);
     }
-
-    public void Dispose() => _hosts.Dispose();
 
     private async Task RestartAsync(params string[] words)
     {

@@ -5,10 +5,8 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary>Mistakes and crashes while a cluster forms, and while hosts join it.</summary>
-public sealed class FormationFaultSpecs(ITestOutputHelper output) : IDisposable
+public sealed class FormationFaultSpecs(ITestOutputHelper output) : HostsSpecs
 {
-    private readonly ServerHosts _hosts = new();
-
     [Fact]
     public async Task Hosts_that_disagree_should_say_why_and_form_once_they_agree()
     {
@@ -80,6 +78,4 @@ public sealed class FormationFaultSpecs(ITestOutputHelper output) : IDisposable
         await _hosts.SettledAsync(1, nodes: 3);
         await load.CheckAsync("after the rejoin");
     }
-
-    public void Dispose() => _hosts.Dispose();
 }

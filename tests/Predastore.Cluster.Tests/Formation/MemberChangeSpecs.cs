@@ -7,10 +7,8 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary>What an operator changes in a cluster without a cluster file.</summary>
-public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
+public sealed class MemberChangeSpecs(ITestOutputHelper output) : HostsSpecs
 {
-    private readonly ServerHosts _hosts = new();
-
     [Fact]
     public async Task Cluster_should_survive_a_lost_home_disk_a_removal_and_new_keys()
     {
@@ -69,8 +67,6 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : IDisposable
         await _hosts[2].KillAsync();
         await _hosts.RunAsync("bucket", "create", "later", "--wait", "1m", "--endpoint", _hosts.Url(5));
     }
-
-    public void Dispose() => _hosts.Dispose();
 
     private string[] KeyOf(int host) => ["--encryption-key-file", _hosts.PathOf($"{host}.key")];
 

@@ -5,11 +5,9 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary>Three voters with two disks each. Two parity shards promise more than a majority of three survives.</summary>
-public sealed class MirroredVoterSpecs(ITestOutputHelper output) : IDisposable
+public sealed class MirroredVoterSpecs(ITestOutputHelper output) : HostsSpecs
 {
     private static readonly int[] All = [1, 2, 3];
-
-    private readonly ServerHosts _hosts = new();
 
     [Fact]
     public async Task Cluster_should_start_without_the_replica_drives_of_two_voters()
@@ -33,8 +31,6 @@ public sealed class MirroredVoterSpecs(ITestOutputHelper output) : IDisposable
         await load.DuringAsync(() => load.AckedAsync(5));
         await load.CheckAsync("after the loss of two drives");
     }
-
-    public void Dispose() => _hosts.Dispose();
 
     private IEnumerable<int> Mirrored()
         => All.Where(host => Directory.Exists($"{_hosts.Data(host)}/d2/_predastore/disk/metadata"));

@@ -6,10 +6,8 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary>Four hosts, of which the last has no replica. Each command is given once, and nobody waits for it.</summary>
-public sealed class NodeRemovalSpecs(ITestOutputHelper output) : IDisposable
+public sealed class NodeRemovalSpecs(ITestOutputHelper output) : HostsSpecs
 {
-    private readonly ServerHosts _hosts = new();
-
     [Fact]
     public async Task Leader_should_leave_by_itself_and_keep_three_voters()
     {
@@ -63,8 +61,6 @@ public sealed class NodeRemovalSpecs(ITestOutputHelper output) : IDisposable
         await _hosts.StatusAsync(2, status => status.Storages.Count(disk => disk.State != "removed") == 3);
         await load.CheckAsync("without the first disk");
     }
-
-    public void Dispose() => _hosts.Dispose();
 
     private async Task<LedgerLoad> StartAsync()
     {

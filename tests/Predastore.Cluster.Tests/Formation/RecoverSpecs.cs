@@ -7,9 +7,8 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary><c>s3d recover</c> on one host, and the usual starts.</summary>
-public sealed class RecoverSpecs : IDisposable
+public sealed class RecoverSpecs : HostsSpecs
 {
-    private readonly ServerHosts _hosts = new();
     private readonly ITestOutputHelper _output;
     private readonly LedgerLoad _load;
     private int[] _all = [];
@@ -86,8 +85,6 @@ public sealed class RecoverSpecs : IDisposable
         Assert.DoesNotContain(_hosts.Address(5), File.ReadAllText(_hosts.Own(2, "cluster.toml")));
         await _hosts.SettledAsync(1, nodes: 2);
     }
-
-    public void Dispose() => _hosts.Dispose();
 
     private void Start(params int[] hosts) => Array.ForEach(hosts, host => _hosts.Start(host, _hosts.Line(_all)));
 

@@ -7,9 +7,8 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary>Hosts whose metadata replica is bad get a new one with their usual command.</summary>
-public sealed class ReplicaRepairSpecs : IDisposable
+public sealed class ReplicaRepairSpecs : HostsSpecs
 {
-    private readonly ServerHosts _hosts = new();
     private readonly LedgerLoad _load;
 
     public ReplicaRepairSpecs(ITestOutputHelper output) => _load = LedgerLoad.Of(_hosts, output);
@@ -37,8 +36,6 @@ public sealed class ReplicaRepairSpecs : IDisposable
         await _hosts[2].KillAsync();
         await _load.WriteAndCheckAsync(_hosts.Client(3), "without the last old replica");
     }
-
-    public void Dispose() => _hosts.Dispose();
 
     private void Start(int host)
         => _hosts.Start(host, [_hosts.Data(host), host == 1 ? "--advertise" : "--join", _hosts.Address(1)]);

@@ -7,9 +7,8 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary>The life of a cluster without a cluster file: growth from one server, settings, removal and restore.</summary>
-public sealed class ServerGrowthSpecs : IDisposable
+public sealed class ServerGrowthSpecs : HostsSpecs
 {
-    private readonly ServerHosts _hosts = new();
     private readonly LedgerLoad _load;
 
     public ServerGrowthSpecs(ITestOutputHelper output) => _load = LedgerLoad.Of(_hosts, output);
@@ -127,6 +126,4 @@ public sealed class ServerGrowthSpecs : IDisposable
         using AmazonS3Client s3 = _hosts.Client(2);
         Assert.Equal(text, await s3.TextAsync("files", "large"));
     }
-
-    public void Dispose() => _hosts.Dispose();
 }

@@ -5,11 +5,9 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary>Two sites without cluster files.</summary>
-public sealed class StandbyMemberSpecs(ITestOutputHelper output) : IDisposable
+public sealed class StandbyMemberSpecs(ITestOutputHelper output) : HostsSpecs
 {
     private const int Primary = 1, Standby = 2;
-
-    private readonly ServerHosts _hosts = new();
 
     [Fact]
     public async Task Standby_should_grow_keep_its_own_settings_and_take_over()
@@ -47,8 +45,6 @@ public sealed class StandbyMemberSpecs(ITestOutputHelper output) : IDisposable
         await load.WriteAsync(5, _hosts.Client(3), _hosts.Client(4));
         await load.CheckAsync("on the hosts that joined the standby");
     }
-
-    public void Dispose() => _hosts.Dispose();
 
     private async Task JoinSitesAsync()
     {

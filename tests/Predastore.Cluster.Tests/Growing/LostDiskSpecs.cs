@@ -7,11 +7,10 @@ namespace Predastore.Cluster.Tests.Growing;
 
 /// <summary>One machine with four disks and 2+2 loses disks, and with them copies of its metadata and keys.</summary>
 [Collection(Alone.Name)]
-public sealed class LostDiskSpecs : IDisposable
+public sealed class LostDiskSpecs : OneServerSpecs
 {
     private static readonly (int, int)[] Pairs = [(1, 2), (1, 3), (1, 4), (2, 3), (2, 4), (3, 4)];
 
-    private readonly OneServer _server = new();
     private readonly LedgerLoad _load;
 
     public LostDiskSpecs(ITestOutputHelper output)
@@ -79,8 +78,6 @@ public sealed class LostDiskSpecs : IDisposable
             await hosts.StatusAsync(1, status => status is { Health: ClusterHealth.Ok, Maintenance.Work: [] });
         }
     }
-
-    public void Dispose() => _server.Dispose();
 
     private async Task StartServerAsync()
     {

@@ -5,14 +5,11 @@ using Predastore.Testing;
 namespace Predastore.Cluster.Tests.Hardware;
 
 /// <summary>A server on real file systems whose figures cannot be taken at face value.</summary>
-public sealed class FileSystemSpecs : IDisposable
+public sealed class FileSystemSpecs : OneServerSpecs
 {
-    private readonly OneServer _server = new();
     private readonly byte[] _body = Noise.Bytes(500_000);
 
     public FileSystemSpecs() => _server.Variables["S3D_BUCKETS"] = "files";
-
-    public void Dispose() => _server.Dispose();
 
     [SkippableFact]
     public async Task Deleted_objects_should_free_their_space_on_btrfs()

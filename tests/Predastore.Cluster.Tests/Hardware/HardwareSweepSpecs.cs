@@ -9,14 +9,13 @@ namespace Predastore.Cluster.Tests.Hardware;
 
 /// <summary>Gives every kind of disk every fault of a drive, under load. The project's README lists the variables.</summary>
 [Collection(Alone.Name)]
-public sealed class HardwareSweepSpecs(ITestOutputHelper output) : IDisposable
+public sealed class HardwareSweepSpecs(ITestOutputHelper output) : FolderSpecs
 {
     private readonly int _seed = TestVariables.Number("SWEEP_SEED", 1);
     private readonly string? _report = Environment.GetEnvironmentVariable("SWEEP_REPORT");
-    private readonly TemporaryFolder _folder = new();
     private readonly ConcurrentQueue<string> _failed = new();
 
-    private string Library => Path.Combine(_folder.Path, "baddrive.so");
+    private string Library => Path.Combine(Temp.Path, "baddrive.so");
 
     /// <summary>Each fault once, spread over all layouts and roles.</summary>
     [SkippableFact]
@@ -34,8 +33,6 @@ public sealed class HardwareSweepSpecs(ITestOutputHelper output) : IDisposable
         ChaosOptions.RequireLong();
         await SweepAsync([.. (await CasesAsync()).OrderBy(test => RandomFor(test).Next())]);
     }
-
-    public void Dispose() => _folder.Dispose();
 
     private static async Task<string?> WhyNotAsync(string fileSystem)
     {

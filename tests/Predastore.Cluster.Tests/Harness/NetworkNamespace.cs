@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Harness;
 
@@ -111,11 +112,5 @@ public sealed class NetworkNamespace : IDisposable
     }
 
     public static async Task RunAsync(IReadOnlyList<string> prefix, string script)
-    {
-        string[] command = [.. prefix, "sh", "-ec", script];
-        using Process process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true })!;
-        string error = await process.StandardError.ReadToEndAsync().WaitAsync(Limit);
-        await process.WaitForExitAsync().WaitAsync(Limit);
-        Assert.True(process.ExitCode == 0, $"The network namespace was not set up: {error}");
-    }
+        => (await ExternalProgram.RunAsync([.. prefix, "sh", "-ec", script])).Require();
 }

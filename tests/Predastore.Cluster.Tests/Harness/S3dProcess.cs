@@ -143,19 +143,7 @@ public sealed class S3dProcess : IDisposable
 
     /// <summary>True if a program is there and ends well.</summary>
     public static async Task<bool> CanRunAsync(IReadOnlyList<string> command)
-    {
-        try
-        {
-            using Process process = Process.Start(
-                new ProcessStartInfo(command[0], command.Skip(1)) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-            await process.WaitForExitAsync().WaitAsync(ExitTimeout);
-            return process.ExitCode == 0;
-        }
-        catch (System.ComponentModel.Win32Exception)
-        {
-            return false;
-        }
-    }
+        => (await ExternalProgram.RunAsync(command)).Code == 0;
 
     /// <summary>kill -9: no handler runs, nothing is flushed.</summary>
     public async Task KillAsync()

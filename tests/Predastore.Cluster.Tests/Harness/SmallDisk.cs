@@ -1,5 +1,4 @@
-using System.ComponentModel;
-using System.Diagnostics;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Harness;
 
@@ -9,7 +8,6 @@ public sealed class SmallDisk : IDisposable
     private const string BallastName = "ballast";
     private const int PieceBytes = 64 << 10;
 
-    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(20);
 
     // Unmounted if the test host ends without disposing: what is left mounted holds memory until the machine restarts.
     private static readonly HashSet<SmallDisk> Mounted = [];
@@ -121,18 +119,5 @@ public sealed class SmallDisk : IDisposable
 
     /// <returns>What went wrong; null if it ended with 0.</returns>
     private static string? Run(string program, params string[] args)
-    {
-        try
-        {
-            using Process process = Process.Start(new ProcessStartInfo(program, args) { RedirectStandardError = true })!;
-            string error = process.StandardError.ReadToEnd().Trim();
-            if (!process.WaitForExit(CommandTimeout))
-                return $"{program} does not end";
-            return process.ExitCode == 0 ? null : $"{program}: {error}";
-        }
-        catch (Win32Exception e)
-        {
-            return $"{program}: {e.Message}";
-        }
-    }
+        => ExternalProgram.RunAsync([program, .. args]).Result is { Code: not 0 } run ? $"{program}: {run.Error.Trim()}" : null;
 }

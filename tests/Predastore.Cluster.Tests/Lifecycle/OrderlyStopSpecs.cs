@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Amazon.S3;
-using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 

@@ -41,8 +41,6 @@ internal sealed class ObjectSet(int count, long meanBytes, bool isMixed = false)
         return bytes;
     }
 
-    public long TotalBytes => Enumerable.Range(0, count).Sum(SizeOf);
-
     public async Task PutAsync(AmazonS3Client s3, int number) => await s3.PutObjectAsync(new PutObjectRequest
     {
         BucketName = Bucket, Key = Key(number), InputStream = new MemoryStream(BytesOf(number)),

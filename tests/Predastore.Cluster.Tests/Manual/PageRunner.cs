@@ -24,13 +24,7 @@ internal sealed partial class PageRunner(string page, ITestOutputHelper output) 
     public List<string> Varying { get; } = [];
 
     /// <summary>The text of a page below <c>docs</c>.</summary>
-    public static string Read(string name)
-    {
-        string folder = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(folder, "Predastore.sln")))
-            folder = Path.GetDirectoryName(folder) ?? throw new InvalidOperationException("the tests run outside the checkout");
-        return File.ReadAllText(Path.Combine(folder, "docs", name));
-    }
+    public static string Read(string name) => File.ReadAllText(Path.Combine(Checkout.Root, "docs", name));
 
     /// <summary>Runs the first remaining block that contains <paramref name="words"/>, and returns its output.</summary>
     public async Task<string> RunAsync(string words, int exitCode = 0)

@@ -5,7 +5,6 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Manual;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Host.Commands;
 using Predastore.Host.Nodes;
 using Predastore.Host.Terminal;

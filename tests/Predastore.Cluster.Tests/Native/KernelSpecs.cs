@@ -4,14 +4,12 @@ using System.Text.RegularExpressions;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Native;
 
 /// <summary>The native executable takes its vector kernels from a library that fits the CPU.</summary>
-public sealed class KernelSpecs : IDisposable
+public sealed class KernelSpecs : OneServerSpecs
 {
-    private readonly OneServer _server = new();
     private readonly Dictionary<string, byte[]> _objects = [];
 
     [Fact]
@@ -37,8 +35,6 @@ public sealed class KernelSpecs : IDisposable
         foreach ((string key, byte[] body) in _objects)
             Assert.Equal(ETagOf(body), ETagOf(await http.GetByteArrayAsync(new Uri($"{_server.Url}/open/{key}"))));
     }
-
-    public void Dispose() => _server.Dispose();
 
     private static string ETagOf(byte[] body)
         => $"\"{Convert.ToHexStringLower(CryptographicOperations.HashData(HashAlgorithmName.MD5, body))}\"";

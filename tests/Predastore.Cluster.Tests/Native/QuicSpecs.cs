@@ -1,5 +1,4 @@
 using System.Net.Quic;
-using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;

@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Predastore.Cluster.Tests.WholeStore.Client;
 
 namespace Predastore.Cluster.Tests.Permissions;
 
@@ -10,7 +10,6 @@ internal sealed record Reply(int Status, string Body, string? VersionId);
 /// <summary>Sends raw requests with Signature Version 4, or anonymous ones if it has no key. An SDK would add its own.</summary>
 internal sealed record Caller(HttpClient Http, string Url, string? KeyId = null, string Secret = "")
 {
-    private const string Algorithm = "AWS4-HMAC-SHA256";
     private const int Attempts = 5;
 
     /// <param name="line">Method and target, such as <c>GET /bucket?acl</c>. The target is already escaped.</param>
@@ -43,12 +42,13 @@ internal sealed record Caller(HttpClient Http, string Url, string? KeyId = null,
 #pragma warning restore CA5351
         }
 
-        var all = new SortedDictionary<string, string>(
-            headers.Select(header => header.Split(": ", 2)).ToDictionary(pair => pair[0], pair => pair[1]),
-            StringComparer.Ordinal);
-        if (KeyId is not null)
-            Sign(request, all, Convert.ToHexStringLower(SHA256.HashData(bytes)));
-        foreach ((string name, string value) in all)
+        Uri uri = request.RequestUri!;
+        var all = new Request(words[0], uri.AbsolutePath[1..]) { Body = bytes };
+        foreach (string[] pair in headers.Select(header => header.Split(": ", 2)))
+            all = all.With(pair[0], pair[1]);
+        foreach (string one in uri.Query.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries))
+            all = one.Split('=', 2) is [var name, var value] ? all.Ask(name, Uri.UnescapeDataString(value)) : all.Ask(one);
+        foreach ((string name, string value) in new Signature(new(KeyId, Secret), "s3").Sign(all, uri.Authority).Headers)
             request.Headers.TryAddWithoutValidation(name, value);
         return request;
     }
@@ -58,13 +58,13 @@ internal sealed record Caller(HttpClient Http, string Url, string? KeyId = null,
         Dictionary<string, string> fields = more.Select(one => one.Split(": ", 2)).ToDictionary(pair => pair[0], pair => pair[1]);
         if (KeyId is not null)
         {
-            string time = Now();
-            (fields["x-amz-algorithm"], fields["x-amz-date"]) = (Algorithm, time);
-            fields["x-amz-credential"] = $"{KeyId}/{Scope(time)}";
+            var signature = new Signature(new(KeyId, Secret), "s3");
+            (fields["x-amz-algorithm"], fields["x-amz-date"]) = (Signature.Algorithm, signature.Time);
+            fields["x-amz-credential"] = signature.Credential;
             string conditions = string.Concat(fields.Select(field => $$""",{"{{field.Key}}":"{{field.Value}}"}"""));
             fields["policy"] = Convert.ToBase64String(Encoding.UTF8.GetBytes(
                 $$"""{"expiration":"2099-01-01T00:00:00.000Z","conditions":[{"bucket":"{{bucket}}"}{{conditions}}]}"""));
-            fields["x-amz-signature"] = Signature(time, fields["policy"]);
+            fields["x-amz-signature"] = signature.Of(fields["policy"]);
         }
 
         const string Part = "--cut\r\nContent-Disposition: form-data; name=";
@@ -75,10 +75,6 @@ internal sealed record Caller(HttpClient Http, string Url, string? KeyId = null,
         request.Content.Headers.ContentType = new("multipart/form-data") { Parameters = { new("boundary", "cut") } };
         return request;
     }
-
-    private static string Now() => DateTime.UtcNow.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
-
-    private static string Scope(string time) => $"{time[..8]}/us-east-1/s3/aws4_request";
 
     // MinIO closes a connection without notice after it has refused a request with a body.
     private async Task<Reply> ReplyAsync(Func<HttpRequestMessage> create)
@@ -108,22 +104,4 @@ internal sealed record Caller(HttpClient Http, string Url, string? KeyId = null,
             (int)response.StatusCode, isStream ? "" : await response.Content.ReadAsStringAsync(limit.Token),
             response.Headers.TryGetValues("x-amz-version-id", out IEnumerable<string>? ids) ? ids.First() : null);
     }
-
-    private void Sign(HttpRequestMessage request, SortedDictionary<string, string> headers, string hash)
-    {
-        Uri uri = request.RequestUri!;
-        string time = Now();
-        (headers["host"], headers["x-amz-date"], headers["x-amz-content-sha256"]) = (uri.Authority, time, hash);
-        string names = string.Join(';', headers.Keys);
-        IEnumerable<string> query = uri.Query.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries)
-            .Select(one => one.Contains('=', StringComparison.Ordinal) ? one : one + "=").Order(StringComparer.Ordinal);
-        string canonical = $"{request.Method}\n{uri.AbsolutePath}\n{string.Join('&', query)}\n"
-            + $"{string.Concat(headers.Select(header => $"{header.Key}:{header.Value}\n"))}\n{names}\n{hash}";
-        string digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(canonical)));
-        headers["authorization"] = $"{Algorithm} Credential={KeyId}/{Scope(time)}, SignedHeaders={names}, "
-            + $"Signature={Signature(time, $"{Algorithm}\n{time}\n{Scope(time)}\n{digest}")}";
-    }
-
-    private string Signature(string time, string text) => Convert.ToHexStringLower(Scope(time).Split('/').Append(text).Aggregate(
-        Encoding.UTF8.GetBytes("AWS4" + Secret), (key, part) => HMACSHA256.HashData(key, Encoding.UTF8.GetBytes(part))));
 }

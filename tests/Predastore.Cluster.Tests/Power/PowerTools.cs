@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Globalization;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Power;
 
@@ -9,8 +9,6 @@ namespace Predastore.Cluster.Tests.Power;
 /// </summary>
 public sealed class PowerTools : IDisposable
 {
-    private static readonly TimeSpan CompileTimeout = TimeSpan.FromSeconds(60);
-
     private readonly string _folder = Directory.CreateTempSubdirectory("predastore-power-").FullName;
 
     private PowerTools()
@@ -67,23 +65,8 @@ public sealed class PowerTools : IDisposable
     /// <returns>What went wrong; null if it ended with 0.</returns>
     private static string? Run(string program, IEnumerable<string> args, out string output)
     {
-        output = "";
-        try
-        {
-            using var process = Process.Start(new ProcessStartInfo(program, args) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-            Task<string> errors = process.StandardError.ReadToEndAsync();
-            output = process.StandardOutput.ReadToEnd();
-            if (!process.WaitForExit(CompileTimeout))
-            {
-                process.Kill();
-                return $"{program} does not end";
-            }
-            return process.ExitCode == 0 ? null : $"{program}: exit code {process.ExitCode}: {errors.Result}";
-        }
-        catch (System.ComponentModel.Win32Exception e)
-        {
-            return $"{program}: {e.Message}";
-        }
+        (int code, output, string error) = ExternalProgram.RunAsync([program, .. args]).Result;
+        return code == 0 ? null : $"{program}: exit code {code}: {error}";
     }
 }
 

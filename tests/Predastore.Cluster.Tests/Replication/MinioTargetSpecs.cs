@@ -3,17 +3,14 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
+using Predastore.Cluster.Tests.Sites;
 using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Cluster.Tests.Replication;
 
 /// <summary>One real server replicates to a real MinIO, which drops leading slashes and is stricter about attributes.</summary>
-public sealed class MinioTargetSpecs : IDisposable
+public sealed class MinioTargetSpecs : OneServerSpecs
 {
-    private readonly OneServer _server = new();
-
-    public void Dispose() => _server.Dispose();
-
     [SkippableFact]
     public async Task Minio_should_get_the_bytes_and_the_encryption_and_no_aliasing_key()
     {
@@ -94,15 +91,7 @@ public sealed class MinioTargetSpecs : IDisposable
                 await s3.VersioningAsync(bucket, VersionStatus.Enabled);
         }
 
-        var rule = new ReplicationRule
-        {
-            Priority = 1,
-            Status = ReplicationRuleStatus.Enabled,
-            Filter = new() { Prefix = "" },
-            DeleteMarkerReplication = new() { Status = DeleteMarkerReplicationStatus.Enabled },
-            Destination = new() { BucketArn = $"arn:aws:s3:::minio/{bucket}" },
-        };
-        await here.PutBucketReplicationAsync(new() { BucketName = bucket, Configuration = new() { Rules = [rule] } });
+        await TwoSites.RuleAsync(here, bucket, "minio");
     }
 
     private async Task SendAsync(HttpClient http, HttpMethod method, string key, string text)

@@ -49,7 +49,7 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
             {
                 await versioned.PutBucketAsync(new PutBucketRequest { BucketName = bucket, ObjectLockEnabledForBucket = true });
                 await current.PutBucketAsync(bucket);
-                await ReplicateAsync(here, bucket, bucket == "vault" ? ["minio"] : ["minio", "garage"]);
+                await TwoSites.RuleAsync(here, bucket, bucket == "vault" ? ["minio"] : ["minio", "garage"]);
             }
 
             // Garage ignores SSE-S3, so that object fails there for as long as it is current.
@@ -114,21 +114,6 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
         await cluster.Admin.AdminAsync(
             "remote", "set", "--name", name, "--address", store.Url, "--key-id", store.KeyId, "--region", store.Region,
             "--secret-file", cluster.Files[name], "--plain-http", "--deletes", "--allow", "123456789012:*");
-    }
-
-    private static Task<PutBucketReplicationResponse> ReplicateAsync(AmazonS3Client s3, string bucket, string[] remotes)
-    {
-        IEnumerable<ReplicationRule> rules = remotes.Select((remote, at) => new ReplicationRule
-        {
-            Priority = at + 1,
-            Status = ReplicationRuleStatus.Enabled,
-            Filter = new() { Prefix = "" },
-            DeleteMarkerReplication = new() { Status = DeleteMarkerReplicationStatus.Enabled },
-            ExistingObjectReplication = new() { Status = ExistingObjectReplicationStatus.Enabled },
-            Destination = new() { BucketArn = $"arn:aws:s3:::{remote}/{bucket}" },
-        });
-        return s3.PutBucketReplicationAsync(
-            new() { BucketName = bucket, Configuration = new() { Rules = [.. rules] } });
     }
 
     // The leader dies as soon as it has sent something of the new writes.

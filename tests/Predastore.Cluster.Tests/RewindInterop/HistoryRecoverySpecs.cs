@@ -6,20 +6,16 @@ using Predastore.Testing.Disk;
 namespace Predastore.Cluster.Tests.RewindInterop;
 
 /// <summary>Recovered metadata keeps its history, and trusts it only if its shards were verified.</summary>
-public sealed class HistoryRecoverySpecs : IDisposable
+public sealed class HistoryRecoverySpecs : OneServerSpecs
 {
     private const string Bucket = "photos", Flag = "--allow-unverified";
     private const string Undelete = $"admin rewind restore --bucket {Bucket} --deleted --key kept --yes";
 
     private static readonly string Body = new('x', 100_000);
 
-    private readonly OneServer _server = new();
-
     private string Data => _server["data"];
 
     private string Db => Path.Combine(Data, "_predastore/node-1/db");
-
-    public void Dispose() => _server.Dispose();
 
     [Fact]
     public async Task History_should_be_unverified_after_a_rollback_but_not_after_a_restore_from_the_disks()

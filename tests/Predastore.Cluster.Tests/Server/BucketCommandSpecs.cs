@@ -5,12 +5,8 @@ using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Server;
 
-public sealed class BucketCommandSpecs : IDisposable
+public sealed class BucketCommandSpecs : OneServerSpecs
 {
-    private readonly OneServer _server = new();
-
-    public void Dispose() => _server.Dispose();
-
     [Fact]
     public async Task Bucket_should_be_created_published_measured_and_restored_with_s3d_alone()
     {

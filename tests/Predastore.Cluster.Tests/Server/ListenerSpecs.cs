@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Migration;
 using Predastore.Host.Client;
 
 namespace Predastore.Cluster.Tests.Server;
@@ -110,8 +111,7 @@ public sealed class ListenerSpecs : IDisposable
         await _server.StartAsync(_server["data"], "--config", _server["more.toml"]);
         AmazonS3Client s3 = _server.Client();
         await s3.PutBucketAsync(Bucket);
-        await s3.PutBucketVersioningAsync(
-            new() { BucketName = Bucket, VersioningConfig = new() { Status = VersionStatus.Enabled } });
+        await s3.VersioningAsync(Bucket, VersionStatus.Enabled);
         await s3.PutBucketPolicyAsync(Bucket, """
             {"Statement": [
               {"Effect": "Allow", "Principal": "*", "Action": "s3:ListenBucketNotification", "Resource": "arn:aws:s3:::homes"},

@@ -9,9 +9,8 @@ using Predastore.Cluster.Tests.Harness;
 namespace Predastore.Cluster.Tests.Server;
 
 /// <summary>Requests through a real nats-server, as a user with limited rights.</summary>
-public sealed class NatsDoorSpecs : IAsyncLifetime, IDisposable
+public sealed class NatsDoorSpecs : OneServerSpecs, IAsyncLifetime
 {
-    private readonly OneServer _server = new();
     private readonly BrokerProcess _broker = new();
     private NatsConnection? _nats;
 
@@ -58,8 +57,6 @@ public sealed class NatsDoorSpecs : IAsyncLifetime, IDisposable
             await _nats.DisposeAsync();
         await _broker.DisposeAsync();
     }
-
-    public void Dispose() => _server.Dispose();
 
     private async Task BucketsAndSmallObjectsAsync()
     {

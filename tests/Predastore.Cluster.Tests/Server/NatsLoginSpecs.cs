@@ -11,11 +11,10 @@ using Predastore.Shards.Transport;
 namespace Predastore.Cluster.Tests.Server;
 
 /// <summary>A node at a real nats-server that demands keys or certificates, and grants narrow permissions.</summary>
-public sealed class NatsLoginSpecs : IAsyncLifetime, IDisposable
+public sealed class NatsLoginSpecs : OneServerSpecs, IAsyncLifetime
 {
     private const string Unlimited = "\"subs\": -1, \"data\": -1, \"payload\": -1";
 
-    private readonly OneServer _server = new();
     private readonly BrokerProcess _broker = new();
     private NatsConnection? _client;
 
@@ -111,8 +110,6 @@ public sealed class NatsLoginSpecs : IAsyncLifetime, IDisposable
             await _client.DisposeAsync();
         await _broker.DisposeAsync();
     }
-
-    public void Dispose() => _server.Dispose();
 
     private static string Jwt(KeyPair issuer, KeyPair subject, string type, string claims)
     {

@@ -6,10 +6,8 @@ using Predastore.Cluster.Tests.Migration;
 namespace Predastore.Cluster.Tests.Server;
 
 /// <summary>Public ACLs with <c>s3d server</c> as a process, and with a real MinIO.</summary>
-public sealed class PublicAccessSpecs : IDisposable
+public sealed class PublicAccessSpecs : OneServerSpecs
 {
-    private readonly OneServer _server = new();
-
     [SkippableFact]
     public async Task Upload_that_is_private_in_MinIO_should_be_private_after_the_migration()
     {
@@ -63,8 +61,6 @@ public sealed class PublicAccessSpecs : IDisposable
         await AdminAsync("public-access set --acls honour");
         Assert.Equal(HttpStatusCode.OK, await _server.StatusOfAsync("/photos/k"));
     }
-
-    public void Dispose() => _server.Dispose();
 
     private static async Task PublishAsync(AmazonS3Client s3, string bucket)
         => await s3.PutObjectAsync(

@@ -3,17 +3,14 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Migration;
 
 namespace Predastore.Cluster.Tests.Server;
 
 /// <summary>A store that backs itself up, gives single objects back, and is restored whole.</summary>
-public sealed class RepositorySpecs : IDisposable
+public sealed class RepositorySpecs : OneServerSpecs
 {
     private static readonly string CustomerKey = Convert.ToBase64String(new byte[32]);
-
-    private readonly OneServer _server = new();
-
-    public void Dispose() => _server.Dispose();
 
     [Fact]
     public async Task Repository_should_bring_back_objects_and_then_the_store_with_its_events_paused()
@@ -145,8 +142,7 @@ public sealed class RepositorySpecs : IDisposable
 
     private async Task FillAsync(AmazonS3Client s3, Receiver hook, int lastPartBytes = 100)
     {
-        await s3.PutBucketVersioningAsync(
-            new() { BucketName = "kept", VersioningConfig = new() { Status = VersionStatus.Enabled } });
+        await s3.VersioningAsync("kept", VersionStatus.Enabled);
         foreach ((string key, int bytes) in ((string, int)[])[("a/twice", 0), ("a/twice", 1_300_000), ("a/marked", 10)])
         {
             await s3.PutObjectAsync(new()

@@ -13,11 +13,9 @@ namespace Predastore.Cluster.Tests.Server;
 
 /// <summary><c>s3d server</c> as a process, with the programs of those who come from MinIO.</summary>
 [Collection(HostInterfaces.Name)]
-public sealed class ServerSpecs(ITestOutputHelper output) : IDisposable
+public sealed class ServerSpecs(ITestOutputHelper output) : OneServerSpecs
 {
     private static readonly int[] Sizes = [10, 5_000, 140_000];
-
-    private readonly OneServer _server = new();
 
     [Fact]
     public async Task Store_should_survive_a_kill_a_move_and_a_restore()
@@ -117,8 +115,6 @@ public sealed class ServerSpecs(ITestOutputHelper output) : IDisposable
             ["S3D_COMMAND"] = S3dProcess.ShellCommand,
         });
     }
-
-    public void Dispose() => _server.Dispose();
 
     private async Task AllAreThereAsync()
     {

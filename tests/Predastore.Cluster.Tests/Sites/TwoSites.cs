@@ -54,27 +54,21 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
         await here!.Cluster.RunAsync(() => there!.Cluster.RunAsync(() => test(new TwoSites(here, there, output))));
     }
 
-    /// <summary>Sends everything in a bucket to the one of the same name.</summary>
-    public static Task RuleAsync(AmazonS3Client s3, string bucket) => s3.PutBucketReplicationAsync(new PutBucketReplicationRequest
+    /// <summary>Sends everything in a bucket to the one of the same name, at each remote; without any, at "dr".</summary>
+    public static Task RuleAsync(AmazonS3Client s3, string bucket, params string[] remotes)
     {
-        BucketName = bucket,
-        Configuration = new ReplicationConfiguration
+        IEnumerable<ReplicationRule> rules = remotes.DefaultIfEmpty("dr").Select((remote, at) => new ReplicationRule
         {
-            Role = $"arn:aws:iam::{Account}:role/replication",
-            Rules =
-            [
-                new ReplicationRule
-                {
-                    Status = ReplicationRuleStatus.Enabled,
-                    Priority = 1,
-                    Filter = new ReplicationRuleFilter { Prefix = "" },
-                    DeleteMarkerReplication = new() { Status = DeleteMarkerReplicationStatus.Enabled },
-                    ExistingObjectReplication = new() { Status = ExistingObjectReplicationStatus.Enabled },
-                    Destination = new ReplicationDestination { BucketArn = $"arn:aws:s3:::dr/{bucket}" },
-                },
-            ],
-        },
-    });
+            Status = ReplicationRuleStatus.Enabled,
+            Priority = at + 1,
+            Filter = new ReplicationRuleFilter { Prefix = "" },
+            DeleteMarkerReplication = new() { Status = DeleteMarkerReplicationStatus.Enabled },
+            ExistingObjectReplication = new() { Status = ExistingObjectReplicationStatus.Enabled },
+            Destination = new ReplicationDestination { BucketArn = $"arn:aws:s3:::{remote}/{bucket}" },
+        });
+        var all = new ReplicationConfiguration { Role = $"arn:aws:iam::{Account}:role/replication", Rules = [.. rules] };
+        return s3.PutBucketReplicationAsync(new() { BucketName = bucket, Configuration = all });
+    }
 
     public void Say(string line) => new ChaosOptions().Say(output, line);
 

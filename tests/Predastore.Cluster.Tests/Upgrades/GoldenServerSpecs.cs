@@ -5,13 +5,11 @@ using Predastore.Cluster.Tests.Migration;
 namespace Predastore.Cluster.Tests.Upgrades;
 
 /// <summary>A single server of a release, with each source of a recovery: metadata copies, a backup and a repository.</summary>
-public sealed class GoldenServerSpecs : IDisposable
+public sealed class GoldenServerSpecs : OneServerSpecs
 {
     private const string Disks = "d{1...3}", Bucket = "gold";
 
     private static readonly string[] Packed = ["d1", "d2", "d3", "backup", "repository"];
-
-    private readonly OneServer _server = new();
 
     public static TheoryData<string> Releases => [.. new DirectoryInfo(Archives).GetFiles("*.tar.br").Select(file => file.Name)];
 
@@ -76,8 +74,6 @@ public sealed class GoldenServerSpecs : IDisposable
         Assert.Equal(0, await _server.Process.TerminateAsync());
         GoldenArchive.Pack(path, _server[""], Packed.SelectMany(name => GoldenArchive.FilesOf(_server[name])), picture);
     }
-
-    public void Dispose() => _server.Dispose();
 
     private async Task<IReadOnlyList<string>> PictureAsync()
     {

@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.WebConsole;

@@ -1,5 +1,4 @@
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Server;
 using Predastore.Testing;
 using Xunit.Abstractions;
 

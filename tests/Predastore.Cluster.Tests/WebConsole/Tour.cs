@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.WebConsole;
@@ -64,26 +65,13 @@ internal static class Tour
     {
         var start = new ProcessStartInfo("node", [Path.Combine(AppContext.BaseDirectory, "WebConsole", script)])
         {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
             Environment = { ["JS_PACKAGES"] = Packages },
         };
         foreach ((string name, string value) in variables)
             start.Environment[name] = value;
-        using Process tour = Process.Start(start)!;
-        Task<string[]> said = Task.WhenAll(tour.StandardOutput.ReadToEndAsync(), tour.StandardError.ReadToEndAsync());
-        try
-        {
-            await tour.WaitForExitAsync().WaitAsync(limit);
-        }
-        finally
-        {
-            tour.Kill(entireProcessTree: true);
-            output.WriteLine(string.Concat(await said));
-        }
-
-        IEnumerable<string> faults = string.Concat(await said).Split('\n')
-            .Where(line => !line.StartsWith("ok: ", StringComparison.Ordinal));
-        Assert.True(tour.ExitCode == 0, string.Join('\n', faults));
+        (int code, string said, string error) = await ExternalProgram.RunAsync(start, limit);
+        output.WriteLine(said + error);
+        IEnumerable<string> faults = (said + error).Split('\n').Where(line => !line.StartsWith("ok: ", StringComparison.Ordinal));
+        Assert.True(code == 0, string.Join('\n', faults));
     }
 }

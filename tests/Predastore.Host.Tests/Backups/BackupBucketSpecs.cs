@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Predastore.Host.Backups;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Testing.Disk;
 using Xunit;
 
 namespace Predastore.Host.Tests.Backups;

@@ -10,7 +10,7 @@ public sealed class MetadataSwapSpecs
     [Fact]
     public void New_metadata_should_not_be_in_place_if_the_member_file_cannot_be_written()
     {
-        using var root = new TempFolder();
+        using var root = new TemporaryFolder();
         var swap = new MetadataSwap(root.Path, []);
 
         Assert.Throws<IOException>(() => swap.Run(

@@ -1,17 +1,14 @@
 using Predastore.Host.Commands;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Testing.Disk;
 using Xunit;
 
 namespace Predastore.Host.Tests.Backups;
 
 /// <summary>The subcommands of <c>s3d restore</c>, and the flag combinations that they stand for. '@' is a directory.</summary>
-public sealed class RestoreCommandSpecs : IDisposable
+public sealed class RestoreCommandSpecs : FolderSpecs
 {
-    private readonly TempFolder _root = new();
-
-    public void Dispose() => _root.Dispose();
-
     [Theory]
     [InlineData("server --from @/backup @/d1 @/d2", "--from @/backup --server @/d1 @/d2", "backup does not exist")]
     [InlineData("server @/d1 --from @/backup --at 3", "--from @/backup --at 3 --server @/d1", "has no backup.json")]
@@ -39,13 +36,20 @@ public sealed class RestoreCommandSpecs : IDisposable
     [InlineData("from-disks", "either --server")]
     [InlineData("from-disks --at 3 --server @/d1", "--at")]
     [InlineData("--at 3 server @/d1 --from @/backup", "put --at after 's3d restore server'")]
-    public async Task Subcommand_should_refuse_a_missing_or_foreign_flag_and_change_nothing(string line, string expected)
+    [InlineData("", "give either the directories", "recover")]
+    [InlineData("@/d1 --config @/c.toml --node 1", "give either the directories", "recover")]
+    [InlineData("@/d1 --force", "has no flag --force", "recover")]
+    [InlineData("@/d1 --tls-ca @/ca", "need --config", "recover")]
+    [InlineData("@/d1 --at 3", "--at needs a backup", "recover")]
+    [InlineData("@/d1 --yes", "hold no store", "recover")]
+    [InlineData("@/d1 --from @/typo", "typo is not a backup", "recover")]
+    public async Task Wrong_flag_should_be_refused_and_change_nothing(string line, string expected, string command = "restore")
     {
-        (int exitCode, string text) = await RunAsync(line);
+        (int exitCode, string text) = await RunAsync(line, command);
 
         Assert.Contains(expected, text);
         Assert.Equal((int)ExitCode.Usage, exitCode);
-        Assert.Empty(Directory.GetFileSystemEntries(_root.Path));
+        Assert.Empty(Directory.GetFileSystemEntries(Temp.Path));
     }
 
     // The restore fails at its first argument, so it never opens the relative paths.
@@ -58,29 +62,12 @@ public sealed class RestoreCommandSpecs : IDisposable
     public async Task Flag_combination_should_take_a_directory_that_is_named_like_a_subcommand(string line, string expected)
         => Assert.Contains(expected, (await RunAsync(line)).Text);
 
-    [Theory]
-    [InlineData("", "give either the directories")]
-    [InlineData("@/d1 --config @/c.toml --node 1", "give either the directories")]
-    [InlineData("@/d1 --force", "has no flag --force")]
-    [InlineData("@/d1 --tls-ca @/ca", "need --config")]
-    [InlineData("@/d1 --at 3", "--at needs a backup")]
-    [InlineData("@/d1 --yes", "hold no store")]
-    [InlineData("@/d1 --from @/typo", "typo is not a backup")]
-    public async Task Recover_should_refuse_and_create_nothing(string line, string expected)
-    {
-        (int exitCode, string text) = await RunAsync(line, "recover");
-
-        Assert.Contains(expected, text);
-        Assert.Equal((int)ExitCode.Usage, exitCode);
-        Assert.Empty(Directory.GetFileSystemEntries(_root.Path));
-    }
-
     private async Task<(int ExitCode, string Text)> RunAsync(string line, string command = "restore")
     {
         using var output = new StringWriter();
         string[] words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         int exitCode = await CommandLine.RunAsync(
-            [command, .. words.Select(word => word.Replace("@", _root.Path, StringComparison.Ordinal))],
+            [command, .. words.Select(word => word.Replace("@", Temp.Path, StringComparison.Ordinal))],
             CommandContext.OfProcess(null!) with { In = TextReader.Null, Out = output, Error = output, Environment = _ => null });
         return (exitCode, output.ToString());
     }

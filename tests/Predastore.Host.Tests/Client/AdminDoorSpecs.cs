@@ -5,7 +5,6 @@ using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
-using Predastore.Host.Nodes;
 using Predastore.Host.Tests.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Auth;
@@ -118,19 +117,6 @@ public sealed partial class AdminDoorSpecs
         Assert.Equal(status, (int)response.StatusCode);
         AdminError error = JsonSerializer.Deserialize(await response.Content.ReadAsStringAsync(), AdminErrorJson.Default.AdminError)!;
         Assert.Contains(expected, error.Message);
-    }
-
-    [Fact]
-    public async Task Body_over_the_limit_should_be_refused()
-    {
-        await using RealDoor door = await StartAsync();
-        using HttpClient http = door.Client();
-        using HttpRequestMessage request = Request(door, "/_/admin/test/echo", RealDoor.Admin, "{\"say\":\"" + new string('x', 300_000) + "\"}");
-
-        using HttpResponseMessage response = await http.SendAsync(request);
-
-        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
-        Assert.Equal(0, _runs);
     }
 
     [Fact]

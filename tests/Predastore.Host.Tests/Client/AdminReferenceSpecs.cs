@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests.Client;
@@ -10,7 +11,7 @@ public sealed partial class AdminReferenceSpecs
     [Fact]
     public void Reference_page_should_say_what_the_contracts_say()
     {
-        string path = Path.Combine(Repository.Root, "docs", "reference", "admin-api.md"), page = new AdminReference().Write();
+        string path = Path.Combine(Checkout.Root, "docs", "reference", "admin-api.md"), page = new AdminReference().Write();
         if (Environment.GetEnvironmentVariable("WRITE_ADMIN_API") == "1")
             File.WriteAllText(path, page);
         Assert.True(
@@ -34,7 +35,7 @@ public sealed partial class AdminReferenceSpecs
     [InlineData("Admin/Users/LimitActions.cs")]
     public void Reference_page_should_name_every_parameter_that_identity_actions_read(string file)
     {
-        string source = File.ReadAllText(Path.Combine(Repository.Root, "Predastore.Http", file));
+        string source = File.ReadAllText(Path.Combine(Checkout.Root, "Predastore.Http", file));
         string[] parameters = [.. ParameterRead().Matches(source).Select(read => read.Groups[1].Value).Distinct()];
         Assert.NotEmpty(parameters);
         Assert.All(parameters, name => Assert.Contains($"`{name}`", IdentityActionReference.Text, StringComparison.Ordinal));
@@ -43,7 +44,7 @@ public sealed partial class AdminReferenceSpecs
     [Fact]
     public void Console_should_ask_only_for_declared_actions()
     {
-        string folder = Path.Combine(Repository.Root, "Predastore.Http", "Console", "Page");
+        string folder = Path.Combine(Checkout.Root, "Predastore.Http", "Console", "Page");
         string[] asked = [.. Directory.EnumerateFiles(folder, "*.js", SearchOption.AllDirectories)
             .SelectMany(file => Call().Matches(File.ReadAllText(file))).Select(call => call.Groups[1].Value)];
         Assert.Contains("traffic", asked);

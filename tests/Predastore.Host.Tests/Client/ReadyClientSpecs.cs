@@ -1,14 +1,11 @@
 using Predastore.Host.Client;
+using Predastore.Testing.Disk;
 using Xunit;
 
 namespace Predastore.Host.Tests.Client;
 
-public sealed class ReadyClientSpecs : IDisposable
+public sealed class ReadyClientSpecs : FolderSpecs
 {
-    private readonly TempFolder _temp = new();
-
-    public void Dispose() => _temp.Dispose();
-
     [Fact]
     public async Task Wait_should_end_when_the_node_becomes_ready()
     {
@@ -43,5 +40,5 @@ public sealed class ReadyClientSpecs : IDisposable
     }
 
     private Task<IReadOnlyList<string>> WaitAsync(FakeDoor door, TimeSpan timeout) =>
-        new ReadyClient(TimeProvider.System).WaitAsync([door.Address], _temp.Write("ca.pem", door.CaPem), timeout, CancellationToken.None);
+        new ReadyClient(TimeProvider.System).WaitAsync([door.Address], Temp.Write("ca.pem", door.CaPem), timeout, CancellationToken.None);
 }

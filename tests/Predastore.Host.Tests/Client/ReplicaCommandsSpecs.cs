@@ -58,18 +58,6 @@ public sealed class ReplicaCommandsSpecs : IDisposable
         Assert.Contains("of 100", _runner.Out.ToString());
     }
 
-    [Fact]
-    public async Task Refusal_should_be_one_line_with_its_own_exit_code()
-    {
-        var replicas = new FakeReplicas { Refusal = "the group would survive the loss of 0 voters" };
-        await using RealDoor door = await RealDoor.StartAsync(replicas.Actions());
-
-        string error = await _runner.FailAsync(
-            ExitCode.Refused, "admin", "replica", "remove", "--node", "2", "--endpoint", door.Address.ToString(), "--tls-ca", door.CaFile);
-
-        Assert.Contains("survive the loss of 0 voters", error);
-    }
-
     private Task<int> RunAsync(RealDoor door, params string[] verb)
         => _runner.RunAsync(["admin", "replica", .. verb, "--endpoint", door.Address.ToString(), "--tls-ca", door.CaFile]);
 

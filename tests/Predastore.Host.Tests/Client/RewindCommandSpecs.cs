@@ -6,7 +6,7 @@ using Predastore.Http.Admin.Rewind;
 namespace Predastore.Host.Tests.Client;
 
 /// <summary>The prompts, retries and exit codes of <c>s3d admin rewind</c>, against scripted responses.</summary>
-public sealed class RewindCommandSpecs : IDisposable
+public sealed class RewindCommandSpecs : CommandSpecs
 {
     private const string Restore = "restore --bucket one --at 10m";
 
@@ -15,7 +15,6 @@ public sealed class RewindCommandSpecs : IDisposable
     private static readonly RewindRestore Running =
         new(7, RewindRestore.Running, null, Pinned, "one", "one", false, OneKey, default, null);
 
-    private readonly CommandRunner _runner = new();
     private readonly List<object> _changes = [];
     private RewindCounts _planned = OneKey;
     private RewindRestore _result = Running with { State = RewindRestore.Done };
@@ -23,8 +22,6 @@ public sealed class RewindCommandSpecs : IDisposable
     private string? _nextPage;
 
     private string Output => $"{_runner.Out}{_runner.Error}";
-
-    public void Dispose() => _runner.Dispose();
 
     [Theory]
     [InlineData(Restore, ExitCode.Refused, "1 object to restore")]

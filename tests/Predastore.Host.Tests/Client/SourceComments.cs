@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Client;
 
@@ -10,7 +11,7 @@ internal sealed partial class SourceComments(params string[] folders)
     private readonly string[] _files =
     [
         .. folders.SelectMany(folder
-            => Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*.cs", SearchOption.AllDirectories))
+            => Directory.EnumerateFiles(Path.Combine(Checkout.Root, folder), "*.cs", SearchOption.AllDirectories))
             .Select(File.ReadAllText),
     ];
 

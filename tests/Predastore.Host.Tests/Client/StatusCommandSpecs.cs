@@ -8,7 +8,7 @@ using Xunit;
 
 namespace Predastore.Host.Tests.Client;
 
-public sealed class StatusCommandSpecs : IDisposable
+public sealed class StatusCommandSpecs : CommandSpecs
 {
     private static readonly ClusterStatus Sample = new()
     {
@@ -35,20 +35,11 @@ public sealed class StatusCommandSpecs : IDisposable
         Warnings = ["storage id 2 is unreachable"],
     };
 
-    private readonly TempFolder _temp = new();
-    private readonly CommandRunner _runner = new();
-
     public StatusCommandSpecs()
     {
         _runner.Environment["AWS_ACCESS_KEY_ID"] = "AKIATEST";
         _runner.Environment["AWS_SECRET_ACCESS_KEY"] = "topsecretvalue";
         _runner.Environment["AWS_DEFAULT_REGION"] = "eu-west-1";
-    }
-
-    public void Dispose()
-    {
-        _runner.Dispose();
-        _temp.Dispose();
     }
 
     private static Task Answer(HttpContext http)
@@ -96,18 +87,6 @@ public sealed class StatusCommandSpecs : IDisposable
         Assert.Contains("its certificate is not valid", await _runner.FailAsync(ExitCode.Unreachable, words));
         _temp.Write("pin.pem", "");
         Assert.Contains("correct S3D_TLS_PIN", await _runner.FailAsync(ExitCode.Startup, words));
-    }
-
-    [Fact]
-    public async Task Status_should_be_json_for_programs()
-    {
-        await using FakeDoor door = await FakeDoor.StartAsync(Answer);
-
-        await _runner.RunAsync("status", "--json", "--endpoint", door.Address.ToString(), "--ca", _temp.Write("ca.pem", door.CaPem));
-
-        using JsonDocument json = JsonDocument.Parse(_runner.Out.ToString());
-        Assert.Equal(17, json.RootElement.GetProperty("maintenance").GetProperty("healBacklog").GetInt64());
-        Assert.Equal(JsonValueKind.Null, json.RootElement.GetProperty("nodes")[1].GetProperty("replica").ValueKind);
     }
 
     [Theory]

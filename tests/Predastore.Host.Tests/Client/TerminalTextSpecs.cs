@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Predastore.Host.Config;
-using Predastore.Host.Terminal;
 using Predastore.Host.Tests.Commands;
 using Spectre.Console;
 using Xunit;

@@ -6,17 +6,8 @@ using Xunit;
 
 namespace Predastore.Host.Tests.Commands;
 
-public sealed class CertsAndKeygenSpecs : IDisposable
+public sealed class CertsAndKeygenSpecs : CommandSpecs
 {
-    private readonly TempFolder _temp = new();
-    private readonly CommandRunner _runner = new();
-
-    public void Dispose()
-    {
-        _runner.Dispose();
-        _temp.Dispose();
-    }
-
     [Fact]
     public async Task Keygen_should_make_32_private_bytes_once()
     {

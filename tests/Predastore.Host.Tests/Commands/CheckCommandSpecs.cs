@@ -6,19 +6,11 @@ using Xunit;
 namespace Predastore.Host.Tests.Commands;
 
 /// <summary>What a start would refuse, <c>s3d check</c> refuses with the same words.</summary>
-public sealed class CheckCommandSpecs : IDisposable
+public sealed class CheckCommandSpecs : CommandSpecs
 {
-    private readonly TempFolder _temp = new();
-    private readonly CommandRunner _runner = new();
     private readonly string _file;
 
     public CheckCommandSpecs() => _file = _temp.Write("x.toml", Sample.Three);
-
-    public void Dispose()
-    {
-        _runner.Dispose();
-        _temp.Dispose();
-    }
 
     [Fact]
     public async Task Good_files_should_be_listed()

@@ -1,4 +1,5 @@
 using Predastore.Host.Commands;
+using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Commands;
 
@@ -8,7 +9,7 @@ public sealed class CommandReferenceSpecs
     public void Reference_page_should_match_the_command_tree()
     {
         using var runner = new CommandRunner();
-        string path = Path.Combine(Repository.Root, "docs", "reference", "commands.md");
+        string path = Path.Combine(Checkout.Root, "docs", "reference", "commands.md");
         string byHand = File.ReadAllText(path).Split(CommandReference.Marker)[0];
         string page = byHand + CommandReference.Marker + new CommandReference(CommandLine.Create(runner.Context)).Write();
         if (Environment.GetEnvironmentVariable("WRITE_COMMANDS") == "1")

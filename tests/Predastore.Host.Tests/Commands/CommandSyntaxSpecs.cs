@@ -6,12 +6,8 @@ using Predastore.Host.Config;
 
 namespace Predastore.Host.Tests.Commands;
 
-public sealed class CommandSyntaxSpecs : IDisposable
+public sealed class CommandSyntaxSpecs : CommandSpecs
 {
-    private readonly CommandRunner _runner = new();
-
-    public void Dispose() => _runner.Dispose();
-
     [Theory]
     [InlineData("admin user add ann --may-read a b", "s3d admin user add --name=ann --may-read=a,b")]
     [InlineData("admin user add add", "s3d admin user add --name=add")]

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Predastore.Host.Commands;
+using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Commands;
 
@@ -13,7 +14,7 @@ public sealed class CompatibilitySpecs
 
     public static TheoryData<string> AdminLists => ListsOf("admin-fields");
 
-    private static string Folder => Path.Combine(Repository.Root, "tests", "Predastore.Host.Tests", "golden");
+    private static string Folder => Path.Combine(Checkout.Root, "tests", "Predastore.Host.Tests", "golden");
 
     [Theory]
     [MemberData(nameof(CommandLists))]

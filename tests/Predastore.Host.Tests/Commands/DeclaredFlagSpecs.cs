@@ -5,17 +5,14 @@ using System.Text.Json.Serialization.Metadata;
 using Predastore.Host.Commands.Admin;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
+using Predastore.Testing.Disk;
 
 namespace Predastore.Host.Tests.Commands;
 
 /// <summary>The flags that the admin actions declare.</summary>
-public sealed class DeclaredFlagSpecs : IDisposable
+public sealed class DeclaredFlagSpecs : FolderSpecs
 {
     private const string Ldap = "ldap set --url u --user-base b --user-filter f";
-
-    private readonly TempFolder _temp = new();
-
-    public void Dispose() => _temp.Dispose();
 
     [Theory]
     [InlineData("quota/set", "--bucket a --bytes 1KiB --objects 7", "bucket=a bytes=1024 objects=7")]
@@ -31,7 +28,7 @@ public sealed class DeclaredFlagSpecs : IDisposable
     [InlineData("site/switch", "--drain-seconds 2m", "drainSeconds=120 force=false")]
     public void Flags_should_fill_the_request(string name, string words, string expected)
     {
-        string file = _temp.Write("file", " secret\n");
+        string file = Temp.Write("file", " secret\n");
         AdminContract action = AdminContracts.All.Single(one => one.Name == name);
         var declared = new RequestOptions(action, TimeProvider.System);
         var command = new Command("verb");
@@ -52,7 +49,7 @@ public sealed class DeclaredFlagSpecs : IDisposable
     [InlineData("migrate limit --remote old --bytes-per-second 0", "or none")]
     public async Task Wrong_value_should_be_a_usage_error(string line, string text)
     {
-        string blank = _temp.Write("blank", "  \r\n");
+        string blank = Temp.Write("blank", "  \r\n");
         using var runner = new CommandRunner();
         (runner.Environment["AWS_ACCESS_KEY_ID"], runner.Environment["AWS_SECRET_ACCESS_KEY"]) = ("id", "secret");
         string[] words = [.. line.Split(' ').Select(word => word == "FILE" ? blank : word)];

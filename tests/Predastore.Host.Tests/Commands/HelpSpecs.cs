@@ -5,12 +5,8 @@ using Predastore.Host.Config;
 
 namespace Predastore.Host.Tests.Commands;
 
-public sealed class HelpSpecs : IDisposable
+public sealed class HelpSpecs : CommandSpecs
 {
-    private readonly CommandRunner _runner = new();
-
-    public void Dispose() => _runner.Dispose();
-
     [Fact]
     public void Every_command_should_have_an_example()
     {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
 using Predastore.Host.Commands;
+using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Commands;
 
@@ -9,11 +10,9 @@ namespace Predastore.Host.Tests.Commands;
 /// Parses the commands that messages, alerts and the console quote. A quotation may leave out required options and values, but
 /// it may not contain a subcommand, option or word that its command rejects.
 /// </summary>
-public sealed partial class QuotedCommandSpecs : IDisposable
+public sealed partial class QuotedCommandSpecs : CommandSpecs
 {
     private const string Value = "VALUE";
-
-    private readonly CommandRunner _runner = new();
 
     [Theory]
     [InlineData("Predastore.Shards", "*.cs", 1)]
@@ -32,7 +31,7 @@ public sealed partial class QuotedCommandSpecs : IDisposable
         RootCommand root = CommandLine.Create(_runner.Context);
         (string File, string Line)[] quoted =
         [
-            .. from file in Directory.GetFiles(Path.Combine(Repository.Root, directory), pattern, SearchOption.AllDirectories)
+            .. from file in Directory.GetFiles(Path.Combine(Checkout.Root, directory), pattern, SearchOption.AllDirectories)
                where !file.Split(Path.DirectorySeparatorChar).Contains("obj")
                from line in CommandsIn(File.ReadAllText(file), root)
                select (Path.GetFileName(file), line),
@@ -59,8 +58,6 @@ public sealed partial class QuotedCommandSpecs : IDisposable
 
         Assert.Contains(word, Rejected(Assert.Single(CommandsIn(source, root)), root));
     }
-
-    public void Dispose() => _runner.Dispose();
 
     // Without quotes, only the name of a command tells a command line from a sentence about the program.
     private static IEnumerable<string> CommandsIn(string source, RootCommand root)

@@ -8,10 +8,8 @@ using Xunit;
 
 namespace Predastore.Host.Tests.Commands;
 
-public sealed class RunCommandSpecs : IDisposable
+public sealed class RunCommandSpecs : CommandSpecs
 {
-    private readonly TempFolder _temp = new();
-    private readonly CommandRunner _runner = new();
     private readonly string _hosts = $"127.{Random.Shared.Next(20, 250)}.{Random.Shared.Next(1, 255)}.";
     private readonly string _file;
 
@@ -28,12 +26,6 @@ public sealed class RunCommandSpecs : IDisposable
         "--tls-cert", _temp["certs/node-{node}.pem"], "--tls-key", _temp["certs/node-{node}-key.pem"],
         "--encryption-key-file", _temp["key"], .. more,
     ];
-
-    public void Dispose()
-    {
-        _runner.Dispose();
-        _temp.Dispose();
-    }
 
     [Fact]
     public async Task One_node_should_start_with_its_options_and_stop_in_order()

@@ -1,13 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
 using Predastore.Host.Config;
+using Predastore.Testing.Disk;
 
 namespace Predastore.Host.Tests.Commands;
 
 /// <summary>What <c>s3d server</c> makes of flags, variables and folders. No node runs.</summary>
-public sealed class ServerCommandSpecs : IDisposable
+public sealed class ServerCommandSpecs : FolderSpecs
 {
-    private readonly TempFolder _temp = new();
     private readonly Dictionary<string, string> _variables = [];
     private readonly string _host = $"127.{Random.Shared.Next(16, 255)}.255.{Random.Shared.Next(1, 255)}";
     private string _said = "";
@@ -61,19 +61,19 @@ public sealed class ServerCommandSpecs : IDisposable
     [InlineData("new", "S3D_CORS_ORIGINS=app", "S3D_CORS_ORIGINS")]
     public async Task Bad_input_should_get_one_line_and_change_nothing(string words, string variables, string why)
     {
-        _temp.Write("file", "");
-        Directory.CreateDirectory(_temp["minio/.minio.sys"]);
-        Directory.CreateSymbolicLink(_temp["link"], Directory.CreateDirectory(_temp["minio/photos"]).FullName);
+        Temp.Write("file", "");
+        Directory.CreateDirectory(Temp["minio/.minio.sys"]);
+        Directory.CreateSymbolicLink(Temp["link"], Directory.CreateDirectory(Temp["minio/photos"]).FullName);
         foreach ((string drive, string set) in new[] { ("single", "'a'"), ("drive1", "'a','b'"), ("drive2", "'a','b'") })
         {
-            Directory.CreateDirectory(_temp[$"{drive}/.minio.sys"]);
+            Directory.CreateDirectory(Temp[$"{drive}/.minio.sys"]);
             string format = $"{{'format':'xl','id':'{Guid.Empty}','xl':{{'sets':[[{set}]]}}}}";
-            _temp.Write($"{drive}/.minio.sys/format.json", format.Replace('\'', '"'));
+            Temp.Write($"{drive}/.minio.sys/format.json", format.Replace('\'', '"'));
         }
 
-        Directory.CreateDirectory(_temp["other"]);
-        _temp.Write("other/PG_VERSION", "15");
-        _temp.Write("other/private.key", "");
+        Directory.CreateDirectory(Temp["other"]);
+        Temp.Write("other/PG_VERSION", "15");
+        Temp.Write("other/private.key", "");
         foreach (string[] pair in variables.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('=')))
             _variables[pair[0]] = pair[1];
 
@@ -83,15 +83,15 @@ public sealed class ServerCommandSpecs : IDisposable
     [Fact]
     public async Task Store_that_is_already_a_bucket_of_MinIO_should_start_with_a_warning()
     {
-        Directory.CreateDirectory(_temp["d1"]);
-        Directory.CreateDirectory(_temp["d2/.minio.sys"]);
+        Directory.CreateDirectory(Temp["d1"]);
+        Directory.CreateDirectory(Temp["d2/.minio.sys"]);
         await StartAsync("d1/store d2/.predastore");
         Assert.DoesNotContain("as a bucket", _said);
 
-        Directory.CreateDirectory(_temp["d1/.minio.sys"]);
+        Directory.CreateDirectory(Temp["d1/.minio.sys"]);
         await StartAsync("d1/store d2/.predastore");
 
-        Assert.Contains($"MinIO lists {_temp["d1/store"]} as a bucket", _said);
+        Assert.Contains($"MinIO lists {Temp["d1/store"]} as a bucket", _said);
     }
 
     [Fact]
@@ -126,9 +126,9 @@ public sealed class ServerCommandSpecs : IDisposable
     {
         NodeOptions first = await StartAsync("d{1...3}");
         byte[] old = File.ReadAllBytes(first.MasterKeyFiles[0]), newer = new byte[32];
-        File.WriteAllBytes(_temp["d3/_predastore/master.key"], newer);
-        File.WriteAllText(_temp["d2/_predastore/store"], "damaged");
-        Directory.Delete(_temp["d1"], recursive: true);
+        File.WriteAllBytes(Temp["d3/_predastore/master.key"], newer);
+        File.WriteAllText(Temp["d2/_predastore/store"], "damaged");
+        Directory.Delete(Temp["d1"], recursive: true);
 
         NodeOptions again = await StartAsync("d{1...3}");
         Assert.Equal(first.Cluster.Auths, again.Cluster.Auths);
@@ -139,8 +139,8 @@ public sealed class ServerCommandSpecs : IDisposable
     public async Task Master_key_that_was_moved_away_should_not_come_back()
     {
         await StartAsync("d1 d2");
-        File.Move(_temp["d1/_predastore/master.key"], _temp["key"]);
-        Assert.Equal([_temp["key"]], (await StartAsync("d1 d2 --encryption-key-file key")).MasterKeyFiles);
+        File.Move(Temp["d1/_predastore/master.key"], Temp["key"]);
+        Assert.Equal([Temp["key"]], (await StartAsync("d1 d2 --encryption-key-file key")).MasterKeyFiles);
         Assert.Contains("d2/_predastore/master.key lets anyone who steals", _said);
     }
 
@@ -149,7 +149,7 @@ public sealed class ServerCommandSpecs : IDisposable
     {
         await StartAsync("data --encryption-key-file key");
 
-        Assert.False(File.Exists(_temp["data/_predastore/master.key"]));
+        Assert.False(File.Exists(Temp["data/_predastore/master.key"]));
         Assert.Contains("is missing", await RefusalAsync("data"));
         Assert.Contains("is missing", await RefusalAsync("data --encryption-key-file wrong"));
     }
@@ -158,8 +158,8 @@ public sealed class ServerCommandSpecs : IDisposable
     public async Task Variables_of_MinIO_should_count_or_be_named()
     {
         _variables["MINIO_ROOT_USER"] = "minioadmin";
-        _variables["MINIO_ROOT_PASSWORD_FILE"] = _temp.Write("secret", "minioadmin\n");
-        _variables["MINIO_VOLUMES"] = _temp["data"];
+        _variables["MINIO_ROOT_PASSWORD_FILE"] = Temp.Write("secret", "minioadmin\n");
+        _variables["MINIO_VOLUMES"] = Temp["data"];
         _variables["MINIO_BROWSER"] = "off";
         _variables["MINIO_DOMAIN"] = "minio";
         _variables["MINIO_API_CORS_ALLOW_ORIGIN"] = "https://a.example.com,https://b.example.com";
@@ -174,8 +174,6 @@ public sealed class ServerCommandSpecs : IDisposable
         Assert.Contains("warning: MINIO_NOTIFY_KAFKA_ENABLE has no effect in Predastore; add event targets", _said);
     }
 
-    public void Dispose() => _temp.Dispose();
-
     private async Task<string> RefusalAsync(string words)
     {
         string[] before = Files();
@@ -184,7 +182,7 @@ public sealed class ServerCommandSpecs : IDisposable
         Assert.Equal(before, Files());
         return _said;
 
-        string[] Files() => [.. Directory.GetFileSystemEntries(_temp.Path, "*", SearchOption.AllDirectories).Order()];
+        string[] Files() => [.. Directory.GetFileSystemEntries(Temp.Path, "*", SearchOption.AllDirectories).Order()];
     }
 
     private async Task<NodeOptions> StartAsync(string words)
@@ -197,7 +195,7 @@ public sealed class ServerCommandSpecs : IDisposable
         foreach ((string name, string value) in _variables)
             runner.Environment[name] = value;
         IEnumerable<string> args = words.Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            .Select(word => word[0] == '-' || word.Contains("://") ? word : _temp[word]);
+            .Select(word => word[0] == '-' || word.Contains("://") ? word : Temp[word]);
         Task<int> running = runner.RunAsync(["server", .. args, "--address", $"{_host}:9000"]);
         while (!running.IsCompleted && !runner.HasSaid("To try it"))
             await Task.WhenAny(running, Task.Delay(5));

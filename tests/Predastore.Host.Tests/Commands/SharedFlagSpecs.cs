@@ -6,12 +6,8 @@ using Predastore.Host.Commands.Admin;
 namespace Predastore.Host.Tests.Commands;
 
 /// <summary>Flags that many commands have take the same values in all of them.</summary>
-public sealed class SharedFlagSpecs : IDisposable
+public sealed class SharedFlagSpecs : CommandSpecs
 {
-    private readonly CommandRunner _runner = new();
-
-    public void Dispose() => _runner.Dispose();
-
     [Theory]
     [InlineData("--timeout --drain-seconds --stop-grace", "90", 90)]
     [InlineData("--timeout --drain-seconds --stop-grace --for --slower --slow-request", "1.5m", 90)]

@@ -1,4 +1,5 @@
 using Predastore.Host.Config;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests.Config;
@@ -11,7 +12,7 @@ public class ClusterFileSpecs
     [InlineData("7node", 7, 5, 2, 5)]
     public void Shipped_file_should_describe_its_cluster(string name, int nodes, int data, int parity, int replicas)
     {
-        ClusterFile file = ClusterFile.Load(Repository.Config(name));
+        ClusterFile file = ClusterFile.Load(Checkout.Config(name));
 
         Assert.Equal(nodes, file.Nodes.Count);
         Assert.Equal((data, parity), (file.Rs.Data, file.Rs.Parity));

@@ -1,17 +1,14 @@
 using System.Text;
 using Predastore.Host.Config;
+using Predastore.Testing.Disk;
 using Xunit;
 
 namespace Predastore.Host.Tests.Config;
 
 /// <summary>Cluster files as editors, shells, browsers and chats leave them: the same cluster, or the true cause with its line.</summary>
-public sealed class SavedFileSpecs : IDisposable
+public sealed class SavedFileSpecs : FolderSpecs
 {
     private static readonly string Named = Sample.Three + "\n\n[cluster]\nname = \"Caf\u00E9 Z\u00FCrich\"\n";
-
-    private readonly TempFolder _temp = new();
-
-    public void Dispose() => _temp.Dispose();
 
     public static TheoryData<string, Func<string, byte[]>> SameFiles => new()
     {
@@ -32,9 +29,9 @@ public sealed class SavedFileSpecs : IDisposable
     [MemberData(nameof(SameFiles))]
     public void File_in_another_form_should_be_the_same_cluster(string form, Func<string, byte[]> save)
     {
-        File.WriteAllBytes(_temp["x.toml"], save(Named));
+        File.WriteAllBytes(Temp["x.toml"], save(Named));
 
-        ClusterFile file = ClusterFile.Load(_temp["x.toml"]);
+        ClusterFile file = ClusterFile.Load(Temp["x.toml"]);
 
         Assert.True(file.Cluster.Name == "Caf\u00E9 Z\u00FCrich", form);
         Assert.Equal(ClusterFile.Parse(Named, "x.toml").SharedDigest(), file.SharedDigest());
@@ -83,20 +80,20 @@ public sealed class SavedFileSpecs : IDisposable
     public void Legacy_encoding_should_be_named_with_the_line_of_its_first_letter(string lineEnd)
     {
         // Latin-1, as Windows code pages have these letters too.
-        File.WriteAllBytes(_temp["x.toml"], Encoding.Latin1.GetBytes(Named.Replace("\n", lineEnd)));
+        File.WriteAllBytes(Temp["x.toml"], Encoding.Latin1.GetBytes(Named.Replace("\n", lineEnd)));
 
-        var e = Assert.Throws<ClusterFileException>(() => ClusterFile.Load(_temp["x.toml"]));
+        var e = Assert.Throws<ClusterFileException>(() => ClusterFile.Load(Temp["x.toml"]));
 
         Assert.Equal(
-            $"{_temp["x.toml"]}:51: the line is not UTF-8: byte 0xE9 at column 12 is invalid; save the file as UTF-8", e.Message);
+            $"{Temp["x.toml"]}:51: the line is not UTF-8: byte 0xE9 at column 12 is invalid; save the file as UTF-8", e.Message);
     }
 
     [Fact]
     public void File_that_is_empty_or_binary_should_say_so()
     {
-        File.WriteAllBytes(_temp["x.toml"], []);
-        Assert.Contains("x.toml:1: the file is empty", Assert.Throws<ClusterFileException>(() => ClusterFile.Load(_temp["x.toml"])).Message);
-        File.WriteAllBytes(_temp["x.toml"], "version = 1\nregion\0"u8.ToArray());
-        Assert.Contains("x.toml:2: the line has a zero byte", Assert.Throws<ClusterFileException>(() => ClusterFile.Load(_temp["x.toml"])).Message);
+        File.WriteAllBytes(Temp["x.toml"], []);
+        Assert.Contains("x.toml:1: the file is empty", Assert.Throws<ClusterFileException>(() => ClusterFile.Load(Temp["x.toml"])).Message);
+        File.WriteAllBytes(Temp["x.toml"], "version = 1\nregion\0"u8.ToArray());
+        Assert.Contains("x.toml:2: the line has a zero byte", Assert.Throws<ClusterFileException>(() => ClusterFile.Load(Temp["x.toml"])).Message);
     }
 }

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Deploy;
 
@@ -13,7 +13,7 @@ public sealed class EnvironmentCheckSpecs
 
     [Fact]
     public async Task File_of_the_package_should_pass()
-        => Assert.Empty(await CheckAsync(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "deploy/predastore.env")), 0));
+        => Assert.Empty(await CheckAsync(await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "deploy/predastore.env")), 0));
 
     [Theory]
     [InlineData("\nexport A=hidden", "env:2: systemd skips")]
@@ -35,7 +35,7 @@ public sealed class EnvironmentCheckSpecs
     private static async Task<string> CheckAsync(string text, int exitCode)
     {
         using var temp = new TempFolder();
-        string script = Path.Combine(Repository.Root, "deploy/check-environment");
-        return await ExternalProgram.RunAsync(new ProcessStartInfo(script, [temp.Write("env", text)]), exitCode);
+        string script = Path.Combine(Checkout.Root, "deploy/check-environment");
+        return (await ExternalProgram.RunAsync([script, temp.Write("env", text)])).Require(exitCode);
     }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Deploy;
 
@@ -28,6 +29,7 @@ internal static class Helm
         start.Environment.Clear();
         start.Environment["HOME"] = home.Path;
         start.Environment["PATH"] = Environment.GetEnvironmentVariable("PATH");
-        return await ExternalProgram.RunAsync(start, exitCode);
+        start.WorkingDirectory = Checkout.Root;
+        return (await ExternalProgram.RunAsync(start)).Require(exitCode);
     }
 }

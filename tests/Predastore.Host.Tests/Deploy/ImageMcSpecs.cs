@@ -1,14 +1,12 @@
 using System.Diagnostics;
+using Predastore.Testing;
+using Predastore.Testing.Disk;
 
 namespace Predastore.Host.Tests.Deploy;
 
 /// <summary>The image's <c>mc</c> script, with a fake <c>curl</c>. The package tests run it against a real server.</summary>
-public sealed class ImageMcSpecs : IDisposable
+public sealed class ImageMcSpecs : FolderSpecs
 {
-    private readonly TempFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
     [Theory]
     [InlineData("ping s3", "--+", 0)]
     [InlineData("ping s3 --count 1", "+", 0)]
@@ -22,7 +20,7 @@ public sealed class ImageMcSpecs : IDisposable
     {
         await RunAsync(line, responses, exitCode);
 
-        string[] requests = await File.ReadAllLinesAsync(_folder["requests"]);
+        string[] requests = await File.ReadAllLinesAsync(Temp["requests"]);
         Assert.Equal(responses.Length, requests.Length);
         Assert.All(requests, request => Assert.EndsWith($" http://127.0.0.1:9000/minio/health/{path}", request));
     }
@@ -37,17 +35,17 @@ public sealed class ImageMcSpecs : IDisposable
         => Assert.Contains(why, await RunAsync(line, "+", exitCode: 1));
 
     // Each character of the responses is one request: "+" succeeds, and "-" fails.
-    private Task<string> RunAsync(string line, string responses, int exitCode)
+    private async Task<string> RunAsync(string line, string responses, int exitCode)
     {
         const string Script = """
             curl() { echo "$*" >> "$REQUESTS"; next=$RESPONSES; RESPONSES=${next#?}; [ "${next#+}" != "$next" ]; }
             sleep() { :; }
             . deploy/image/mc
             """;
-        var start = new ProcessStartInfo("sh", ["-c", Script, "mc", .. line.Split(' ')]);
+        var start = new ProcessStartInfo("sh", ["-c", Script, "mc", .. line.Split(' ')]) { WorkingDirectory = Checkout.Root };
         start.Environment["MC_HOST_s3"] = "http://user:password@127.0.0.1:9000";
-        start.Environment["REQUESTS"] = _folder["requests"];
+        start.Environment["REQUESTS"] = Temp["requests"];
         start.Environment["RESPONSES"] = responses;
-        return ExternalProgram.RunAsync(start, exitCode);
+        return (await ExternalProgram.RunAsync(start)).Require(exitCode);
     }
 }

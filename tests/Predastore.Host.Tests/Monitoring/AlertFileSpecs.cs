@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests.Monitoring;
@@ -10,7 +11,7 @@ public sealed partial class AlertFileSpecs
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
-    private static string Folder => Path.Combine(Repository.Root, "config", "monitoring");
+    private static string Folder => Path.Combine(Checkout.Root, "config", "monitoring");
 
     [SkippableTheory]
     [InlineData("check", "rules", "alerts.yml")]
@@ -22,25 +23,13 @@ public sealed partial class AlertFileSpecs
         string? promtool = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
             .Select(folder => Path.Combine(folder, "promtool")).FirstOrDefault(File.Exists);
         Skip.If(promtool is null, "promtool is not on the PATH. The Debian package prometheus has it.");
-        using Process process = Process.Start(new ProcessStartInfo(promtool, args)
-        {
-            WorkingDirectory = Folder,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        using var limit = new CancellationTokenSource(Limit);
-
-        Task<string> said = process.StandardOutput.ReadToEndAsync(limit.Token), complained = process.StandardError.ReadToEndAsync(limit.Token);
-        string all = await said + await complained;
-        await process.WaitForExitAsync(limit.Token);
-
-        Assert.True(process.ExitCode == 0, all);
+        (await ExternalProgram.RunAsync(new ProcessStartInfo(promtool, args) { WorkingDirectory = Folder }, Limit)).Require();
     }
 
     [Fact]
     public void Manual_should_say_what_to_do_for_every_alert_and_no_other()
     {
-        string manual = File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "metrics.md"));
+        string manual = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "reference", "metrics.md"));
 
         string[] alerts = [.. Alert().Matches(File.ReadAllText(Path.Combine(Folder, "alerts.yml"))).Select(match => match.Groups[1].Value)];
 

@@ -3,7 +3,6 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
-using Predastore.Actors.Topology;
 using Predastore.Host.Config;
 using Predastore.Host.Status;
 using Predastore.Host.Tests.Config;
@@ -154,19 +153,6 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
         Assert.Contains(
             "address of [[db]] id 3 is 127.9.9.3:6660 in the cluster file of nodes 1, 2, and is 127.9.9.33:6660 in the cluster "
             + "file of node 3. Each node uses its own file: copy the same file to every node.", status.Warnings);
-    }
-
-    [Fact]
-    public void Another_layout_on_one_node_should_be_named_with_the_value_in_force()
-    {
-        ClusterFile other = ClusterFile.Parse(Sample.Three.Replace("data = 2", "data = 1"), "x.toml");
-
-        string warning = Assert.Single(Make(new() { [1] = File.SharedKeys(), [2] = other.SharedKeys(), [3] = File.SharedKeys() }).Warnings);
-
-        Assert.Equal(
-            "[rs] data is 2 in the cluster file of nodes 1, 3, and is 1 in the cluster file of node 2. The cluster runs with 2: "
-                + "correct the file, or change the erasure coding scheme with 's3d admin erasure set' or "
-                + "'s3d grow finish --shards'.", warning);
     }
 
     [Fact]

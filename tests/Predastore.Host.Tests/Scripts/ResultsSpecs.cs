@@ -1,14 +1,12 @@
 using System.Diagnostics;
+using Predastore.Testing;
+using Predastore.Testing.Disk;
 
 namespace Predastore.Host.Tests.Scripts;
 
 /// <summary><c>scripts/results.sh</c>, which decides what a run of the tests says at its end.</summary>
-public sealed class ResultsSpecs : IDisposable
+public sealed class ResultsSpecs : FolderSpecs
 {
-    private readonly TempFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
     [Theory]
     [InlineData(1)]
     [InlineData(27)]
@@ -60,7 +58,7 @@ public sealed class ResultsSpecs : IDisposable
     [InlineData(0, "", "0 passed, 1 failed")]
     public async Task Whole_store_test_should_count_by_its_seeds_and_fail_if_it_breaks_off(int code, string log, string counts)
     {
-        await File.WriteAllTextAsync(_folder["log"], log + "\n");
+        await File.WriteAllTextAsync(Temp["log"], log + "\n");
         Assert.Equal([counts + ", 0 skipped"], await RunAsync([], $"whole_store_rows {code} log | count_rows"));
     }
 
@@ -72,16 +70,12 @@ public sealed class ResultsSpecs : IDisposable
 
     private async Task<string[]> RunAsync(IEnumerable<string> results, string command)
     {
-        await File.WriteAllTextAsync(_folder["trx"], $"<TestRun><Results>{string.Concat(results)}</Results></TestRun>");
-        await File.WriteAllTextAsync(_folder["skips"], "long: it is slow\n  A.Tests.Listed\n  B.Tests.Listed\n");
+        await File.WriteAllTextAsync(Temp["trx"], $"<TestRun><Results>{string.Concat(results)}</Results></TestRun>");
+        await File.WriteAllTextAsync(Temp["skips"], "long: it is slow\n  A.Tests.Listed\n  B.Tests.Listed\n");
         string script = $"source \"$0\"; listed_skips skips > listed; project_rows A trx /dev/null | {command}";
-        string library = Path.Combine(Repository.Root, "scripts", "results.sh");
-        using Process bash = Process.Start(new ProcessStartInfo("bash", ["-c", script, library])
-        {
-            WorkingDirectory = _folder.Path,
-            RedirectStandardOutput = true,
-        })!;
-        string output = await bash.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(3));
+        string library = Path.Combine(Checkout.Root, "scripts", "results.sh");
+        var start = new ProcessStartInfo("bash", ["-c", script, library]) { WorkingDirectory = Temp.Path };
+        string output = (await ExternalProgram.RunAsync(start, TimeSpan.FromMinutes(3))).Output;
         return output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 }

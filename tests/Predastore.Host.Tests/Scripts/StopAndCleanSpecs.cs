@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests.Scripts;
@@ -108,16 +109,9 @@ public sealed class StopAndCleanSpecs : IDisposable
 
     private async Task<(int Code, string Output)> RunAsync(string script, params string[] arguments)
     {
-        var start = new ProcessStartInfo("bash", [Path.Combine(Repository.Root, "scripts", script), .. arguments])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+        var start = new ProcessStartInfo("bash", [Path.Combine(Checkout.Root, "scripts", script), .. arguments]);
         start.Environment["PREDA_DIR"] = _folder.Path;
-        using var process = Process.Start(start)!;
-        Task<string> output = process.StandardOutput.ReadToEndAsync(), error = process.StandardError.ReadToEndAsync();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        await process.WaitForExitAsync(patience.Token);
-        return (process.ExitCode, await output + await error);
+        (int code, string output, string error) = await ExternalProgram.RunAsync(start);
+        return (code, output + error);
     }
 }

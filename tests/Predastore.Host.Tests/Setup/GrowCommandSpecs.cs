@@ -5,11 +5,8 @@ using Xunit;
 
 namespace Predastore.Host.Tests.Setup;
 
-public sealed class GrowCommandSpecs : IDisposable
+public sealed class GrowCommandSpecs : CommandSpecs
 {
-    private readonly TempFolder _temp = new();
-    private readonly CommandRunner _runner = new();
-
     private ClusterFile Now => ClusterFile.Load(_temp["c/cluster.toml"]);
 
     private string Said => _runner.Out.ToString();
@@ -167,12 +164,6 @@ public sealed class GrowCommandSpecs : IDisposable
         Assert.Equal(("me@home", "a \"secret's\" \\", "123456789012"), (root.AccessKeyId, root.SecretAccessKey, root.AccountId));
         Assert.Equal(File.ReadAllBytes(_temp["data/_predastore/master.key"]), File.ReadAllBytes(_temp["c/master.key"]));
         AssertCurrent();
-    }
-
-    public void Dispose()
-    {
-        _runner.Dispose();
-        _temp.Dispose();
     }
 
     private async Task RunAsync(string words)

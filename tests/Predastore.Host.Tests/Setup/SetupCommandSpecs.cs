@@ -1,21 +1,13 @@
 using System.Security.Cryptography.X509Certificates;
 using Predastore.Host.Config;
 using Predastore.Host.Tests.Commands;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests.Setup;
 
-public sealed class SetupCommandSpecs : IDisposable
+public sealed class SetupCommandSpecs : CommandSpecs
 {
-    private readonly TempFolder _temp = new();
-    private readonly CommandRunner _runner = new();
-
-    public void Dispose()
-    {
-        _runner.Dispose();
-        _temp.Dispose();
-    }
-
     private string Folder => _temp["c"];
 
     private ClusterFile File0 => ClusterFile.Load(_temp["c/cluster.toml"]);
@@ -57,7 +49,7 @@ public sealed class SetupCommandSpecs : IDisposable
         Assert.Contains("targets: [\"a:9464\", \"b:9464\"]", text);
         Assert.Contains($"    authorization:\n      credentials: {File0.Metrics!.Token}\n", text);
         Assert.Equal(
-            File.ReadAllText(Path.Combine(Repository.Root, "config/monitoring/alerts.yml")), File.ReadAllText(_temp["c/monitoring/alerts.yml"]));
+            File.ReadAllText(Path.Combine(Checkout.Root, "config/monitoring/alerts.yml")), File.ReadAllText(_temp["c/monitoring/alerts.yml"]));
         Assert.Contains("\"title\": \"Predastore\"", File.ReadAllText(_temp["c/monitoring/grafana.json"]));
     }
 

@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Replication;
 using Predastore.Http.Replication;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Replication;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Admin.Replication.ReplicationActions;
@@ -10,18 +11,16 @@ using static Predastore.Http.Admin.Replication.ReplicationActions;
 namespace Predastore.Http.Tests.Admin;
 
 /// <summary>The actions on real rows. Bucket one goes to dr and far, and bucket two to dr. The tests play the sender.</summary>
-public sealed class ReplicationAdminSpecs : IAsyncLifetime
+public sealed class ReplicationAdminSpecs : DoorSpecs
 {
     private static readonly ReplicationChoice All = new(), OneToDr = new("one", "dr");
 
-    private WireDoor _gateway = null!;
     private string _owner = "";
 
-    private IEnumerable<AdminAction> Admin => new ReplicationAdmin(_gateway.Gate).Actions();
+    private IEnumerable<AdminAction> Admin => new ReplicationAdmin(_door.Gate).Actions();
 
-    public async Task InitializeAsync()
+    private protected override async Task SetUpAsync()
     {
-        _gateway = await WireDoor.StartAsync();
         await SendAsync("PUT", "/one");
         await SendAsync("PUT", "/two");
         _owner = (await BucketAsync()).Owner;
@@ -33,13 +32,11 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
             await RunAsync(new Command { ChangeLink = new ChangeLink { Link = stream.Id, ScanLimit = 100 } });
     }
 
-    public async Task DisposeAsync() => await _gateway.DisposeAsync();
-
     [Fact]
     public async Task Status_should_hold_its_recovery_point_at_the_oldest_change_and_name_a_bounded_number_of_failures()
     {
         long firstMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 60_000;
-        _gateway.Store.NowMs = () => firstMs;
+        _door.Store.NowMs = () => firstMs;
         for (int i = 0; i < 103; i++)
             await SendAsync("PUT", $"/one/k{i:000}", "12345");
         await FailAsync(102);
@@ -68,7 +65,7 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
             [("paused", null), ("listing", null), ("current", (bool?)true)],
             (await Admin.AskAsync(Status, All)).Outgoing.Select(one => (one.State, one.Comparing?.Deep)));
         await Admin.AskAsync(Remove, OneToDr);
-        QueryResult audit = await _gateway.Store.QueryAsync(new Query { ListAudit = new ListAudit { Limit = 7 } }, default);
+        QueryResult audit = await _door.Store.QueryAsync(new Query { ListAudit = new ListAudit { Limit = 7 } }, default);
         Assert.Equal(
             "RemoveRules Remove Resend Verify Resume Pause Pause",
             string.Join(' ', audit.Audit.Select(row => row.Action.Replace("Replication", "", StringComparison.Ordinal))));
@@ -96,9 +93,9 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     public async Task Remove_should_keep_a_rule_that_the_owner_adds_meanwhile()
     {
         // The second command is the one that writes the document.
-        _gateway.Store.BeforeCommand = () =>
+        _door.Store.BeforeCommand = () =>
         {
-            _gateway.Store.BeforeCommand = () => ReplicateAsync("one", "far/other");
+            _door.Store.BeforeCommand = () => ReplicateAsync("one", "far/other");
             return Task.CompletedTask;
         };
 
@@ -152,7 +149,7 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
         Assert.Equal(AdminFault.Invalid, await RefusalAsync(Remove, All));
         Assert.Equal(AdminFault.Invalid, await RefusalAsync(Findings, new FindingsRequest(After: "1:x")));
         Assert.All((await Admin.AskAsync(Status, All)).Outgoing, one => Assert.Equal("current", one.State));
-        _gateway.Store.FeatureLevel = 2;
+        _door.Store.FeatureLevel = 2;
         Assert.Equal(AdminFault.Refused, await RefusalAsync(Status, All));
     }
 
@@ -160,13 +157,13 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     public async Task Second_source_should_be_refused_until_it_is_shared_and_the_consent_should_be_audited()
     {
         byte[] document = Encoding.UTF8.GetBytes(Documents.Of(Documents.Rule(to: "arn:aws:s3:::dr/first")));
-        Assert.Equal(400, (await (_gateway.Call("PUT", "/two", document) with { Query = ["replication"] }).SendAsync()).Status);
+        Assert.Equal(400, (await (_door.Call("PUT", "/two", document) with { Query = ["replication"] }).SendAsync()).Status);
         Assert.Equal(AdminFault.Refused, await RefusalAsync(Share, new ReplicationShare("two", "none", "first")));
         Assert.Equal(AdminFault.NotFound, await RefusalAsync(Share, new ReplicationShare("none", "dr", "first")));
 
         await Admin.AskAsync(Share, new ReplicationShare("two", "dr", "first"));
 
-        QueryResult audit = await _gateway.Store.QueryAsync(new Query { ListAudit = new ListAudit { Limit = 1 } }, default);
+        QueryResult audit = await _door.Store.QueryAsync(new Query { ListAudit = new ListAudit { Limit = 1 } }, default);
         Assert.Equal("ShareReplicationTarget", audit.Audit[0].Action);
         await ReplicateAsync("two", "dr/first");
         Assert.Empty((await Admin.AskAsync(Status, All)).Warnings);
@@ -231,22 +228,21 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
 
     private async Task SendAsync(string method, string path, string body = "", params string[] query)
     {
-        S3Call call = _gateway.Call(method, path, Encoding.UTF8.GetBytes(body)) with { Query = query };
+        S3Call call = _door.Call(method, path, Encoding.UTF8.GetBytes(body)) with { Query = query };
         Assert.InRange((await call.SendAsync()).Status, 200, 204);
     }
 
-    private async Task RunAsync(Command command)
-        => Assert.Equal(ResultCode.ResultOk, (await _gateway.Store.ExecuteAsync(command, default)).Code);
+    private Task<CommandResult> RunAsync(Command command) => _door.Store.MustAsync(command);
 
     private Task ReplicateAsync(string bucket, params string[] destinations) => SendAsync(
         "PUT", $"/{bucket}", Documents.Of([.. destinations.Select(to => Documents.Rule(to: $"arn:aws:s3:::{to}"))]),
         "replication");
 
     private async Task<IList<ReplicationStreamRow>> LinksAsync()
-        => (await _gateway.Store.QueryAsync(new Query { ListLinks = new ListLinks() }, default)).Links.Links;
+        => (await _door.Store.QueryAsync(new Query { ListLinks = new ListLinks() }, default)).Links.Links;
 
     private async Task<BucketRow> BucketAsync()
-        => (await _gateway.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = "one" } }, default)).Bucket;
+        => (await _door.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = "one" } }, default)).Bucket;
 
     private async Task<string?> DocumentAsync()
         => (await BucketAsync()).Documents.GetValueOrDefault("replication")?.ToStringUtf8();
@@ -255,7 +251,7 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     private async Task FailAsync(uint count)
     {
         ulong stream = (await LinksAsync())[0].Id;
-        QueryResult entry = await _gateway.Store.QueryAsync(
+        QueryResult entry = await _door.Store.QueryAsync(
             new Query { ListBacklog = new() { Link = stream, Limit = count } }, default);
         IEnumerable<AcknowledgedEntry> failed = entry.Links.Versions.Select(one => new AcknowledgedEntry
         {

@@ -4,12 +4,13 @@ using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Rewind;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Admin;
 
 /// <summary>What the plan of a rewind restore tells beforehand, on the real state machine.</summary>
-public sealed class RestorePlanSpecs : IAsyncLifetime
+public sealed class RestorePlanSpecs : DoorSpecs
 {
     private const string Policy =
         """{"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::one/*"}]}""";
@@ -17,22 +18,20 @@ public sealed class RestorePlanSpecs : IAsyncLifetime
     private static readonly RewindRestoreRequest Undelete = new("one", Deleted: true);
 
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
-    private WireDoor _door = null!;
     private long _aheadMs;
 
     private IEnumerable<AdminAction> Admin => new RewindAdmin(_door.Gate).Actions();
 
-    public async Task InitializeAsync()
+    private protected override Task<WireDoor> StartDoorAsync() => WireDoor.StartAsync(time: _time);
+
+    private protected override async Task SetUpAsync()
     {
-        _door = await WireDoor.StartAsync(time: _time);
         _door.Store.NowMs = () => _time.GetUtcNow().ToUnixTimeMilliseconds() + _aheadMs;
         await ExecuteAsync(new() { CountUsage = new() });
         await Admin.AskAsync(RewindActions.Set, new(Default: true, KeepSeconds: 86_400));
         Assert.Equal(200, (await _door.Call("PUT", "/one").SendAsync()).Status);
         await PutAsync("a");
     }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Theory]
     [InlineData(5, 86_400, false, -1, 3600, "^It can be undone for 1 hour .* for 24 hours while")]
@@ -202,10 +201,5 @@ public sealed class RestorePlanSpecs : IAsyncLifetime
         DeleteVersions = new() { Bucket = "one", Origin = new() { Cause = cause }, Items = { new DeleteItem { Key = key } } },
     });
 
-    private async Task<ulong> ExecuteAsync(Command command)
-    {
-        CommandResult result = await _door.Store.ExecuteAsync(command, default);
-        Assert.Equal(ResultCode.ResultOk, result.Code);
-        return result.Index;
-    }
+    private async Task<ulong> ExecuteAsync(Command command) => (await _door.Store.MustAsync(command)).Index;
 }

@@ -7,17 +7,17 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Admin.Rewind;
 using Predastore.Http.Admin.Users;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Admin;
 
 /// <summary>The rewind actions on the real state machine. Each S3 request takes ten seconds of a fake clock.</summary>
-public sealed class RewindAdminSpecs : IAsyncLifetime
+public sealed class RewindAdminSpecs : DoorSpecs
 {
     private static readonly RewindRestoreRequest Undelete = new("one", Deleted: true);
 
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
-    private WireDoor _door = null!;
 
     private IEnumerable<AdminAction> Admin =>
     [
@@ -25,16 +25,15 @@ public sealed class RewindAdminSpecs : IAsyncLifetime
         .. new IdentityAdmin(_door.Gate, WireDoor.Main.Account.Id).Actions(),
     ];
 
-    public async Task InitializeAsync()
+    private protected override Task<WireDoor> StartDoorAsync() => WireDoor.StartAsync(time: _time);
+
+    private protected override async Task SetUpAsync()
     {
-        _door = await WireDoor.StartAsync(time: _time);
         _door.Store.NowMs = () => _time.GetUtcNow().ToUnixTimeMilliseconds();
         await ExecuteAsync(new Command { CountUsage = new CountUsage() });
         await Admin.AskAsync(RewindActions.Set, new(Default: true, KeepSeconds: 3600));
         await SendAsync("PUT /one", "PUT /one/a first", "PUT /one/b second");
     }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Fact]
     public async Task Plan_should_change_nothing_and_pin_its_time()
@@ -356,6 +355,5 @@ public sealed class RewindAdminSpecs : IAsyncLifetime
     private Task PutDocumentAsync(string name, ByteString content)
         => ExecuteAsync(new Command { UpdateBucket = new UpdateBucket { Name = "one", PutDocuments = { [name] = content } } });
 
-    private async Task ExecuteAsync(Command command)
-        => Assert.Equal(ResultCode.ResultOk, (await _door.Store.ExecuteAsync(command, default)).Code);
+    private Task<CommandResult> ExecuteAsync(Command command) => _door.Store.MustAsync(command);
 }

@@ -3,31 +3,30 @@ using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Rewind;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Admin;
 
 /// <summary>Incidents on the real state machine. Each request for them reads one page of the log.</summary>
-public sealed class RewindIncidentSpecs : IAsyncLifetime
+public sealed class RewindIncidentSpecs : DoorSpecs
 {
     private const string Versioned =
         "PUT /one?versioning <VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
 
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
-    private WireDoor _door = null!;
 
     private IEnumerable<AdminAction> Admin => new RewindAdmin(_door.Gate) { TimeBudget = TimeSpan.Zero }.Actions();
 
-    public async Task InitializeAsync()
+    private protected override Task<WireDoor> StartDoorAsync() => WireDoor.StartAsync(time: _time);
+
+    private protected override async Task SetUpAsync()
     {
-        _door = await WireDoor.StartAsync(time: _time);
         _door.Store.NowMs = () => _time.GetUtcNow().ToUnixTimeMilliseconds();
         await _door.Store.ExecuteAsync(new Command { CountUsage = new CountUsage() }, default);
         await Admin.AskAsync(RewindActions.Set, new(Default: true, KeepSeconds: 3600));
         await SendAsync("PUT /one", "PUT /one/p/a first", "PUT /one/p/b second");
     }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Fact]
     public async Task Undo_should_spare_concurrent_overwrites_and_a_repeat_should_be_a_new_incident()

@@ -10,6 +10,7 @@ using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards.Crypto;
 
@@ -17,28 +18,27 @@ namespace Predastore.Http.Tests.Admin;
 
 /// <summary>Signed rewind requests of the user ann, who may write one/team/ and has rewind:Restore on the bucket.</summary>
 [Trait("Tier", "CI")]
-public sealed class TeamRestoreSpecs : IAsyncLifetime
+public sealed class TeamRestoreSpecs : DoorSpecs
 {
     private const string Objects = "arn:aws:s3:::one/";
 
     private static readonly RewindRestoreRequest Undelete = new("one", Deleted: true, Prefix: "team/");
 
-    private WireDoor _door = null!;
     private AccessKey _key = null!;
 
     private IEnumerable<AdminAction> Admin => ActionsOf(_door.Gate);
 
-    public async Task InitializeAsync()
+    private protected override Task<WireDoor> StartDoorAsync()
+        => WireDoor.StartAsync(change: options => options with { Admin = gate => new AdminActions(ActionsOf(gate)) });
+
+    private protected override async Task SetUpAsync()
     {
-        _door = await WireDoor.StartAsync(change: options => options with { Admin = gate => new AdminActions(ActionsOf(gate)) });
         await _door.Store.ExecuteAsync(new Command { CountUsage = new CountUsage() }, default);
         await Admin.AskAsync(RewindActions.Set, new(Default: true, KeepSeconds: 3600));
         await SendAsync("PUT", "/one");
         await PutAndDeleteAsync("team/a", "private/b", "team/sub/c");
         _key = await KeyAsync("AddUser", "ann", "one/team/");
     }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Fact]
     public async Task Team_should_undo_its_part_of_an_incident_under_its_own_name()

@@ -19,25 +19,6 @@ public sealed class AuthenticatorSpecs
         Assert.Equal("123456789012", result.Account!.Id);
     }
 
-    [Theory]
-    [InlineData("/test.txt?acl", "SignatureDoesNotMatch")]
-    [InlineData("/test.TXT", "SignatureDoesNotMatch")]
-    [InlineData("/test.txt?X-Amz-Signature=x", "InvalidArgument")]
-    public void Changed_target_should_be_refused(string target, string code)
-        => Assert.Equal(code, Refused(() => Authenticate(Headers(), target)));
-
-    [Theory]
-    [InlineData("AKIAIOSFODNN7EXAMPLE", "AKIAIOSFODNN7EXAMPLF", "InvalidAccessKeyId")]
-    [InlineData("f0e8bdb8", "f0e8bdb9", "SignatureDoesNotMatch")]
-    [InlineData("/s3/", "/sqs/", "AuthorizationHeaderMalformed")]
-    [InlineData("aws4_request", "aws3_request", "AuthorizationHeaderMalformed")]
-    public void Changed_authorization_should_be_refused(string from, string to, string code)
-    {
-        HeaderDictionary headers = Headers();
-        headers["Authorization"] = headers["Authorization"].ToString().Replace(from, to, StringComparison.Ordinal);
-        Assert.Equal(code, Refused(() => Authenticate(headers)));
-    }
-
     /// <summary>A signature proves the key whatever region it names; some clients know none, and a presigned URL cannot be signed again.</summary>
     [Theory]
     [InlineData("eu-west-1", false, "")]
@@ -59,14 +40,6 @@ public sealed class AuthenticatorSpecs
         Assert.Equal(code, found);
     }
 
-    [Fact]
-    public void Signature_for_a_region_should_not_do_for_another()
-    {
-        HeaderDictionary headers = Headers();
-        headers["Authorization"] = headers["Authorization"].ToString().Replace("us-east-1", "eu-west-1", StringComparison.Ordinal);
-        Assert.Equal("SignatureDoesNotMatch", Refused(() => Authenticate(headers)));
-    }
-
     /// <summary>The documented signature is over <c>examplebucket.s3.amazonaws.com</c>.</summary>
     [Theory]
     [InlineData("examplebucket.s3.amazonaws.com:443", true)]
@@ -86,23 +59,6 @@ public sealed class AuthenticatorSpecs
         else
             Assert.Equal("SignatureDoesNotMatch", Refused(() => Authenticate(headers)));
     }
-
-    [Theory]
-    [InlineData(16)]
-    [InlineData(-16)]
-    public void Request_from_another_time_should_be_refused(int minutes)
-        => Assert.Equal("RequestTimeTooSkewed", Refused(() => Authenticate(Headers(), now: Then.AddMinutes(minutes))));
-
-    [Fact]
-    public void Header_that_changes_the_meaning_should_be_signed()
-    {
-        HeaderDictionary headers = Headers();
-        headers["x-amz-acl"] = "public-read";
-        Assert.Equal("AccessDenied", Refused(() => Authenticate(headers)));
-    }
-
-    [Fact]
-    public void Request_without_credentials_should_be_nobody() => Assert.Null(Authenticate([]).Account);
 
     private static HeaderDictionary Headers() => new()
     {

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Nodes;
 using Predastore.Http.Console;
 using Predastore.Http.Requests;
@@ -8,7 +9,7 @@ namespace Predastore.Http.Tests.Console;
 /// <summary>What a gate keeps of its requests for the console.</summary>
 public sealed class LiveTrafficSpecs
 {
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly LiveTraffic _traffic;
 
     public LiveTrafficSpecs() => _traffic = new LiveTraffic(_clock);
@@ -17,7 +18,7 @@ public sealed class LiveTrafficSpecs
     public void Gate_that_nobody_watches_any_more_should_keep_only_errors_of_the_server()
     {
         _traffic.Report();
-        _clock.Now += LiveTraffic.WatchTime * 2;
+        _clock.Advance(LiveTraffic.WatchTime * 2);
         Serve(200, 404, 503);
         TrafficReport report = _traffic.Report();
         Assert.Equal((0L, 0), (report.Requests, report.Latest.Count));
@@ -38,14 +39,5 @@ public sealed class LiveTrafficSpecs
     {
         foreach (int status in statuses)
             _traffic.Add(RequestRecord.Begin(new DefaultHttpContext { Response = { StatusCode = status } }, null), "id");
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        public TimeSpan Now { get; set; }
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Now.Ticks;
     }
 }

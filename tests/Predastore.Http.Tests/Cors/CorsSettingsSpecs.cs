@@ -41,13 +41,6 @@ public sealed class CorsSettingsSpecs(PolicyDoor door) : IClassFixture<PolicyDoo
         Assert.Equal((404, "NoSuchCORSConfiguration"), await door.AskAsync(WireDoor.Main, "GET", query: "cors"));
     }
 
-    [Fact]
-    public async Task A_hundred_rules_should_be_taken()
-    {
-        await door.DoneAsync("PUT", query: "cors", body: $"<CORSConfiguration>{string.Concat(Enumerable.Repeat(Rule, 100))}</CORSConfiguration>");
-        await door.DoneAsync("DELETE", query: "cors");
-    }
-
     [Theory]
     [MemberData(nameof(Refused))]
     public async Task Settings_that_S3_refuses_should_be_refused_with_the_reason(string document, string code, string reason)

@@ -182,6 +182,14 @@ public sealed class ModelStore : IObjectStore, IDisposable
         }
     }
 
+    /// <summary>Executes a command that must succeed.</summary>
+    public async Task<CommandResult> MustAsync(Command command)
+    {
+        CommandResult result = await ExecuteAsync(command, default);
+        Assert.True(result.Code == ResultCode.ResultOk, $"{command.OpCase}: {result}");
+        return result;
+    }
+
     private CommandResult Apply(Command command)
     {
         lock (_lock)

@@ -4,13 +4,14 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 using ChecksumAlgorithm = Amazon.S3.ChecksumAlgorithm;
 
 namespace Predastore.Http.Tests.Encryption;
 
 /// <summary>SSE-C as clients see it.</summary>
-public sealed class CustomerKeySpecs : IAsyncLifetime
+public sealed class CustomerKeySpecs : DoorSpecs
 {
     private const string Own = "x-amz-server-side-encryption-customer-";
 
@@ -19,18 +20,12 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
     private static readonly string OtherKey = Convert.ToBase64String(new byte[32]);
     private static readonly byte[] Body = [.. Enumerable.Range(0, 100_000).Select(i => (byte)(i % 251))];
 
-    private WireDoor _door = null!;
-    private AmazonS3Client _s3 = null!;
     private string _bucket = "";
 
-    public async Task InitializeAsync()
-    {
-        _door = await WireDoor.StartAsync(change: options => options with { AllowsKeysOverHttp = true });
-        _s3 = _door.AsMain();
-        _bucket = await _door.BucketAsync();
-    }
+    private protected override Task<WireDoor> StartDoorAsync()
+        => WireDoor.StartAsync(change: options => options with { AllowsKeysOverHttp = true });
 
-    public async Task DisposeAsync() => await _door.DisposeAsync();
+    private protected override async Task SetUpAsync() => _bucket = await _door.BucketAsync();
 
     [Fact]
     public async Task Renamed_object_should_open_only_with_its_key()

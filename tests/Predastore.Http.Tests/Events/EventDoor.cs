@@ -45,12 +45,7 @@ public abstract class EventDoor : IAsyncLifetime
     protected static string Rule(string target = "hook", string more = "")
         => $"<QueueConfiguration><Queue>arn:aws:sqs:::{target}</Queue><Event>s3:ObjectCreated:*</Event>{more}</QueueConfiguration>";
 
-    protected static async Task<RawAnswer> OkAsync(S3Call call)
-    {
-        RawAnswer answer = await call.SendAsync();
-        Assert.True(answer.Status < 300, answer.Body);
-        return answer;
-    }
+    protected static Task<RawAnswer> OkAsync(S3Call call) => call.DoneAsync();
 
     protected Task SetAsync(EventTarget target) => Admin.AskAsync(EventActions.Set, new TargetChange(target, SkipTest: true));
 

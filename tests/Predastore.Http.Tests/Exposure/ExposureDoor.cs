@@ -36,12 +36,8 @@ public abstract class ExposureDoor : IAsyncLifetime
             .Concat(new IdentityAdmin(Door.Gate, WireDoor.Main.Account.Id).Actions()).AskAsync(action, request);
 
     /// <summary>Sends a request that must succeed, as the owner.</summary>
-    protected async Task<RawAnswer> DoneAsync(string method, string target, string body = "", params (string, string)[] headers)
-    {
-        RawAnswer answer = await (Call(WireDoor.Main, method, target, body) with { Headers = headers }).SendAsync();
-        Assert.True(answer.Status is 200 or 204, $"{method} {target}: {answer.Status} {answer.Code}");
-        return answer;
-    }
+    protected Task<RawAnswer> DoneAsync(string method, string target, string body = "", params (string, string)[] headers)
+        => (Call(WireDoor.Main, method, target, body) with { Headers = headers }).DoneAsync();
 
     protected async Task<int> AnonymousAsync(string target, WireDoor? at = null)
         => (await Call(null, "GET", target, "", at).SendAsync()).Status;
@@ -53,12 +49,7 @@ public abstract class ExposureDoor : IAsyncLifetime
             Query = target.Split('?') is [_, var query] ? query.Split('&') : [],
         };
 
-    protected async Task<CommandResult> ExecuteAsync(Command command)
-    {
-        CommandResult result = await Door.Store.ExecuteAsync(command, default);
-        Assert.True(result.Code == ResultCode.ResultOk, $"{result.Code} {result.Message}");
-        return result;
-    }
+    protected Task<CommandResult> ExecuteAsync(Command command) => Door.Store.MustAsync(command);
 
     /// <summary>Writes the row of an empty version, without the checks of the gateway.</summary>
     protected Task<CommandResult> PlantAsync(string bucket, string key, string acl) => ExecuteAsync(new()

@@ -29,7 +29,7 @@ internal sealed class FakeProvider : IAsyncDisposable
     public string Name => Issuer.Split("://")[1];
 
     /// <summary>The one key that it publishes.</summary>
-    public ECDsaSecurityKey Key { get; set; } = NewKey();
+    public AsymmetricSecurityKey Key { get; set; } = NewKey();
 
     /// <summary>Answers in place of the provider.</summary>
     public RequestDelegate? Instead { get; set; }
@@ -64,7 +64,7 @@ internal sealed class FakeProvider : IAsyncDisposable
     public string Token(string claims = """ "sub": "job-1", "aud": "build" """, int seconds = 600, SecurityKey? key = null)
         => new JsonWebTokenHandler { SetDefaultTimesOnTokenCreation = false }.CreateToken(
             $$"""{"iss": "{{Issuer}}", "exp": {{DateTimeOffset.UtcNow.ToUnixTimeSeconds() + seconds}}, {{claims}} }""",
-            new SigningCredentials(key ?? Key, SecurityAlgorithms.EcdsaSha256));
+            new SigningCredentials(key ?? Key, Key is RsaSecurityKey ? "RS256" : "ES256"));
 
     public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
@@ -73,8 +73,10 @@ internal sealed class FakeProvider : IAsyncDisposable
         if (http.Request.Path == _realm + "/.well-known/openid-configuration")
             return http.Response.WriteAsJsonAsync(new { issuer = Issuer, jwks_uri = Issuer + "/keys" });
         Interlocked.Increment(ref _fetches);
-        JsonWebKey key = JsonWebKeyConverter.ConvertFromECDsaSecurityKey(Key);
-        return http.Response.WriteAsJsonAsync(
-            new { keys = new[] { new { key.Kty, key.Kid, key.Crv, key.X, key.Y, use = "sig" } } });
+        JsonWebKey key = JsonWebKeyConverter.ConvertFromSecurityKey(Key);
+        object published = Key is RsaSecurityKey
+            ? new { key.Kty, key.Kid, key.N, key.E, use = "sig", alg = "RS256" }
+            : new { key.Kty, key.Kid, key.Crv, key.X, key.Y, use = "sig" };
+        return http.Response.WriteAsJsonAsync(new { keys = new[] { published } });
     }
 }

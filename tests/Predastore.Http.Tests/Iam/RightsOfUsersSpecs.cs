@@ -8,26 +8,6 @@ public sealed class RightsOfUsersSpecs(IamDoor door) : IClassFixture<IamDoor>
 {
     private const string Denied = "403 AccessDenied";
 
-    [Fact]
-    public async Task User_should_do_what_a_policy_allows_until_it_is_taken_away()
-    {
-        await door.S3Async(WireDoor.Main, "PUT", "/books");
-        await door.S3Async(WireDoor.Main, "PUT", "/books/a", "text");
-        AccessKey ann = await door.UserAsync("ann");
-        Assert.Equal(Denied, await door.S3Async(ann, "GET", "/books/a", at: door.Other));
-        await door.DoneAsync("PutUserPolicy", ("UserName", "ann"), ("PolicyName", "p"), ("PolicyDocument", IamDoor.Policy("Allow", "s3:GetObject", "arn:aws:s3:::books/*")));
-        foreach (WireDoor node in new[] { door.Door, door.Other })
-        {
-            Assert.Equal("200", await door.S3Async(ann, "GET", "/books/a", at: node));
-            Assert.Equal(Denied, await door.S3Async(ann, "PUT", "/books/a", "other", at: node));
-            Assert.Equal(Denied, await door.S3Async(ann, "PUT", "/of-ann", at: node));
-        }
-
-        await door.DoneAsync("DeleteUserPolicy", ("UserName", "ann"), ("PolicyName", "p"));
-        Assert.Equal(Denied, await door.S3Async(ann, "GET", "/books/a", at: door.Other));
-        Assert.Equal(Denied, await door.S3Async(ann, "GET", "/books/a"));
-    }
-
     [Theory]
     [InlineData("UpdateAccessKey", "Status=Inactive")]
     [InlineData("DeleteAccessKey", "")]

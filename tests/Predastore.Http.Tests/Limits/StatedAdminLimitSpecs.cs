@@ -3,22 +3,19 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Rewind;
 using Predastore.Http.Tests.Admin;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Limits;
 
 /// <summary>The limits that the manual states for administration: each is accepted, and one more is refused.</summary>
 [Trait("Tier", "CI")]
-public sealed class StatedAdminLimitSpecs : IAsyncLifetime
+public sealed class StatedAdminLimitSpecs : DoorSpecs
 {
-    private WireDoor _door = null!;
-
     private IEnumerable<AdminAction> Rewind => new RewindAdmin(_door.Gate).Actions();
 
-    public async Task InitializeAsync() => _door = await WireDoor.StartAsync(
+    private protected override Task<WireDoor> StartDoorAsync() => WireDoor.StartAsync(
         change: options => options with { Admin = gate => new AdminActions(new RewindAdmin(gate).Actions()) });
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Theory]
     [InlineData(256 << 10, 200, "{")]

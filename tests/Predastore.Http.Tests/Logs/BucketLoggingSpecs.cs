@@ -1,12 +1,13 @@
 using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Logs;
 
 /// <summary>Buckets whose access log goes into a bucket.</summary>
-public sealed class BucketLoggingSpecs : IAsyncLifetime
+public sealed class BucketLoggingSpecs : DoorSpecs
 {
     private const string Simple = "<TargetBucket>logs</TargetBucket><TargetPrefix>from/</TargetPrefix>";
     private const string Policy = """
@@ -14,31 +15,24 @@ public sealed class BucketLoggingSpecs : IAsyncLifetime
         "Resource":"arn:aws:s3:::logs/from/*","Condition":{"ArnLike":{"aws:SourceArn":"arn:aws:s3:::source"},"StringEquals":{"aws:SourceAccount":"111111111111"}}}]}
         """;
 
-    private WireDoor? _door;
-
-    private WireDoor Door => _door!;
-
-    public async Task InitializeAsync()
+    private protected override async Task SetUpAsync()
     {
-        _door = await WireDoor.StartAsync();
         foreach (string bucket in (string[])["/source", "/logs"])
-            await OkAsync(Door.Call("PUT", bucket));
+            await OkAsync(_door.Call("PUT", bucket));
     }
-
-    public async Task DisposeAsync() => await Door.DisposeAsync();
 
     [Fact]
     public async Task Requests_should_be_in_the_target_bucket_when_the_node_has_stopped()
     {
         await OkAsync(Setting("/logs", "policy", Policy));
         await OkAsync(Logging(Simple));
-        await OkAsync(Door.Call("PUT", "/source/a%20b", "12345"u8.ToArray()));
-        await OkAsync(Door.Call("GET", "/source/a%20b") with { Proof = Proof.Query });
-        Assert.Equal(403, (await (Door.Call("GET", "/source/a%20b") with { Key = null }).SendAsync()).Status);
-        Assert.Equal(403, (await (Door.Call("GET", "/source/a%20b") with { Key = WireDoor.Main with { Secret = "wrong" } }).SendAsync()).Status);
+        await OkAsync(_door.Call("PUT", "/source/a%20b", "12345"u8.ToArray()));
+        await OkAsync(_door.Call("GET", "/source/a%20b") with { Proof = Proof.Query });
+        Assert.Equal(403, (await (_door.Call("GET", "/source/a%20b") with { Key = null }).SendAsync()).Status);
+        Assert.Equal(403, (await (_door.Call("GET", "/source/a%20b") with { Key = WireDoor.Main with { Secret = "wrong" } }).SendAsync()).Status);
         await OkAsync(Setting("/source", "delete", "<Delete><Object><Key>a b</Key></Object></Delete>", "POST"));
 
-        await Door.CloseAsync(CancellationToken.None);
+        await _door.CloseAsync(CancellationToken.None);
 
         (string key, string text) = Assert.Single(await ReadAsync("logs"));
         Assert.Matches("^from/[0-9]{4}-[0-9]{2}-[0-9]{2}-[0-9]{2}-[0-9]{2}-[0-9]{2}-[0-9A-F]{16}$", key);
@@ -61,9 +55,9 @@ public sealed class BucketLoggingSpecs : IAsyncLifetime
     {
         await OkAsync(Setting("/logs", "acl", "", headers: [("x-amz-acl", "log-delivery-write")]));
         await OkAsync(Setting("/logs", "logging", $"<BucketLoggingStatus><LoggingEnabled>{Simple}</LoggingEnabled></BucketLoggingStatus>"));
-        await OkAsync(Door.Call("GET", "/logs"));
-        await Door.CloseAsync(CancellationToken.None);
-        await Door.CloseAsync(CancellationToken.None);
+        await OkAsync(_door.Call("GET", "/logs"));
+        await _door.CloseAsync(CancellationToken.None);
+        await _door.CloseAsync(CancellationToken.None);
         Assert.Single(await ReadAsync("logs"));
     }
 
@@ -74,8 +68,8 @@ public sealed class BucketLoggingSpecs : IAsyncLifetime
     {
         await OkAsync(Setting("/logs", "policy", Policy));
         await OkAsync(Logging($"{Simple}<TargetObjectKeyFormat><PartitionedPrefix><PartitionDateSource>{source}</PartitionDateSource></PartitionedPrefix></TargetObjectKeyFormat>"));
-        await OkAsync(Door.Call("GET", "/source"));
-        await Door.CloseAsync(CancellationToken.None);
+        await OkAsync(_door.Call("GET", "/source"));
+        await _door.CloseAsync(CancellationToken.None);
         string time = source == "EventTime" ? "00-00-00" : "[0-9]{2}-[0-9]{2}-[0-9]{2}";
         Assert.Matches(
             $"^from/111111111111/{WireDoor.Region}/source/([0-9]{{4}})/([0-9]{{2}})/([0-9]{{2}})/\\1-\\2-\\3-{time}-[0-9A-F]{{16}}$", Assert.Single(await ReadAsync("logs")).Key);
@@ -86,9 +80,9 @@ public sealed class BucketLoggingSpecs : IAsyncLifetime
     {
         await OkAsync(Setting("/logs", "policy", Policy));
         await OkAsync(Logging(Simple));
-        Assert.Contains(Simple, (await OkAsync(Door.Call("GET", "/source") with { Query = ["logging"] })).Body, StringComparison.Ordinal);
+        Assert.Contains(Simple, (await OkAsync(_door.Call("GET", "/source") with { Query = ["logging"] })).Body, StringComparison.Ordinal);
         await OkAsync(Setting("/source", "logging", "<BucketLoggingStatus/>"));
-        Assert.DoesNotContain("LoggingEnabled", (await OkAsync(Door.Call("GET", "/source") with { Query = ["logging"] })).Body, StringComparison.Ordinal);
+        Assert.DoesNotContain("LoggingEnabled", (await OkAsync(_door.Call("GET", "/source") with { Query = ["logging"] })).Body, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -103,10 +97,10 @@ public sealed class BucketLoggingSpecs : IAsyncLifetime
     [InlineData(Simple + "<TargetGrants><Grant><Grantee><ID>nobody</ID></Grantee><Permission>READ</Permission></Grant></TargetGrants>", "InvalidArgument")]
     public async Task Setting_that_could_not_work_should_be_refused(string settings, string code)
     {
-        await OkAsync(Door.Call("PUT", "/others") with { Key = WireDoor.Other });
+        await OkAsync(_door.Call("PUT", "/others") with { Key = WireDoor.Other });
         await OkAsync(Setting("/logs", "policy", Policy));
         Assert.Equal(code, (await Logging(settings).SendAsync()).Code);
-        Assert.DoesNotContain("LoggingEnabled", (await OkAsync(Door.Call("GET", "/source") with { Query = ["logging"] })).Body, StringComparison.Ordinal);
+        Assert.DoesNotContain("LoggingEnabled", (await OkAsync(_door.Call("GET", "/source") with { Query = ["logging"] })).Body, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -146,10 +140,10 @@ public sealed class BucketLoggingSpecs : IAsyncLifetime
     {
         await OkAsync(Setting("/logs", "policy", Policy));
         await OkAsync(Logging($"{Simple}<TargetGrants><Grant><Grantee><ID>{WireDoor.Other.Account.CanonicalId}</ID></Grantee><Permission>READ</Permission></Grant></TargetGrants>"));
-        await OkAsync(Door.Call("GET", "/source"));
-        await using (WireDoor beside = await WireDoor.StartAsync(beside: Door))
+        await OkAsync(_door.Call("GET", "/source"));
+        await using (WireDoor beside = await WireDoor.StartAsync(beside: _door))
         {
-            await Door.CloseAsync(CancellationToken.None);
+            await _door.CloseAsync(CancellationToken.None);
             (string key, _) = Assert.Single(await ReadAsync("logs"));
             Assert.Equal(200, (await (beside.Call("GET", $"/logs/{key}") with { Key = WireDoor.Other }).SendAsync()).Status);
         }
@@ -161,11 +155,11 @@ public sealed class BucketLoggingSpecs : IAsyncLifetime
         await OkAsync(Setting("/logs", "policy", Policy));
         await OkAsync(Setting("/logs", "encryption", "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>aws:kms</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>"));
         await OkAsync(Logging(Simple));
-        await OkAsync(Door.Call("GET", "/source"));
-        await using (WireDoor beside = await WireDoor.StartAsync(beside: Door))
+        await OkAsync(_door.Call("GET", "/source"));
+        await using (WireDoor beside = await WireDoor.StartAsync(beside: _door))
         {
-            await Door.CloseAsync(CancellationToken.None);
-            QueryResult found = await Door.Store.QueryAsync(new Query { ListVersions = new ListVersions { Bucket = "logs", Limit = 10 } }, CancellationToken.None);
+            await _door.CloseAsync(CancellationToken.None);
+            QueryResult found = await _door.Store.QueryAsync(new Query { ListVersions = new ListVersions { Bucket = "logs", Limit = 10 } }, CancellationToken.None);
             RawAnswer log = await beside.Call("GET", $"/logs/{Assert.Single(found.Entries).Version.Key}").SendAsync();
             Assert.Equal("aws:kms", log.Headers["x-amz-server-side-encryption"]);
             Assert.Contains("REST.GET.BUCKET", log.Body, StringComparison.Ordinal);
@@ -176,19 +170,14 @@ public sealed class BucketLoggingSpecs : IAsyncLifetime
     public async Task Setting_should_wait_for_the_end_of_an_upgrade()
     {
         await OkAsync(Setting("/logs", "acl", "", headers: [("x-amz-acl", "log-delivery-write")]));
-        Door.Store.FeatureLevel = 1;
+        _door.Store.FeatureLevel = 1;
         RawAnswer refused = await Logging(Simple).SendAsync();
         Assert.Equal("NotImplemented", refused.Code);
         Assert.Contains("s3d admin upgrade finish", refused.Body, StringComparison.Ordinal);
         await OkAsync(Setting("/source", "logging", "<BucketLoggingStatus/>"));
     }
 
-    private static async Task<RawAnswer> OkAsync(S3Call call)
-    {
-        RawAnswer answer = await call.SendAsync();
-        Assert.True(answer.Status is >= 200 and <= 204, $"{call.Method} {call.Path}: {answer.Status} {answer.Body}");
-        return answer;
-    }
+    private static Task<RawAnswer> OkAsync(S3Call call) => call.DoneAsync();
 
     private S3Call Logging(string settings) => Setting("/source", "logging", $"<BucketLoggingStatus><LoggingEnabled>{settings}</LoggingEnabled></BucketLoggingStatus>");
 
@@ -196,17 +185,17 @@ public sealed class BucketLoggingSpecs : IAsyncLifetime
     {
         byte[] body = Encoding.UTF8.GetBytes(document);
         string digest = Convert.ToBase64String(System.Security.Cryptography.MD5.HashData(body));
-        return Door.Call(method, bucket, body) with { Query = [name], Headers = [("Content-MD5", digest), .. headers ?? []] };
+        return _door.Call(method, bucket, body) with { Query = [name], Headers = [("Content-MD5", digest), .. headers ?? []] };
     }
 
     // The door is closed by then.
     private async Task<List<(string Key, string Text)>> ReadAsync(string bucket)
     {
-        QueryResult found = await Door.Store.QueryAsync(new Query { ListVersions = new ListVersions { Bucket = bucket, Limit = 100 } }, CancellationToken.None);
+        QueryResult found = await _door.Store.QueryAsync(new Query { ListVersions = new ListVersions { Bucket = bucket, Limit = 100 } }, CancellationToken.None);
         var objects = new List<(string, string)>();
         foreach (VersionRow row in found.Entries.Select(entry => entry.Version))
         {
-            await using IObjectReader reader = await Door.Store.OpenAsync(new GetVersion { Bucket = bucket, Key = row.Key }, CancellationToken.None);
+            await using IObjectReader reader = await _door.Store.OpenAsync(new GetVersion { Bucket = bucket, Key = row.Key }, CancellationToken.None);
             await reader.StartAsync(0, (long)row.Size, CancellationToken.None);
             using var text = new MemoryStream();
             await reader.CopyToAsync(System.IO.Pipelines.PipeWriter.Create(text, new(leaveOpen: true)), CancellationToken.None);

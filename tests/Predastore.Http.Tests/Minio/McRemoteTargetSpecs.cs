@@ -6,34 +6,33 @@ using Predastore.Http.Auth;
 using Predastore.Http.Remotes;
 using Predastore.Http.Requests;
 using Predastore.Http.Tests.Admin;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Minio;
 
 /// <summary>A remote target is a remote, which an administrator may have changed. The gateway is its own remote.</summary>
 [Trait("Tier", "CI")]
-public sealed class McRemoteTargetSpecs : IAsyncLifetime
+public sealed class McRemoteTargetSpecs : DoorSpecs
 {
     private const string Add = "PUT set-remote-target?bucket=photos";
 
     private static readonly Allowance[] Shared = [new(WireDoor.Main.Account.Id, "copies"), new(WireDoor.Other.Account.Id, "b*")];
-
-    private WireDoor _door = null!;
 
     private string Target => $$$"""
         {'endpoint': '{{{_door.Plain}}}', 'targetbucket': 'copies', 'region': '{{{WireDoor.Region}}}',
          'credentials': {'accessKey': '{{{WireDoor.Main.Id}}}', 'secretKey': '{{{WireDoor.Main.Secret}}}'}}
         """;
 
-    public async Task InitializeAsync()
+    private protected override Task<WireDoor> StartDoorAsync()
+        => WireDoor.StartAsync(change: options => options with { Admin = gate => new AdminActions(ActionsOf(gate)) });
+
+    private protected override async Task SetUpAsync()
     {
-        _door = await WireDoor.StartAsync(change: options => options with { Admin = gate => new AdminActions(ActionsOf(gate)) });
         await _door.Call("PUT", "/photos").SendAsync();
         await _door.Call("PUT", "/copies").SendAsync();
         await _door.McAsync(Add, Target);
     }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Fact]
     public async Task Repeated_add_should_keep_what_an_administrator_allows()

@@ -1,23 +1,18 @@
 using System.Security.Cryptography;
 using System.Text;
 using Predastore.Http.Auth;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Minio;
 
 /// <summary>What MinIO's SDKs depend on, and what other clients get instead.</summary>
-public sealed class MinioClientSpecs : IAsyncLifetime
+public sealed class MinioClientSpecs : DoorSpecs
 {
-    private WireDoor _door = null!;
+    private protected override Task<WireDoor> StartDoorAsync() => WireDoor.StartAsync(
+        change: options => options with { Region = "us-east-1", AnyBucketRegion = true, AllowsKeysOverHttp = true });
 
-    public async Task InitializeAsync()
-    {
-        _door = await WireDoor.StartAsync(
-            change: options => options with { Region = "us-east-1", AnyBucketRegion = true, AllowsKeysOverHttp = true });
-        await Call("PUT", "/one").SendAsync();
-    }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
+    private protected override async Task SetUpAsync() => await Call("PUT", "/one").SendAsync();
 
     [Fact]
     public async Task Bucket_tagging_should_get_200_only_for_minio_clients()

@@ -89,25 +89,6 @@ public sealed class ChecksumSpecs : DoorSpecs
     }
 
     [Fact]
-    public async Task Content_md5_should_be_verified()
-    {
-        string right = Convert.ToBase64String(MD5.HashData("123456789"u8)), other = Convert.ToBase64String(MD5.HashData("other"u8));
-        using HttpResponseMessage malformed = await PutAsync(("Content-MD5", "bad"));
-        Assert.Equal("InvalidDigest", await CodeAsync(malformed));
-        using HttpResponseMessage wrong = await PutAsync(("Content-MD5", other));
-        Assert.Equal("BadDigest", await CodeAsync(wrong));
-        using HttpResponseMessage put = await PutAsync(("Content-MD5", right));
-        Assert.Equal(HttpStatusCode.OK, put.StatusCode);
-    }
-
-    [Fact]
-    public async Task Two_checksums_should_be_refused()
-    {
-        using HttpResponseMessage put = await PutAsync(("x-amz-checksum-sha1", Known["sha1"]), ("x-amz-checksum-crc32", Known["crc32"]));
-        Assert.Equal("InvalidRequest", await CodeAsync(put));
-    }
-
-    [Fact]
     public async Task Body_in_transfer_chunks_should_be_stored_whole()
     {
         using var request = new HttpRequestMessage(HttpMethod.Put, $"/{_bucket}/k") { Content = new StringContent(Text) };

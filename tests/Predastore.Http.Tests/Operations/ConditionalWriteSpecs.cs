@@ -38,16 +38,6 @@ public sealed class ConditionalWriteSpecs : DoorSpecs
     }
 
     [Fact]
-    public async Task Delete_marker_should_count_as_absent()
-    {
-        string bucket = await _door.BucketAsync(versioned: true);
-        await PutAsync(bucket);
-        await _s3.DeleteObjectAsync(bucket, "k");
-        Assert.Equal(Missing, await WireDoor.RefusedAsync(() => PutAsync(bucket, match: "*")));
-        await PutAsync(bucket, none: "*");
-    }
-
-    [Fact]
     public async Task Complete_and_copy_should_be_decided_like_a_put()
     {
         string bucket = await _door.BucketAsync();

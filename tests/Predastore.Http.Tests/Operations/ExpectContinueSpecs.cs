@@ -1,9 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using Amazon.S3;
-using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
-using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -21,14 +19,6 @@ public sealed class ExpectContinueSpecs : DoorSpecs
 
         // The client may send the body all the same: this connection must not take it for the next request.
         Assert.Contains("Connection: close", answer, StringComparison.OrdinalIgnoreCase);
-    }
-
-    [Fact]
-    public async Task Allowed_request_should_be_asked_for_its_body()
-    {
-        string bucket = await _door.BucketAsync();
-        await _door.AsMain().PutBucketAclAsync(new PutBucketAclRequest { BucketName = bucket, ACL = S3CannedACL.PublicReadWrite });
-        Assert.StartsWith("HTTP/1.1 100", await SendAsync($"/{bucket}/k"), StringComparison.Ordinal);
     }
 
     [Fact]

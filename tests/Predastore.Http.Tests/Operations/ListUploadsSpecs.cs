@@ -1,4 +1,3 @@
-using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text;
-using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;

@@ -58,15 +58,6 @@ public sealed class QuickWriteSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Deleted_key_should_write_nothing()
-    {
-        await _door.DoneAsync("DeleteAccessKey", ("UserName", "ann"), ("AccessKeyId", _ann.Id));
-
-        Assert.Equal("403 InvalidAccessKeyId", await PutAsync("revoked"));
-        Assert.Equal("first", await StoredAsync());
-    }
-
-    [Fact]
     public async Task Put_should_keep_its_body_when_it_starts_again()
     {
         await _door.UserAsync("bob");
@@ -143,15 +134,16 @@ public sealed class QuickWriteSpecs : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("policy", "403 AccessDenied")]
-    [InlineData("key", "403 InvalidAccessKeyId")]
-    public async Task Lost_right_should_hold_for_the_next_large_put(string changed, string answer)
+    [InlineData("policy", "403 AccessDenied", true)]
+    [InlineData("key", "403 InvalidAccessKeyId", true)]
+    [InlineData("key", "403 InvalidAccessKeyId", false)]
+    public async Task Lost_right_should_hold_for_the_next_put(string changed, string answer, bool isLarge)
     {
         await (changed == "policy"
             ? ElsewhereAsync("PUT", "/quick?policy", DenyWrites)
             : _door.DoneAsync("DeleteAccessKey", ("UserName", "ann"), ("AccessKeyId", _ann.Id)));
 
-        Assert.Equal(answer, await PutAsync(LargeBody));
+        Assert.Equal(answer, await PutAsync(isLarge ? LargeBody : "small"));
         Assert.Equal("first", await StoredAsync());
     }
 

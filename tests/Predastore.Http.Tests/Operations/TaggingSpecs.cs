@@ -1,5 +1,4 @@
 using System.Net;
-using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;

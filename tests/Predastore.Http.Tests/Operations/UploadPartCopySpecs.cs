@@ -126,12 +126,7 @@ public sealed class UploadPartCopySpecs : DoorSpecs
         Assert.Equal("written", await CopyAsync(await BeginAsync(ChecksumAlgorithm.ChecksumSha256), Content));
     }
 
-    private static async Task<RawAnswer> SendAsync(S3Call call)
-    {
-        RawAnswer answer = await call.SendAsync();
-        Assert.True(answer.Status is 200 or 204, $"{call.Method} {call.Path}: {answer}");
-        return answer;
-    }
+    private static Task<RawAnswer> SendAsync(S3Call call) => call.DoneAsync();
 
     private Task<RawAnswer> PutSourceAsync(string content, params (string, string)[] headers)
         => SendAsync(_door.Call("PUT", "/source/key", Encoding.ASCII.GetBytes(content)) with { Headers = headers });

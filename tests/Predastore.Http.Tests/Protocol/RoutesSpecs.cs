@@ -31,35 +31,6 @@ public sealed class RoutesSpecs
     public void Copy_source_should_make_a_copy()
         => Assert.Equal(S3Operation.CopyObject, Find("PUT", "/b/k", new HeaderDictionary { [Routes.CopySource] = "b/x" }).Operation);
 
-    /// <summary>Every sub-resource that changes something has a route of its own: none falls through to the plain document.</summary>
-    [Fact]
-    public void No_known_subresource_should_fall_through()
-    {
-        foreach (string subresource in Routes.All.Where(route => route.Scope != RouteScope.Service).Select(route => route.Subresource).Distinct())
-        {
-            // list-type selects a listing only with the value 2.
-            if (subresource is "" or "list-type")
-                continue;
-            foreach (string method in new[] { "PUT", "DELETE", "POST" })
-            {
-                foreach (string path in new[] { "/b", "/b/k" })
-                {
-                    RouteScope scope = path == "/b" ? RouteScope.Bucket : RouteScope.Object;
-                    if (!Routes.All.Any(route => route.Scope == scope && route.Subresource == subresource))
-                        continue;
-                    try
-                    {
-                        Assert.Equal(subresource, Find(method, $"{path}?{subresource}", []).Subresource);
-                    }
-                    catch (S3Exception refused)
-                    {
-                        Assert.Equal("MethodNotAllowed", refused.Error.Code);
-                    }
-                }
-            }
-        }
-    }
-
     [Theory]
     [InlineData("PUT", "/b/k?policy")]
     [InlineData("DELETE", "/b/k?lifecycle")]

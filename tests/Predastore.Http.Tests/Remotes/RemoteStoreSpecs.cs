@@ -3,7 +3,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Remotes;
 using Predastore.Http.Migration;
 using Predastore.Http.Outbound;
-using Predastore.Http.Remotes;
 using static Predastore.Http.Tests.Remotes.ScriptedStore;
 
 namespace Predastore.Http.Tests.Remotes;

@@ -11,6 +11,7 @@ using Predastore.Http.Operations;
 using Predastore.Http.Protocol;
 using Predastore.Http.Settings;
 using Predastore.Http.Tests.Admin;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Minio;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Tests.Replication.Documents;
@@ -18,31 +19,29 @@ using static Predastore.Http.Tests.Replication.Documents;
 namespace Predastore.Http.Tests.Replication;
 
 /// <summary>Put, Get and DeleteBucketReplication, with the real metadata and a target that responds as it is told.</summary>
-public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
+public sealed class BucketReplicationSpecs : DoorSpecs, IReplicationTarget
 {
     private const string Bucket = "photos", Secret = "connect to hidden.test failed";
 
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
     private readonly List<ReplicationView> _asked = [];
     private Func<CancellationToken, Task> _response = _ => Task.CompletedTask;
-    private WireDoor _gateway = null!;
 
-    public async Task InitializeAsync()
+    private protected override Task<WireDoor> StartDoorAsync() => WireDoor.StartAsync(time: _time);
+
+    private protected override async Task SetUpAsync()
     {
-        _gateway = await WireDoor.StartAsync(time: _time);
-        _gateway.Gate.LinkTargets = _ => this;
-        await AllowAsync(_gateway);
-        Assert.Equal(200, (await _gateway.Call("PUT", $"/{Bucket}").SendAsync()).Status);
+        _door.Gate.LinkTargets = _ => this;
+        await AllowAsync(_door);
+        Assert.Equal(200, (await _door.Call("PUT", $"/{Bucket}").SendAsync()).Status);
     }
-
-    public async Task DisposeAsync() => await _gateway.DisposeAsync();
 
     [Fact]
     public async Task Rules_should_become_streams_come_back_as_they_were_sent_and_go_with_their_streams()
     {
         Assert.Equal(200, (await PutAsync(Of(Rule("<Prefix>a/</Prefix>"), Rule("<ID>two</ID>", Copies + "-2")))).Status);
 
-        ReplicationConfiguration shown = (await _gateway.AsMain().GetBucketReplicationAsync(
+        ReplicationConfiguration shown = (await _door.AsMain().GetBucketReplicationAsync(
             new GetBucketReplicationRequest { BucketName = Bucket })).Configuration;
         Assert.Equal(("arn:aws:iam::1:role/r", 32, "two"), (shown.Role, shown.Rules[0].Id.Length, shown.Rules[1].Id));
         Assert.Equal(["copies", "copies-2"], (await LinksAsync()).Select(stream => stream.Target));
@@ -60,11 +59,11 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     {
         await PutAsync(Of(Rule("<ID>one</ID>"), Rule("<ID>two</ID>", Copies + "-2")));
         var update = new UpdateBucket { Name = Bucket, Links = new BucketLinks { Items = { (await LinksAsync())[1] } } };
-        await _gateway.Store.ExecuteAsync(new Command { UpdateBucket = update }, default);
+        await _door.Store.ExecuteAsync(new Command { UpdateBucket = update }, default);
         Assert.Equal("two", (await SendAsync("GET")).Element("ID"));
 
         update.Links.Items.Clear();
-        await _gateway.Store.ExecuteAsync(new Command { UpdateBucket = update }, default);
+        await _door.Store.ExecuteAsync(new Command { UpdateBucket = update }, default);
         Assert.Equal(404, (await SendAsync("GET")).Status);
     }
 
@@ -84,7 +83,7 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
         }
 
         Assert.Empty(await LinksAsync());
-        Assert.Contains(_gateway.News, line => line.Contains(Secret, StringComparison.Ordinal));
+        Assert.Contains(_door.News, line => line.Contains(Secret, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -119,7 +118,7 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     {
         string document = Of(Rule(to: "arn:aws:s3:::far/copies"));
         RawAnswer missing = await PutAsync(document);
-        await AllowAsync(_gateway, "far", WireDoor.Other);
+        await AllowAsync(_door, "far", WireDoor.Other);
         RawAnswer thirdParty = await PutAsync(document);
 
         Assert.Equal((400, missing.Element("Message")), (thirdParty.Status, thirdParty.Element("Message")));
@@ -133,7 +132,7 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     {
         string document = Of(Rule(Status("DeleteReplication", "Enabled")));
         Assert.Contains("--deletes", (await PutAsync(document)).Element("Message"), StringComparison.Ordinal);
-        await AllowAsync(_gateway, deletes: true);
+        await AllowAsync(_door, deletes: true);
         Assert.Equal(200, (await PutAsync(document)).Status);
     }
 
@@ -147,7 +146,7 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
         await SetPolicyAsync("Deny", action, $"{Bucket}/{keys}", more);
 
         Assert.Equal("AccessDenied", (await PutAsync(Of(Rule("<Prefix>b/</Prefix>"), Rule("<Prefix>a/</Prefix>")))).Code);
-        Assert.Contains(_gateway.News, line => line.Contains("statement 1", StringComparison.Ordinal));
+        Assert.Contains(_door.News, line => line.Contains("statement 1", StringComparison.Ordinal));
         Assert.Empty(_asked);
         Assert.Equal(beside, (await PutAsync(Of(Rule("<Prefix>a/open/</Prefix>")))).Status);
     }
@@ -182,11 +181,11 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     [InlineData(ReplicationStatus.ReplicationReplica, "REPLICA")]
     public async Task Get_and_head_should_say_the_status(ReplicationStatus status, string? header)
     {
-        await _gateway.Call("PUT", $"/{Bucket}/k").SendAsync();
-        _gateway.Store.Bend = (_, response) => response.Replication = status;
+        await _door.Call("PUT", $"/{Bucket}/k").SendAsync();
+        _door.Store.Bend = (_, response) => response.Replication = status;
         foreach (string method in (string[])["GET", "HEAD"])
         {
-            RawAnswer response = await _gateway.Call(method, $"/{Bucket}/k").SendAsync();
+            RawAnswer response = await _door.Call(method, $"/{Bucket}/k").SendAsync();
             Assert.Equal(header, response.Headers.GetValueOrDefault("x-amz-replication-status"));
         }
     }
@@ -196,12 +195,12 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     [InlineData("s3:Replication:OperationFailedReplication")]
     public async Task Rules_and_their_event_should_wait_for_the_upgrade(string name)
     {
-        await _gateway.Store.ExecuteAsync(new Command { PutTarget = new TargetRow { Name = "hook" } }, default);
+        await _door.Store.ExecuteAsync(new Command { PutTarget = new TargetRow { Name = "hook" } }, default);
         string document = "<NotificationConfiguration><QueueConfiguration><Queue>arn:aws:sqs:::hook</Queue>"
             + $"<Event>{name}</Event></QueueConfiguration></NotificationConfiguration>";
         Assert.Equal(200, (await SendAsync("PUT", document, setting: "notification")).Status);
 
-        _gateway.Store.FeatureLevel = Feature.Links - 1;
+        _door.Store.FeatureLevel = Feature.Links - 1;
         Assert.Equal(501, (await SendAsync("PUT", document, setting: "notification")).Status);
         Assert.Equal((501, 404, 204), ((await PutAsync(Of(Rule()))).Status, (await SendAsync("GET")).Status,
             (await SendAsync("DELETE")).Status));
@@ -263,7 +262,7 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     private Task<RawAnswer> PutAsync(string document) => SendAsync("PUT", document);
 
     private Task<RawAnswer> SendAsync(string method, string body = "", AccessKey? who = null, string setting = "replication")
-        => (_gateway.Call(
+        => (_door.Call(
             method, $"/{Bucket}", Encoding.UTF8.GetBytes(body)) with
         { Query = [setting], Key = who ?? WireDoor.Main })
             .SendAsync();
@@ -281,7 +280,7 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     }
 
     private async Task<IReadOnlyList<ImportResult>> ImportAsync(IReadOnlyList<ImportedItem> items)
-        => (await new IdentityAdmin(_gateway.Gate, WireDoor.Main.Account.Id).Actions()
+        => (await new IdentityAdmin(_door.Gate, WireDoor.Main.Account.Id).Actions()
             .AskAsync(IdentityActions.Import, new ImportRequest { Items = items })).Results;
 
     private async Task SetPolicyAsync(string effect, string action, string resource, string more = "")
@@ -294,5 +293,5 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
     }
 
     private async Task<IList<BucketLink>> LinksAsync()
-        => (await _gateway.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = Bucket } }, default)).Bucket.Links;
+        => (await _door.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = Bucket } }, default)).Bucket.Links;
 }

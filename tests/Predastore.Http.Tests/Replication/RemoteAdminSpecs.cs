@@ -6,22 +6,17 @@ using Predastore.Http.Migration;
 using Predastore.Http.Remotes;
 using Predastore.Http.Replication;
 using Predastore.Http.Tests.Admin;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Tests.Replication;
 
 /// <summary>The gateway is its own remote, so one is enough for both ends.</summary>
-public sealed class RemoteAdminSpecs : IAsyncLifetime
+public sealed class RemoteAdminSpecs : DoorSpecs
 {
     private static readonly Acceptance Photos = new("main") { Buckets = ["photos-*"] };
     private static readonly Allowance Allowed = new(WireDoor.Main.Account.Id, "photos-*");
-
-    private WireDoor _gateway = null!;
-
-    public async Task InitializeAsync() => _gateway = await WireDoor.StartAsync();
-
-    public async Task DisposeAsync() => await _gateway.DisposeAsync();
 
     [Fact]
     public async Task Key_should_be_shown_once_and_work_until_it_is_revoked()
@@ -52,10 +47,10 @@ public sealed class RemoteAdminSpecs : IAsyncLifetime
 
         known = (await AskAsync(RemoteActions.Set, new RemoteChange("dr") { Allow = [], Deletes = false })).Remotes[0];
         Assert.Equal((0, false, remote.KeyId), (known.Allow.Count, known.Deletes, known.KeyId));
-        RemoteRow row = (await _gateway.Store.QueryAsync(new Query { ListMoves = new ListMoves() }, default)).Moves.Remotes[0];
+        RemoteRow row = (await _door.Store.QueryAsync(new Query { ListMoves = new ListMoves() }, default)).Moves.Remotes[0];
         Assert.Equal(
             remote.Secret,
-            System.Text.Encoding.UTF8.GetString(_gateway.Gate.Masters.Unwrap(KeyPurpose.StoredSecret, row.Secret.Span)));
+            System.Text.Encoding.UTF8.GetString(_door.Gate.Masters.Unwrap(KeyPurpose.StoredSecret, row.Secret.Span)));
     }
 
     [Fact]
@@ -79,7 +74,7 @@ public sealed class RemoteAdminSpecs : IAsyncLifetime
         Assert.Empty(list.Remotes);
         Assert.False(Assert.Single(list.Accepted).Deletes);
 
-        _gateway.Store.FeatureLevel = Feature.Links - 1;
+        _door.Store.FeatureLevel = Feature.Links - 1;
         await RefusedAsync(RemoteActions.Accept, Photos, "being upgraded");
     }
 
@@ -96,21 +91,21 @@ public sealed class RemoteAdminSpecs : IAsyncLifetime
         RemoteChange remote = await IssueAsync();
         await AskAsync(RemoteActions.Set, remote with { Allow = [Allowed] });
         var stream = new BucketLink { Remote = "dr", Target = "photos-1", Rules = { new ReplicationFilter() } };
-        var update = new UpdateBucket { Name = await _gateway.BucketAsync(true), Links = new BucketLinks { Items = { stream } } };
+        var update = new UpdateBucket { Name = await _door.BucketAsync(true), Links = new BucketLinks { Items = { stream } } };
         Assert.Equal(
-            ResultCode.ResultOk, (await _gateway.Store.ExecuteAsync(new Command { UpdateBucket = update }, default)).Code);
+            ResultCode.ResultOk, (await _door.Store.ExecuteAsync(new Command { UpdateBucket = update }, default)).Code);
         await RefusedAsync(RemoteActions.Set, remote with { KeyId = "AKIAOTHER", SkipTest = true }, "another kind of key");
     }
 
     private async Task<RemoteChange> IssueAsync()
     {
         Accepted issued = await AskAsync(RemoteActions.Accept, Photos);
-        return new RemoteChange("dr", $"http://{_gateway.Plain}", issued.Key.KeyId, issued.Secret) { PlainHttp = true };
+        return new RemoteChange("dr", $"http://{_door.Plain}", issued.Key.KeyId, issued.Secret) { PlainHttp = true };
     }
 
     private Task<TAnswer> AskAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> contract, TRequest request)
-        => new RemoteAdmin(_gateway.Gate, new ReplicationPeers(_gateway.Gate.Masters, _gateway.Gate.Time).TestKeyAsync).Actions()
-            .Concat(new MigrationAdmin(_gateway.Gate, Allowed.Account!).Actions())
+        => new RemoteAdmin(_door.Gate, new ReplicationPeers(_door.Gate.Masters, _door.Gate.Time).TestKeyAsync).Actions()
+            .Concat(new MigrationAdmin(_door.Gate, Allowed.Account!).Actions())
             .AskAsync(contract, request);
 
     private async Task RefusedAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> contract, TRequest request, string words)

@@ -17,6 +17,7 @@ using Predastore.Http.Remotes;
 using Predastore.Http.Replication;
 using Predastore.Http.Replication.S3;
 using Predastore.Http.Tests.Admin;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Iam;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards.Transport;
@@ -26,13 +27,12 @@ namespace Predastore.Http.Tests.Replication;
 
 /// <summary>Session tokens, virtual-host addressing, requester pays and proxies. The gateway is its own remote.</summary>
 [Trait("Tier", "CI")]
-public sealed class RemoteOptionSpecs : IAsyncLifetime
+public sealed class RemoteOptionSpecs : DoorSpecs
 {
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
-    private WireDoor _gateway = null!;
     private string _bucket = "";
 
-    private RemoteChange Plain => new("far", $"http://{_gateway.Plain}", WireDoor.Main.Id, WireDoor.Main.Secret)
+    private RemoteChange Plain => new("far", $"http://{_door.Plain}", WireDoor.Main.Id, WireDoor.Main.Secret)
     {
         Region = WireDoor.Region,
         PlainHttp = true,
@@ -40,17 +40,14 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
 
     private RemoteChange Secure => Plain with
     {
-        Address = $"https://127.0.0.1:{_gateway.Https.Port}",
-        Ca = _gateway.Trust.CustomTrustStore.ExportCertificatePems(),
+        Address = $"https://127.0.0.1:{_door.Https.Port}",
+        Ca = _door.Trust.CustomTrustStore.ExportCertificatePems(),
     };
 
-    public async Task InitializeAsync()
-    {
-        _gateway = await WireDoor.StartAsync(change: options => options with { Domains = ["localhost"] });
-        _bucket = await _gateway.BucketAsync();
-    }
+    private protected override Task<WireDoor> StartDoorAsync()
+        => WireDoor.StartAsync(change: options => options with { Domains = ["localhost"] });
 
-    public async Task DisposeAsync() => await _gateway.DisposeAsync();
+    private protected override async Task SetUpAsync() => _bucket = await _door.BucketAsync();
 
     [Fact]
     public async Task Expired_session_token_should_be_named_and_be_replaced_without_the_address()
@@ -66,7 +63,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
             string bucket = await there.Door.BucketAsync();
             _time.Advance(TimeSpan.FromSeconds(901));
 
-            using (var store = RemoteStore.Open(await RowAsync(), _gateway.Gate.Masters, _time))
+            using (var store = RemoteStore.Open(await RowAsync(), _door.Gate.Masters, _time))
             {
                 // Otherwise a migration would report these settings as lost, and go on.
                 RemoteStoreException error = await Assert.ThrowsAsync<RemoteStoreException>(
@@ -76,7 +73,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
             }
 
             Assert.Equal(remote.Address, (await SetAsync(second with { SkipTest = true })).Address);
-            using var renewed = RemoteStore.Open(await RowAsync(), _gateway.Gate.Masters, _time);
+            using var renewed = RemoteStore.Open(await RowAsync(), _door.Gate.Masters, _time);
             Assert.Empty((await renewed.ListAsync(bucket, "", "", null, 1, default)).Versions);
         }
         finally
@@ -101,7 +98,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
         KnownRemote known = await SetAsync(new RemoteChange("far") { Deletes = true });
 
         RemoteRow row = await RowAsync();
-        var secrets = RemoteSecrets.Of(row, _gateway.Gate.Masters);
+        var secrets = RemoteSecrets.Of(row, _door.Gate.Masters);
         Assert.Equal((token, ForwardProxy.Credentials), (secrets.SessionToken, secrets.ProxyCredentials));
         Assert.Equal((true, proxy.Address, true), (known.HasSessionToken, known.Proxy, known.HasProxyCredentials));
         string shown = $"{JsonSerializer.Serialize(known)} {Encoding.UTF8.GetString(row.ToByteArray())} {asked} {proxy}";
@@ -116,8 +113,8 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
     [Fact]
     public async Task Virtual_host_and_requester_pays_should_apply_to_reads_and_writes()
     {
-        using var proxy = new ForwardProxy(_gateway.Plain);
-        string host = $"localhost:{_gateway.Plain.Port}";
+        using var proxy = new ForwardProxy(_door.Plain);
+        string host = $"localhost:{_door.Plain.Port}";
         await SetAsync(Plain with { Address = $"http://{host}", VirtualHost = true, RequesterPays = true, Proxy = Via(proxy) });
 
         await WriteAndReadAsync();
@@ -154,7 +151,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
         using DevelopmentCa ca = DevelopmentCa.Create("proxy");
         IssuedCertificate issued = ca.IssueNode(1, ["127.0.0.1"]);
         using var certificate = X509Certificate2.CreateFromPem(issued.CertificatePem, issued.KeyPem);
-        IPEndPoint store = storeHasTls ? new IPEndPoint(IPAddress.Loopback, _gateway.Https.Port) : _gateway.Plain;
+        IPEndPoint store = storeHasTls ? new IPEndPoint(IPAddress.Loopback, _door.Https.Port) : _door.Plain;
         using var proxy = new ForwardProxy(store, proxyHasTls ? certificate : null);
         ProxyChange via = Via(proxy) with { Ca = proxyHasTls ? ca.CertificatePem : null };
         RemoteChange remote = (storeHasTls ? Secure : Plain) with { Proxy = via };
@@ -175,7 +172,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
         via = via with { Address = linkProxy.Url };
         Accepted key = await Actions().AskAsync(RemoteActions.Accept, new Acceptance("main") { Buckets = ["*"] });
         RemoteChange stream = remote with { Name = "link", KeyId = key.Key.KeyId, Secret = key.Secret, Proxy = via };
-        var peers = new ReplicationPeers(_gateway.Gate.Masters, TimeProvider.System);
+        var peers = new ReplicationPeers(_door.Gate.Masters, TimeProvider.System);
         var test = new ReplicationRequest { Test = new ReplicationHeader() };
         await SetAsync(stream);
         Assert.Null((await peers.Of(await RowAsync("link")).CallAsync(test, null, default)).Error);
@@ -195,7 +192,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
     [InlineData("https://127.0.0.9:1", "127.0.0.1")]
     public async Task Refused_address_of_store_or_proxy_should_get_no_connection(string address, string refused)
     {
-        using var proxy = new ForwardProxy(_gateway.Plain);
+        using var proxy = new ForwardProxy(_door.Plain);
         var row = new RemoteRow { Name = "far", Address = address, Proxy = new RemoteProxy { Address = proxy.Url } };
         using var line = new RemoteConnection(
             row, "s", TimeProvider.System, IPAddress.Parse(refused).Equals)
@@ -230,7 +227,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
         await RefusedAsync(remote with { KeyId = ReplicationGateway.Site.Id, RequesterPays = true }, "does not support");
         await RefusedAsync(Plain with { Proxy = proxy }, "its proxy http://127.0.0.1:1 fails: the connection was refused");
 
-        _gateway.Store.FeatureLevel = Feature.RemoteOptions - 1;
+        _door.Store.FeatureLevel = Feature.RemoteOptions - 1;
         await RefusedAsync(remote with { Proxy = proxy }, "being upgraded");
         await RefusedAsync(remote with { SessionToken = "a" }, "being upgraded");
         await RefusedAsync(remote with { RequesterPays = true }, "being upgraded");
@@ -246,22 +243,22 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
         byte[] bytes = RandomNumberGenerator.GetBytes(200_000);
         var whole = new PartRow { Size = (ulong)bytes.Length, Etag = Convert.ToHexStringLower(MD5.HashData(bytes)) };
         var name = new S3TargetObjectName(_bucket, "a b//../c");
-        using var store = S3TargetStore.Open(await RowAsync(), _gateway.Gate.Masters, TimeProvider.System);
+        using var store = S3TargetStore.Open(await RowAsync(), _door.Gate.Masters, TimeProvider.System);
         await store.PutAsync(name, new VersionRow(), whole, new MemoryStream(bytes), default);
         Assert.Equal(whole.Etag, (await store.HeadAsync(name, default))!.Etag);
         Assert.Equal(name.Key, Assert.Single((await store.ListAsync(_bucket, "", "", null, default)).Versions).Key);
-        S3Object found = Assert.Single((await _gateway.AsMain().ListObjectsV2Async(new() { BucketName = _bucket })).S3Objects);
+        S3Object found = Assert.Single((await _door.AsMain().ListObjectsV2Async(new() { BucketName = _bucket })).S3Objects);
         Assert.Equal((name.Key, bytes.Length), (found.Key, found.Size));
     }
 
     private IEnumerable<AdminAction> Actions()
-        => new RemoteAdmin(_gateway.Gate, new ReplicationPeers(_gateway.Gate.Masters, _gateway.Gate.Time).TestKeyAsync).Actions();
+        => new RemoteAdmin(_door.Gate, new ReplicationPeers(_door.Gate.Masters, _door.Gate.Time).TestKeyAsync).Actions();
 
     private async Task<KnownRemote> SetAsync(RemoteChange change)
         => (await Actions().AskAsync(RemoteActions.Set, change)).Remotes.Single(one => one.Name == change.Name);
 
     private async Task<RemoteRow> RowAsync(string name = "far")
-        => (await _gateway.Store.QueryAsync(new Query { ListMoves = new() }, default)).Moves.Remotes.Single(
+        => (await _door.Store.QueryAsync(new Query { ListMoves = new() }, default)).Moves.Remotes.Single(
             one => one.Name == name);
 
     private async Task RefusedAsync(RemoteChange change, string words)

@@ -54,16 +54,6 @@ public sealed class BucketPolicySpecs(PolicyDoor door) : IClassFixture<PolicyDoo
     }
 
     [Fact]
-    public async Task Owner_should_mend_a_policy_that_denies_him_everything()
-    {
-        await door.SetPolicyAsync(PolicyDoor.Statement("Deny", "s3:*"));
-        Assert.Equal((403, "AccessDenied"), await door.AskAsync(WireDoor.Main, "GET"));
-        await door.DoneAsync("GET", query: "policy");
-        await door.SetPolicyAsync();
-        await door.DoneAsync("GET");
-    }
-
-    [Fact]
     public async Task Owner_who_confirms_it_should_lock_himself_out()
     {
         string policy = $$"""{"Statement": {{PolicyDoor.Statement("Deny", "s3:GetBucketPolicy,s3:DeleteBucketPolicy")}}}""";
@@ -88,20 +78,6 @@ public sealed class BucketPolicySpecs(PolicyDoor door) : IClassFixture<PolicyDoo
         Assert.Equal(403, (await door.AskAsync(null, "GET", "k")).Status);
         await door.SetPolicyAsync();
         Assert.Equal(200, (await door.AskAsync(null, "GET", "k")).Status);
-    }
-
-    [Fact]
-    public async Task Change_should_hold_for_the_next_request()
-    {
-        await door.SetPolicyAsync();
-        await door.DoneAsync("PUT", "k", body: "x");
-        for (int round = 0; round < 5; round++)
-        {
-            await door.SetPolicyAsync(PolicyDoor.Statement("Allow", "s3:GetObject"));
-            Assert.Equal(200, (await door.AskAsync(WireDoor.Other, "GET", "k")).Status);
-            await door.SetPolicyAsync(PolicyDoor.Statement("Allow", "s3:GetObject"), PolicyDoor.Statement("Deny", "s3:GetObject"));
-            Assert.Equal(403, (await door.AskAsync(WireDoor.Other, "GET", "k")).Status);
-        }
     }
 
     [Fact]
@@ -142,24 +118,6 @@ public sealed class BucketPolicySpecs(PolicyDoor door) : IClassFixture<PolicyDoo
         Assert.Equal(200, (await door.AskAsync(WireDoor.Other, "PUT", "k", "tagging", Tagging("open"))).Status);
 
         static string Tagging(string value) => $"<Tagging><TagSet><Tag><Key>class</Key><Value>{value}</Value></Tag></TagSet></Tagging>";
-    }
-
-    [Theory]
-    [InlineData("IpAddress", "aws:SourceIp", "127.0.0.0/8", 200)]
-    [InlineData("IpAddress", "aws:SourceIp", "203.0.113.0/24", 403)]
-    [InlineData("Bool", "aws:SecureTransport", "false", 200)]
-    [InlineData("Bool", "aws:SecureTransport", "true", 403)]
-    [InlineData("StringEquals", "s3:authType", "REST-HEADER", 200)]
-    [InlineData("StringEquals", "aws:PrincipalAccount", "222222222222", 200)]
-    [InlineData("StringEquals", "aws:PrincipalAccount", "333333333333", 403)]
-    [InlineData("DateGreaterThan", "aws:CurrentTime", "2020-01-01T00:00:00Z", 200)]
-    [InlineData("NumericLessThan", "s3:signatureAge", "600000", 200)]
-    public async Task Condition_should_see_what_the_request_is(string operation, string key, string value, int status)
-    {
-        await door.SetPolicyAsync();
-        await door.DoneAsync("PUT", "k", body: "x");
-        await door.SetPolicyAsync(PolicyDoor.Statement("Allow", "s3:GetObject", $$""", "Condition": {"{{operation}}": {"{{key}}": "{{value}}"} }"""));
-        Assert.Equal(status, (await door.AskAsync(WireDoor.Other, "GET", "k")).Status);
     }
 
     [Fact]

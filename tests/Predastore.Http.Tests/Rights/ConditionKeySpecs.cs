@@ -274,12 +274,7 @@ public sealed class ConditionKeySpecs(IamDoor door) : IClassFixture<IamDoor>
         };
     }
 
-    private static async Task<RawAnswer> OwnerAsync(S3Call call)
-    {
-        RawAnswer answer = await call.SendAsync();
-        Assert.True(answer.Status < 300, answer.Body);
-        return answer;
-    }
+    private static Task<RawAnswer> OwnerAsync(S3Call call) => call.DoneAsync();
 
     private sealed record Case(string Key, string Value, S3Call Call)
     {

@@ -42,12 +42,8 @@ public sealed class PolicyDoor : IAsyncLifetime
     }
 
     /// <summary>Does as the owner what must succeed.</summary>
-    public async Task<RawAnswer> DoneAsync(string method, string key = "", string query = "", string body = "", params (string, string)[] headers)
-    {
-        RawAnswer answer = await Call(WireDoor.Main, method, key, query, body, headers).SendAsync();
-        Assert.InRange(answer.Status, 200, 204);
-        return answer;
-    }
+    public Task<RawAnswer> DoneAsync(string method, string key = "", string query = "", string body = "", params (string, string)[] headers)
+        => Call(WireDoor.Main, method, key, query, body, headers).DoneAsync();
 
     /// <summary>Gives the bucket a policy of these statements; none takes it away.</summary>
     public Task SetPolicyAsync(params string[] statements) => statements.Length == 0

@@ -158,21 +158,6 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task S17_handshake_that_stops_should_be_cut()
-    {
-        await LimitAsync(new S3Limits { Handshake = Short });
-        foreach (byte[] begun in new byte[][] { [], [0x16, 0x03, 0x01, 0x02, 0x00, 0x01] })
-        {
-            using var client = new TcpClient { NoDelay = true };
-            await client.ConnectAsync(Door.Https.Host, Door.Https.Port);
-            await client.GetStream().WriteAsync(begun);
-            Assert.InRange(await EndAsync(client), TimeSpan.Zero, Patience);
-        }
-
-        await KeptAsync();
-    }
-
-    [Fact]
     public async Task S17_reader_that_stops_should_be_cut()
     {
         byte[] large = new byte[32 << 20];

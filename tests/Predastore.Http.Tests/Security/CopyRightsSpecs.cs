@@ -57,12 +57,7 @@ public sealed class CopyRightsSpecs : DoorSpecs
         Assert.Contains("secret", (await DoneAsync(_door.Call("GET", "/shared/mine") with { Query = ["tagging="] })).Body);
     }
 
-    private static async Task<RawAnswer> DoneAsync(S3Call call)
-    {
-        RawAnswer answer = await call.SendAsync();
-        Assert.Equal(200, answer.Status);
-        return answer;
-    }
+    private static Task<RawAnswer> DoneAsync(S3Call call) => call.DoneAsync();
 
     private static async Task DeniedAsync(S3Call call)
     {

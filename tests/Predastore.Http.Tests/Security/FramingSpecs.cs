@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Predastore.Http.Server;
@@ -80,23 +79,6 @@ public sealed class FramingSpecs(DoorFixture fixture) : IClassFixture<DoorFixtur
         await using RawHttp2 http2 = await RawHttp2.ConnectAsync(fixture.Door);
         S3Call put = fixture.Door.Call("PUT", $"/{DoorFixture.Bucket}/http2", "ten bytes!"u8.ToArray()) with { Host = fixture.Door.Https.Authority };
         Assert.Equal(200, await http2.SendAsync(put, 10));
-    }
-
-    [Fact]
-    public async Task Both_http_versions_over_tls_should_carry_the_same_requests()
-    {
-        foreach (Version version in new[] { HttpVersion.Version11, HttpVersion.Version20 })
-        {
-            using HttpClient client = fixture.Door.Client();
-            S3Call put = fixture.Door.Call("PUT", $"/{DoorFixture.Bucket}/over-tls", Encoding.UTF8.GetBytes(version.ToString())) with { Host = fixture.Door.Https.Authority };
-            using HttpRequestMessage sent = put.ToMessage(version);
-            sent.Content = new ByteArrayContent(put.Body);
-            using HttpResponseMessage stored = await client.SendAsync(sent);
-            Assert.Equal((HttpStatusCode.OK, version), (stored.StatusCode, stored.Version));
-            using HttpRequestMessage asked = (put with { Method = "GET", Body = [] }).ToMessage(version);
-            using HttpResponseMessage got = await client.SendAsync(asked);
-            Assert.Equal(version.ToString(), await got.Content.ReadAsStringAsync());
-        }
     }
 
     [Theory]

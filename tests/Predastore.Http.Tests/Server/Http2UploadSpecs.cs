@@ -1,4 +1,3 @@
-using System.Net;
 using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 

@@ -4,19 +4,14 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Requests;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Server;
 
 /// <summary>What passes by itself: SDKs repeat it, and after a time that helps.</summary>
-public sealed class RetryAfterSpecs : IAsyncLifetime
+public sealed class RetryAfterSpecs : DoorSpecs
 {
-    private WireDoor _door = null!;
-
-    public async Task InitializeAsync() => _door = await WireDoor.StartAsync();
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
-
     [Theory]
     [InlineData(StoreFailure.Unavailable, 503, "SlowDown")]
     [InlineData(StoreFailure.Unknown, 503, "SlowDown")]

@@ -11,27 +11,25 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Http.Tests.Sites;
 
 /// <summary>What the S3 gateway of a site that takes no writes does with a body.</summary>
-public sealed class StandbyGatewaySpecs : IAsyncLifetime
+public sealed class StandbyGatewaySpecs : DoorSpecs
 {
     private const string Other = "http://127.0.0.1:1";
 
-    private WireDoor _door = null!;
     private string _bucket = "";
 
     private S3Call Put => _door.Call("PUT", $"/{_bucket}/k", [1, 2, 3]);
 
-    public async Task InitializeAsync()
+    private protected override Task<WireDoor> StartDoorAsync() => WireDoor.StartAsync(change: options => options with
     {
-        _door = await WireDoor.StartAsync(change: options => options with
-        {
-            Site = new SiteOptions(new SendingStore((ModelStore)options.Store), () => new Dictionary<string, string>(), ""),
-        });
+        Site = new SiteOptions(new SendingStore((ModelStore)options.Store), () => new Dictionary<string, string>(), ""),
+    });
+
+    private protected override async Task SetUpAsync()
+    {
         _bucket = await _door.BucketAsync();
         ByteString secret = ByteString.CopyFrom(_door.Gate.Masters.Wrap(KeyPurpose.StoredSecret, "secret"u8));
         await RunAsync(new Command { PutRemote = new() { Name = "main", Address = Other, KeyId = "k", Secret = secret } });
     }
-
-    public async Task DisposeAsync() => await _door.DisposeAsync();
 
     [Fact]
     public async Task Standby_should_refuse_before_the_body_and_take_writes_as_soon_as_it_is_promoted()
@@ -171,9 +169,5 @@ public sealed class StandbyGatewaySpecs : IAsyncLifetime
 
     private Task WatchAsync() => _door.Site!.WatchJob(() => true).Round(new JobRound(CancellationToken.None));
 
-    private async Task RunAsync(Command command)
-    {
-        CommandResult result = await _door.Store.ExecuteAsync(command, default);
-        Assert.True(result.Code == ResultCode.ResultOk, $"{result.Code} {result.Message}");
-    }
+    private Task<CommandResult> RunAsync(Command command) => _door.Store.MustAsync(command);
 }

@@ -1,30 +1,24 @@
 using System.Text;
+using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Websites;
 
 /// <summary>Buckets as browsers see them: without a signature, on host names of their own.</summary>
-public sealed class WebsiteSpecs : IAsyncLifetime
+public sealed class WebsiteSpecs : DoorSpecs
 {
     private const string Site = "<IndexDocument><Suffix>index.html</Suffix></IndexDocument><ErrorDocument><Key>lost.html</Key></ErrorDocument>";
     private const string Redirect = Site + "<RoutingRules><RoutingRule><Redirect>";
     private const string End = "</Redirect></RoutingRule></RoutingRules>";
 
-    private WireDoor? _door;
-
-    private WireDoor Door => _door!;
-
-    public async Task InitializeAsync()
+    private protected override async Task SetUpAsync()
     {
-        _door = await WireDoor.StartAsync();
-        await OkAsync(Door.Call("PUT", "/site"));
-        await OkAsync(Door.Call("PUT", "/site", Encoding.UTF8.GetBytes(
+        await OkAsync(_door.Call("PUT", "/site"));
+        await OkAsync(_door.Call("PUT", "/site", Encoding.UTF8.GetBytes(
             """{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":["s3:GetObject","s3:ListBucket"],"Resource":["arn:aws:s3:::site","arn:aws:s3:::site/*"]}]}""")) with { Query = ["policy"] });
         foreach ((string key, string text) in ((string, string)[])[("index.html", "home"), ("docs/index.html", "docs"), ("lost.html", "lost"), ("a.txt", "a")])
-            await OkAsync(Door.Call("PUT", $"/site/{key}", Encoding.UTF8.GetBytes(text)) with { Headers = [("Content-Type", "text/html")] });
+            await OkAsync(_door.Call("PUT", $"/site/{key}", Encoding.UTF8.GetBytes(text)) with { Headers = [("Content-Type", "text/html")] });
     }
-
-    public async Task DisposeAsync() => await Door.DisposeAsync();
 
     [Fact]
     public async Task Folders_should_show_their_pages_and_errors_the_error_page()
@@ -51,7 +45,7 @@ public sealed class WebsiteSpecs : IAsyncLifetime
         Assert.Contains("<li>Code: NoSuchKey</li>", lost.Body, StringComparison.Ordinal);
         Assert.Contains("&lt;script&gt;", lost.Body, StringComparison.Ordinal);
         Assert.Contains("NoSuchBucket", (await (Browse("/") with { Host = "absent.web.test" }).SendAsync()).Body, StringComparison.Ordinal);
-        await OkAsync(Door.Call("DELETE", "/site") with { Query = ["website"] });
+        await OkAsync(_door.Call("DELETE", "/site") with { Query = ["website"] });
         Assert.Contains("NoSuchWebsiteConfiguration", (await Browse("/").SendAsync()).Body, StringComparison.Ordinal);
     }
 
@@ -74,22 +68,15 @@ public sealed class WebsiteSpecs : IAsyncLifetime
         Assert.Equal(expected, $"{answer.Status} {answer.Headers.GetValueOrDefault("Location")}");
     }
 
-    [Fact]
-    public async Task Object_should_redirect_where_it_says()
+    [Theory]
+    [InlineData("moved", "/moved", "https://example.org/")]
+    [InlineData("lost.html", "/nowhere", "/a.txt")]
+    public async Task Object_or_error_page_should_redirect_where_it_says(string key, string path, string location)
     {
         await PutAsync(Site);
-        await OkAsync(Door.Call("PUT", "/site/moved") with { Headers = [("x-amz-website-redirect-location", "https://example.org/")] });
-        RawAnswer moved = await Browse("/moved").SendAsync();
-        Assert.Equal((301, "https://example.org/", ""), (moved.Status, moved.Headers["Location"], moved.Body));
-    }
-
-    [Fact]
-    public async Task Error_page_that_is_a_redirect_should_redirect()
-    {
-        await PutAsync(Site);
-        await OkAsync(Door.Call("PUT", "/site/lost.html") with { Headers = [("x-amz-website-redirect-location", "/a.txt")] });
-        RawAnswer moved = await Browse("/nowhere").SendAsync();
-        Assert.Equal((301, "/a.txt"), (moved.Status, moved.Headers["Location"]));
+        await OkAsync(_door.Call("PUT", $"/site/{key}") with { Headers = [("x-amz-website-redirect-location", location)] });
+        RawAnswer moved = await Browse(path).SendAsync();
+        Assert.Equal((301, location, ""), (moved.Status, moved.Headers["Location"], moved.Body));
     }
 
     [Theory]
@@ -97,23 +84,23 @@ public sealed class WebsiteSpecs : IAsyncLifetime
     [InlineData("example.org")]
     public async Task Redirect_of_an_object_should_be_a_path_or_a_url(string location)
     {
-        S3Call put = Door.Call("PUT", "/site/moved") with { Headers = [("x-amz-website-redirect-location", location)] };
+        S3Call put = _door.Call("PUT", "/site/moved") with { Headers = [("x-amz-website-redirect-location", location)] };
         Assert.Equal("400 InvalidRedirectLocation", (await put.SendAsync()).ToString());
     }
 
     [Fact]
     public async Task Host_with_a_path_should_wait_for_the_end_of_an_upgrade()
     {
-        Door.Store.FeatureLevel = 2;
+        _door.Store.FeatureLevel = 2;
         Assert.Equal(501, (await Settings(Redirect + "<HostName>app.test/login</HostName>" + End).SendAsync()).Status);
     }
 
     [Fact]
     public async Task Private_bucket_should_stay_private()
     {
-        await OkAsync(Door.Call("PUT", "/closed"));
-        await OkAsync(Door.Call("PUT", "/closed/index.html", "x"u8.ToArray()));
-        await OkAsync(Door.Call("PUT", "/closed", Encoding.UTF8.GetBytes($"<WebsiteConfiguration>{Site}</WebsiteConfiguration>")) with { Query = ["website"] });
+        await OkAsync(_door.Call("PUT", "/closed"));
+        await OkAsync(_door.Call("PUT", "/closed/index.html", "x"u8.ToArray()));
+        await OkAsync(_door.Call("PUT", "/closed", Encoding.UTF8.GetBytes($"<WebsiteConfiguration>{Site}</WebsiteConfiguration>")) with { Query = ["website"] });
         RawAnswer answer = await (Browse("/") with { Host = "closed.web.test", Key = WireDoor.Main }).SendAsync();
         Assert.Equal(403, answer.Status);
         Assert.Contains("AccessDenied", answer.Body, StringComparison.Ordinal);
@@ -134,13 +121,13 @@ public sealed class WebsiteSpecs : IAsyncLifetime
         => Assert.Equal(code, (await Settings(settings).SendAsync()).Code);
 
     private S3Call Settings(string settings)
-        => Door.Call("PUT", "/site", Encoding.UTF8.GetBytes($"<WebsiteConfiguration>{settings}</WebsiteConfiguration>")) with { Query = ["website"] };
+        => _door.Call("PUT", "/site", Encoding.UTF8.GetBytes($"<WebsiteConfiguration>{settings}</WebsiteConfiguration>")) with { Query = ["website"] };
 
     private Task PutAsync(string settings) => OkAsync(Settings(settings));
 
     private static async Task OkAsync(S3Call call) => Assert.InRange((await call.SendAsync()).Status, 200, 204);
 
-    private S3Call Browse(string path) => Door.Call("GET", path) with { Key = null, Host = "site.web.test" };
+    private S3Call Browse(string path) => _door.Call("GET", path) with { Key = null, Host = "site.web.test" };
 
     private async Task<string> GetAsync(string path, string method = "GET")
     {

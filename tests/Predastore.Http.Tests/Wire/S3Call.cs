@@ -129,4 +129,12 @@ public sealed record S3Call(IPEndPoint Door, string Method, string Path, byte[] 
     }
 
     public Task<RawAnswer> SendAsync() => RawHttp.SendAsync(Door, Head, Body);
+
+    /// <summary>Sends a request that must succeed.</summary>
+    public async Task<RawAnswer> DoneAsync()
+    {
+        RawAnswer answer = await SendAsync();
+        Assert.True(answer.Status is >= 200 and <= 204, $"{Method} {Path} {Encoding.UTF8.GetString(Body)}: {answer.Body}");
+        return answer;
+    }
 }

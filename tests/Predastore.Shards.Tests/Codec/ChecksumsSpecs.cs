@@ -1,18 +1,12 @@
 using Predastore.Shards.Codec;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Codec;
 
 public sealed class ChecksumsSpecs
 {
-    private static readonly byte[] Content = Random(100_000, 17);
-
-    private static byte[] Random(int length, int seed)
-    {
-        byte[] bytes = new byte[length];
-        new Random(seed).NextBytes(bytes);
-        return bytes;
-    }
+    private static readonly byte[] Content = Noise.Bytes(100_000, 17);
 
     private static ulong BitByBit(CrcKind kind, ReadOnlySpan<byte> bytes)
     {

@@ -18,7 +18,7 @@ public sealed class Md5LockstepSpecs
         using Md5Lockstep.Message company = group.Begin(Large);
         foreach (int length in Enumerable.Range(0, 200).Concat(Enumerable.Range(Large - 70, 140)))
         {
-            byte[] bytes = Bytes(length, length);
+            byte[] bytes = Noise.Bytes(length, length);
             using Md5Lockstep.Message message = group.Begin(Large);
             Assert.Equal(Md5Kernel.IsSupported ? 2 : 0, group.Lanes);
             message.Append(bytes);
@@ -36,7 +36,8 @@ public sealed class Md5LockstepSpecs
         var random = new Random(seed);
         var group = new Md5Lockstep { Cores = 1, VectorLanesMin = seed, HeldBytesMax = 1 << 20 };
         var open = Enumerable.Range(0, count)
-            .Select(i => (Message: group.Begin(i % 3 == 0 ? -1 : Large + i), Bytes: Bytes(random.Next(1_500_000), i), Fed: 0))
+            .Select(i => (Message: group.Begin(i % 3 == 0 ? -1 : Large + i),
+                Bytes: Noise.Bytes(random.Next(1_500_000), i), Fed: 0))
             .ToList();
         Assert.Equal(count, group.Lanes);
         while (open.Count > 0)
@@ -65,7 +66,7 @@ public sealed class Md5LockstepSpecs
         await Task.WhenAll(Enumerable.Range(0, 6).Select(seed => Task.Factory.StartNew(() =>
         {
             var random = new Random(seed);
-            byte[] all = Bytes(400_000, seed);
+            byte[] all = Noise.Bytes(400_000, seed);
             for (int round = 0; round < 100; round++)
             {
                 byte[] bytes = all[..random.Next(all.Length)];
@@ -82,7 +83,7 @@ public sealed class Md5LockstepSpecs
     [Fact]
     public async Task Long_message_should_be_hashed_in_the_background_while_cores_are_spare()
     {
-        byte[] bytes = Bytes(600_001, 5);
+        byte[] bytes = Noise.Bytes(600_001, 5);
         var group = new Md5Lockstep { Cores = 2 };
         using Md5Lockstep.Message message = group.Begin(-1);
 
@@ -110,7 +111,7 @@ public sealed class Md5LockstepSpecs
     public void Message_should_take_three_others_along_unless_cores_are_spare(int cores, int left)
     {
         var group = new Md5Lockstep { Cores = cores };
-        byte[] bytes = Bytes(Large, 1);
+        byte[] bytes = Noise.Bytes(Large, 1);
         Md5Lockstep.Message[] messages = [.. Enumerable.Range(0, 20).Select(_ => group.Begin(Large))];
         foreach (Md5Lockstep.Message message in messages)
             Lend(message, bytes, 1000);
@@ -131,12 +132,5 @@ public sealed class Md5LockstepSpecs
             for (int at = 0; at < stripe.Length; at += readBytes)
                 message.Append(buffer.Memory[at..Math.Min(stripe.Length, at + readBytes)]);
         }
-    }
-
-    private static byte[] Bytes(int count, int seed)
-    {
-        byte[] bytes = new byte[count];
-        new Random(seed).NextBytes(bytes);
-        return bytes;
     }
 }

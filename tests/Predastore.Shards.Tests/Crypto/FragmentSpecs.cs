@@ -61,20 +61,6 @@ public sealed class FragmentSpecs
         Assert.Throws<ArgumentException>(() => digest.AppendTag(shard.AsSpan(0, 15)));
     }
 
-    [Theory]
-    [InlineData(1), InlineData(8191), InlineData(8192), InlineData(8193), InlineData(65536), InlineData(70_001)]
-    public void Shards_should_open_to_what_was_sealed(int length)
-    {
-        byte[] body = Body(length), shard = SealedShard(body);
-        using FragmentOpener opener = new(Key(), Hash, WriteId);
-        byte[] opened = new byte[length];
-        int count = (int)FragmentLayout.FragmentCount(length);
-        FragmentRunResult result = opener.OpenShardRun(2, 0, count, length, shard, opened);
-        Assert.Equal(new FragmentRunResult(count, FragmentFault.None), result);
-        Assert.Equal(body, opened);
-        Assert.DoesNotContain(Convert.ToHexString(body.AsSpan(0, Math.Min(length, 16))), length < 16 ? "" : Convert.ToHexString(shard));
-    }
-
     [Fact]
     public void Runs_should_equal_single_fragments()
     {

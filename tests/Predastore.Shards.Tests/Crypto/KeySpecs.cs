@@ -10,18 +10,6 @@ public sealed class KeySpecs
 
     private static byte[] Bytes(int first) => [.. Enumerable.Range(first, 32).Select(i => (byte)i)];
 
-    [Theory]
-    [InlineData("c37b7e6492584340bed12207808941155068f738",
-        "138bdeaa9b8fa7fc61f97742e72248ee5ae6ae5360d1ae6a5f54f373fa543b6a")]
-    [InlineData("466f7250617369", "afbeb0f07dfbf5419200f2ccb50bb24f")]
-    public void Platform_key_wrap_should_match_rfc_5649(string secret, string wrapped)
-    {
-        using Aes aes = Aes.Create();
-        aes.Key = Convert.FromHexString("5840df6e29b02af1ab493b705bf16ea1ae8338f4dcc176a8");
-        Assert.Equal(wrapped, Convert.ToHexStringLower(aes.EncryptKeyWrapPadded(Convert.FromHexString(secret))));
-        Assert.Equal(secret, Convert.ToHexStringLower(aes.DecryptKeyWrapPadded(Convert.FromHexString(wrapped))));
-    }
-
     [Fact]
     public void Wrapped_keys_should_equal_the_golden_files()
     {

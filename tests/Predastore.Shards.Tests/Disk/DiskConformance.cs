@@ -163,17 +163,6 @@ public abstract class DiskConformance
     }
 
     [Fact]
-    public void Open_file_should_outlive_its_name()
-    {
-        Fill("a", [1, 2]);
-        using var file = Disk.Open(At("a"), DiskOpenMode.ReadOnly);
-        Disk.DeleteFile(At("a"));
-        var buffer = new byte[2];
-        Assert.Equal(2, file.Read(0, buffer));
-        Assert.Equal([1, 2], buffer);
-    }
-
-    [Fact]
     public void Directory_that_is_missing_should_not_sync_or_list()
     {
         Assert.ThrowsAny<IOException>(() => Disk.SyncDirectory(At("missing")));

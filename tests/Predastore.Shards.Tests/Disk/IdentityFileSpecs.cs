@@ -5,16 +5,13 @@ using Xunit;
 
 namespace Predastore.Shards.Tests.Disk;
 
-public sealed class IdentityFileSpecs : IDisposable
+public sealed class IdentityFileSpecs : FolderSpecs
 {
     private static readonly Guid Cluster = new("00112233-4455-6677-8899-aabbccddeeff");
     private static readonly DiskIdentity Identity =
         new(Cluster, IdentityKind.Storage, 7, new Guid("0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0"), 3, 42);
 
-    private readonly TemporaryFolder _folder = new();
     private readonly FileDisk _disk = new();
-
-    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public void Bytes_should_stay_as_they_are_for_ever()
@@ -29,12 +26,12 @@ public sealed class IdentityFileSpecs : IDisposable
     public void Checksum_should_be_the_published_one() => Assert.Equal(0xE3069283u, Crc32C.Of("123456789"u8));
 
     [Fact]
-    public void Path_without_identity_should_read_as_null() => Assert.Null(IdentityFile.TryRead(_disk, _folder.Path));
+    public void Path_without_identity_should_read_as_null() => Assert.Null(IdentityFile.TryRead(_disk, Temp.Path));
 
     [Fact]
     public void Written_identity_should_be_read_back_and_replaced()
     {
-        var path = Path.Combine(_folder.Path, "a", "b");
+        var path = Path.Combine(Temp.Path, "a", "b");
         IdentityFile.Write(_disk, path, Identity);
         Assert.Equal(Identity, IdentityFile.TryRead(_disk, path, Cluster, IdentityKind.Storage, 7));
         IdentityFile.Write(_disk, path, Identity with { Boots = 43 });
@@ -69,10 +66,10 @@ public sealed class IdentityFileSpecs : IDisposable
     [InlineData(IdentityFault.WrongNumber, "00112233-4455-6677-8899-aabbccddeeff", IdentityKind.Storage, 8)]
     public void Another_disk_should_be_refused(IdentityFault fault, string cluster, IdentityKind kind, uint number)
     {
-        IdentityFile.Write(_disk, _folder.Path, Identity);
-        var e = Assert.Throws<IdentityException>(() => IdentityFile.TryRead(_disk, _folder.Path, new Guid(cluster), kind, number));
+        IdentityFile.Write(_disk, Temp.Path, Identity);
+        var e = Assert.Throws<IdentityException>(() => IdentityFile.TryRead(_disk, Temp.Path, new Guid(cluster), kind, number));
         Assert.Equal(fault, e.Fault);
-        Assert.Contains(_folder.Path, e.Message);
+        Assert.Contains(Temp.Path, e.Message);
     }
 
     [Fact]

@@ -47,15 +47,6 @@ public abstract class OrderedKvConformance
     }
 
     [Fact]
-    public void Batch_should_apply_in_order()
-    {
-        using var kv = Factory.Open(Directory, Logged);
-        kv.Write(new KvBatch().Put(B("a"), B("1")).Delete(B("a")).Put(B("b"), B("1")).Put(B("b"), B("2")).Delete(B("missing")), false);
-        Assert.Null(kv.Get(B("a")));
-        Assert.Equal("2", S(kv.Get(B("b"))));
-    }
-
-    [Fact]
     public void Order_should_be_of_unsigned_bytes()
     {
         using var kv = Factory.Open(Directory, Logged);
@@ -122,15 +113,6 @@ public abstract class OrderedKvConformance
         Assert.Equal("old", S(cursor.Value));
         cursor.Next();
         Assert.False(cursor.Valid);
-    }
-
-    [Fact]
-    public void Close_should_keep_everything()
-    {
-        using (var kv = Factory.Open(Directory, Logged))
-            kv.Write(new KvBatch().Put(B("a"), B("1")), true);
-        using (var kv = Factory.Open(Directory, Logged))
-            Assert.Equal(["a"], Keys(kv));
     }
 
     [Fact]

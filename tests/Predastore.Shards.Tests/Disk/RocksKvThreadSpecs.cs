@@ -7,24 +7,21 @@ using Xunit;
 namespace Predastore.Shards.Tests.Disk;
 
 /// <summary>What several databases of one process share, and what the binding to RocksDB leaves to its caller.</summary>
-public sealed class RocksKvThreadSpecs : IDisposable
+public sealed class RocksKvThreadSpecs : FolderSpecs
 {
     private const int NamesTaken = 50;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    private readonly TemporaryFolder _folder = new();
     private readonly RocksKvFactory _factory = new();
-
-    public void Dispose() => _folder.Dispose();
 
     /// <summary>A disk that hangs: the next table of the first database is a pipe, whose opening waits for a reader.</summary>
     [SkippableFact]
     public async Task Flush_that_hangs_should_not_stop_those_of_other_databases()
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "it needs named pipes");
-        string hanging = Path.Combine(_folder.Path, "hanging");
-        using IOrderedKv well = _factory.Open(Path.Combine(_folder.Path, "well"), new OrderedKvOptions());
+        string hanging = Path.Combine(Temp.Path, "hanging");
+        using IOrderedKv well = _factory.Open(Path.Combine(Temp.Path, "well"), new OrderedKvOptions());
         IOrderedKv ill = _factory.Open(hanging, new OrderedKvOptions());
         IReadOnlyList<string> pipes = TakeNextTables(hanging);
         ill.Write(new KvBatch().Put([1], [1]), sync: true);
@@ -48,7 +45,7 @@ public sealed class RocksKvThreadSpecs : IDisposable
     [Fact]
     public void Flush_should_make_no_objects_that_only_its_call_would_hold()
     {
-        using IOrderedKv kv = _factory.Open(Path.Combine(_folder.Path, "kv"), new OrderedKvOptions());
+        using IOrderedKv kv = _factory.Open(Path.Combine(Temp.Path, "kv"), new OrderedKvOptions());
         kv.Flush();
         long before = GC.GetAllocatedBytesForCurrentThread();
         kv.Flush();

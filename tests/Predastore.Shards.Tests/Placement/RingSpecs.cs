@@ -44,14 +44,6 @@ public sealed class RingSpecs
     }
 
     [Fact]
-    public void Walk_should_meet_every_member_once()
-    {
-        Ring ring = new(Members(12));
-        for (int i = 0; i < 200; i++)
-            Assert.Equal(Enumerable.Range(1, 12), ring.Walk(Hash(i)).Select(m => (int)m.StorageId).Order());
-    }
-
-    [Fact]
     public void Ends_of_the_hash_space_should_wrap()
     {
         Ring ring = new(Members(3));

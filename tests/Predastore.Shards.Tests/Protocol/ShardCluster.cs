@@ -2,6 +2,7 @@ using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Tests.Transport;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Shards.Tests.Protocol;
 
@@ -40,10 +41,5 @@ internal sealed class ShardCluster : IAsyncDisposable
         return new PutShardRequest(new ObjectHash(hash), 2, 77, Guid.NewGuid(), 3, 2, 1, -1);
     }
 
-    public static byte[] Bytes(int seed, int size)
-    {
-        byte[] bytes = new byte[size];
-        new Random(seed).NextBytes(bytes);
-        return bytes;
-    }
+    public static byte[] Bytes(int seed, int size) => Noise.Bytes(size, seed);
 }

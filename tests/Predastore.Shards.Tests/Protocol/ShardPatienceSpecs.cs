@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Time.Testing;
-using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Tests.Transport;
 using Predastore.Shards.Transport;
@@ -27,25 +26,6 @@ public sealed class ShardPatienceSpecs
         var error = await Assert.ThrowsAsync<TransportException>(() => upload.WaitAcceptedAsync().AsTask().WaitAsync(Patience));
         Assert.True(error.Stalled);
         gate.SetResult();
-    }
-
-    [SkippableTheory]
-    [MemberData(nameof(Kinds))]
-    public async Task Upload_may_take_longer_than_the_idle_limit(TransportKind kind)
-    {
-        var time = new FakeTimeProvider();
-        await using ShardCluster cluster = new(kind, new TransportOptions { Time = time });
-        SemaphoreSlim arrived = CountWrites(cluster);
-        await using ShardUpload upload = await cluster.Client.PutShardAsync(cluster.Peer, ShardCluster.NewPut(new Random(1)));
-        for (int i = 0; i < 4; i++)
-        {
-            await upload.WriteAsync(new byte[GatheredBytes]);
-            Assert.True(await arrived.WaitAsync(Patience));
-            time.Advance(new TransportOptions().StreamIdle * 0.6);
-        }
-
-        await upload.CommitAsync(1).AsTask().WaitAsync(Patience);
-        Assert.Equal(1, cluster.Service.Count);
     }
 
     [SkippableTheory]

@@ -5,16 +5,13 @@ using static Predastore.Shards.Tests.Segments.StoreFixture;
 
 namespace Predastore.Shards.Tests.Segments;
 
-public sealed class IndexPlaceSpecs : IDisposable
+public sealed class IndexPlaceSpecs : FolderSpecs
 {
-    private readonly TemporaryFolder _temp = new();
     private readonly FileDisk _disk = new();
     private readonly RocksKvFactory _kv = new() { ReservesRoom = false };
     private int _shards;
 
     private string Folder => Make("disk");
-
-    public void Dispose() => _temp.Dispose();
 
     [Fact]
     public async Task Index_should_move_wherever_it_is_wanted_without_a_rebuild()
@@ -51,10 +48,10 @@ public sealed class IndexPlaceSpecs : IDisposable
         await AddShardAsync(Make("a"));
         string index = Indexes("a")[0];
         Assert.Equal($"{index}\n", await File.ReadAllTextAsync(Path.Combine(Folder, "index.place")));
-        Directory.Move(index, Path.Combine(_temp.Path, "away"));
+        Directory.Move(index, Path.Combine(Temp.Path, "away"));
 
         Assert.True(await AddShardAsync(samePath ? Make("a") : null));
-        Directory.Move(Path.Combine(_temp.Path, "away"), index);
+        Directory.Move(Path.Combine(Temp.Path, "away"), index);
 
         Assert.False(await AddShardAsync(Make("a")));
     }
@@ -62,14 +59,14 @@ public sealed class IndexPlaceSpecs : IDisposable
     [Fact]
     public void Folder_that_does_not_exist_should_be_refused()
     {
-        string missing = Path.Combine(_temp.Path, "not-mounted");
+        string missing = Path.Combine(Temp.Path, "not-mounted");
 
         Assert.Contains(
             "mount its disk", Assert.Throws<IOException>(() => IndexPlace.Settle(_disk, _kv, Folder, missing)).Message);
         Assert.False(Directory.Exists(missing));
     }
 
-    private string Make(string name) => Directory.CreateDirectory(Path.Combine(_temp.Path, name)).FullName;
+    private string Make(string name) => Directory.CreateDirectory(Path.Combine(Temp.Path, name)).FullName;
 
     private string[] Indexes(string name) => Directory.GetDirectories(Make(name));
 

@@ -109,13 +109,7 @@ public sealed class SegmentCompactionSpecs : ModelledStore
     [Fact]
     public async Task Deleting_all_of_a_segment_should_not_break_the_compaction_under_way()
     {
-        for (var i = 0; i < 48; i++)
-            await Store.PutAsync(Key(i), Content(i, 100));
-        for (var i = 0; i < 48; i++)
-        {
-            if (i % 3 != 0)
-                Store.Delete(Key(i));
-        }
+        await KeepSomeAsync(48, 100, i => i % 3 == 0);
         var reads = 0;
         Disk.Fault = call =>
         {
@@ -139,13 +133,7 @@ public sealed class SegmentCompactionSpecs : ModelledStore
     [Fact]
     public async Task Failed_sync_of_a_compaction_target_should_move_nothing()
     {
-        for (var i = 0; i < 12; i++)
-            await Store.PutAsync(Key(i), Content(i, 1800));
-        for (var i = 0; i < 12; i++)
-        {
-            if (i % 3 != 0)
-                Store.Delete(Key(i));
-        }
+        await KeepSomeAsync(12, 1800, i => i % 3 == 0);
         Disk.Fault = c => c.Kind == DiskCallKind.Sync ? new IOException("EIO") : null;
         var places = Enumerable.Range(0, 4).Select(i => Location(Key(i * 3))).ToList();
         try
@@ -185,13 +173,7 @@ public sealed class SegmentCompactionSpecs : ModelledStore
     [Fact]
     public async Task Compaction_without_room_should_go_on_once_there_is_some()
     {
-        for (var i = 0; i < 12; i++)
-            await Store.PutAsync(Key(i), Content(i, 1800));
-        for (var i = 0; i < 12; i++)
-        {
-            if (i % 3 != 0)
-                Store.Delete(Key(i));
-        }
+        await KeepSomeAsync(12, 1800, i => i % 3 == 0);
         Disk.Fault = c => c.Kind is DiskCallKind.Allocate or DiskCallKind.Open ? new DiskFullException("ENOSPC") : null;
         var sources = Files();
         for (var i = 0; i < 5 && !Store.CompactStep(1 << 20).NoRoom; i++)
@@ -285,15 +267,14 @@ public sealed class SegmentCompactionSpecs : ModelledStore
     private static readonly int[] Living = [.. Enumerable.Range(0, 21).Where(i => i % 7 > 2)];
 
     // Three segments of seven shards, four of which live.
-    private async Task MostlyDeadAsync()
+    private Task MostlyDeadAsync() => KeepSomeAsync(21, 1800, Living.Contains);
+
+    private async Task KeepSomeAsync(int count, int bytes, Func<int, bool> lives)
     {
-        for (var i = 0; i < 21; i++)
-            await Store.PutAsync(Key(i), Content(i, 1800));
-        for (var i = 0; i < 21; i++)
-        {
-            if (!Living.Contains(i))
-                Store.Delete(Key(i));
-        }
+        for (var i = 0; i < count; i++)
+            await Store.PutAsync(Key(i), Content(i, bytes));
+        foreach (var i in Enumerable.Range(0, count).Where(i => !lives(i)))
+            Store.Delete(Key(i));
     }
 
     private static (long, bool, bool) Outcome(CompactionStep step) => (step.CopiedBytes, step.More, step.NoRoom);

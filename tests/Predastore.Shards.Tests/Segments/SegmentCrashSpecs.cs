@@ -1,5 +1,4 @@
 using Predastore.Shards.Disk;
-using Predastore.Shards.Protocol;
 using Predastore.Shards.Segments;
 using Predastore.Testing.Disk;
 using Xunit;

@@ -323,17 +323,9 @@ public sealed class SegmentFaultSpecs : ModelledStore
 
         public void Delete(string directory) => inner.Delete(directory);
 
-        private sealed class Kv(FailingLookups owner, IOrderedKv kv) : IOrderedKv
+        private sealed class Kv(FailingLookups owner, IOrderedKv kv) : KvWrapper(kv)
         {
-            public byte[]? Get(ReadOnlySpan<byte> key) => owner.Fail ? throw new KvException(KvFailure.Io, "EIO") : kv.Get(key);
-
-            public void Write(KvBatch batch, bool sync) => kv.Write(batch, sync);
-
-            public void Flush() => kv.Flush();
-
-            public IKvView View() => kv.View();
-
-            public void Dispose() => kv.Dispose();
+            public override byte[]? Get(ReadOnlySpan<byte> key) => owner.Fail ? throw new KvException(KvFailure.Io, "EIO") : base.Get(key);
         }
     }
 }

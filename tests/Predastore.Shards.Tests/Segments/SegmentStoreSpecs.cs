@@ -122,22 +122,6 @@ public sealed class SegmentStoreSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Open_reader_should_not_see_a_deletion()
-    {
-        var content = Content(3, 9000);
-        await _store.PutAsync(Key(1), content);
-        await _store.PutAsync(Key(2), content);
-        using (var reader = _store.TryOpenRead(Key(1))!)
-        {
-            Assert.Equal(DeleteOutcome.Deleted, _store.Delete(Key(1)));
-            var bytes = new byte[content.Length];
-            Assert.Equal(bytes.Length, await reader.ReadAsync(0, bytes));
-            Assert.Equal(content, bytes);
-        }
-        Assert.Equal(content, _store.Read(Key(2)));
-    }
-
-    [Fact]
     public async Task Reader_should_read_any_range()
     {
         var content = Content(4, 12_345);

@@ -5,22 +5,19 @@ using static Predastore.Shards.Tests.Segments.StoreFixture;
 
 namespace Predastore.Shards.Tests.Segments;
 
-public sealed class ShardCollectorSpecs : IDisposable
+public sealed class ShardCollectorSpecs : FolderSpecs
 {
     private const int Frame = 263_680;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
     private static readonly byte[] Bytes = Content(1, 16 * Frame);
 
-    private readonly TemporaryFolder _folder = new();
     private readonly FaultDisk _disk = new(new FileDisk());
     private readonly MemoryKvFactory _databases = new();
     private readonly DiskThreads _threads = new(7, TimeProvider.System);
     private WriteBuffers _buffers = new(16 << 20);
 
-    private SegmentStoreOptions Options => new(_folder.Path, Cluster, 7, Uuid);
-
-    public void Dispose() => _folder.Dispose();
+    private SegmentStoreOptions Options => new(Temp.Path, Cluster, 7, Uuid);
 
     [Theory]
     [InlineData(2, 1)]
@@ -158,7 +155,7 @@ public sealed class ShardCollectorSpecs : IDisposable
     [Fact]
     public void Write_that_the_file_system_refuses_should_go_through_the_page_cache()
     {
-        string path = Path.Combine(_folder.Path, "file");
+        string path = Path.Combine(Temp.Path, "file");
         using (IDiskFile file = _disk.Open(path, DiskOpenMode.CreateNew))
             file.WriteDirect(1, [7, 8]);
 

@@ -4,6 +4,7 @@ using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Segments;
+using Predastore.Testing;
 
 namespace Predastore.Shards.Tests.Segments;
 
@@ -33,12 +34,7 @@ internal static class StoreFixture
 
     public static ShardKey Key(int number, uint shard = 0) => new(Hash(number), shard);
 
-    public static byte[] Content(int seed, int length)
-    {
-        var bytes = new byte[length];
-        new Random(seed).NextBytes(bytes);
-        return bytes;
-    }
+    public static byte[] Content(int seed, int length) => Noise.Bytes(length, seed);
 
     public static UInt128 Digest(ReadOnlySpan<byte> content) => BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(content));
 

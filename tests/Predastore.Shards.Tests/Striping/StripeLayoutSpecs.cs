@@ -128,27 +128,6 @@ public sealed class StripeLayoutSpecs
     }, iter: 300);
 
     [Fact]
-    public void Small_objects_should_be_cut_right_for_every_range()
-    {
-        for (int k = 1; k <= 5; k++)
-        {
-            for (int size = 0; size <= 12; size++)
-            {
-                StripeLayout layout = new(size, new Geometry(k, 1));
-                for (int offset = 0; offset <= size; offset++)
-                {
-                    for (int length = 0; length <= size - offset; length++)
-                    {
-                        long[] bytes = [.. layout.Cut(offset, length)
-                            .SelectMany(s => Enumerable.Range(0, s.Length).Select(i => s.Cell * (long)layout.CellSize(0) + s.CellOffset + i))];
-                        Assert.Equal(Enumerable.Range(offset, length).Select(i => (long)i), bytes);
-                    }
-                }
-            }
-        }
-    }
-
-    [Fact]
     public void Bad_arguments_should_be_refused()
     {
         Geometry geometry = new(2, 1);

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Shards.Transport;
+using Predastore.Testing.Disk;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Transport;
@@ -140,24 +141,16 @@ public sealed class ClusterTrustSpecs : IDisposable
     public void Key_file_should_be_private_and_refused_when_it_is_not()
     {
         Skip.If(OperatingSystem.IsWindows(), "needs Unix file modes");
-        string folder = Directory.CreateTempSubdirectory("predastore-trust").FullName;
-        try
-        {
-            IssuedCertificate own = _ca.IssueNode(4, []);
-            string ca = Path.Join(folder, "ca.pem"), cert = Path.Join(folder, "node.pem"), key = Path.Join(folder, "node.key");
-            PemFile.WriteCertificate(ca, _ca.CertificatePem);
-            PemFile.WriteCertificate(cert, own.CertificatePem);
-            PemFile.WriteKey(key, own.KeyPem);
-            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(key));
-            using (ClusterTrust trust = ClusterTrust.LoadFiles(ca, cert, key)) Assert.Equal(4u, trust.Node);
-
-            File.SetUnixFileMode(key, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead);
-            Assert.Throws<InvalidDataException>(() => ClusterTrust.LoadFiles(ca, cert, key));
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        using var folder = new TemporaryFolder();
+        IssuedCertificate own = _ca.IssueNode(4, []);
+        string ca = folder["ca.pem"], cert = folder["node.pem"], key = folder["node.key"];
+        PemFile.WriteCertificate(ca, _ca.CertificatePem);
+        PemFile.WriteCertificate(cert, own.CertificatePem);
+        PemFile.WriteKey(key, own.KeyPem);
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(key));
+        using (ClusterTrust trust = ClusterTrust.LoadFiles(ca, cert, key)) Assert.Equal(4u, trust.Node);
+        File.SetUnixFileMode(key, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead);
+        Assert.Throws<InvalidDataException>(() => ClusterTrust.LoadFiles(ca, cert, key));
     }
 
     [Theory]

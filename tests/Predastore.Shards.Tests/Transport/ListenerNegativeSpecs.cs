@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net;
 using System.Net.Quic;
 using System.Net.Security;
 using System.Net.Sockets;

@@ -1,4 +1,3 @@
-using Predastore.Simulation.Tests.Raft;
 using Predastore.Simulation.Tests.Store.Drives;
 
 namespace Predastore.Simulation.Tests.Store;

@@ -1,5 +1,3 @@
-using Predastore.Simulation.Tests.Raft;
-
 namespace Predastore.Simulation.Tests.Store;
 
 /// <summary>Faults of one link, one direction or one port. They last long enough for requests to fail.</summary>

@@ -9,7 +9,6 @@ using Predastore.Actors.Nodes;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Stores;
 using Predastore.Actors.Topology;
-using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
 

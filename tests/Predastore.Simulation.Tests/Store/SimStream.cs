@@ -1,4 +1,3 @@
-using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Simulation.Tests.Store;

@@ -13,13 +13,8 @@ public sealed class ColdDisk(IDisk inner) : DiskWrapper(inner)
     private readonly Lock _lock = new();
     private int _hints;
 
-    public Func<string, bool> Counts { get; init; } = static _ => true;
-
     /// <summary>What a read that misses the cache waits for.</summary>
     public Func<CancellationToken, Task> Seek { get; set; } = static cancel => Task.Delay(SeekTime, cancel);
-
-    /// <summary>Calls that read, whether the cache answers them or not.</summary>
-    public int Reads { get; private set; }
 
     /// <summary>Calls that ask for a read-ahead.</summary>
     public int Hints => _hints;
@@ -31,8 +26,7 @@ public sealed class ColdDisk(IDisk inner) : DiskWrapper(inner)
     /// <summary>The ranges whose write-back was started. Read it after the writes have ended.</summary>
     public List<(long From, long To)> WriteBacks { get; } = [];
 
-    public override IDiskFile Open(string path, DiskOpenMode mode)
-        => Counts(path) ? new Handle(this, base.Open(path, mode)) : base.Open(path, mode);
+    public override IDiskFile Open(string path, DiskOpenMode mode) => new Handle(this, base.Open(path, mode));
 
     private sealed class Handle(ColdDisk disk, IDiskFile file) : IDiskFile
     {
@@ -42,14 +36,14 @@ public sealed class ColdDisk(IDisk inner) : DiskWrapper(inner)
 
         public int Read(long offset, Span<byte> buffer)
         {
-            Fetch(offset, buffer.Length, reads: 1);
+            Fetch(offset, buffer.Length);
             return file.Read(offset, buffer);
         }
 
         // As with a real file, only a read from the cache ends at once.
         public async ValueTask<int> ReadAsync(long offset, Memory<byte> buffer, CancellationToken cancel = default)
         {
-            if (Fetch(offset, buffer.Length, reads: 1))
+            if (Fetch(offset, buffer.Length))
                 await disk.Seek(cancel);
             return file.Read(offset, buffer.Span);
         }
@@ -57,7 +51,7 @@ public sealed class ColdDisk(IDisk inner) : DiskWrapper(inner)
         public void ReadAhead(long offset, long length)
         {
             Interlocked.Increment(ref disk._hints);
-            Fetch(offset, length, reads: 0);
+            Fetch(offset, length);
         }
 
         public void Write(long offset, ReadOnlySpan<byte> bytes) => file.Write(offset, bytes);
@@ -78,11 +72,10 @@ public sealed class ColdDisk(IDisk inner) : DiskWrapper(inner)
 
         public void Dispose() => file.Dispose();
 
-        private bool Fetch(long offset, long length, int reads)
+        private bool Fetch(long offset, long length)
         {
             lock (disk._lock)
             {
-                disk.Reads += reads;
                 long missing = _cached.Order().Aggregate(offset, (at, range) => range.From <= at ? Math.Max(at, range.To) : at);
                 if (missing >= offset + length)
                     return false;

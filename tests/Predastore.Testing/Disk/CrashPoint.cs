@@ -27,13 +27,6 @@ public sealed class CrashPoint
             _at = step;
     }
 
-    /// <summary>Cuts the power now.</summary>
-    public void CrashNow()
-    {
-        lock (_sync)
-            Crashed = true;
-    }
-
     /// <summary>Power is back; counting starts anew with no crash planned.</summary>
     public void Restore()
     {

@@ -1,13 +1,22 @@
 namespace Predastore.Testing.Disk;
 
 /// <summary>A fresh folder of the real file system, gone on dispose.</summary>
-public sealed class TemporaryFolder : IDisposable
+public class TemporaryFolder : IDisposable
 {
     /// <summary>Makes the folder.</summary>
     public TemporaryFolder() => Path = Directory.CreateTempSubdirectory("predastore-test-").FullName;
 
     /// <summary>Absolute path.</summary>
     public string Path { get; }
+
+    public string this[string name] => System.IO.Path.Combine(Path, name);
+
+    /// <summary>Writes a file, and returns its path.</summary>
+    public string Write(string name, string text)
+    {
+        File.WriteAllText(this[name], text);
+        return this[name];
+    }
 
     /// <summary>Copies a folder of files and folders as it stands, open or not.</summary>
     public static void Copy(string from, string to)
@@ -33,5 +42,6 @@ public sealed class TemporaryFolder : IDisposable
     {
         if (Directory.Exists(Path))
             Directory.Delete(Path, recursive: true);
+        GC.SuppressFinalize(this);
     }
 }

@@ -29,9 +29,6 @@ public sealed class ObjectHistory
     /// <summary>Histories that could not be decided at the last <see cref="Judge"/>.</summary>
     public int Undecided => _undecided.Count;
 
-    /// <summary>Those histories.</summary>
-    public string Unjudged => string.Join(Environment.NewLine, _undecided);
-
     /// <summary>Adds an operation on a key, named with its bucket.</summary>
     public void Add(string key, long start, long end, KeyOperation operation)
     {

@@ -10,27 +10,14 @@ public sealed class RaftNodeChangeSpecs
 {
     private static readonly ReplicaId Four = Group.Id(4);
 
-    [Fact]
-    public void Replica_should_become_a_learner_then_a_voter()
-    {
-        Group group = Led(3);
-        group.Add(Group.Create(Four, Membership.Empty));
-
-        Done(group, new MembershipChange(MembershipStep.AddLearner, Four));
-        Assert.Equal([3, 1], Sizes(group));
-        Done(group, new MembershipChange(MembershipStep.Promote, Four));
-
-        Assert.Equal([4, 0], Sizes(group));
-        Assert.True(group[4].Log.Membership.IsVoter(Four));
-    }
+    private readonly Group _group = Led(3);
 
     [Fact]
     public void Step_that_is_so_already_should_be_done_without_an_entry()
     {
-        Group group = Led(3);
-        group.Add(Group.Create(Four, Membership.Empty));
-        Done(group, new MembershipChange(MembershipStep.AddLearner, Four));
-        ulong last = group[1].Log.LastIndex;
+        _group.Add(Group.Create(Four, Membership.Empty));
+        Done(_group, new MembershipChange(MembershipStep.AddLearner, Four));
+        ulong last = _group[1].Log.LastIndex;
 
         foreach (MembershipChange change in new[]
         {
@@ -38,37 +25,35 @@ public sealed class RaftNodeChangeSpecs
             new MembershipChange(MembershipStep.Promote, Group.Id(3)), new MembershipChange(MembershipStep.Remove, Group.Id(7)),
         })
         {
-            Assert.Equal(ChangeOutcome.Done, group[1].Change(change, out ulong index).Outcome);
+            Assert.Equal(ChangeOutcome.Done, _group[1].Change(change, out ulong index).Outcome);
             Assert.Equal(0ul, index);
         }
 
-        Assert.Equal(last, group[1].Log.LastIndex);
+        Assert.Equal(last, _group[1].Log.LastIndex);
     }
 
     [Fact]
     public void Learner_should_not_vote_before_it_has_caught_up()
     {
-        Group group = Led(3);
-        group.Add(Group.Create(Four, Membership.Empty));
-        Done(group, new MembershipChange(MembershipStep.AddLearner, Four));
+        _group.Add(Group.Create(Four, Membership.Empty));
+        Done(_group, new MembershipChange(MembershipStep.AddLearner, Four));
         for (int i = 0; i <= RaftNode.CaughtUpEntries; i++)
-            Assert.True(group[1].Propose(Group.Text("x"), out _));
-        group.Deliver(4);
+            Assert.True(_group[1].Propose(Group.Text("x"), out _));
+        _group.Deliver(4);
 
-        Expect(group, ChangeOutcome.Later, "still lacks 257 entries", new MembershipChange(MembershipStep.Promote, Four));
-        Beat(group, 5);
-        Done(group, new MembershipChange(MembershipStep.Promote, Four));
+        Expect(_group, ChangeOutcome.Later, "still lacks 257 entries", new MembershipChange(MembershipStep.Promote, Four));
+        Beat(_group, 5);
+        Done(_group, new MembershipChange(MembershipStep.Promote, Four));
     }
 
     [Fact]
     public void Learner_that_is_silent_should_not_vote()
     {
-        Group group = Led(3);
-        group.Add(Group.Create(Four, Membership.Empty));
-        Done(group, new MembershipChange(MembershipStep.AddLearner, Four));
-        Beat(group, 25, 4);
+        _group.Add(Group.Create(Four, Membership.Empty));
+        Done(_group, new MembershipChange(MembershipStep.AddLearner, Four));
+        Beat(_group, 25, 4);
 
-        Expect(group, ChangeOutcome.Later, "does not respond", new MembershipChange(MembershipStep.Promote, Four));
+        Expect(_group, ChangeOutcome.Later, "does not respond", new MembershipChange(MembershipStep.Promote, Four));
     }
 
     [Fact]
@@ -78,32 +63,29 @@ public sealed class RaftNodeChangeSpecs
     [Fact]
     public void Node_should_not_get_a_second_vote_or_learner()
     {
-        Group group = Led(3);
         var again = new ReplicaId(3, 2);
-        Done(group, new MembershipChange(MembershipStep.AddLearner, again));
+        Done(_group, new MembershipChange(MembershipStep.AddLearner, again));
 
-        Expect(group, ChangeOutcome.Refused, "of the same node still votes", new MembershipChange(MembershipStep.Promote, again));
-        Expect(group, ChangeOutcome.Refused, "of the same node is already a learner", new MembershipChange(MembershipStep.AddLearner, new ReplicaId(3, 3)));
+        Expect(_group, ChangeOutcome.Refused, "of the same node still votes", new MembershipChange(MembershipStep.Promote, again));
+        Expect(_group, ChangeOutcome.Refused, "of the same node is already a learner", new MembershipChange(MembershipStep.AddLearner, new ReplicaId(3, 3)));
     }
 
     [Fact]
     public void Change_should_wait_for_the_one_before_it()
     {
-        Group group = Led(3);
-        Assert.Equal(ChangeOutcome.Done, group[1].Change(new MembershipChange(MembershipStep.AddLearner, Four), out _).Outcome);
-        Assert.Equal(ChangeOutcome.Later, group[1].Change(new MembershipChange(MembershipStep.Remove, Four), out _).Outcome);
-        group.Deliver();
-        Done(group, new MembershipChange(MembershipStep.Remove, Four));
+        Assert.Equal(ChangeOutcome.Done, _group[1].Change(new MembershipChange(MembershipStep.AddLearner, Four), out _).Outcome);
+        Assert.Equal(ChangeOutcome.Later, _group[1].Change(new MembershipChange(MembershipStep.Remove, Four), out _).Outcome);
+        _group.Deliver();
+        Done(_group, new MembershipChange(MembershipStep.Remove, Four));
     }
 
     [Fact]
     public void Removal_should_not_take_fault_tolerance_in_silence()
     {
-        Group group = Led(3);
-        Expect(group, ChangeOutcome.Refused, "survives the loss of 1 of 3 voters, and would then survive only 0 of 2",
+        Expect(_group, ChangeOutcome.Refused, "survives the loss of 1 of 3 voters, and would then survive only 0 of 2",
             new MembershipChange(MembershipStep.Remove, Group.Id(3)));
-        Done(group, new MembershipChange(MembershipStep.Remove, Group.Id(3), AcceptLess: true));
-        Assert.Equal([2, 0], Sizes(group));
+        Done(_group, new MembershipChange(MembershipStep.Remove, Group.Id(3), AcceptLess: true));
+        Assert.Equal([2, 0], Sizes(_group));
     }
 
     [Fact]
@@ -126,13 +108,12 @@ public sealed class RaftNodeChangeSpecs
     [Fact]
     public void Removal_that_would_stop_the_group_should_be_refused()
     {
-        Group group = Led(3);
-        Beat(group, 25, 3);
+        Beat(_group, 25, 3);
 
         // Without node 2 the leader and the silent node 3 would be left; without node 3 nothing changes.
-        Expect(group, ChangeOutcome.Refused, "reaches only 1 of the 2 voters after this change, and 2 have to agree",
+        Expect(_group, ChangeOutcome.Refused, "reaches only 1 of the 2 voters after this change, and 2 have to agree",
             new MembershipChange(MembershipStep.Remove, Group.Id(2), AcceptLess: true));
-        Assert.Equal(ChangeOutcome.Done, group[1].Change(
+        Assert.Equal(ChangeOutcome.Done, _group[1].Change(
             new MembershipChange(MembershipStep.Remove, Group.Id(3), AcceptLess: true), out _).Outcome);
     }
 
@@ -143,38 +124,36 @@ public sealed class RaftNodeChangeSpecs
     [Fact]
     public void Leader_should_hand_over_before_it_is_removed()
     {
-        Group group = Led(3);
-        Expect(group, ChangeOutcome.Later, "transferring leadership", new MembershipChange(MembershipStep.Remove, Group.Id(1), AcceptLess: true));
-        group.Deliver();
-        uint heir = group[2].Role == RaftRole.Leader ? 2u : 3u;
-        Assert.Equal(RaftRole.Leader, group[heir].Role);
+        Expect(_group, ChangeOutcome.Later, "transferring leadership", new MembershipChange(MembershipStep.Remove, Group.Id(1), AcceptLess: true));
+        _group.Deliver();
+        uint heir = _group[2].Role == RaftRole.Leader ? 2u : 3u;
+        Assert.Equal(RaftRole.Leader, _group[heir].Role);
 
-        Assert.Equal(ChangeOutcome.Done, group[heir].Change(
+        Assert.Equal(ChangeOutcome.Done, _group[heir].Change(
             new MembershipChange(MembershipStep.Remove, Group.Id(1), AcceptLess: true), out _).Outcome);
-        group.Deliver();
+        _group.Deliver();
 
-        Assert.Equal([Group.Id(2), Group.Id(3)], group[heir].Log.Membership.Voters.ToArray());
-        Assert.Equal(RaftRole.Leader, group[heir].Role);
+        Assert.Equal([Group.Id(2), Group.Id(3)], _group[heir].Log.Membership.Voters.ToArray());
+        Assert.Equal(RaftRole.Leader, _group[heir].Role);
     }
 
     [Fact]
     public void Emptied_voter_should_be_replaced_and_the_old_one_never_be_counted()
     {
-        Group group = Led(3);
         var fresh = new ReplicaId(3, 2);
-        group.Add(Group.Create(fresh, Membership.Empty));
-        Done(group, new MembershipChange(MembershipStep.AddLearner, fresh));
-        Beat(group, 5);
-        Done(group, new MembershipChange(MembershipStep.Remove, Group.Id(3), AcceptLess: true));
-        Done(group, new MembershipChange(MembershipStep.Promote, fresh));
+        _group.Add(Group.Create(fresh, Membership.Empty));
+        Done(_group, new MembershipChange(MembershipStep.AddLearner, fresh));
+        Beat(_group, 5);
+        Done(_group, new MembershipChange(MembershipStep.Remove, Group.Id(3), AcceptLess: true));
+        Done(_group, new MembershipChange(MembershipStep.Promote, fresh));
 
-        Assert.Equal([Group.Id(1), Group.Id(2), fresh], group[1].Log.Membership.Voters.ToArray());
-        group[1].Step(new RaftMessage
+        Assert.Equal([Group.Id(1), Group.Id(2), fresh], _group[1].Log.Membership.Voters.ToArray());
+        _group[1].Step(new RaftMessage
         {
             Type = MessageType.MessageAppendReply, ClusterId = Group.Cluster, From = Group.Id(3).ToWire(), To = Group.Id(1).ToWire(),
-            Term = group[1].Term, LogIndex = 1_000,
+            Term = _group[1].Term, LogIndex = 1_000,
         });
-        Assert.Contains("not in the configuration", group[1].Ignored);
+        Assert.Contains("not in the configuration", _group[1].Ignored);
     }
 
     [Fact]

@@ -6,19 +6,15 @@ using Xunit;
 namespace Predastore.Actors.Tests.Raft.Journal;
 
 /// <summary>A journal whose last synced events are gone is damaged, however whole the rest looks.</summary>
-public sealed class JournalEndSpecs : IDisposable
+public sealed class JournalEndSpecs : FolderSpecs
 {
     private const int Events = 20;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    private readonly TemporaryFolder _disk = new();
-
-    private string Folder => Path.Combine(_disk.Path, "journal");
+    private string Folder => Path.Combine(Temp.Path, "journal");
 
     private string End => Path.Combine(Folder, JournalEnd.FileName);
-
-    public void Dispose() => _disk.Dispose();
 
     [Theory]
     [InlineData("torn")]
@@ -44,8 +40,8 @@ public sealed class JournalEndSpecs : IDisposable
     public async Task Events_that_were_never_answered_for_may_be_lost()
     {
         // As after a power cut: the number was not synced and is an earlier one.
-        string crashed = await CrashedAsync(() => File.Copy(End, Path.Combine(_disk.Path, "earlier")));
-        File.Copy(Path.Combine(_disk.Path, "earlier"), Path.Combine(crashed, JournalEnd.FileName), overwrite: true);
+        string crashed = await CrashedAsync(() => File.Copy(End, Path.Combine(Temp.Path, "earlier")));
+        File.Copy(Path.Combine(Temp.Path, "earlier"), Path.Combine(crashed, JournalEnd.FileName), overwrite: true);
         Assert.Equal(Events, await CountAsync(crashed));
     }
 
@@ -81,7 +77,7 @@ public sealed class JournalEndSpecs : IDisposable
     // A copy of the folder while the database is open, as a crash leaves it.
     private async Task<string> CrashedAsync(Action? halfWay = null)
     {
-        string copy = Path.Combine(_disk.Path, "crashed");
+        string copy = Path.Combine(Temp.Path, "crashed");
         using var store = new JournalStore(new RocksKvFactory(), Folder, new FileDisk());
         for (int n = 1; n <= Events; n++)
         {

@@ -5,15 +5,12 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Raft.Journal;
 
-public sealed class JournalStoreSpecs : IDisposable
+public sealed class JournalStoreSpecs : FolderSpecs
 {
     private const string Folder = "/journal";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private readonly MemoryKvFactory _factory = new();
-    private readonly TemporaryFolder _disk = new();
-
-    public void Dispose() => _disk.Dispose();
 
     [Theory]
     [InlineData(false)]
@@ -21,7 +18,7 @@ public sealed class JournalStoreSpecs : IDisposable
     public async Task Events_should_come_back_in_order_after_a_restart(bool rocks)
     {
         IOrderedKvFactory factory = rocks ? new RocksKvFactory() : _factory;
-        string folder = rocks ? Path.Combine(_disk.Path, "journal") : Folder;
+        string folder = rocks ? Path.Combine(Temp.Path, "journal") : Folder;
         using (var store = new JournalStore(factory, folder))
         {
             for (int n = 1; n <= 5; n++)
@@ -41,7 +38,7 @@ public sealed class JournalStoreSpecs : IDisposable
     public async Task Highest_number_should_be_remembered_when_all_events_are_deleted(bool rocks)
     {
         IOrderedKvFactory factory = rocks ? new RocksKvFactory() : _factory;
-        string folder = rocks ? Path.Combine(_disk.Path, "journal") : Folder;
+        string folder = rocks ? Path.Combine(Temp.Path, "journal") : Folder;
         using (var store = new JournalStore(factory, folder))
         {
             await store.WriteAsync("a", [Record(1), Record(2), Record(3)]).WaitAsync(Patience);

@@ -5,11 +5,10 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Raft.Mirror;
 
-public sealed class CopyPlacesSpecs : IDisposable
+public sealed class CopyPlacesSpecs : FolderSpecs
 {
     private const ulong Own = 1, Mirror = 2;
 
-    private readonly TemporaryFolder _temp = new();
     private readonly FileDisk _disk = new();
 
     [Theory]
@@ -17,8 +16,8 @@ public sealed class CopyPlacesSpecs : IDisposable
     [InlineData(Mirror)]
     public void Disk_with_two_copies_should_keep_the_current_one_and_quarantine_the_other(ulong current)
     {
-        string own = Path.Combine(_temp.Path, "db");
-        foreach ((string folder, ulong self) in new[] { (own, Own), (MirrorSettings.CopyOn(_temp.Path), Mirror) })
+        string own = Path.Combine(Temp.Path, "db");
+        foreach ((string folder, ulong self) in new[] { (own, Own), (MirrorSettings.CopyOn(Temp.Path), Mirror) })
         {
             _disk.CreateDirectory(Path.Combine(folder, "journal"));
             _disk.CreateDirectory(Path.Combine(folder, "set-aside-1"));
@@ -26,7 +25,7 @@ public sealed class CopyPlacesSpecs : IDisposable
             (self == current ? stamp with { Epoch = 2, Members = [self] } : stamp).Write(_disk, folder);
         }
 
-        CopyPlaces.MakeOwn(_disk, own, _temp.Path);
+        CopyPlaces.MakeOwn(_disk, own, Temp.Path);
 
         Assert.Equal(current, CopyStamp.Read(_disk, own)!.Self);
         Assert.Single(Directory.GetDirectories(Path.Combine(own, "quarantine"), "journal", SearchOption.AllDirectories));
@@ -36,19 +35,17 @@ public sealed class CopyPlacesSpecs : IDisposable
     [Fact]
     public void Copy_of_another_replica_should_neither_displace_this_one_nor_become_its_mirror()
     {
-        string own = Path.Combine(_temp.Path, "db"), other = MirrorSettings.CopyOn(_temp.Path);
+        string own = Path.Combine(Temp.Path, "db"), other = MirrorSettings.CopyOn(Temp.Path);
         foreach ((string folder, ulong replica) in new[] { (own, 7ul), (other, 8ul) })
         {
             _disk.CreateDirectory(Path.Combine(folder, "journal"));
             new CopyStamp(replica, 1, 1, [Own], [1]) { Self = Own }.Write(_disk, folder);
         }
 
-        CopyPlaces.MakeOwn(_disk, own, _temp.Path);
-        CopyPlaces.MakeMirror(_disk, other, Path.Combine(_temp.Path, "disk"), own);
+        CopyPlaces.MakeOwn(_disk, own, Temp.Path);
+        CopyPlaces.MakeMirror(_disk, other, Path.Combine(Temp.Path, "disk"), own);
 
         Assert.Equal(7ul, CopyStamp.Read(_disk, own)?.Replica);
         Assert.Equal(8ul, CopyStamp.Read(_disk, other)?.Replica);
     }
-
-    public void Dispose() => _temp.Dispose();
 }

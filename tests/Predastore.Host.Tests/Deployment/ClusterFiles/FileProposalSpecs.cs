@@ -270,7 +270,7 @@ public sealed class FileProposalSpecs
     {
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             File.WriteAllBytes(Path.Combine(folder, name), fresh);
-        return File.ReadAllBytes(Path.Combine(Repository.Root, "tests", "Predastore.Host.Tests", "golden", name));
+        return File.ReadAllBytes(Path.Combine(Checkout.Root, "tests", "Predastore.Host.Tests", "golden", name));
     }
 
     private static ClusterDefinition Joined(string entries) => Import(entries).Add(

@@ -7,19 +7,16 @@ using Predastore.Testing.Disk;
 namespace Predastore.Host.Tests.Deployment.Directories;
 
 /// <summary>A link stands for a second mount of a drive: both show the same device and inode.</summary>
-public sealed class DirectoryAliasSpecs : IDisposable
+public sealed class DirectoryAliasSpecs : FolderSpecs
 {
-    private readonly TemporaryFolder _folder = new();
     private readonly string _drive, _alias, _other;
 
     public DirectoryAliasSpecs()
     {
-        _drive = Directory.CreateDirectory(Path.Combine(_folder.Path, "drive")).FullName;
-        _other = Directory.CreateDirectory(Path.Combine(_folder.Path, "other")).FullName;
-        _alias = Directory.CreateSymbolicLink(Path.Combine(_folder.Path, "alias"), _drive).FullName;
+        _drive = Directory.CreateDirectory(Path.Combine(Temp.Path, "drive")).FullName;
+        _other = Directory.CreateDirectory(Path.Combine(Temp.Path, "other")).FullName;
+        _alias = Directory.CreateSymbolicLink(Path.Combine(Temp.Path, "alias"), _drive).FullName;
     }
-
-    public void Dispose() => _folder.Dispose();
 
     [SkippableTheory]
     [InlineData("")]

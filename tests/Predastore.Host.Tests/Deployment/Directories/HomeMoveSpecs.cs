@@ -6,12 +6,11 @@ using Predastore.Testing.Disk;
 namespace Predastore.Host.Tests.Deployment.Directories;
 
 /// <summary>The only replica of a store moves to a directory that still has an older one.</summary>
-public sealed class HomeMoveSpecs : IDisposable
+public sealed class HomeMoveSpecs : FolderSpecs
 {
-    private readonly TempFolder _temp = new();
     private readonly FaultDisk _disk = new(new FileDisk());
 
-    private string[] Homes => [_temp["from"], _temp["to"]];
+    private string[] Homes => [Temp["from"], Temp["to"]];
 
     [Fact]
     [Trait("Tier", "CI")]
@@ -87,13 +86,11 @@ public sealed class HomeMoveSpecs : IDisposable
         Assert.Empty(atDeletion!);
     }
 
-    public void Dispose() => _temp.Dispose();
-
     private static string? JournalIn(string home)
         => Path.Combine(StorePaths.DbOf(home, 1), "log") is var file && File.Exists(file) ? File.ReadAllText(file) : null;
 
     private IEnumerable<string> AllJournals()
-        => Directory.GetFiles(_temp.Path, "log", SearchOption.AllDirectories).Select(File.ReadAllText).Order();
+        => Directory.GetFiles(Temp.Path, "log", SearchOption.AllDirectories).Select(File.ReadAllText).Order();
 
     private void Create()
     {

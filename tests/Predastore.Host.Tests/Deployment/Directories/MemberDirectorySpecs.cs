@@ -9,16 +9,15 @@ using Predastore.Testing.Disk;
 
 namespace Predastore.Host.Tests.Deployment.Directories;
 
-public sealed class MemberDirectorySpecs : IDisposable
+public sealed class MemberDirectorySpecs : FolderSpecs
 {
-    private readonly TemporaryFolder _folder = new();
     private readonly string[] _paths;
     private readonly MemberDirectories _directories;
     private readonly MemberState _state;
 
     public MemberDirectorySpecs()
     {
-        _paths = [Path.Combine(_folder.Path, "d1"), Path.Combine(_folder.Path, "d2")];
+        _paths = [Path.Combine(Temp.Path, "d1"), Path.Combine(Temp.Path, "d2")];
         _directories = new MemberDirectories(_paths);
         _state = new MemberState(3, TestMembers.Cluster("old-a", "old-b").Add("old-c", _paths));
     }
@@ -113,14 +112,12 @@ public sealed class MemberDirectorySpecs : IDisposable
             "aside", Assert.Throws<StartupException>(() => Open(FileWith("-"))).Message);
     }
 
-    public void Dispose() => _folder.Dispose();
-
     private static RestoreTarget Open(ClusterFile file) => RestoreTargets.OfNode(file, 3, new NodeFlags(), _ => null, false);
 
     private ClusterFile FileWith(string editedHosts, MemberState? state = null)
     {
         string text = Encoding.UTF8.GetString(GeneratedClusterFile.TextOf(state ?? _state, ClusterAuthority.CreateRandom()));
-        string path = Path.Combine(_folder.Path, "cluster.toml");
+        string path = Path.Combine(Temp.Path, "cluster.toml");
         File.WriteAllText(path, text.Replace($"host = \"{editedHosts}", "host = \"new"));
         return ClusterFile.Load(path);
     }

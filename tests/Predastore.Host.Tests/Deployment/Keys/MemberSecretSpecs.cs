@@ -4,7 +4,6 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
-using Predastore.Host.Deployment.Members;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.SharedSettings;
 using Predastore.Shards.Crypto;
@@ -86,7 +85,7 @@ public sealed class MemberSecretSpecs
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             File.WriteAllBytes(Path.Combine(folder, "member-level-4"), fresh);
         byte[] golden = File.ReadAllBytes(
-            Path.Combine(Repository.Root, "tests", "Predastore.Host.Tests", "golden", "member-level-4"));
+            Path.Combine(Checkout.Root, "tests", "Predastore.Host.Tests", "golden", "member-level-4"));
 
         Assert.All([fresh, golden], file =>
         {

@@ -8,7 +8,6 @@ using Predastore.Http.Protocol;
 using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Minio;
 using Predastore.Http.Tests.Wire;
-using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Tests.Iam.Imports;
 

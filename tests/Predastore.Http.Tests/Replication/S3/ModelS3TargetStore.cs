@@ -14,8 +14,6 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
 
     public S3TargetBucket State { get; set; } = new(HasVersions: true, HasLocks: true, HasTags: true, MayReplicateOnward: false);
 
-    public bool HasKms { get; set; } = true;
-
     /// <summary>The key under which it stores what is sent for a key.</summary>
     public Func<string, string> StoredKey { get; set; } = key => key;
 
@@ -89,7 +87,7 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
         => CallAsync("try", () =>
     {
         Admit(row);
-        return new S3TargetTrial(TellsKey ? StoredKey(name.Key) : name.Key, Encrypts(row, true), HasKms);
+        return new S3TargetTrial(TellsKey ? StoredKey(name.Key) : name.Key, Encrypts(row, true), true);
     });
 
     public async Task<S3TargetVersion> PutAsync(

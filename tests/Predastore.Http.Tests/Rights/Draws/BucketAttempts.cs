@@ -1,5 +1,4 @@
 using Predastore.Http.Protocol;
-using Predastore.Http.Requests.Rights;
 using Predastore.Http.Routing;
 using Predastore.Http.Tests.Replication;
 using Predastore.Http.Tests.Wire;

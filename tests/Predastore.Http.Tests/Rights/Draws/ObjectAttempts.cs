@@ -1,6 +1,5 @@
 using System.Globalization;
 using Predastore.Http.Protocol;
-using Predastore.Http.Requests.Rights;
 using Predastore.Http.Routing;
 using Predastore.Http.Tests.Wire;
 using Fact = (string Key, string Value);

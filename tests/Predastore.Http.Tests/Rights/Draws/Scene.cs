@@ -124,12 +124,7 @@ internal sealed class Scene(WireDoor door, DrawnPolicies draw)
 
     private Task<QueryResult> AskAsync(Query query) => door.Store.QueryAsync(query, CancellationToken.None);
 
-    private static async Task<RawAnswer> DoneAsync(S3Call call)
-    {
-        RawAnswer answer = await call.SendAsync();
-        Assert.True(answer.Status < 300, $"{call.Method} {call.Path} {Encoding.UTF8.GetString(call.Body)}: {answer.Body}");
-        return answer;
-    }
+    private static Task<RawAnswer> DoneAsync(S3Call call) => call.DoneAsync();
 }
 
 /// <param name="Class">Value of its tag.</param>

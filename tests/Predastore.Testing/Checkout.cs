@@ -1,7 +1,7 @@
-namespace Predastore.Host.Tests;
+namespace Predastore.Testing;
 
 /// <summary>Files of the source tree that tests read.</summary>
-internal static class Repository
+public static class Checkout
 {
     public static string Root { get; } = Find();
 
