@@ -84,24 +84,27 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
 
             return false;
         }
-        catch (IOException error) when (error is not (BadHttpRequestException or ConnectionResetException))
+        catch (IOException error) when (IsUnnamedEnd(error))
         {
             throw Ended(error);
         }
     }
 
     /// <inheritdoc/>
-    public override void AdvanceTo(SequencePosition consumed)
-    {
-        Count(consumed);
-        inner.AdvanceTo(consumed);
-    }
+    public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
 
     /// <inheritdoc/>
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
         Count(consumed);
-        inner.AdvanceTo(consumed, examined);
+        try
+        {
+            inner.AdvanceTo(consumed, examined);
+        }
+        catch (IOException error) when (IsUnnamedEnd(error))
+        {
+            throw Ended(error);
+        }
     }
 
     /// <inheritdoc/>
@@ -124,6 +127,9 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
         ReadAt = Stopwatch.GetTimestamp();
         _read = default;
     }
+
+    // Once an HTTP/2 client has reset its stream, every member of the reader throws a plain IOException.
+    private static bool IsUnnamedEnd(IOException error) => error is not (BadHttpRequestException or ConnectionResetException);
 
     // Kestrel reports a malformed chunk like a broken connection. Without chunks it is the connection, and that must be aborted,
     // or Kestrel tries to read the rest of the body and logs an error.
@@ -167,7 +173,16 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
     {
         if (cancel.IsCancellationRequested)
             return ValueTask.FromCanceled<ReadResult>(cancel);
-        ValueTask<ReadResult> reading = inner.ReadAsync(CancellationToken.None);
+        ValueTask<ReadResult> reading;
+        try
+        {
+            reading = inner.ReadAsync(CancellationToken.None);
+        }
+        catch (IOException error) when (IsUnnamedEnd(error))
+        {
+            throw Ended(error);
+        }
+
         if (!reading.IsCompletedSuccessfully)
             return WaitAsync(reading, cancel);
         ReadResult read = reading.Result;
@@ -208,7 +223,7 @@ internal sealed class TimedBody(PipeReader inner, TimeSpan limit, bool chunks) :
                 reading = inner.ReadAsync(CancellationToken.None);
             }
         }
-        catch (IOException error) when (error is not (BadHttpRequestException or ConnectionResetException))
+        catch (IOException error) when (IsUnnamedEnd(error))
         {
             throw Ended(error);
         }
