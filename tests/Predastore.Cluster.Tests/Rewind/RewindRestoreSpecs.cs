@@ -14,23 +14,6 @@ public sealed class RewindRestoreSpecs(ITestOutputHelper output)
 {
     private const string Restore = "rewind restore --bucket photos --yes";
 
-    [Fact]
-    public async Task New_user_should_get_a_deleted_bucket_back_by_following_the_messages()
-    {
-        using var server = new OneServer();
-        await server.StartAsync(server["data"]);
-        using AmazonS3Client s3 = server.Client();
-        var bucket = new SampleBucket(12);
-        await bucket.CreateAsync(s3);
-        await bucket.DeleteAsync(s3);
-
-        Assert.Contains("photos (deleted)", await server.TypeAsync("admin rewind status"));
-        Assert.Matches("deleted.*dir3/10", await server.TypeAsync("admin rewind log --bucket photos --changes"));
-        string refusal = await server.TypeAsync($"admin {Restore} --at 1h", exit: 6);
-        Assert.Contains("12 objects restored", await server.TypeAsync($"{refusal.Split("run: s3d ")[1].Trim()} --yes"));
-        await bucket.VerifyAsync(s3);
-    }
-
     // More than one command of a restore or a purge handles.
     [Fact]
     public Task Restore_should_survive_its_leader_and_a_clone_its_source() => RunAsync(610);

@@ -4,11 +4,11 @@ using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Rewind;
 
-/// <summary><c>s3d admin rewind log</c> and <c>undo</c> against a real server.</summary>
+/// <summary><c>s3d admin rewind log</c>, <c>undo</c> and <c>restore</c> against a real server.</summary>
 public sealed class RewindUndoSpecs
 {
     [Fact]
-    public async Task Command_that_the_log_prints_should_bring_back_a_deleted_bucket()
+    public async Task Commands_that_the_messages_print_should_bring_back_a_deleted_bucket()
     {
         using var server = new OneServer();
         await server.StartAsync(server["data"]);
@@ -27,6 +27,11 @@ public sealed class RewindUndoSpecs
 
         await bucket.DeleteAsync(s3);
         Assert.Contains("select an incident", await server.TypeAsync("admin rewind undo --bucket photos --yes", exit: 6));
+        Assert.Contains("photos (deleted)", await server.TypeAsync("admin rewind status"));
+        Assert.Matches("deleted.*dir3/10", await server.TypeAsync("admin rewind log --bucket photos --changes"));
+        string refusal = await server.TypeAsync("admin rewind restore --bucket photos --yes --at 1h", exit: 6);
+        Assert.Contains("12 objects restored", await server.TypeAsync($"{refusal.Split("run: s3d ")[1].Trim()} --yes"));
+        await bucket.VerifyAsync(s3);
 
         await s3.PutBucketAsync("docs");
         foreach (string key in (string[])["a/tmp/one", "a/tmp/two"])
