@@ -7,8 +7,8 @@ namespace Predastore.Actors.Sites;
 
 /// <summary>
 /// Replaces the key that seals the session tokens of a pair, once either site has removed a master key. Whoever has stolen that
-/// master key and a disk can read the session key, and forge tokens with it. A tag of the key's row names for each site the master
-/// key that it has outlived, so each removal replaces it once. Only one job of the primary runs this.
+/// master key and a disk can read the session key, and forge tokens with it. For each site, a tag of its row names the
+/// master key that it has outlived, so each removal replaces it once. Only one job of the primary runs this.
 /// </summary>
 internal sealed class SessionKeyRenewal(SiteContext context)
 {

@@ -83,7 +83,8 @@ public sealed partial class SiteControl
 
         await context.ClearFlagsAsync(view, cancel).ConfigureAwait(false);
         await context.AllowContactAsync(view, cancel).ConfigureAwait(false);
-        var lead = new JoinSite { Remote = remote, Peer = response.State, SessionKey = SessionKeyRenewal.NewKey(context.Masters) };
+        ByteString sessionKey = SessionKeyRenewal.NewKey(context.Masters);
+        var lead = new JoinSite { Remote = remote, Peer = response.State, SessionKey = sessionKey };
         var change = new ChangeSite { Lead = lead };
         if (view.ReportedLevel > 0)
             change.PeerLevel = response.FeatureLevel;

@@ -59,7 +59,9 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
             Member host = Spared();
             Service needs = request.Method switch
             {
-                "GET" or "HEAD" => Service.Reads, "DELETE" => Service.ReadsAndDeletes, _ => Service.Whole,
+                "GET" or "HEAD" => Service.Reads,
+                "DELETE" => Service.ReadsAndDeletes,
+                _ => Service.Whole,
             };
             await RepeatAsync(needs, since: since, attempt: async ()
                 => (response = await SendAsync(request, host, Trouble.IsCalm ? null : Retrying)).IsUnknown
