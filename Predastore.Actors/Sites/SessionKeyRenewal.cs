@@ -7,14 +7,14 @@ namespace Predastore.Actors.Sites;
 
 /// <summary>
 /// Replaces the key that seals the session tokens of a pair, once either site has removed a master key. Whoever has stolen that
-/// master key and a disk can read the session key, and forge tokens with it. For each site, a tag of its row names the
-/// master key that it has outlived, so each removal replaces it once. Only one job of the primary runs this.
+/// master key and a disk can read the session key, and forge tokens with it. The tags of its row name the master keys that it has
+/// outlived, so each removal replaces it once. Only one job of the primary runs this.
 /// </summary>
 internal sealed class SessionKeyRenewal(SiteContext context)
 {
-    private const int KeyBytes = 32;
+    private const int KeyBytes = 32, TagsMax = 64;
 
-    private (ulong LeadsFrom, string Own, string Standby) _checked;
+    private (ulong LeadsFrom, string[] Removed) _checked = (0, []);
 
     /// <summary>A new session key, wrapped by the master key.</summary>
     public static ByteString NewKey(MasterKeys masters)
@@ -24,50 +24,38 @@ internal sealed class SessionKeyRenewal(SiteContext context)
         return ByteString.CopyFrom(masters.Wrap(KeyPurpose.StoredSecret, key));
     }
 
-    /// <summary>The ID of the master key that was retired last, if this node no longer has it; otherwise empty.</summary>
-    public static string RemovedMasterKey(SiteView view, MasterKeys masters)
-        => view.Result.Cluster.FeatureLevel >= Feature.PairSessionsEnd
-            && view.Result.Cluster.MasterKeys.LastOrDefault(key => key.State == MasterKeyState.MasterKeyRetired) is { } retired
-            && masters.All.All(key => key.Id != retired.Id)
-            ? MasterKey.NameOf(retired.Id)
-            : "";
+    /// <summary>The IDs of the retired master keys that this node no longer has.</summary>
+    public static IEnumerable<string> RemovedMasterKeys(SiteView view, MasterKeys masters)
+        => from key in view.Result.Cluster.MasterKeys
+           where view.Result.Cluster.FeatureLevel >= Feature.PairSessionsEnd
+           where key.State == MasterKeyState.MasterKeyRetired && masters.All.All(held => held.Id != key.Id)
+           select MasterKey.NameOf(key.Id);
 
     /// <param name="view">Of the primary.</param>
-    /// <param name="ofStandby">What the standby has reported as its <see cref="RemovedMasterKey"/>.</param>
+    /// <param name="ofStandby">What the standby has reported as its <see cref="RemovedMasterKeys"/>, at any time.</param>
     /// <param name="cancel">Ends the wait.</param>
     /// <exception cref="SiteException">The key was changed meanwhile.</exception>
-    public async Task RunAsync(SiteView view, string ofStandby, CancellationToken cancel)
+    public async Task RunAsync(SiteView view, IEnumerable<string> ofStandby, CancellationToken cancel)
     {
-        string own = RemovedMasterKey(view, context.Masters);
-        if (_checked == (view.Row.LeadsFrom, own, ofStandby) || (own, ofStandby) is ("", "")
-            || view.Result.Cluster.FeatureLevel < Feature.PairSessionsEnd)
+        string[] removed = [.. RemovedMasterKeys(view, context.Masters), .. ofStandby.Take(MasterKeys.KeysMax)];
+        if (removed.Length == 0 || view.Result.Cluster.FeatureLevel < Feature.PairSessionsEnd
+            || (_checked.LeadsFrom == view.Row.LeadsFrom && removed.SequenceEqual(_checked.Removed)))
             return;
 
         var name = new IdentityName { Kind = IdentityType.IdentitySiteKey, Id = SiteRow.SessionKeyId };
         QueryResult found = await context.Store.QueryAsync(new Query { FindIdentities = new() { Names = { name } } }, cancel)
             .ConfigureAwait(false);
         var key = new IdentityRow(found.Identities[0]);
-        Record(key, view.Result.Cluster.ClusterId, own);
-        Record(key, view.Row.PeerCluster, ofStandby);
-        if (key.Id.Length > 0 && !key.Equals(found.Identities[0]))
+        string[] outlived = [.. key.Tags.Select(tag => tag.Name)];
+        if (key.Id.Length > 0 && removed.Except(outlived).Any())
         {
             key.Secret = NewKey(context.Masters);
+            key.Tags.Clear();
+            key.Tags.AddRange(removed.Union(outlived).Take(TagsMax).Select(id => new Pair { Name = id }));
             var change = new ChangeIdentities { Expected = found.IdentitiesChanged, Puts = { key } };
             await context.RunAsync(new Command { ChangeIdentities = change }, cancel).ConfigureAwait(false);
         }
 
-        _checked = (view.Row.LeadsFrom, own, ofStandby);
-    }
-
-    private static void Record(IdentityRow key, ByteString clusterId, string removedMasterKey)
-    {
-        if (removedMasterKey.Length == 0)
-            return;
-
-        string site = Convert.ToHexStringLower(clusterId.Span);
-        if (key.Tags.FirstOrDefault(tag => tag.Name == site) is { } recorded)
-            recorded.Value = removedMasterKey;
-        else
-            key.Tags.Add(new Pair { Name = site, Value = removedMasterKey });
+        _checked = (view.Row.LeadsFrom, removed);
     }
 }

@@ -34,8 +34,8 @@ internal sealed class SettingsSender(SiteContext context)
     /// <summary>A time before the last request that the other site has answered as the standby.</summary>
     public long StandbySeenMs { get; private set; }
 
-    /// <summary>What the standby has last reported as its <see cref="SessionKeyRenewal.RemovedMasterKey"/>.</summary>
-    public string StandbyRemovedMasterKey { get; private set; } = "";
+    /// <summary>What the standby has last reported as its <see cref="SessionKeyRenewal.RemovedMasterKeys"/>.</summary>
+    public IEnumerable<string> StandbyRemovedMasterKeys { get; private set; } = [];
 
     /// <summary>Starts a run, or joins the one in progress.</summary>
     /// <returns>The state of the standby; null if there was nothing to send.</returns>
@@ -159,7 +159,7 @@ internal sealed class SettingsSender(SiteContext context)
 
         (page.UntilMs, page.Origin) = (view.ObjectsRecoveryPointMs ?? 0, view.Row.PeerOrigin);
         SiteResponse response = await context.CallAsync(view, new SiteCall { Settings = page }, cancel).ConfigureAwait(false);
-        (SiteState peer, StandbyRemovedMasterKey) = (response.State, response.RemovedMasterKey);
+        (SiteState peer, StandbyRemovedMasterKeys) = (response.State, response.RemovedMasterKeys);
         return peer.Role == SiteRole.SiteStandby && peer.Era == view.Row.Era
             ? peer
             : throw new ReplicationException(

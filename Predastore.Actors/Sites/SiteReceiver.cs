@@ -45,7 +45,7 @@ public sealed partial class SiteReceiver(SiteContext context)
                 view = await context.ReadAsync(query, cancel).ConfigureAwait(false);
 
             var response = new SiteResponse { TracksHistory = view.DetectsRollbacks, FeatureLevel = view.ReportedLevel };
-            response.RemovedMasterKey = SessionKeyRenewal.RemovedMasterKey(view, context.Masters);
+            response.RemovedMasterKeys.AddRange(SessionKeyRenewal.RemovedMasterKeys(view, context.Masters));
             await DispatchAsync(view, key, call, response, cancel).ConfigureAwait(false);
             response.State = (await context.ReadAsync(new GetSite(), cancel).ConfigureAwait(false)).State;
             return new ReplicationResponse { Site = response };

@@ -56,7 +56,7 @@ public sealed class SiteSender(SiteContext context)
             await context.ChangeAsync(view, new ChangeSite { Problem = health.Problem }, round.Cancel).ConfigureAwait(false);
 
         if (view.Row.Role == SiteRole.SitePrimary)
-            await _sessionKey.RunAsync(view, _settings.StandbyRemovedMasterKey, round.Cancel).ConfigureAwait(false);
+            await _sessionKey.RunAsync(view, _settings.StandbyRemovedMasterKeys, round.Cancel).ConfigureAwait(false);
 
         await context.ClearFlagsAsync(view, round.Cancel).ConfigureAwait(false);
         await SweepDroppedBucketAsync(view, round).ConfigureAwait(false);
