@@ -15,6 +15,7 @@ public sealed class CensusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
     public Task Census_should_count_shards_against_rows() => Cluster.RunAsync(async () =>
     {
         AmazonS3Client s3 = Cluster.Client(1);
+        await Cluster.Admin.SetRewindAsync(keepSeconds: 0);
         await s3.PutBucketAsync("census");
         foreach (int i in Enumerable.Range(0, Objects))
             await s3.PutObjectAsync(
@@ -41,5 +42,10 @@ public sealed class CensusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
 
         await Cluster.StartAllAsync();
         await Wait.UntilAsync(async () => (await Cluster.CensusAsync()).Exact, TimeSpan.FromSeconds(30), "a census without gaps");
+        foreach (int i in Enumerable.Range(0, Objects))
+            await s3.DeleteObjectAsync("census", $"{i}");
+        await Wait.UntilAsync(
+            async () => await Cluster.CensusAsync() is { Rows: 0, Exact: true } left && left.Disks.All(disk => disk.Listed == 0),
+            TimeSpan.FromSeconds(60), "empty disks after everything was deleted");
     });
 }

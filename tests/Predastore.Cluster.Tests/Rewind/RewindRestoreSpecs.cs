@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Amazon.S3;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin.Users;
