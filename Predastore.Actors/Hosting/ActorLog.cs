@@ -17,6 +17,7 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
 {
     private const string MessageReader = "Akka.Remote.EndpointReader";
     private const string ConnectionClosed = "Akka.Remote.EndpointDisassociatedException";
+    private const string ClusterEnded = "Cluster node must not be terminated";
     private const string OwnPrefix = "Predastore.";
     private const int SourcesMax = 256;
     private readonly BoundedCache<string, (ILogger, LineBudget)> _sources = new(SourcesMax);
@@ -90,6 +91,9 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
 
         // Another node has closed its connection, as each one does that stops.
         _ when line.Cause?.GetType().FullName == ConnectionClosed => LogLevel.Debug,
+
+        // The node stops so soon after its start that some actors of the cluster begin too late.
+        _ when line.Cause?.GetBaseException().Message == ClusterEnded => LogLevel.Debug,
         Akka.Event.LogLevel.DebugLevel => LogLevel.Trace,
         Akka.Event.LogLevel.InfoLevel or Akka.Event.LogLevel.WarningLevel => LogLevel.Debug,
         _ => LogLevel.Warning,
