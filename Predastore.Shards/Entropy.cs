@@ -34,6 +34,13 @@ internal static class Entropy
     public static Guid NewGuid() => Guid.NewGuid();
 #endif
 
+    public static byte[] Bytes(int count)
+    {
+        byte[] bytes = new byte[count];
+        Fill(bytes);
+        return bytes;
+    }
+
     public static ulong NextUInt64()
     {
         Span<byte> bytes = stackalloc byte[sizeof(ulong)];

@@ -119,17 +119,12 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
     // The parts of a deleted bucket keep their data rows until they are collected, and a backup has none of their shards.
     private async Task<bool> HasBucketAsync(DataRow row, CancellationToken cancel)
     {
-        foreach (ulong id in row.Keys.Select(key => key.BucketId))
-        {
-            if (_buckets.Contains(id)
-                || (await QueryAsync(new Query { GetBucket = new() { Id = id } }, cancel).ConfigureAwait(false)).Bucket is not null)
-            {
-                _buckets.Add(id);
-                return true;
-            }
-        }
-
-        return false;
+        if (row.Keys.Any(key => _buckets.Contains(key.BucketId)))
+            return true;
+        BucketRow? bucket = await MaintenanceParts.BucketAsync(row, query => QueryAsync(query, cancel)).ConfigureAwait(false);
+        if (bucket is not null)
+            _buckets.Add(bucket.Id);
+        return bucket is not null;
     }
 
     private void Judge(uint storageId, DataRow row, int shard, ShardRow? found)

@@ -94,12 +94,15 @@ internal sealed record MaintenanceParts(
     }
 
     /// <summary>A bucket whose key opens the data of a row; null if none of them exists any more.</summary>
-    public async Task<BucketRow?> BucketAsync(DataRow row, CancellationToken cancel)
+    public Task<BucketRow?> BucketAsync(DataRow row, CancellationToken cancel)
+        => BucketAsync(row, query => QueryAsync(query, cancel));
+
+    /// <inheritdoc cref="BucketAsync(DataRow, CancellationToken)"/>
+    public static async Task<BucketRow?> BucketAsync(DataRow row, Func<Query, Task<QueryResult>> ask)
     {
         foreach (WrappedKey key in row.Keys)
         {
-            QueryResult found = await QueryAsync(new Query { GetBucket = new GetBucket { Id = key.BucketId } }, cancel)
-                .ConfigureAwait(false);
+            QueryResult found = await ask(new Query { GetBucket = new GetBucket { Id = key.BucketId } }).ConfigureAwait(false);
             if (found.Code == ResultCode.ResultOk)
                 return found.Bucket;
         }

@@ -1,6 +1,4 @@
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Shards;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Sites;
@@ -12,17 +10,9 @@ namespace Predastore.Actors.Sites;
 /// </summary>
 internal sealed class SessionKeyRenewal(SiteContext context)
 {
-    private const int KeyBytes = 32, TagsMax = 64;
+    private const int TagsMax = 64;
 
     private (ulong LeadsFrom, string[] Removed) _checked = (0, []);
-
-    /// <summary>A new session key, wrapped by the master key.</summary>
-    public static ByteString NewKey(MasterKeys masters)
-    {
-        byte[] key = new byte[KeyBytes];
-        Entropy.Fill(key);
-        return ByteString.CopyFrom(masters.Wrap(KeyPurpose.StoredSecret, key));
-    }
 
     /// <summary>The IDs of the retired master keys that this node no longer has.</summary>
     public static IEnumerable<string> RemovedMasterKeys(SiteView view, MasterKeys masters)
@@ -49,7 +39,7 @@ internal sealed class SessionKeyRenewal(SiteContext context)
         string[] outlived = [.. key.Tags.Select(tag => tag.Name)];
         if (key.Id.Length > 0 && removed.Except(outlived).Any())
         {
-            key.Secret = NewKey(context.Masters);
+            key.Secret = context.NewSessionKey();
             key.Tags.Clear();
             key.Tags.AddRange(removed.Union(outlived).Take(TagsMax).Select(id => new Pair { Name = id }));
             var change = new ChangeIdentities { Expected = found.IdentitiesChanged, Puts = { key } };

@@ -1,6 +1,8 @@
+using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Replication;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Sites;
@@ -21,6 +23,8 @@ public sealed record SiteContext(
     /// <summary>The name prefix of facts about root keys.</summary>
     public const string RootKeyFact = "root key ";
 
+    private const int SessionKeyBytes = 32;
+
     /// <summary>The settings that only the cluster file holds, as this node uses them, by human-readable name.</summary>
     public Func<IReadOnlyDictionary<string, string>> Facts { get; init; } = static () => new Dictionary<string, string>();
 
@@ -39,6 +43,11 @@ public sealed record SiteContext(
     }
 
     internal static bool IsAccount(string fact) => fact.StartsWith(AccountFact, StringComparison.Ordinal);
+
+    internal ByteString Wrap(byte[] secret) => ByteString.CopyFrom(Masters.Wrap(KeyPurpose.StoredSecret, secret));
+
+    /// <summary>A new key for the session tokens of a pair, wrapped by the master key.</summary>
+    internal ByteString NewSessionKey() => Wrap(Entropy.Bytes(SessionKeyBytes));
 
     /// <summary>Changes the site's row, unless the site epoch has changed since the view was read.</summary>
     /// <exception cref="SiteException">The state machine refuses the change.</exception>

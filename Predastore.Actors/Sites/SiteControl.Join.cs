@@ -83,8 +83,7 @@ public sealed partial class SiteControl
 
         await context.ClearFlagsAsync(view, cancel).ConfigureAwait(false);
         await context.AllowContactAsync(view, cancel).ConfigureAwait(false);
-        ByteString sessionKey = SessionKeyRenewal.NewKey(context.Masters);
-        var lead = new JoinSite { Remote = remote, Peer = response.State, SessionKey = sessionKey };
+        var lead = new JoinSite { Remote = remote, Peer = response.State, SessionKey = context.NewSessionKey() };
         var change = new ChangeSite { Lead = lead };
         if (view.ReportedLevel > 0)
             change.PeerLevel = response.FeatureLevel;
@@ -98,13 +97,6 @@ public sealed partial class SiteControl
         .SelectMany(query => query.PagesAsync(next => context.Store.QueryAsync(next, cancel)))
         .SelectMany(page => page.Identities.Select(CommandLevel.OfStatus))
         .AggregateAsync(Feature.Sites, Math.Max, cancel);
-
-    private static byte[] Random(int count)
-    {
-        byte[] bytes = new byte[count];
-        Entropy.Fill(bytes);
-        return bytes;
-    }
 
     private async Task AcceptDifferencesAsync(CancellationToken cancel)
     {
@@ -140,9 +132,9 @@ public sealed partial class SiteControl
         int idBytes = (ReplicationKeyRow.IdChars - ReplicationKeyRow.IdPrefix.Length) / 2;
         var key = new ReplicationKeyRow
         {
-            Id = ReplicationKeyRow.IdPrefix + Convert.ToHexString(Random(idBytes)),
+            Id = ReplicationKeyRow.IdPrefix + Convert.ToHexString(Entropy.Bytes(idBytes)),
             Name = ReturnRemoteName,
-            Secret = Wrapped(Encoding.ASCII.GetBytes(Convert.ToHexString(Random(20)))),
+            Secret = context.Wrap(Encoding.ASCII.GetBytes(Convert.ToHexString(Entropy.Bytes(20)))),
             Site = true,
             Deletes = true,
             CreatedMs = context.NowMs,
@@ -153,6 +145,4 @@ public sealed partial class SiteControl
 
     private Task<CommandResult> RevokeAsync(ReplicationKeyRow key, CancellationToken cancel)
         => context.RunAsync(new Command { RemoveLinkKey = new RemoveLinkKey { Id = key.Id } }, cancel);
-
-    private ByteString Wrapped(byte[] secret) => ByteString.CopyFrom(context.Masters.Wrap(KeyPurpose.StoredSecret, secret));
 }

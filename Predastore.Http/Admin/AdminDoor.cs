@@ -33,8 +33,8 @@ internal sealed class AdminDoor(AdminActions actions, Gate gate, CallDispatcher 
             bool lists = action?.Contract.Effect == AdminEffect.Reads;
             await dispatcher.ServeAsync(http, new ApiCall(lists, () => AuthenticateActionAsync(http, raw), Admit, RunAsync)
             {
-                IsRefusal = action?.Contract.Changes != false ? null
-                    : error => error is AdminException { Fault: AdminFault.Refused },
+                RunsWithoutLevel = action?.Contract.Changes == false,
+                IsRefusal = error => error is AdminException { Fault: AdminFault.Refused },
             });
         }
         catch (Exception error) when (error is AdminException or IamError)

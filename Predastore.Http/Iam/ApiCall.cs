@@ -10,11 +10,11 @@ namespace Predastore.Http.Iam;
 internal sealed record ApiCall(
     bool Lists, Func<Task<AuthResult>> Authenticate, Action<AccessKey?> Authorize, Func<AdmittedCall, Task<ApiResponse?>> Run)
 {
-    /// <summary>
-    /// Set if it changes nothing, and may work without a quorum, as a trace does. It then runs even before the node knows the
-    /// feature level, and this tells the failures that may be due to that.
-    /// </summary>
-    public Func<Exception, bool>? IsRefusal { get; init; }
+    /// <summary>True if it changes nothing, and may work without a quorum, as a trace does.</summary>
+    public bool RunsWithoutLevel { get; init; }
+
+    /// <summary>Tells the failures that may be due to an unknown feature level. The call is then repeated with it.</summary>
+    public Func<Exception, bool> IsRefusal { get; init; } = _ => false;
 }
 
 /// <summary>A call whose body has arrived, and whose caller was authorized after that.</summary>

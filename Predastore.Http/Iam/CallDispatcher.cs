@@ -75,7 +75,7 @@ internal sealed class CallDispatcher(
         for (int attempt = 1; attempt <= AttemptsMax; attempt++)
         {
             // The action would take the store for one at the lowest level, and ask for an upgrade or leave out newer rules.
-            bool lacksLevel = !knowsLevel(), skipsWait = lacksLevel && call.IsRefusal is not null;
+            bool lacksLevel = !knowsLevel(), skipsWait = lacksLevel && call.RunsWithoutLevel;
             if (lacksLevel && !skipsWait)
                 await ready(http.RequestAborted);
             AccessKey? key = (await call.Authenticate()).Key;
@@ -87,7 +87,7 @@ internal sealed class CallDispatcher(
             {
                 response = await call.Run(new AdmittedCall(key, body, Open));
             }
-            catch (Exception error) when (skipsWait && call.IsRefusal!(error) && !http.Response.HasStarted)
+            catch (Exception error) when (skipsWait && call.IsRefusal(error) && !http.Response.HasStarted)
             {
                 await ready(http.RequestAborted);
                 continue;

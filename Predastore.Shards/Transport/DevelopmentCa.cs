@@ -14,17 +14,21 @@ public sealed record IssuedCertificate(string CertificatePem, string KeyPem);
 /// </summary>
 public sealed class DevelopmentCa : IDisposable
 {
+    /// <summary>How long a node's certificate is valid after its issue.</summary>
+    public static readonly TimeSpan NodeValidity = TimeSpan.FromDays(825);
+
     private static readonly TimeSpan CaValidity = TimeSpan.FromDays(3650);
-    private static readonly TimeSpan NodeValidity = TimeSpan.FromDays(825);
 
     // Clocks of machines in one cluster differ: a certificate made just now must be valid on a clock that is behind.
     private static readonly TimeSpan Backdate = TimeSpan.FromHours(1);
 
     private readonly X509Certificate2 _certificate;
     private readonly TimeProvider _time;
+    private readonly TimeSpan _backdate;
 
-    private DevelopmentCa(X509Certificate2 certificate, TimeProvider time)
+    private DevelopmentCa(X509Certificate2 certificate, TimeProvider time, TimeSpan backdate)
     {
+        _backdate = backdate;
         _certificate = certificate;
         _time = time;
     }
@@ -40,8 +44,8 @@ public sealed class DevelopmentCa : IDisposable
     }
 
     /// <summary>
-    /// The same with an existing key, and valid since <paramref name="backdate"/> ago. All CAs with one name and key accept each
-    /// other's certificates.
+    /// The same with an existing key. It and its certificates are valid since <paramref name="backdate"/> ago. All CAs with one
+    /// name and key accept each other's certificates.
     /// </summary>
     public static DevelopmentCa Create(string name, ECDsa key, TimeProvider time, TimeSpan backdate)
     {
@@ -51,7 +55,7 @@ public sealed class DevelopmentCa : IDisposable
             new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         DateTimeOffset now = time.GetUtcNow();
-        return new DevelopmentCa(request.CreateSelfSigned(now - backdate, now + CaValidity), time);
+        return new DevelopmentCa(request.CreateSelfSigned(now - backdate, now + CaValidity), time, backdate);
     }
 
     /// <summary>Reads a CA back from its two PEM texts.</summary>
@@ -61,7 +65,7 @@ public sealed class DevelopmentCa : IDisposable
         try
         {
             X509Certificate2 certificate = X509Certificate2.CreateFromPem(certificatePem, keyPem);
-            return new DevelopmentCa(certificate, time ?? TimeProvider.System);
+            return new DevelopmentCa(certificate, time ?? TimeProvider.System, Backdate);
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
@@ -82,7 +86,7 @@ public sealed class DevelopmentCa : IDisposable
     /// </summary>
     /// <param name="node">The node number.</param>
     /// <param name="hosts">Host names and IP addresses, in any order; repeated ones count once.</param>
-    /// <param name="notBefore">Start of validity; an hour ago by default.</param>
+    /// <param name="notBefore">Start of validity; by default as long ago as this CA backdates.</param>
     /// <param name="notAfter">End of validity; 825 days from now by default.</param>
     public IssuedCertificate IssueNode(
         uint node, IEnumerable<string> hosts, DateTimeOffset? notBefore = null, DateTimeOffset? notAfter = null)
@@ -100,7 +104,7 @@ public sealed class DevelopmentCa : IDisposable
 
         DateTimeOffset now = _time.GetUtcNow();
         using X509Certificate2 issued = request.Create(
-            _certificate, notBefore ?? now - Backdate, notAfter ?? Earlier(now + NodeValidity, _certificate.NotAfter), NewSerial());
+            _certificate, notBefore ?? now - _backdate, notAfter ?? Earlier(now + NodeValidity, _certificate.NotAfter), NewSerial());
         return new IssuedCertificate(issued.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
 

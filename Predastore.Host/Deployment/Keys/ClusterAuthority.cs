@@ -16,7 +16,7 @@ internal sealed class ClusterAuthority
     /// How long before their issue certificates are valid: as long as after it. A host whose clock is ahead can then connect,
     /// compare the clocks, and say what is wrong.
     /// </summary>
-    public static readonly TimeSpan Backdate = TimeSpan.FromDays(825);
+    public static readonly TimeSpan Backdate = DevelopmentCa.NodeValidity;
 
     private const int KeyBytes = 32;
 
@@ -57,7 +57,7 @@ internal sealed class ClusterAuthority
     public static ClusterTrust Issue(uint node, IReadOnlyList<ClusterAuthority> trusted, TimeProvider time)
     {
         using DevelopmentCa issuer = trusted[0].Open(time);
-        IssuedCertificate own = issuer.IssueNode(node, [], time.GetUtcNow() - Backdate);
+        IssuedCertificate own = issuer.IssueNode(node, []);
         string roots = string.Join('\n', trusted.Select(authority => authority.CertificatePem(time)));
         var trust = ClusterTrust.Load(roots, own.CertificatePem, own.KeyPem, time);
         trust.StableSecret = Convert.FromHexString(trusted[0].Derive($"secret of node {node}"));

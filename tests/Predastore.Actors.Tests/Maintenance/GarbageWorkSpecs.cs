@@ -124,12 +124,13 @@ public sealed class GarbageWorkSpecs
     }
 
     [Theory]
-    [InlineData(3, 50_000)]
-    [InlineData(1501, 10)]
-    public async Task Parts_of_a_deleted_upload_should_be_expanded_and_collected(int count, int bytes)
+    [InlineData(3, 50_000, false)]
+    [InlineData(1501, 10, true)]
+    public async Task Parts_of_a_deleted_upload_should_be_expanded_and_collected(int count, int bytes, bool isUpgraded)
     {
         await using var fixture = new MaintenanceFixture(2, 1, 3);
-        fixture.RaiseLevel();
+        if (isUpgraded)
+            fixture.RaiseLevel();
         await UploadAndAbortAsync(fixture, count, bytes);
         for (int round = 0; round < 3; round++)
         {
