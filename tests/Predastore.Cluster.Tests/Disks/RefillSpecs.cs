@@ -35,7 +35,7 @@ public sealed class RefillSpecs(ITestOutputHelper output)
     {
         DiskCluster.RequireMounts();
         using var server = new OneServer { Variables = { ["S3D_DISK_RESERVE"] = "40MiB" } };
-        using SmallDisk disk = SmallDisk.Mount(server["d"], DiskCluster.DiskBytes, inodes: 500);
+        SmallDisk disk = server.Mount("d", DiskCluster.DiskBytes, inodes: 500);
         await server.StartAsync(server["d"]);
         using AmazonS3Client s3 = server.Client();
         await s3.PutBucketAsync(Bucket);
@@ -60,7 +60,7 @@ public sealed class RefillSpecs(ITestOutputHelper output)
     {
         DiskCluster.RequireMounts();
         using var server = new OneServer();
-        using SmallDisk disk = SmallDisk.Mount(server["d"], diskBytes);
+        server.Mount("d", diskBytes);
         await server.StartAsync(server["d"]);
         using AmazonS3Client s3 = server.Client();
         await s3.PutBucketAsync(Bucket);

@@ -20,7 +20,8 @@ public sealed class UsableSpaceSpecs(ITestOutputHelper output)
     {
         DiskCluster.RequireMounts();
         using var server = new OneServer();
-        using SmallDisk first = Mount(0), second = Mount(1), third = Mount(2), fourth = Mount(3);
+        foreach ((int disk, int size) in sizesMiB.Index())
+            server.Mount($"d{disk}", size * MiB);
         await server.StartAsync([.. sizesMiB.Select((_, disk) => server[$"d{disk}"])]);
         using AmazonS3Client s3 = server.Client();
         await s3.PutBucketAsync(Bucket);
@@ -37,8 +38,6 @@ public sealed class UsableSpaceSpecs(ITestOutputHelper output)
         Assert.InRange(full.Space.Bytes.Objects, stored * 2, stored * 3);
         Assert.InRange(full.Space.Bytes.Other, 0, full.Space.Bytes.Total / 50);
         Assert.Contains(full.Warnings, warning => warning.Contains(": objects take", StringComparison.Ordinal));
-
-        SmallDisk Mount(int disk) => SmallDisk.Mount(server[$"d{disk}"], sizesMiB[disk] * MiB);
     }
 
     private static async Task<bool> FitsAsync(AmazonS3Client s3, string key)

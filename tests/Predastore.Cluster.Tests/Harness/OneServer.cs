@@ -63,6 +63,9 @@ internal sealed class OneServer : IDisposable
         return Hosts.ReadyAsync(1);
     }
 
+    /// <summary>Mounts a small disk, which stays until the server has ended.</summary>
+    public SmallDisk Mount(string name, long bytes, int inodes = 0) => Hosts.Keep(SmallDisk.Mount(this[name], bytes, inodes));
+
     public AmazonS3Client Client(string user = User, string password = Password) => ClientOf(Url, user, password);
 
     public async Task<HttpStatusCode> StatusOfAsync(string path)

@@ -82,6 +82,9 @@ public sealed class S3dProcess : IDisposable
 
     public int ExitCode => _process.ExitCode;
 
+    /// <summary>An older release may also abort (134): it can corrupt its heap when a connection ends.</summary>
+    public bool EndedInOrder => ExitCode == 0 || (ExitCode == 134 && _check is null);
+
     /// <summary>True once the test has killed, stopped or frozen it.</summary>
     public bool WasInterrupted { get; private set; }
 

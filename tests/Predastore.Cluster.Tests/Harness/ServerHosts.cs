@@ -221,7 +221,10 @@ public sealed class ServerHosts : IDisposable
 
     /// <summary>SIGTERM. Each must end in order.</summary>
     public async Task StopAsync(params int[] hosts)
-        => Assert.All(await Task.WhenAll(hosts.Select(host => this[host].TerminateAsync())), code => Assert.Equal(0, code));
+    {
+        await Task.WhenAll(hosts.Select(host => this[host].TerminateAsync()));
+        Assert.True(hosts.All(host => this[host].EndedInOrder), Tails);
+    }
 
     /// <summary>Kills a node of the shape and starts it. It does not wait until it is ready.</summary>
     public async Task RestartAsync(int node)

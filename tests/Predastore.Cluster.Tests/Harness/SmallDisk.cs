@@ -8,7 +8,6 @@ public sealed class SmallDisk : IDisposable
     private const string BallastName = "ballast";
     private const int PieceBytes = 64 << 10;
 
-
     // Unmounted if the test host ends without disposing: what is left mounted holds memory until the machine restarts.
     private static readonly HashSet<SmallDisk> Mounted = [];
 
@@ -53,14 +52,10 @@ public sealed class SmallDisk : IDisposable
         return prefix;
     }
 
-    /// <summary>Mounts at a folder, which is made.</summary>
+    /// <summary>Mounts at a folder, which is made. 0 inodes means the default of tmpfs.</summary>
     /// <exception cref="IOException">It was refused.</exception>
-    public static SmallDisk Mount(string path, long bytes)
-        => Mount(path, "-t", "tmpfs", "-o", $"size={bytes},mode=0700", "tmpfs");
-
-    /// <summary>The same with a limit on files.</summary>
-    public static SmallDisk Mount(string path, long bytes, int inodes)
-        => Mount(path, "-t", "tmpfs", "-o", $"size={bytes},nr_inodes={inodes},mode=0700", "tmpfs");
+    public static SmallDisk Mount(string path, long bytes, int inodes = 0)
+        => Mount(path, "-t", "tmpfs", "-o", $"size={bytes},mode=0700" + (inodes > 0 ? $",nr_inodes={inodes}" : ""), "tmpfs");
 
     /// <summary>
     /// Mounts this file system at a second folder. It can be unmounted there and mounted again, and keeps its files.

@@ -122,7 +122,7 @@ public sealed class NearlyFullDiskSpecs(ITestOutputHelper output)
     {
         DiskCluster.RequireMounts();
         using var server = new OneServer();
-        using SmallDisk disk = SmallDisk.Mount(server["d"], DiskBytes);
+        SmallDisk disk = server.Mount("d", DiskBytes);
         await server.StartAsync([.. Enumerable.Range(1, directories).Select(number => server[$"d/{number}"])]);
         using AmazonS3Client s3 = server.Client();
         await s3.PutBucketAsync(Kept);

@@ -46,7 +46,7 @@ public sealed class RewindSpaceSpecs(ITestOutputHelper output)
     {
         DiskCluster.RequireMounts();
         using var server = new OneServer();
-        using SmallDisk disk = SmallDisk.Mount(server["d"], DiskCluster.DiskBytes);
+        SmallDisk disk = server.Mount("d", DiskCluster.DiskBytes);
         await server.StartAsync(server["d"]);
         Assert.Contains("kept for 24 hours; turn it off with 's3d admin rewind set --default --keep 0'", server.Process.Tail);
         using AmazonS3Client s3 = server.Client();

@@ -81,7 +81,7 @@ internal sealed class Site
         host.IsRunning = false;
         if (!isOrderly)
             await this[host].KillAsync();
-        else if (await this[host].TerminateAsync() is not 0 and var code)
+        else if (await this[host].TerminateAsync() is var code && !this[host].EndedInOrder)
             throw new Finding("a shutdown failed", $"host {host.Number} exited with {code}:\n{this[host].Tail}");
     }
 
