@@ -27,7 +27,8 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
         {
             Assert.False(store.IsRedundant, "a store with redundancy does not start");
             await store.Hosts.KillAllAsync();
-            Assert.Empty(before.ExceptBy(Irreplaceable().Values, file => file.Value).Select(file => $"{file.Key} is destroyed"));
+            Assert.Empty(before.ExceptBy(Irreplaceable().Values, file => file.Value)
+                .Where(file => !IsCompacted(file.Key, before)).Select(file => $"{file.Key} is destroyed"));
             outcome = await FollowAdviceAsync(mayLose);
             Assert.True(await store.TryStartAsync(), $"no start: {outcome}");
         }
@@ -88,6 +89,16 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
         .ToDictionary(
             name => name,
             name => Content.Name(File.ReadAllBytes(Path.Combine(store.Directories[0], name)).AsSpan().TrimEnd((byte)0)));
+
+    // Some refusals need the open state, whose tables RocksDB may merge meanwhile. A new state would have only tiny tables.
+    private bool IsCompacted(string name, Dictionary<string, string> before)
+    {
+        string disk = store.Directories[0];
+        var table = new FileInfo(Path.Combine(disk, name));
+        long bytes = new FileInfo(Path.Combine(image.Current, Path.GetFileName(disk), name)).Length;
+        return table is { Extension: ".sst", Exists: false, Directory.Exists: true } && table.Directory.GetFiles("*.sst")
+            .Any(merged => !before.ContainsKey(Path.GetRelativePath(disk, merged.FullName)) && merged.Length > bytes / 2);
+    }
 
     private bool IsRepaired(DamageCase one, byte[]? damaged)
     {
