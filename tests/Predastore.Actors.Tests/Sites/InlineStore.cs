@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Replication;
 using Predastore.Actors.Tests.Metadata;
+using Predastore.Actors.Tests.Objects;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Tests.Sites;
@@ -10,9 +11,9 @@ namespace Predastore.Actors.Tests.Sites;
 /// <summary>
 /// A store whose bytes all stand in rows, unsealed. An inner key "wrapped" by its keyring is the text of that key.
 /// </summary>
-internal class InlineStore(Bench bench, TimeProvider time) : IReplicationStore, IReplicationKeyring
+internal class InlineStore(Bench bench, TimeProvider time) : NoStore, IReplicationStore, IReplicationKeyring
 {
-    public uint FeatureLevel { get; set; } = FeatureLevels.Max;
+    public override uint FeatureLevel { get; set; } = FeatureLevels.Max;
 
     /// <summary>The one key of the keyring; null if it has none.</summary>
     public string? Keyring { get; set; } = "same";
@@ -30,9 +31,9 @@ internal class InlineStore(Bench bench, TimeProvider time) : IReplicationStore, 
         return bench.Execute(command);
     }
 
-    public virtual Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => Task.FromResult(bench.Ask(query));
+    public override Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => Task.FromResult(bench.Ask(query));
 
-    public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel) => Task.FromResult(Run(command));
+    public override Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel) => Task.FromResult(Run(command));
 
     public virtual Task<bool> IsReadableAsync(BucketRow bucket, DataRow data, CancellationToken cancel) => Task.FromResult(true);
 
@@ -59,22 +60,5 @@ internal class InlineStore(Bench bench, TimeProvider time) : IReplicationStore, 
     public Task<InnerKey> OpenAsync(InnerSeal seal, CancellationToken cancel) => throw new NotSupportedException();
 
     public virtual Task<IObjectReader> OpenStoredAsync(GetVersion query, CancellationToken cancel)
-        => throw new NotSupportedException();
-
-    public Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel) => throw new NotSupportedException();
-
-    public Task<IStagedObject> StageAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
-        => throw new NotSupportedException();
-
-    public Task<CommandResult> PutAsync(IStagedObject staged, PutVersion put, CancellationToken cancel)
-        => throw new NotSupportedException();
-
-    public Task<CommandResult> PutPartAsync(IStagedObject staged, PutPart put, CancellationToken cancel)
-        => throw new NotSupportedException();
-
-    public Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel)
-        => throw new NotSupportedException();
-
-    public Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
         => throw new NotSupportedException();
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using System.Text.Json.Nodes;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
@@ -32,12 +31,9 @@ public sealed class ServerPair : IAsyncLifetime, IDisposable
         await Task.WhenAll(Source.StartAsync(Source["data"]), Target.StartAsync(Target["data"]));
         (SourceS3, TargetS3) = (Source.Client(), Target.Client());
         JsonNode issued = JsonNode.Parse(await Target.TypeAsync("admin remote accept --name main --bucket * --deletes --json"))!;
-        Administrator.Replace(Source["secret"], Encoding.UTF8.GetBytes((string)issued["secret"]!));
-        await Source.TypeAsync($"admin remote set --name dr --address {Target.Url} --plain-http --deletes "
-            + $"--allow {TwoSites.Account}:* --key-id {issued["key"]!["keyId"]} --secret-file {Source["secret"]}");
-        Administrator.Replace(Target["secret"], Encoding.UTF8.GetBytes(OneServer.Password));
-        await Target.TypeAsync($"admin remote set --name old --address {Source.Url} --plain-http "
-            + $"--key-id {OneServer.User} --secret-file {Target["secret"]}");
+        await Source.AddRemoteAsync(
+            "dr", Target.Url, $"{issued["key"]!["keyId"]}", $"{issued["secret"]}", $"--deletes --allow {TwoSites.Account}:*");
+        await Target.AddRemoteAsync("old", Source.Url);
     }
 
     /// <summary>Returns at the first moment at which the status calls the replication of a bucket current.</summary>

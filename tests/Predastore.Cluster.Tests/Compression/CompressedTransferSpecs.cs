@@ -36,7 +36,10 @@ public sealed class CompressedTransferSpecs(ITestOutputHelper output)
         Assert.Equal(usage, await UsageAsync(source));
 
         await target.AdminAsync("compression set --mode on");
-        await MigrateAsync(source, target, "copies");
+        await target.MigrateAsync(source, "copies");
+        await target.AdminAsync("migrate cutover --remote old");
+        await target.AdminAsync("migrate finish --remote old --wait");
+        await TextObjects.ExpectAsync(target.S3, "copies");
         Assert.Equal(usage.SavedBytes, (await UsageAsync(target)).SavedBytes);
 
         await WriteWithOwnKeysAsync(source.S3, "clone");
@@ -54,7 +57,7 @@ public sealed class CompressedTransferSpecs(ITestOutputHelper output)
         await TextObjects.ExpectAsync(sites.There.S3, Bucket);
         TextObjects.ExpectCompressed(await UsageAsync(sites.There));
         Assert.Equal(0, (await UsageAsync(sites.Here)).SavedBytes);
-        Assert.Matches(@"\s0\s+resent,\s+0\s+differences", await sites.Here.AdminAsync("replication verify --deep --wait"));
+        await sites.Here.VerifyAsync();
     });
 
     private static async Task<StoreUsage> UsageAsync(Site site) => TextObjects.UsageIn(await site.AdminAsync("usage --json"));
@@ -93,18 +96,6 @@ public sealed class CompressedTransferSpecs(ITestOutputHelper output)
         await site.AdminAsync($"rewind restore --bucket copies --at {at:s}Z --yes");
         await TextObjects.ExpectAsync(site.S3, "clone");
         await TextObjects.ExpectAsync(site.S3, "copies");
-    }
-
-    private static async Task MigrateAsync(Site source, Site target, string bucket)
-    {
-        string secret = target.Cluster.Files["source.secret"];
-        await File.WriteAllTextAsync(secret, ClusterFolder.SecretAccessKey);
-        await target.AdminAsync($"remote set --name source --address {source.Address} --key-id {ClusterFolder.AccessKeyId} "
-            + $"--region {ClusterFolder.Region}", "--secret-file", secret, "--ca", source.Cluster.Files.CaFile);
-        await target.AdminAsync($"migrate start --remote source --bucket {bucket} --no-users");
-        await target.AdminAsync("migrate cutover --remote source");
-        await target.AdminAsync("migrate finish --remote source --wait");
-        await TextObjects.ExpectAsync(target.S3, bucket);
     }
 
     private static async Task WriteWithOwnKeysAsync(AmazonS3Client s3, string bucket)

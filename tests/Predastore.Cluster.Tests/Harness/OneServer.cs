@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Amazon.Runtime;
 using Amazon.S3;
 
@@ -89,6 +90,14 @@ internal sealed class OneServer : IDisposable
 
     /// <summary>The same for a command that asks the server.</summary>
     public Task<string> TypeAsync(string line, int? exit = 0) => RunAsync([.. line.Split(' '), "--endpoint", Url], exit);
+
+    /// <summary>Adds a remote with plain HTTP, by default with the root key of another test server.</summary>
+    public async Task AddRemoteAsync(string name, string url, string keyId = User, string secret = Password, string flags = "")
+    {
+        Administrator.Replace(this["secret"], Encoding.UTF8.GetBytes(secret));
+        string key = $"--key-id {keyId} --secret-file {this["secret"]}";
+        await TypeAsync($"admin remote set --name {name} --address {url} --plain-http {key} {flags}".TrimEnd());
+    }
 
     public Task WaitForAsync(string line, string text)
         => Wait.UntilAsync(async () => (await TypeAsync(line, exit: null)).Contains(text), Limit, $"'{line}' says '{text}'");

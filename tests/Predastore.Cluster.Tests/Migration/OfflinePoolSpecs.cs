@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
@@ -20,9 +19,7 @@ public sealed class OfflinePoolSpecs
         await source.PutBucketAsync(Bucket);
         await server.StartAsync(server["data"]);
         using AmazonS3Client s3 = server.Client();
-        Administrator.Replace(server["secret"], Encoding.UTF8.GetBytes(minio.Secret));
-        await server.TypeAsync($"admin remote set --name old --address {minio.Url} --plain-http "
-            + $"--key-id {minio.KeyId} --secret-file {server["secret"]}");
+        await server.AddRemoteAsync("old", minio.Url, minio.KeyId, minio.Secret);
         await server.TypeAsync("admin migrate start --remote old --no-users");
 
         // MinIO would format a missing directory again.

@@ -17,9 +17,7 @@ public sealed class MinioTargetSpecs : OneServerSpecs
         using OtherStore minio = await OtherStore.MinioAsync();
         await _server.StartAsync(_server["d"]);
         using AmazonS3Client here = _server.Client(), there = minio.Client();
-        await File.WriteAllTextAsync(_server["secret"], minio.Secret);
-        await _server.TypeAsync($"admin remote set --name minio --address {minio.Url} --plain-http --key-id {minio.KeyId} "
-            + $"--secret-file {_server["secret"]} --deletes --allow 123456789012:*");
+        await _server.AddRemoteAsync("minio", minio.Url, minio.KeyId, minio.Secret, "--deletes --allow 123456789012:*");
         await ReplicateAsync(here, there, "plain", hasVersions: false);
         await ReplicateAsync(here, there, "history", hasVersions: true);
 

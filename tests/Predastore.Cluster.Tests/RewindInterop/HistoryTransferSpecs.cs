@@ -48,7 +48,7 @@ public sealed class HistoryTransferSpecs(ITestOutputHelper output)
         await source.AdminAsync($"rewind restore --bucket {Bucket} --at {at:s}Z --yes");
         await source.DrainAsync();
 
-        await VerifyAsync(source);
+        await source.VerifyAsync();
         Assert.Equal(objects, await MixedObjects.ReadAsync(target.S3, Bucket));
         Assert.Equal(objects, await MixedObjects.ReadAsync(target.S3, MixedObjects.AliasOf(Bucket, at)));
     }
@@ -56,15 +56,12 @@ public sealed class HistoryTransferSpecs(ITestOutputHelper output)
     private static async Task MigrateAsync(Site source, Site target)
     {
         const string Name = "migrated";
-        string body = new('x', 100_000), secret = target.Cluster.Files["old.secret"];
+        string body = new('x', 100_000);
         await Task.WhenAll(source.BucketAsync(Name), target.BucketAsync(Name));
         string id = (await source.S3.WriteAsync(Name, "imported", body)).VersionId;
         await target.S3.WriteAsync(Name, "earlier", body);
         await MixedObjects.EraseAsync(target.S3, Name);
-        await File.WriteAllTextAsync(secret, ClusterFolder.SecretAccessKey);
-        await target.AdminAsync($"remote set --name old --address {source.Address} --key-id {ClusterFolder.AccessKeyId} "
-            + $"--region {ClusterFolder.Region}", "--secret-file", secret, "--ca", source.Cluster.Files.CaFile);
-        await target.AdminAsync($"migrate start --remote old --bucket {Name} --no-users");
+        await target.MigrateAsync(source, Name);
         DateTimeOffset during = await MixedObjects.NextSecondAsync();
         await target.AdminAsync("migrate cutover --remote old");
         await target.AdminAsync("migrate finish --remote old --wait");
@@ -88,7 +85,7 @@ public sealed class HistoryTransferSpecs(ITestOutputHelper output)
         await DeleteAsync(Bucket);
         await primary.AdminAsync($"{Undelete} --to renamed");
         await TwoSites.CaughtUpAsync(standby);
-        await VerifyAsync(primary);
+        await primary.VerifyAsync();
         Assert.Equal(objects, await MixedObjects.ReadAsync(standby.S3, "renamed"));
 
         await DeleteAsync("renamed");
@@ -105,7 +102,4 @@ public sealed class HistoryTransferSpecs(ITestOutputHelper output)
             await TwoSites.CaughtUpAsync(standby);
         }
     }
-
-    private static async Task VerifyAsync(Site source)
-        => Assert.Matches(@"\s0\s+resent,\s+0\s+differences", await source.AdminAsync("replication verify --deep --wait"));
 }

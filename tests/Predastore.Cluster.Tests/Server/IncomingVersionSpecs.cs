@@ -26,9 +26,7 @@ public sealed class IncomingVersionSpecs : IDisposable
         using AmazonS3Client source = _source.Client(), s3 = _server.Client();
         await source.PutBucketAsync("old");
         await source.WriteAsync("old", "k", "text");
-        await File.WriteAllTextAsync(_server["secret"], OneServer.Password);
-        await _server.TypeAsync($"admin remote set --name old --address {_source.Url} --plain-http --key-id {OneServer.User} "
-            + $"--secret-file {_server["secret"]}");
+        await _server.AddRemoteAsync("old", _source.Url);
         await _server.TypeAsync("admin move start --remote old --no-users");
         await LineAsync("migration change PutObject old/k");
 
@@ -36,9 +34,8 @@ public sealed class IncomingVersionSpecs : IDisposable
             await client.PutBucketAsync(new PutBucketRequest { BucketName = "locked", ObjectLockEnabledForBucket = true });
         JsonNode issued = JsonNode.Parse(await _server.AskAsync(
             "admin", "remote", "accept", "--name", "main", "--bucket", "locked", "--deletes", "--json"))!;
-        await File.WriteAllTextAsync(_source["secret"], (string)issued["secret"]!);
-        await _source.TypeAsync($"admin remote set --name dr --address {_server.Url} --plain-http --deletes "
-            + $"--key-id {issued["key"]!["keyId"]} --secret-file {_source["secret"]} --allow {TwoSites.Account}:locked");
+        await _source.AddRemoteAsync("dr", _server.Url, $"{issued["key"]!["keyId"]}", $"{issued["secret"]}",
+            $"--deletes --allow {TwoSites.Account}:locked");
         await TwoSites.RuleAsync(source, "locked");
         string large = (await source.WriteAsync("locked", "large", new string('l', 300_000))).VersionId;
         string held = (await source.WriteAsync("locked", "held", "text")).VersionId;

@@ -23,9 +23,7 @@ public sealed class PublicAccessSpecs : OneServerSpecs
         Assert.Equal(HttpStatusCode.Forbidden, atMinio.StatusCode);
         _server.Variables["S3D_BUCKETS"] = "moved,native";
         await _server.StartAsync(_server["data"]);
-        await File.WriteAllTextAsync(_server["secret"], minio.Secret);
-        await AdminAsync(
-            $"remote set --name old --address {minio.Url} --key-id {minio.KeyId} --plain-http --secret-file", _server["secret"]);
+        await _server.AddRemoteAsync("old", minio.Url, minio.KeyId, minio.Secret);
 
         Assert.Contains("ignore public ACLs, as in MinIO (IgnorePublicAcls): moved", await AdminAsync("move start --remote old"));
         await AdminAsync("move cut --remote old");

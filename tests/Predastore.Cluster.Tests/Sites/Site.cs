@@ -56,6 +56,18 @@ internal sealed class Site(ServerHosts cluster) : IDisposable
         return ((string)key["AccessKeyId"]!, (string)key["SecretAccessKey"]!);
     }
 
+    /// <summary>Starts to migrate a bucket from the other site, which becomes the remote "old".</summary>
+    public async Task MigrateAsync(Site source, string bucket)
+    {
+        await File.WriteAllTextAsync(cluster.Files["old.secret"], ClusterFolder.SecretAccessKey);
+        await AdminAsync($"remote set --name old --address {source.Address} --key-id {ClusterFolder.AccessKeyId} "
+            + $"--region {ClusterFolder.Region} --secret-file {cluster.Files["old.secret"]} --ca {source.Cluster.Files.CaFile}");
+        await AdminAsync($"migrate start --remote old --bucket {bucket} --no-users");
+    }
+
+    public async Task VerifyAsync()
+        => Assert.Matches(@"\s0\s+resent,\s+0\s+differences", await AdminAsync("replication verify --deep --wait"));
+
     public async Task<IReadOnlyList<OutgoingReplication>> OutgoingAsync()
         => JsonSerializer.Deserialize(await AdminAsync("replication status --json"), ReplicationActions.Status.Answer)!.Outgoing;
 

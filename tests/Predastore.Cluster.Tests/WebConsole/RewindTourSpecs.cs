@@ -56,9 +56,7 @@ public sealed partial class RewindTourSpecs(ITestOutputHelper output) : IDisposa
         await Task.WhenAll(
             primary.StartAsync(primary["data"]), _server.StartAsync(_server["data"], "--config", _server["more.toml"]));
         Match key = ReplicationKey().Match(await _server.TypeAsync("admin remote accept --name main --site"));
-        await File.WriteAllTextAsync(primary["secret"], key.Groups[2].Value);
-        await primary.TypeAsync($"admin remote set --name dr --address {_server.Url} --plain-http "
-            + $"--key-id {key.Groups[1].Value} --secret-file {primary["secret"]}");
+        await primary.AddRemoteAsync("dr", _server.Url, key.Groups[1].Value, key.Groups[2].Value);
         await primary.TypeAsync($"admin site join --remote dr --address {primary.Url} --plain-http");
         _server.Variables["PRIMARY_PID"] = $"{primary.Process.Pid}";
 

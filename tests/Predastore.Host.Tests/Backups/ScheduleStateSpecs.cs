@@ -1,5 +1,5 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Objects;
+using Predastore.Actors.Tests.Objects;
 using Predastore.Host.Backups;
 using Predastore.Host.Config;
 using Predastore.Http.Admin.Backups;
@@ -63,39 +63,22 @@ public sealed class ScheduleStateSpecs
         }
     }
 
-    private sealed class CursorStore : IObjectStore
+    private sealed class CursorStore : NoStore
     {
         private readonly Dictionary<string, string> _cursors = [];
 
         public QueryResult Rows { get; } = new() { Cluster = new(), Holds = new(), Moves = new() };
 
-        public uint FeatureLevel => Feature.JobCursors;
+        public override uint FeatureLevel => Feature.JobCursors;
 
-        public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
+        public override Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
             => Task.FromResult(
                 new QueryResult(Rows) { NextAfter = _cursors.GetValueOrDefault(query.GetJobCursor?.Name ?? "", "") });
 
-        public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
+        public override Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
         {
             _cursors[command.SetJobCursor.Name] = command.SetJobCursor.Cursor;
             return Task.FromResult(new CommandResult());
         }
-
-        public Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel) => throw new NotSupportedException();
-
-        public Task<CommandResult> PutAsync(IStagedObject staged, PutVersion put, CancellationToken cancel) => Unused();
-
-        public Task<CommandResult> PutPartAsync(IStagedObject staged, PutPart put, CancellationToken cancel) => Unused();
-
-        public Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel)
-            => throw new NotSupportedException();
-
-        public Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
-            => Unused();
-
-        public Task<IStagedObject> StageAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
-            => throw new NotSupportedException();
-
-        private static Task<CommandResult> Unused() => throw new NotSupportedException();
     }
 }

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
-using Predastore.Actors.Objects;
+using Predastore.Actors.Tests.Objects;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Tests.Commands;
@@ -89,37 +89,5 @@ internal sealed class RealDoor : IAsyncDisposable
         public bool IsReady => false;
 
         public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => throw new NotSupportedException();
-    }
-
-    private sealed class NoStore : IObjectStore
-    {
-        public uint FeatureLevel => 1;
-
-        public Task<Predastore.Actors.Metadata.QueryResult> QueryAsync(Predastore.Actors.Metadata.Query query, CancellationToken cancel)
-            => throw new NotSupportedException();
-
-        public Task<Predastore.Actors.Metadata.CommandResult> ExecuteAsync(Predastore.Actors.Metadata.Command command, CancellationToken cancel)
-            => throw new NotSupportedException();
-
-        public Task<IStagedObject> StageAsync(Predastore.Actors.Metadata.BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
-            => throw new NotSupportedException();
-
-        public Task<Predastore.Actors.Metadata.CommandResult> PutAsync(IStagedObject staged, Predastore.Actors.Metadata.PutVersion put, CancellationToken cancel)
-            => throw new NotSupportedException();
-
-        public Task<Predastore.Actors.Metadata.CommandResult> PutPartAsync(IStagedObject staged, Predastore.Actors.Metadata.PutPart put, CancellationToken cancel)
-            => throw new NotSupportedException();
-
-        public Task<Predastore.Actors.Metadata.CommandResult> SharePartAsync(
-            SharablePart source, Predastore.Actors.Metadata.BucketRow target, Predastore.Actors.Metadata.PutPart put,
-            CancellationToken cancel)
-            => throw new NotSupportedException();
-
-        public Task<Predastore.Actors.Metadata.CommandResult> CopyAsync(
-            IObjectReader source, Predastore.Actors.Metadata.BucketRow target, Predastore.Actors.Metadata.PutVersion put, CancellationToken cancel)
-            => throw new NotSupportedException();
-
-        public Task<IObjectReader> OpenAsync(Predastore.Actors.Metadata.GetVersion query, CancellationToken cancel)
-            => throw new NotSupportedException();
     }
 }

@@ -1,42 +1,28 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Actors.Tests.Objects;
 using Predastore.Http.Tests.Door;
 
 namespace Predastore.Http.Tests.Replication.S3;
 
 /// <summary>A store as the sender of a stream uses it, with a step before and after each call. No row has inline bytes.</summary>
-internal sealed class SendingStore(ModelStore store) : IReplicationStore
+internal sealed class SendingStore(ModelStore store) : NoStore, IReplicationStore
 {
     public Func<string, Task> Step { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>Takes the bytes of a repair.</summary>
     public Func<Stream, Task<CommandResult>> Replace { get; set; } = _ => throw new NotSupportedException();
 
-    public uint FeatureLevel => store.FeatureLevel;
+    public override uint FeatureLevel => store.FeatureLevel;
 
-    public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
+    public override Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
         => CallAsync("query", () => store.QueryAsync(query, cancel));
 
-    public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
+    public override Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
         => CallAsync("command", () => store.ExecuteAsync(command, cancel));
 
-    public Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel)
+    public override Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel)
         => CallAsync("open", () => store.OpenAsync(query, cancel));
-
-    public Task<IStagedObject> StageAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
-        => throw new NotSupportedException();
-
-    public Task<CommandResult> PutAsync(IStagedObject staged, PutVersion put, CancellationToken cancel)
-        => throw new NotSupportedException();
-
-    public Task<CommandResult> PutPartAsync(IStagedObject staged, PutPart put, CancellationToken cancel)
-        => throw new NotSupportedException();
-
-    public Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel)
-        => throw new NotSupportedException();
-
-    public Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
-        => throw new NotSupportedException();
 
     public Task<IObjectReader> OpenStoredAsync(GetVersion query, CancellationToken cancel) => store.OpenAsync(query, cancel);
 
