@@ -68,6 +68,8 @@ internal static class Health
         {
             if (!await gateway.IsReadyAsync(host) || await gateway.StatusAsync(host) is not { } status)
                 return $"host {host.Number} is not ready";
+            if (await IsCheckingStandbyAsync(gateway, host))
+                return $"host {host.Number} of the primary fails the health check of its load balancer";
             IEnumerable<string?> disks = status["storages"].Items().Select(disk => (string?)disk["state"]);
             JsonNode work = status["maintenance"]!;
             if (status["nodes"].Items().Count(node => (string?)node["state"] == "up") != gateway.Site.Hosts.Count
@@ -89,6 +91,12 @@ internal static class Health
             ? null
             : $"fsck says {census?.Text}";
     }
+
+    // After its start, a host of a primary accepts no writes for up to 30 seconds while the standby is offline.
+    private static async Task<bool> IsCheckingStandbyAsync(Gateway gateway, Member host)
+        => await gateway.PeekAsync(host, "health/primary", Caller.Anonymous) is null
+            && await gateway.PeekAsync(host, "admin/site/status", Caller.Root) is { } site
+            && (string?)JsonNode.Parse(site.Body)!["role"] == "primary";
 
     private static async Task ScrubAsync(Gateway gateway)
     {
