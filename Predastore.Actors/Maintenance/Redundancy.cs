@@ -35,6 +35,15 @@ public static class Redundancy
     public static int? DisksSpared(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking, IEnumerable<NodeReport> nodes)
         => Left(cluster, lacking, nodes).Min(group => (int?)(group.Shape.Code.M - group.Shape.Lacks));
 
+    /// <summary>
+    /// True if objects are unreadable even if the queued shards are on the disks that lack shards. <see cref="Levels"/> may
+    /// subtract those twice, because a shape does not say where they are.
+    /// </summary>
+    public static bool HasUnreadable(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking)
+        => cluster.Shapes is { } shapes && (shapes.Any(rows => rows is { Rows: > 0, Shape.HostsSpared: < 0 })
+            || Without(cluster, shapes.Where(rows => rows.Shape.Lacks == 0), lacking, int.MaxValue)
+                .Any(group => group.Shape.HostsSpared < 0));
+
     /// <summary>How many hosts a new object of a code could lose on this ring.</summary>
     public static int HostsSpared(Ring ring, Shards.Striping.Geometry code)
     {
@@ -68,12 +77,18 @@ public static class Redundancy
         ClusterView cluster, IReadOnlyDictionary<uint, long> lacking, IEnumerable<NodeReport> nodes)
     {
         IReadOnlyList<ShapeCount> shapes = cluster.Shapes ?? [];
-        long all = shapes.Sum(rows => rows.Rows);
-        IEnumerable<(DataShape Shape, double Rows)> groups = shapes.Select(rows => (rows.Shape, (double)rows.Rows));
 
         // A shape already lacks its queued shards. If all of those are on these disks, they must not be subtracted twice.
         long queuedThere = nodes.Sum(node => lacking.Keys.Sum(id => node.Maintenance?.UnhealedShards.GetValueOrDefault(id) ?? 0));
         int lacksMax = queuedThere == shapes.Sum(rows => rows.Rows * rows.Shape.Lacks) ? lacking.Count : int.MaxValue;
+        return Without(cluster, shapes, lacking, lacksMax);
+    }
+
+    private static IEnumerable<(DataShape Shape, double Rows)> Without(
+        ClusterView cluster, IEnumerable<ShapeCount> shapes, IReadOnlyDictionary<uint, long> lacking, int lacksMax)
+    {
+        long all = cluster.Shapes?.Sum(rows => rows.Rows) ?? 0;
+        IEnumerable<(DataShape Shape, double Rows)> groups = shapes.Select(rows => (rows.Shape, (double)rows.Rows));
         foreach (var host in lacking.Where(disk => disk.Value > 0).GroupBy(disk => HostOf(cluster, disk.Key)))
         {
             int disks = host.Count();

@@ -24,6 +24,7 @@ internal static class RedundancyStatusOf
             SparesAnswerer: Redundancy.Levels(cluster, WorkLeft.Lacking(cluster, staying)) is not [{ Hosts: < 0 }, ..])
         {
             DisksSpared = Redundancy.DisksSpared(cluster, lacking, inputs.Reports.Values),
+            HasUnreadable = Redundancy.HasUnreadable(cluster, lacking),
         };
         IEnumerable<string> limits = new MetadataTolerance(file, inputs).Limits(
             objects.DisksSpared ?? cluster.Geometry.M, objects.Levels is [.., var best] ? best.Hosts : objects.HostsSpared);

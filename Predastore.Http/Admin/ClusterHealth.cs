@@ -40,14 +40,14 @@ public static class ClusterHealth
         // Objects of an earlier code may survive less than the ring says.
         int? spared = status.Redundancy is { Irregular: > 0, Levels: [var worst, ..] } ? worst.Hosts : null;
         if (spared < 0 && away > 0)
-            return Down;
+            return status.Redundancy!.HasUnreadable == false ? Critical : Down;
         bool votersAway = raft.VotersReachable < raft.Voters;
         if ((votersAway && raft.VotersReachable == quorum) || (lacking > 0 && lacking >= status.Ring.Parity))
             return Critical;
         bool lacks = votersAway || lacking > 0 || status.Nodes.Any(node => node.State is not NodeStates.Up)
             || spared < status.Redundancy?.HostsSpared || status.Maintenance.HealBacklog > 0
             || disks.Any(disk => disk.State is DiskStates.Full) || raft.DivergedNodes is not null
-            || status.BrokenLinks is not null;
+            || status.BrokenLinks is not null || MissingVoters(status) > 0;
         return lacks ? Degraded : status.Warnings.Count > 0 ? Warning : Ok;
     }
 
@@ -80,6 +80,10 @@ public static class ClusterHealth
 
     internal static StorageStatus[] DisksInUse(ClusterStatus status)
         => [.. status.Storages.Where(storage => storage is { State: not DiskStates.Removed, Unused: false })];
+
+    // After a recovery, the other nodes become voters one by one. While a replica moves, one node too many has one.
+    internal static int MissingVoters(ClusterStatus status)
+        => ((status.Nodes.Count(node => node.Replica is { Role: not ReplicaRoles.Removed }) - 1) | 1) - status.Raft.Voters;
 
     // An upload needs M+1 disks. If the ring survives the loss of a node, no node may get more than M shards.
     private static bool AllowUploads(IEnumerable<StorageStatus> disks, RingStatus ring) => disks.CountBy(disk => disk.Node)

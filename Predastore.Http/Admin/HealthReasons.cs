@@ -42,6 +42,9 @@ public static class HealthReasons
             };
             yield return $"The metadata group reaches {raft.VotersReachable} of its {raft.Voters} voters{effect}.";
         }
+
+        if (ClusterHealth.MissingVoters(status) is > 0 and int missing)
+            yield return $"The metadata group has only {raft.Voters} of its {raft.Voters + missing} voters so far.";
     }
 
     // Only a node that sent a report has a version.

@@ -26,6 +26,12 @@ public sealed record RedundancyStatus(
     /// <summary>Further disk failures that every object survives; null if there are no objects.</summary>
     public int? DisksSpared { get; init; }
 
+    /// <summary>
+    /// True if objects are unreadable, wherever the shards that wait for healing are. A level of -1 hosts only says that some may
+    /// be. Null from older versions.
+    /// </summary>
+    public bool? HasUnreadable { get; init; }
+
     /// <summary>Where and why the metadata tolerates fewer failures than the objects; null from older versions.</summary>
     public IReadOnlyList<string>? MetadataLimits { get; init; }
 }

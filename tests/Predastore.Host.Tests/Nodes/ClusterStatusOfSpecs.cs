@@ -258,6 +258,29 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
             Predastore.Host.Client.RedundancyLines.Progress(status.Maintenance));
     }
 
+    // The queued shard may be on the node that is away. An object without parity is unreadable if that node has it.
+    [Theory]
+    [InlineData(new byte[] { 2, 1, 0, 1, 1 }, ClusterHealth.Critical)]
+    [InlineData(new byte[] { 2, 1, 0, 1 }, ClusterHealth.Down)]
+    [InlineData(new byte[] { 1, 0, 0, 1 }, ClusterHealth.Down)]
+    public void Store_should_be_down_only_for_objects_that_are_unreadable(byte[] shape, string health)
+    {
+        Count((shape, 1), ([1, 1, 0, 1, 1], 41));
+        Reports.Remove(3);
+
+        Assert.Equal(health, Make().Health);
+    }
+
+    [Fact]
+    public void Store_should_be_degraded_until_its_new_replicas_vote()
+    {
+        Reports[3].Replica.Role = "learner";
+        Reports[1].Replica.Members = new Membership([new(1, 1), new(2, 2)], [new(3, 3)]).ToWire();
+
+        Assert.Equal(ClusterHealth.Degraded, Make().Health);
+        Assert.Contains("The metadata group has only 2 of its 3 voters so far.", Make().Warnings);
+    }
+
     [Fact]
     public void Code_that_survives_no_host_should_be_a_warning_where_there_are_several()
     {
