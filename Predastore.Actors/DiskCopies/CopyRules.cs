@@ -43,14 +43,17 @@ internal static class CopyRules
         return placed.ConvertAll(disk => disk.Node);
     }
 
-    /// <summary>True if a complete copy should be replaced although it is current.</summary>
+    /// <summary>True if a complete copy must be replaced although it is current.</summary>
     public static bool IsOutdated(ManagedCopy copy, ClusterView cluster, ulong replica)
     {
         CopyManifest manifest = copy.Stored.Manifest!;
         return manifest.Origin != cluster.Counters.Origin || manifest.Replica != replica
-            || (cluster.MasterKeys.Count > 0 && manifest.NeededKeys.Except(KeysInUse(cluster.MasterKeys)).Any())
-            || IsWorthCompacting(copy.Stored, cluster.Counters.StoredVersions, copy.Disk.Budget);
+            || (cluster.MasterKeys.Count > 0 && manifest.NeededKeys.Except(KeysInUse(cluster.MasterKeys)).Any());
     }
+
+    /// <summary>True if a new snapshot would be much smaller than this complete copy, or much faster to restore.</summary>
+    public static bool IsWorthCompacting(ManagedCopy copy, ClusterView cluster)
+        => IsWorthCompacting(copy.Stored, cluster.Counters.StoredVersions, copy.Disk.Budget);
 
     /// <summary>True if a new snapshot would probably fit on the disk once this complete copy is gone.</summary>
     public static bool MakesEnoughRoom(ManagedCopy copy, ClusterView cluster)

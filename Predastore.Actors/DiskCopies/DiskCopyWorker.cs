@@ -164,15 +164,23 @@ internal sealed class DiskCopyWorker(CopyServices services, CopyDistribution dis
             .Where(disk => disk.IsReady && !disk.Copies.Exists(copy => copy.State == CopyState.Found)))
         {
             int wanted = chosen.Contains(disk) ? perDisk : 0;
-            ManagedCopy[] kept = [.. disk.Copies
+
+            // Under heavy overwrites, a new copy is worth compacting before it is current. It still replaces the older ones.
+            ManagedCopy[] best = [.. disk.Copies
                 .Where(copy => copy.IsHealthy && !CopyRules.IsOutdated(copy, cluster, services.Replica()))
-                .OrderByDescending(copy => copy.Stored.Start.Index).Take(wanted)];
-            bool isReplaced = wanted == 0 ? clusterHasEnough : kept.Count(copy => copy.IsCurrent) == wanted;
-            if (isReplaced && wanted > 0)
+                .OrderBy(copy => CopyRules.IsWorthCompacting(copy, cluster))
+                .ThenByDescending(copy => copy.Stored.Start.Index).Take(wanted)];
+            ManagedCopy[] kept = Array.FindAll(best, copy => !CopyRules.IsWorthCompacting(copy, cluster));
+            bool isReplaced = wanted == 0 ? clusterHasEnough : best.Count(copy => copy.IsCurrent) == wanted;
+            if (isReplaced && wanted > 0 && kept.Length == wanted)
                 disk.ForgetFailures();
-            if (!isWriting && disk.TakesSnapshot && kept.Length < wanted)
+            ManagedCopy[] obsolete =
+                [.. disk.Copies.Except(best).Where(copy => MayDelete(copy, cluster, isReplaced && !isWriting))];
+            plan.Obsolete.AddRange(obsolete);
+
+            // The deletion of a current copy may free the room for the next snapshot.
+            if (!isWriting && disk.TakesSnapshot && kept.Length < wanted && !obsolete.Any(copy => copy.IsCurrent))
                 PlanSnapshots(plan, disk, kept, wanted - kept.Length, cluster);
-            plan.Obsolete.AddRange(disk.Copies.Except(kept).Where(copy => MayDelete(copy, cluster, isReplaced && !isWriting)));
         }
 
         return plan;

@@ -56,6 +56,20 @@ public sealed class DiskCopyWorkerSpecs
     }
 
     [Fact]
+    public async Task Copies_should_not_pile_up_if_each_is_outdated_before_it_is_current()
+    {
+        using var bench = new CopyBench(2, 1);
+        for (int round = 0; round < 8; round++)
+        {
+            for (int number = 0; number < 20; number++)
+                bench.Put("key", 60_000);
+            await bench.Worker.RunRoundAsync(bench.View, bench.Open, default);
+            await bench.Worker.Snapshot;
+            Assert.InRange(bench.Copies.Length, 2, 4);
+        }
+    }
+
+    [Fact]
     public async Task Copy_should_span_many_files_and_follow_while_its_snapshot_is_written()
     {
         using var bench = new CopyBench(2, 1);
