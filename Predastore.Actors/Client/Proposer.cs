@@ -14,11 +14,14 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     // A change yields to one that was fenced more often for 2^contention milliseconds.
     private const uint ContentionMax = 9;
 
+    private const int LargeSettingBytes = 16 << 10;
+
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan BackoffMax = TimeSpan.FromMilliseconds(500);
 
     private readonly CancellationTokenSource _stopping = new();
+    private readonly SemaphoreSlim _largeSettingTurn = new(1);
 
     /// <summary>How long a caller waits for the definite outcome before it is told that it is unknown.</summary>
     public TimeSpan AnswerTimeout { get; init; } = TimeSpan.FromSeconds(30);
@@ -46,8 +49,9 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     {
         // A command without a level throws here, before it takes a write id that nobody would decide.
         command.FeatureLevel = CommandLevel.Of(command, SettingLevels);
-        WriteSession session = sessions.Require();
-        return AwaitOutcomeAsync(command, session, session.Allocate(), cancel);
+        return command.UpdateBucket?.CalculateSize() > LargeSettingBytes
+            ? RunInTurnAsync(command, cancel)
+            : StartAsync(command, cancel);
     }
 
     /// <summary>
@@ -67,6 +71,37 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     {
         _stopping.Cancel();
         _stopping.Dispose();
+    }
+
+    private Task<CommandResult> StartAsync(Command command, CancellationToken cancel)
+    {
+        WriteSession session = sessions.Require();
+        return AwaitOutcomeAsync(command, session, session.Allocate(), cancel);
+    }
+
+    // Concurrent changes of a bucket fence each other, and every repeat is in the log and its copies. Large ones would fill a
+    // small disk that way, and delay all other commands.
+    private async Task<CommandResult> RunInTurnAsync(Command command, CancellationToken cancel)
+    {
+        using var timeout = new CancellationTokenSource(AnswerTimeout, time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
+        try
+        {
+            await _largeSettingTurn.WaitAsync(limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException error)
+        {
+            throw new StoreException(StoreFailure.Unavailable, "Too many large bucket settings are being changed.", error);
+        }
+
+        try
+        {
+            return await StartAsync(command, cancel).ConfigureAwait(false);
+        }
+        finally
+        {
+            _largeSettingTurn.Release();
+        }
     }
 
     private async Task<CommandResult> AwaitOutcomeAsync(Command command, WriteSession session, ulong writeId, CancellationToken cancel)

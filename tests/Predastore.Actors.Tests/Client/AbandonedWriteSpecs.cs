@@ -103,6 +103,21 @@ public sealed class AbandonedWriteSpecs : IDisposable
         Assert.Equal(ResultCode.ResultOk, (await write).Code);
     }
 
+    [Fact]
+    public async Task Large_settings_should_take_turns_instead_of_fencing_each_other()
+    {
+        Raise();
+        var network = new TaskCompletionSource();
+        _metadata.OnCommand = (command, _) => network.Task.ContinueWith(_ => _bench.Execute(command), TaskScheduler.Default);
+        Task<CommandResult>[] writes = [.. "abc".Select(acl => _proposer.RunAsync(SetAcl(new(acl, 20_000)), default))];
+        await Assert.ThrowsAsync<StoreException>(() => _proposer.RunAsync(SetAcl(new('d', 20_000)), new(canceled: true)));
+        Assert.Single(_metadata.Commands);
+
+        network.SetResult();
+        Assert.All(await Task.WhenAll(writes), result => Assert.Equal(ResultCode.ResultOk, result.Code));
+        Assert.Equal(3, _metadata.Commands.Count);
+    }
+
     public void Dispose()
     {
         _proposer.Dispose();
