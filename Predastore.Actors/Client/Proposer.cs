@@ -20,6 +20,9 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan BackoffMax = TimeSpan.FromMilliseconds(500);
 
+    // With the wait for the outcome, this stays below the 60 seconds after which the AWS CLI gives up.
+    private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(20);
+
     private readonly CancellationTokenSource _stopping = new();
     private readonly SemaphoreSlim _largeSettingTurn = new(1);
 
@@ -83,7 +86,7 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     // small disk that way, and delay all other commands.
     private async Task<CommandResult> RunInTurnAsync(Command command, CancellationToken cancel)
     {
-        using var timeout = new CancellationTokenSource(AnswerTimeout, time);
+        using var timeout = new CancellationTokenSource(TurnTimeout, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
         try
         {

@@ -65,7 +65,7 @@ internal sealed class DiskCopyWorker(CopyServices services, CopyDistribution dis
         RoundPlan plan = Plan(cluster);
         foreach (ManagedCopy copy in plan.Obsolete)
             await copy.Disk.DeleteAsync(copy, cancel).ConfigureAwait(false);
-        foreach (ManagedCopy copy in plan.InTheWay)
+        foreach (ManagedCopy copy in plan.InTheWay.Except(plan.Obsolete))
             await copy.Disk.MakeRoomAsync(copy, cancel).ConfigureAwait(false);
         if (plan.NeedCopy.Count > 0)
             StartSnapshot(plan.NeedCopy, cluster);

@@ -36,13 +36,19 @@ public static class Redundancy
         => Left(cluster, lacking, nodes).Min(group => (int?)(group.Shape.Code.M - group.Shape.Lacks));
 
     /// <summary>
-    /// True if objects are unreadable even if the queued shards are on the disks that lack shards. <see cref="Levels"/> may
-    /// subtract those twice, because a shape does not say where they are.
+    /// True if objects are unreadable even if the queued shards are on the disks that lack shards, unless the reports rule that
+    /// out. <see cref="Levels"/> may subtract those twice, because a shape does not say where they are.
     /// </summary>
-    public static bool HasUnreadable(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking)
-        => cluster.Shapes is { } shapes && (shapes.Any(rows => rows is { Rows: > 0, Shape.HostsSpared: < 0 })
-            || Without(cluster, shapes.Where(rows => rows.Shape.Lacks == 0), lacking, int.MaxValue)
-                .Any(group => group.Shape.HostsSpared < 0));
+    public static bool HasUnreadable(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking, IEnumerable<NodeReport> nodes)
+    {
+        IReadOnlyList<ShapeCount> shapes = cluster.Shapes ?? [];
+        long elsewhere = nodes.SelectMany(node => node.Maintenance?.UnhealedShards ?? [])
+            .Where(disk => !lacking.ContainsKey(disk.Key)).Sum(disk => disk.Value);
+        bool areAllElsewhere = elsewhere >= shapes.Sum(rows => rows.Rows * rows.Shape.Lacks);
+        IEnumerable<ShapeCount> judged =
+            shapes.Where(rows => areAllElsewhere || rows.Shape is { Lacks: 0 } or { HostsSpared: < 0 });
+        return Without(cluster, judged, lacking, int.MaxValue).Any(group => group.Shape.HostsSpared < 0);
+    }
 
     /// <summary>How many hosts a new object of a code could lose on this ring.</summary>
     public static int HostsSpared(Ring ring, Shards.Striping.Geometry code)

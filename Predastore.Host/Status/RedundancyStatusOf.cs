@@ -24,7 +24,7 @@ internal static class RedundancyStatusOf
             SparesAnswerer: Redundancy.Levels(cluster, WorkLeft.Lacking(cluster, staying)) is not [{ Hosts: < 0 }, ..])
         {
             DisksSpared = Redundancy.DisksSpared(cluster, lacking, inputs.Reports.Values),
-            HasUnreadable = Redundancy.HasUnreadable(cluster, lacking),
+            HasUnreadable = Redundancy.HasUnreadable(cluster, lacking, inputs.Reports.Values),
         };
         IEnumerable<string> limits = new MetadataTolerance(file, inputs).Limits(
             objects.DisksSpared ?? cluster.Geometry.M, objects.Levels is [.., var best] ? best.Hosts : objects.HostsSpared);

@@ -44,7 +44,7 @@ public static class HealthReasons
         }
 
         if (ClusterHealth.MissingVoters(status) is > 0 and int missing)
-            yield return $"The metadata group has only {raft.Voters} of its {raft.Voters + missing} voters so far.";
+            yield return $"The metadata group has only {raft.Voters} of {raft.Voters + missing} possible voters.";
     }
 
     // Only a node that sent a report has a version.

@@ -260,11 +260,13 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
 
     // The queued shard may be on the node that is away. An object without parity is unreadable if that node has it.
     [Theory]
-    [InlineData(new byte[] { 2, 1, 0, 1, 1 }, ClusterHealth.Critical)]
-    [InlineData(new byte[] { 2, 1, 0, 1 }, ClusterHealth.Down)]
-    [InlineData(new byte[] { 1, 0, 0, 1 }, ClusterHealth.Down)]
-    public void Store_should_be_down_only_for_objects_that_are_unreadable(byte[] shape, string health)
+    [InlineData(new byte[] { 2, 1, 0, 1, 1 }, 0, ClusterHealth.Critical)]
+    [InlineData(new byte[] { 2, 1, 0, 1, 1 }, 1, ClusterHealth.Down)]
+    [InlineData(new byte[] { 2, 1, 0, 1 }, 0, ClusterHealth.Down)]
+    [InlineData(new byte[] { 1, 0, 0, 1 }, 0, ClusterHealth.Down)]
+    public void Store_should_be_down_only_for_objects_that_are_unreadable(byte[] shape, int queuedHere, string health)
     {
+        Reports[1].Maintenance = new MaintenanceReport { UnhealedShards = { [1] = queuedHere } };
         Count((shape, 1), ([1, 1, 0, 1, 1], 41));
         Reports.Remove(3);
 
@@ -278,7 +280,7 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
         Reports[1].Replica.Members = new Membership([new(1, 1), new(2, 2)], [new(3, 3)]).ToWire();
 
         Assert.Equal(ClusterHealth.Degraded, Make().Health);
-        Assert.Contains("The metadata group has only 2 of its 3 voters so far.", Make().Warnings);
+        Assert.Contains("The metadata group has only 2 of 3 possible voters.", Make().Warnings);
     }
 
     [Fact]
