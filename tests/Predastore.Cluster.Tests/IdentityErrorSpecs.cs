@@ -49,15 +49,6 @@ public sealed class IdentityErrorSpecs(ITestOutputHelper output) : ClusterSpecs(
         }
     }
 
-    private async Task RefusedAsync(string words, IEnumerable<string> args)
-    {
-        CommandResult result = await S3dProcess.RunAsync(args);
-
-        Output.WriteLine(result.Error);
-        Assert.NotEqual(0, result.ExitCode);
-        string line = result.OnlyError();
-        Assert.StartsWith("s3d: ", line);
-        Assert.Contains(words, line);
-        Assert.DoesNotContain("   at ", result.Output);
-    }
+    private static async Task RefusedAsync(string words, IEnumerable<string> args)
+        => (await S3dProcess.RunAsync(args)).AssertRefused(words);
 }

@@ -21,8 +21,8 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
         string file = _cluster.Files["wrong.conf"];
         File.WriteAllText(file, "akka { loglevel = ${ }");
 
-        AssertRefused(
-            await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1), prefix: ["env", $"S3D_HOCON={file}"]), $"{file}, named by S3D_HOCON");
+        (await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1), prefix: ["env", $"S3D_HOCON={file}"]))
+            .AssertRefused($"{file}, named by S3D_HOCON");
     }
 
     [SkippableFact]
@@ -32,7 +32,7 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
 
         CommandResult result = await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1), prefix: mounted);
 
-        AssertRefused(result, "no space for");
+        result.AssertRefused("no space for");
         Assert.Contains("free some", result.Error);
     }
 
@@ -42,7 +42,7 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
         DirectoryInfo drive = Directory.CreateDirectory(_cluster.Files.StorageFolder(1));
         Directory.CreateSymbolicLink(_cluster.Files.DbFolder(1), drive.FullName);
 
-        AssertRefused(await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1)), "are the same directory");
+        (await S3dProcess.RunAsync(_cluster.Files.NodeArgs(1))).AssertRefused("are the same directory");
 
         Assert.Empty(drive.GetFileSystemInfos());
     }
@@ -57,13 +57,5 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
 
         Assert.Contains("exit code 3", e.Message);
         Assert.Contains("--tls-key", e.Message);
-    }
-
-    private static void AssertRefused(CommandResult result, string words)
-    {
-        Assert.NotEqual(0, result.ExitCode);
-        string line = result.OnlyError();
-        Assert.StartsWith("s3d: ", line);
-        Assert.Contains(words, line);
     }
 }

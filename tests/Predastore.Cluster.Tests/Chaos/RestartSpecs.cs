@@ -43,7 +43,7 @@ public sealed class RestartSpecs(ITestOutputHelper output)
                 await ForAllAsync(Enumerable.Range(0, SampleKeys).Select(_ => random.Next(_options.Keys)), number => ReadAsync(Gate(chaos, number), Key(number)));
             }
 
-            Assert.Equal(_options.Keys, await CountAsync(chaos.Clients[0]));
+            Assert.Equal(_options.Keys, await chaos.Clients[0].Paginators.ListObjectsV2(new() { BucketName = Bucket }).S3Objects.CountAsync());
             ready.Sort();
             chaos.Say($"restarts: {_options.Rounds} of all nodes over {_options.Keys} keys, ready after {ready[0]:0.0} to {ready[^1]:0.0} s, "
                 + $"{ready[ready.Count / 2]:0.0} s in the median");
@@ -55,14 +55,6 @@ public sealed class RestartSpecs(ITestOutputHelper output)
     private static AmazonS3Client Gate(ChaosCluster chaos, int number) => chaos.Clients[number % chaos.Clients.Count];
 
     private static async Task ReadAsync(AmazonS3Client s3, string key) => Assert.Equal(key, await s3.TextAsync(Bucket, key));
-
-    private static async Task<int> CountAsync(AmazonS3Client s3)
-    {
-        int count = 0;
-        await foreach (S3Object _ in s3.Paginators.ListObjectsV2(new ListObjectsV2Request { BucketName = Bucket }).S3Objects)
-            count++;
-        return count;
-    }
 
     private static Task ForAllAsync(IEnumerable<int> numbers, Func<int, Task> act) =>
         Parallel.ForEachAsync(numbers, new ParallelOptions { MaxDegreeOfParallelism = PutsAtOnce }, async (number, _) => await act(number));

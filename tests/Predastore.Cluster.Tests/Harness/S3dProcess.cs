@@ -272,4 +272,12 @@ public sealed record CommandResult(int ExitCode, string Output, string Error)
         && first.StartsWith("s3d: node ", StringComparison.Ordinal) && first.Contains(" failed: ", StringComparison.Ordinal)
             ? first
             : Assert.Single(Error.Split('\n'));
+
+    public void AssertRefused(string words)
+    {
+        Assert.NotEqual(0, ExitCode);
+        Assert.StartsWith("s3d: ", OnlyError());
+        Assert.Contains(words, OnlyError());
+        Assert.DoesNotContain("   at ", Output);
+    }
 }

@@ -1,5 +1,6 @@
 using Predastore.Actors.Hosting;
 using Predastore.Simulation.Tests.Store;
+using Predastore.Testing;
 
 namespace Predastore.Simulation.Tests.Replication;
 
@@ -34,11 +35,8 @@ internal sealed class SimNode : TimeProvider
     public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(Cluster.Saw(NowMs));
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-    {
-        var timer = new VirtualTimer(After, () => callback(state));
-        timer.Change(dueTime, period);
-        return timer;
-    }
+        => new VirtualTimer((due, action) => After((long)due.TotalMilliseconds, action), () => callback(state))
+            .Start(dueTime, period);
 
     public void After(long ms, Action action) => _world.Clock.After(ms, () =>
     {

@@ -1,3 +1,5 @@
+using Predastore.Testing;
+
 namespace Predastore.Simulation.Tests.Store;
 
 /// <summary>The clock of one process: virtual, a little fast or slow, and set wrong. Its timers die with the process.</summary>
@@ -16,10 +18,7 @@ internal sealed class ProcessTime(SimProcess process, VirtualClock clock) : Time
 
     /// <inheritdoc/>
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-    {
-        var timer = new VirtualTimer(
-            (due, action) => process.After(due * 1000 / process.Host.ClockPerMille, action), () => callback(state));
-        timer.Change(dueTime, period);
-        return timer;
-    }
+        => new VirtualTimer(
+            (due, action) => process.After((long)due.TotalMilliseconds * 1000 / process.Host.ClockPerMille, action),
+            () => callback(state)).Start(dueTime, period);
 }

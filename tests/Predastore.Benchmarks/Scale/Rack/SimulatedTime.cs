@@ -1,4 +1,5 @@
 using Predastore.Shards.Protocol;
+using Predastore.Testing;
 
 namespace Predastore.Benchmarks.Scale.Rack;
 
@@ -18,11 +19,7 @@ internal sealed class SimulatedTime : TimeProvider
     public override DateTimeOffset GetUtcNow() => new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero).AddTicks(_now);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-    {
-        var timer = new Timer(this, () => callback(state));
-        timer.Change(dueTime, period);
-        return timer;
-    }
+        => new VirtualTimer(After, () => callback(state)).Start(dueTime, period);
 
     public void After(TimeSpan wait, Action action) => _due.Enqueue(action, (_now + wait.Ticks, _number++));
 
@@ -51,34 +48,5 @@ internal sealed class SimulatedTime : TimeProvider
             _now = end;
         else if (!until())
             throw new TimeoutException($"The simulated work has not ended after {most}.");
-    }
-
-    private sealed class Timer(SimulatedTime time, Action callback) : ITimer
-    {
-        private int _version;
-
-        public bool Change(TimeSpan dueTime, TimeSpan period)
-        {
-            int version = ++_version;
-            if (dueTime == Timeout.InfiniteTimeSpan)
-                return true;
-            time.After(dueTime, () =>
-            {
-                if (version != _version)
-                    return;
-                if (period > TimeSpan.Zero)
-                    Change(period, period);
-                callback();
-            });
-            return true;
-        }
-
-        public void Dispose() => _version++;
-
-        public ValueTask DisposeAsync()
-        {
-            Dispose();
-            return ValueTask.CompletedTask;
-        }
     }
 }

@@ -1,22 +1,28 @@
-namespace Predastore.Simulation.Tests.Store;
+namespace Predastore.Testing;
 
 /// <summary>A timer of a virtual <see cref="TimeProvider"/>.</summary>
-/// <param name="after">Does something so many milliseconds later, unless the process has died.</param>
+/// <param name="after">Does something so much later, unless the process has died.</param>
 /// <param name="tick">What the timer does.</param>
-internal sealed class VirtualTimer(Action<long, Action> after, Action tick) : ITimer
+public sealed class VirtualTimer(Action<TimeSpan, Action> after, Action tick) : ITimer
 {
     private int _version;
+
+    public VirtualTimer Start(TimeSpan dueTime, TimeSpan period)
+    {
+        Change(dueTime, period);
+        return this;
+    }
 
     public bool Change(TimeSpan dueTime, TimeSpan period)
     {
         int version = ++_version;
         if (dueTime == Timeout.InfiniteTimeSpan)
             return true;
-        after(Math.Max(0, (long)dueTime.TotalMilliseconds), () =>
+        after(dueTime, () =>
         {
             if (version != _version)
                 return;
-            if (period != Timeout.InfiniteTimeSpan)
+            if (period > TimeSpan.Zero)
                 Change(period, period);
             tick();
         });
