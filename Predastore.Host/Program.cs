@@ -11,6 +11,6 @@ internal static class Program
     {
         OpenFilesLimit.Raise();
         RuntimeTuning.FitThreads(disks: 0);
-        return CommandLine.RunAsync(args, CommandContext.OfProcess(new NodeLauncher()));
+        return CommandLine.RunAsync(args, CommandContext.OfProcess(RunningNode.StartAsync));
     }
 }

@@ -340,4 +340,7 @@ public static class Feature
 
     /// <summary>The result of <see cref="ExpandGarbage"/> says whether the upload has more parts.</summary>
     public const uint RemainingParts = 6;
+
+    /// <summary>The shared settings may have <c>[transport]</c>, with which an older node would not start.</summary>
+    public const uint SharedTransport = 6;
 }

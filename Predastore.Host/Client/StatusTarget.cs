@@ -54,7 +54,7 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
         RequireAscii("session token", token);
         return new StatusTarget(endpoints, caFile, region, credentials)
         {
-            TrustsSystem = file?.S3.Certificate is not null,
+            TrustsSystem = file?.Of(NodeSetting.Cert) is not null,
             DenialHint = root?.Ambiguity,
             SessionHeaders = token.Length > 0 ? [("x-amz-security-token", token)] : [],
         };
@@ -70,8 +70,8 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
     /// <summary>Where S3 of a node is reached, as far as the file knows.</summary>
     public static Uri EndpointOf(ClusterFile file, uint node)
     {
-        string host = file.S3.Bind is { } bind && !HostAddress.IsWildcard(bind) ? bind : file.HostOf(node);
-        return new Uri($"https://{new HostPort(host, file.S3.Port)}");
+        string host = file.Of(NodeSetting.Bind) is { } bind && !HostAddress.IsWildcard(bind) ? bind : file.HostOf(node);
+        return new Uri($"https://{new HostPort(host, file.Of(NodeSetting.HttpsPort))}");
     }
 
     // MinIO's variables come last, because they may be those of the old store during a move.
@@ -120,8 +120,7 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
         return uri;
     }
 
-    public static string? TlsCaOf(ClusterFile? file) =>
-        file?.Tls.Ca is { } ca ? Path.GetFullPath(ca, Path.GetDirectoryName(Path.GetFullPath(file.Source))!) : null;
+    public static string? TlsCaOf(ClusterFile? file) => file?.Of(FileSetting.TlsCa);
 
     private static AuthEntry CredentialsOf(ClusterFile? file, Func<string, string?> environment)
     {

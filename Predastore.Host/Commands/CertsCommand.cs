@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Predastore.Host.Config;
-using Predastore.Host.Files;
 using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
 

@@ -15,15 +15,10 @@ internal static class CheckCommand
         Option<string> config = new("--config", "-c") { Description = "The cluster file.", HelpName = "FILE", Required = true };
         Option<bool> list = new("--list-nodes") { Description = "Print only the number and host of each node, one per line." };
         Option<uint?> node = new("--node") { Description = "Check the files of this node only.", HelpName = "N" };
-        Option<string?> ca = new("--tls-ca") { Description = "The cluster's CA (PEM).", HelpName = "FILE" };
-        Option<string?> cert = new("--tls-cert") { Description = "The node's certificate (PEM); {node} in a TLS path stands for the node number.", HelpName = "FILE" };
-        Option<string?> key = new("--tls-key") { Description = "The node's private key (PEM).", HelpName = "FILE" };
-        Option<string[]> masterKeys = new("--encryption-key-file")
-        {
-            Description = "A master key file. Repeat the option for several keys.", HelpName = "FILE", Arity = ArgumentArity.OneOrMore,
-        };
-        foreach (Option option in new Option[] { config, list, node, ca, cert, key, masterKeys })
+        foreach (Option option in new Option[] { config, list, node })
             command.Options.Add(option);
+        var files = new SettingFlags([.. FileSetting.Tls.Rows, NodeSetting.MasterKeyFiles]);
+        files.AddTo(command);
         command.SetAction((result, _) => CommandLine.GuardAsync(context, () =>
         {
             ClusterFile file = ClusterFile.Load(result.GetRequiredValue(config));
@@ -34,15 +29,9 @@ internal static class CheckCommand
                 return Task.FromResult(ExitCode.Ok);
             }
 
-            var flags = new NodeFlags
-            {
-                Node = result.GetValue(node),
-                TlsCa = result.GetValue(ca),
-                TlsCert = result.GetValue(cert),
-                TlsKey = result.GetValue(key),
-                EncryptionKeyFiles = result.GetValue(masterKeys) ?? [],
-            };
-            IReadOnlyList<string> checkedFiles = [.. NodeFilesCheck.Run(file, flags, context)];
+            // The variable names the key of a node, and this machine may run none.
+            SettingValues flags = files.Read(result, result.GetValue(node) is null ? _ => null : context.Environment);
+            IReadOnlyList<string> checkedFiles = [.. NodeFilesCheck.Run(file, result.GetValue(node), flags, context.Time)];
             context.Out.WriteLine(
                 $"{file.Source}: {Plural.Count(file.Nodes.Count, "node")}, {Plural.Count(file.Dbs.Count, "metadata replica")}, "
                 + $"{Plural.Count(file.Storages.Count, "disk")}, "

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Predastore.Host.Config;
-using Predastore.Host.Deployment.ClusterFiles;
 using Predastore.Host.Deployment.Server;
 using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
@@ -82,9 +81,9 @@ internal sealed class GrowCommand(CommandContext context)
         var folder = new ClusterFolder(Path.TrimEndingDirectorySeparator(result.GetRequiredValue(_output)));
         var growth = new ClusterGrowth
         {
-            Hosts = result.GetValue(_hosts) is [_, ..] hosts ? ClusterPlan.ReadHosts(hosts) : [],
-            Disks = ClusterPlan.ReadDisks(result.GetValue(_disks) ?? []),
-            Voter = ClusterPlan.ReadHost(result.GetValue(_voter), "--witness"),
+            Hosts = result.GetValue(_hosts) is [_, ..] hosts ? HostsAndDisks.ReadHosts(hosts) : [],
+            Disks = HostsAndDisks.ReadDisks(result.GetValue(_disks) ?? []),
+            Voter = HostsAndDisks.ReadHost(result.GetValue(_voter), "--witness"),
             Shards = result.GetValue(_shards) is { } shards ? ClusterPlan.ReadShards(shards) : null,
         };
         if (result.GetValue(_server) is [_, ..] store)
@@ -106,11 +105,11 @@ internal sealed class GrowCommand(CommandContext context)
 
     private ClusterPlan PlanOf(ParseResult result, string[] store)
     {
-        string host = ClusterPlan.ReadHost(result.GetValue(_name), "--as")
+        string host = HostsAndDisks.ReadHost(result.GetValue(_name), "--as")
             ?? throw UsageError("--server needs --as HOST: the name or address at which other hosts reach this machine");
-        var flags =
-            new ServerFlags { Folders = store, Node = new NodeFlags { EncryptionKeyFiles = result.GetValue(_masters) ?? [] } };
-        var settings = ServerSettings.Read(flags, ServerVariables.WithFile(context));
+        Given? keys = result.GetValue(_masters) is [_, ..] files ? new Given(_masters.Name, "") { Repeats = files } : null;
+        var settings = ServerSettings.Read(
+            store, row => row == NodeSetting.MasterKeyFiles ? keys : null, [], [], ServerVariables.WithFile(context));
         int? plain = result.GetValue(_plain) ?? StoreHandover.PlainPortOf(settings);
         return StoreHandover.PlanOf(host, settings, plain == 0 ? null : plain);
     }

@@ -1,18 +1,10 @@
 using System.CommandLine;
-using Predastore.Host.Deployment.Server;
 
 namespace Predastore.Host.Commands;
 
 /// <summary>Flags that <c>s3d server</c> accepts because command lines for MinIO have them.</summary>
 internal sealed class MinioServerOptions
 {
-    private readonly Option<bool> _compat = new("--compat")
-    {
-        Description = "Accept a directory that contains other files, as MinIO does. They are neither served nor changed.",
-    };
-
-    private readonly Option<string?> _configFolder = new("--config-dir", "-C") { Hidden = true };
-
     // The description of each is the advice in its warning.
     private readonly Option[] _withoutEffect =
     [
@@ -39,18 +31,13 @@ internal sealed class MinioServerOptions
 
     public void AddTo(Command command)
     {
-        foreach (Option option in _withoutEffect.Append(_compat).Append(_configFolder))
+        foreach (Option option in _withoutEffect)
             command.Options.Add(option);
     }
 
-    public ServerFlags Read(ParseResult result) => new()
-    {
-        AllowsOtherFiles = result.GetValue(_compat),
-        MinioConfigFolder = result.GetValue(_configFolder),
-        Words = [.. result.Tokens.Select(token => token.Value)],
-        Warnings = [.. _withoutEffect.Where(option => result.GetResult(option) is { Implicit: false })
-            .Select(option => $"{option.Name} has no effect in Predastore; {option.Description}")],
-    };
+    public IEnumerable<string> Warnings(ParseResult result) => _withoutEffect
+        .Where(option => result.GetResult(option) is { Implicit: false })
+        .Select(option => $"{option.Name} has no effect in Predastore; {option.Description}");
 
     private static IEnumerable<Option> Hidden<T>(string advice, params string[] names)
         => names.Select(name => new Option<T>(name) { Hidden = true, Description = advice });

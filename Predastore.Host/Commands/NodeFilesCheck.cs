@@ -1,7 +1,7 @@
 using System.Globalization;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
-using Predastore.Host.Terminal;
+using Predastore.Host.Plans;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Commands;
@@ -14,12 +14,13 @@ internal static class NodeFilesCheck
 {
     /// <summary>Checks them; returns a line for each file that is good.</summary>
     /// <exception cref="StartupException">A file is wrong: the line that a start would end with.</exception>
-    public static IEnumerable<string> Run(ClusterFile file, NodeFlags flags, CommandContext context)
+    public static IEnumerable<string> Run(ClusterFile file, uint? only, SettingValues flags, TimeProvider time)
     {
-        if (flags.Node is uint only && !file.Nodes.Contains(only))
+        if (only is not null && !file.Nodes.Contains(only.Value))
             throw new StartupException($"{file.Source} has no node {only}; --node must be one of {string.Join(", ", file.Nodes)}");
-        string? ca = flags.TlsCa ?? InFile(file, file.Tls.Ca), cert = flags.TlsCert ?? InFile(file, file.Tls.Cert), key = flags.TlsKey ?? InFile(file, file.Tls.Key);
-        bool given = flags.TlsCa is not null || flags.TlsCert is not null || flags.TlsKey is not null;
+        SettingValues all = flags.Over(file.Settings);
+        string? ca = all.Of(FileSetting.TlsCa), cert = all.Of(FileSetting.TlsCert), key = all.Of(FileSetting.TlsKey);
+        bool given = FileSetting.Tls.Rows.Any(flags.Has);
         if (given || ca is not null || cert is not null || key is not null)
         {
             if (given && (ca is null || cert is null || key is null))
@@ -28,32 +29,27 @@ internal static class NodeFilesCheck
                     "a certificate can only be checked together with its key and the CA; give --tls-ca, --tls-cert and --tls-key", ExitCode.Usage);
             }
 
-            foreach (uint node in NodesOf(file, flags, cert))
+            foreach (uint node in only is uint one ? [one] : NodesOf(file, cert))
             {
                 if (Files(ca, cert, key, node) is not { } tls)
                     continue;
                 if (given || (File.Exists(tls.CaFile) && File.Exists(tls.CertFile) && File.Exists(tls.KeyFile)))
-                    foreach (string line in Certificate(file, tls, node, context.Time))
+                    foreach (string line in Certificate(file, tls, node, time))
                         yield return line;
                 else
                     yield return $"not checked: the TLS files of node {node} are not on this machine";
             }
         }
 
-        if (file.S3.Certificate is { } shown)
+        if (CertificateFiles.Of(all) is { } files)
         {
-            var files = new CertificateFiles(InFile(file, shown.Cert)!, InFile(file, shown.Key)!);
             yield return File.Exists(files.Cert)
                 ? $"certificate for clients: {files.Cert}, valid until {new PublicCertificate(files).Ends:yyyy-MM-dd}"
                 : "not checked: the certificate for clients is not on this machine";
         }
 
-        IReadOnlyList<string> keys = flags.EncryptionKeyFiles.Count > 0 ? flags.EncryptionKeyFiles
-            : flags.Node is not null && context.Environment(NodeOptionsResolver.KeyFileVariable) is { Length: > 0 } variable ? [variable]
-            : [];
-        if (keys.Count == 0)
-            yield break;
-        yield return $"master key: {string.Join(", ", keys)} ({string.Join(", ", NodeFiles.CheckMasterKeys(keys))})";
+        if (flags.Of(NodeSetting.MasterKeyFiles) is [_, ..] keys)
+            yield return $"master key: {string.Join(", ", keys)} ({string.Join(", ", NodeFiles.CheckMasterKeys(keys))})";
     }
 
     private static IEnumerable<string> Certificate(ClusterFile file, TlsFiles tls, uint node, TimeProvider time)
@@ -62,16 +58,14 @@ internal static class NodeFilesCheck
         yield return $"certificate of node {node}: {tls.CertFile}, valid until {NodeCertificate.Day(trust.Certificate.NotAfter)}";
         if (trust.Certificate.NotAfter.ToUniversalTime() - time.GetUtcNow().UtcDateTime < NodeCertificate.EndsSoon)
             yield return $"warning: {tls.CertFile} expires soon; replace it (node {node} reloads it without a restart)";
-        if (NodeCertificate.Missing(trust.Certificate, NodeCertificate.HostsOf(file, node)) is { Count: > 0 } missing)
+        if (NodeCertificate.Missing(trust.Certificate, file.NamesOf(node)) is { Count: > 0 } missing)
             yield return $"warning: {tls.CertFile} is not valid for {string.Join(", ", missing)}, so clients that use this address reject node {node}; create a new certificate with 's3d certs'";
     }
 
     // One certificate without a placeholder is that of one node: the one that it names, where no flag does.
-    private static IReadOnlyList<uint> NodesOf(ClusterFile file, NodeFlags flags, string? cert)
+    private static IReadOnlyList<uint> NodesOf(ClusterFile file, string? cert)
     {
-        if (flags.Node is uint only)
-            return [only];
-        if (cert is null || cert.Contains(NodeOptionsResolver.NodePlaceholder, StringComparison.Ordinal) || !File.Exists(cert))
+        if (cert is null || cert.Contains(NodeSetting.NodePlaceholder, StringComparison.Ordinal) || !File.Exists(cert))
             return file.Nodes;
         try
         {
@@ -92,8 +86,5 @@ internal static class NodeFilesCheck
         : new TlsFiles(Of(ca, node), Of(cert, node), Of(key, node));
 
     private static string Of(string path, uint node)
-        => path.Replace(NodeOptionsResolver.NodePlaceholder, node.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
-
-    private static string? InFile(ClusterFile file, string? path)
-        => path is null ? null : Path.GetFullPath(path, Path.GetDirectoryName(Path.GetFullPath(file.Source))!);
+        => path.Replace(NodeSetting.NodePlaceholder, node.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
 }

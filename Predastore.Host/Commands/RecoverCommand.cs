@@ -2,7 +2,6 @@ using System.CommandLine;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Server;
 using Predastore.Host.Restores;
-using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;
@@ -10,8 +9,6 @@ namespace Predastore.Host.Commands;
 /// <summary><c>s3d recover</c>: the command line of <see cref="HostRecovery"/>.</summary>
 internal sealed class RecoverCommand(CommandContext context)
 {
-    private readonly NodeFlagOptions _node = new();
-
     private readonly RestoreFlags _flags = new()
     {
         From =
@@ -57,10 +54,10 @@ internal sealed class RecoverCommand(CommandContext context)
             "recover", "Recover a stopped host after a lost quorum, lost metadata or a rollback, or restore a backup. It lists "
                 + "the sources and what each would lose, and deletes nothing.")
         {
-            _directories, _metadata, _flags.From, _flags.At, _source, _dryRun, _yes, _flags.SkipVerify, _flags.Keys, _hosts,
-            _flags.Node, _flags.Config, _flags.BasePath,
+            _directories, _metadata, _flags.From, _flags.At, _source, _dryRun, _yes, _flags.SkipVerify, _hosts, _flags.Node,
+            _flags.Config,
         };
-        _node.AddTlsTo(command);
+        _flags.Paths.AddTo(command);
         command.SetAction((result, cancel) => RepositoryOptions.GuardAsync(context, () => Read(result).RunAsync(cancel)));
         return command;
     }
@@ -73,23 +70,18 @@ internal sealed class RecoverCommand(CommandContext context)
         if (Array.Find(words, word => word.StartsWith('-')) is { } flag)
             throw Usage($"'s3d recover' has no flag {flag} (--help lists the flags)");
         RestoreRequest request = _flags.Read(result, context);
-        NodeFlags paths = _node.Read(result) with
-        {
-            BasePath = request.Paths.BasePath,
-            EncryptionKeyFiles = request.Paths.EncryptionKeyFiles,
-        };
         bool hasFile = request.ClusterFilePath is not null;
         if (hasFile == (words.Length > 0 || metadata is not null) || (hasFile && request.Node == 0))
             throw Usage("give either the directories of 's3d server', or --config FILE and --node N");
-        if (!hasFile && (paths.BasePath ?? paths.TlsCa ?? paths.TlsCert ?? paths.TlsKey) is not null)
+        if (!hasFile && request.Paths.Rows.Any(row => row != NodeSetting.MasterKeyFiles))
             throw Usage("--base-path and the TLS files need --config");
         if (hasFile && result.GetValue(_hosts) is not null)
             throw Usage("the cluster file has the addresses; remove --hosts");
-        request = request with { Paths = paths, ServerDirectories = words, AcceptsLoss = result.GetValue(_yes) };
+        request = request with { ServerDirectories = words, AcceptsLoss = result.GetValue(_yes) };
         return new HostRecovery(request, result.GetValue(_flags.From) ?? [], result.GetValue(_flags.At))
         {
             MetadataHome = metadata is null ? null : ServerWords.Folders([metadata])[0],
-            Hosts = result.GetValue(_hosts) is { } hosts ? ClusterPlan.ReadHosts(hosts.Split(',')) : [],
+            Hosts = result.GetValue(_hosts) is { } hosts ? HostsAndDisks.ReadHosts(hosts.Split(',')) : [],
             Source = result.GetValue(_source),
             IsDryRun = result.GetValue(_dryRun),
         };

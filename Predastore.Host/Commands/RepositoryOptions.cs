@@ -2,8 +2,8 @@ using System.CommandLine;
 using Predastore.Actors.Backups;
 using Predastore.Actors.Backups.Repositories;
 using Predastore.Actors.Metadata;
-using Predastore.Host.Backups;
 using Predastore.Host.Config;
+using Predastore.Host.Features.Backups;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;

@@ -41,9 +41,11 @@ internal sealed class RestoreFlags
 
     public Option<string?> Out { get; } = new("--out") { Description = "The metadata directory to create.", HelpName = "DIR" };
 
-    public Option<string?> BasePath { get; } = new NodeFlagOptions().BasePath;
+    public SettingFlags Paths { get; } = new(FileSetting.Paths);
 
-    public Option<string[]> Keys { get; } = new NodeFlagOptions().Keys;
+    public Option BasePath => Paths[FileSetting.BasePath];
+
+    public Option Keys => Paths[NodeSetting.MasterKeyFiles];
 
     public Option<bool> Accept { get; } = new("--accept-loss", "--yes")
     {
@@ -63,8 +65,7 @@ internal sealed class RestoreFlags
     /// <summary>A flag that the command lacks has its default value.</summary>
     public RestoreRequest Read(ParseResult result, CommandContext context)
     {
-        var paths = new NodeFlags { BasePath = result.GetValue(BasePath), EncryptionKeyFiles = result.GetValue(Keys) ?? [] };
-        return new RestoreRequest(context, paths)
+        return new RestoreRequest(context, Paths.Read(result, context.Environment))
         {
             ServerDirectories = result.GetValue(Server) ?? [],
             ClusterFilePath = result.GetValue(Config),

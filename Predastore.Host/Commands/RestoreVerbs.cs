@@ -64,14 +64,13 @@ internal static class RestoreVerbs
     private static Command ClusterFile(CommandContext context)
     {
         (Option<string> from, Option<string?> at) = (RepositoryOptions.Location("--from"), RepositoryOptions.At());
-        Option<string[]> keys = new NodeFlagOptions().Keys;
+        var keys = new SettingFlags(NodeSetting.MasterKeyFiles);
         Option<string> output = new("--out") { Description = "The file to create.", HelpName = "FILE", Required = true };
-        var command = new Command("cluster-file", "Extract the cluster file from a snapshot.") { from, at, keys, output };
+        var command = new Command("cluster-file", "Extract the cluster file from a snapshot.") { from, at, output };
+        keys.AddTo(command);
         command.SetAction((flags, cancel) => RepositoryOptions.UseAsync(context, flags.GetRequiredValue(from), async repository =>
         {
-            using MasterKeys masters = MasterKeys.Load(
-                NodeOptionsResolver.MasterKeyFiles(
-                    new NodeFlags { EncryptionKeyFiles = flags.GetValue(keys) ?? [] }, context.Environment));
+            using MasterKeys masters = MasterKeys.Load(FileSetting.RequireKeyFiles(keys.Read(flags, context.Environment)));
             OpenSnapshot snapshot = RestoreSource.Open(
                 repository, await repository.FindAsync(flags.GetValue(at), cancel), masters);
             if (snapshot.ClusterFile.IsEmpty)

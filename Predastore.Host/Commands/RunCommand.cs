@@ -11,28 +11,34 @@ namespace Predastore.Host.Commands;
 /// <summary><c>s3d</c> itself: runs one node, all nodes of a file, or the built-in cluster.</summary>
 internal static class RunCommand
 {
+    private static readonly SettingRow[] NeedFile =
+    [
+        FileSetting.Node, NodeSetting.Bind, NodeSetting.HttpsPort, .. FileSetting.Tls.Rows, NodeSetting.MasterKeyFiles, NodeSetting.NewReplica,
+        NodeSetting.NewDisks,
+    ];
+
     public static RootCommand Create(CommandContext context)
     {
         var root = new RootCommand(
             "Predastore: a distributed, S3-compatible object store. Without a command, s3d runs the nodes of a cluster file.");
-        var flags = new NodeFlagOptions();
+        var flags = new SettingFlags([.. FileSetting.Flags.Rows, .. FileSetting.Tls.Rows, .. NodeSetting.All]);
         flags.AddTo(root);
         root.SetAction((result, cancellation) => CommandLine.GuardAsync(
-            context, () => RunAsync(context, result.GetValue(flags.Config), flags.Read(result), cancellation)));
+            context, () => RunAsync(context, flags.Read(result, FileStart.VariablesIn(context.Environment)), cancellation)));
         return root;
     }
 
-    private static async Task<ExitCode> RunAsync(CommandContext context, string? config, NodeFlags flags, CancellationToken cancellation)
+    private static async Task<ExitCode> RunAsync(CommandContext context, SettingValues given, CancellationToken cancellation)
     {
         LocalCluster? local = null;
-        if (config is null)
+        if (given.Of(FileSetting.ConfigFile) is not { } config)
         {
-            if (flags.NeedFile)
+            if (NeedFile.Any(row => given.SourceOf(row) is { IsFlag: true }))
                 throw new StartupException("these options work only with a cluster file; add --config FILE", ExitCode.Usage);
-            local = LocalCluster.Prepare(flags.BasePath ?? LocalCluster.DefaultFolder(context.Environment), context.Time);
+            local = LocalCluster.Prepare(given.Of(FileSetting.BasePath) ?? LocalCluster.DefaultFolder(context.Environment), context.Time);
             config = local.ConfigFile;
             // Log only warnings, so that a new user finds the guide.
-            flags = local.With(flags) with { LogLevel = flags.LogLevel ?? LogLevel.Warning };
+            given = local.With(given).OrDefault(NodeSetting.MinimumLogLevel, LogLevel.Warning, LocalCluster.Source);
         }
 
         ClusterFile? running = null;
@@ -40,13 +46,13 @@ internal static class RunCommand
 
         StartPlan Plan(StartAttempt attempt)
         {
-            running = FileStart.Load(config, running, flags.Node, attempt);
-            Membership[] nodes = FileStart.Plan(running, attempt.Adjust(flags), attempt, context);
+            running = FileStart.Load(config, running, given.Of(FileSetting.Node), attempt);
+            Membership[] nodes = FileStart.Plan(running, attempt.Adjust(given), attempt, context);
             return new StartPlan(nodes, (output, rewind) =>
             {
                 if (rewind.Length > 0)
                     output.WriteLine($"rewind: {rewind}");
-                local?.PrintGuide(output, [.. nodes.Select(node => node.Options)]);
+                local?.PrintGuide(output, running, nodes.Select(node => node.Run.Plan));
             });
         }
     }

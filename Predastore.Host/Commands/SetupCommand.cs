@@ -69,7 +69,7 @@ internal static class SetupCommand
                 S3Port = result.GetValue(port),
                 Domains = result.GetValue(domains) ?? [],
             };
-            var growth = new ClusterGrowth { Voter = ClusterPlan.ReadHost(result.GetValue(voter), "--witness") };
+            var growth = new ClusterGrowth { Voter = HostsAndDisks.ReadHost(result.GetValue(voter), "--witness") };
             (_, ClusterFile file) = made.Make(plan, growth, context.Time);
             NextSteps.Write(context.Out, plan, file, made, folder);
             return ExitCode.Ok;
@@ -89,13 +89,13 @@ internal static class SetupCommand
         CommandContext context, string[] hosts, string[] disks, CancellationToken cancel)
     {
         if (hosts.Length > 0)
-            return (ClusterPlan.ReadHosts(hosts), ClusterPlan.ReadDisks(disks));
+            return (HostsAndDisks.ReadHosts(hosts), HostsAndDisks.ReadDisks(disks));
         var questions = new Questions(context.In, context.Out);
         IReadOnlyList<string> asked = await questions.AskAsync(
             "Hosts, separated by spaces (names or addresses that all hosts and clients can reach)", "--host",
-            answer => ClusterPlan.ReadHosts([answer]), cancel);
-        return (asked, disks.Length > 0 ? ClusterPlan.ReadDisks(disks) : await questions.AskAsync(
+            answer => HostsAndDisks.ReadHosts([answer]), cancel);
+        return (asked, disks.Length > 0 ? HostsAndDisks.ReadDisks(disks) : await questions.AskAsync(
             "Data directories on each host, one per disk, separated by spaces (leave empty for one disk, in /var/lib/predastore)", "--disk",
-            answer => ClusterPlan.ReadDisks(answer.Split(' ')), cancel));
+            answer => HostsAndDisks.ReadDisks(answer.Split(' ')), cancel));
     }
 }

@@ -22,7 +22,6 @@ internal static class TokenCommand
             Arity = ArgumentArity.ZeroOrMore,
         };
         Option<TimeSpan?> lifetime = DurationOption.Create("--ttl", "How long the token is valid, at most 24h. Default: 1h.");
-        Option<string[]> keys = KeyFilesOption();
         Option<string?> config = new("--config", "-c")
         {
             Description = "The cluster file of a node that runs on this host. With the first token, all nodes open a port for "
@@ -30,24 +29,24 @@ internal static class TokenCommand
             HelpName = "FILE",
         };
         Option<uint?> node = new("--node") { Description = "With --config: the number of that node.", HelpName = "N" };
-        var usual = new NodeFlagOptions();
+        var paths = new SettingFlags(FileSetting.Paths);
         var command = new Command(
             "token", "Print a single-use token with which a host joins the cluster. Run it on a member host.")
         {
-            directories, lifetime, keys, config, node, usual.BasePath,
+            directories, lifetime, config, node,
         };
-        usual.AddTlsTo(command);
+        paths.AddTo(command);
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
-            var flags =
-                new NodeFlags { BasePath = result.GetValue(usual.BasePath), EncryptionKeyFiles = result.GetValue(keys) ?? [] };
+            SettingValues flags = paths.Read(result, context.Environment);
             (MemberState state, ClusterAuthority authority) =
                 (result.GetValue(directories) ?? [], result.GetValue(config), result.GetValue(node)) switch
                 {
-                    ([_, ..] named, null, null) when flags.BasePath is null => Open(named, result.GetValue(keys), context),
+                    ([_, ..] named, null, null) when !flags.Has(FileSetting.BasePath)
+                        => Open(named, flags.Of(NodeSetting.MasterKeyFiles), context),
                     ([], { } file, { } number) => await JoinRequest.SendAsync(
-                        NodeOptionsResolver.FolderOf(ClusterFile.Load(file), flags, number),
-                        NodeOptionsResolver.MasterKeyFiles(flags, context.Environment), context.Time, cancel),
+                        FileSetting.FolderOf(ClusterFile.Load(file), flags, number), FileSetting.RequireKeyFiles(flags),
+                        context.Time, cancel),
                     _ => throw new StartupException("specify either a data directory, or --config and --node", ExitCode.Usage),
                 };
             if (state.Definition.IsAlone)
@@ -68,17 +67,11 @@ internal static class TokenCommand
     public static (MemberState State, ClusterAuthority Authority) Open(
         string[] directories, string[]? keyFiles, CommandContext context)
     {
-        IEnumerable<string?> files = (keyFiles ?? []).Append(context.Environment(NodeOptionsResolver.KeyFileVariable));
+        IEnumerable<string?> files = (keyFiles ?? []).Append(context.Environment(NodeSetting.KeyFileVariable));
         (MemberState state, ClusterAuthority authority) = MemberKeys.Open(
             ServerWords.Folders(directories), files.OfType<string>());
         return state.Definition.Find(state.Node) is null
             ? throw new StartupException("this host was removed from its cluster; run the command on a member host")
             : (state, authority);
     }
-
-    private static Option<string[]> KeyFilesOption() => new("--encryption-key-file")
-    {
-        Description = "The master key file, if it is not stored with the data.",
-        HelpName = "FILE",
-    };
 }

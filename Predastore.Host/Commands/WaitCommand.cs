@@ -46,12 +46,12 @@ internal static class WaitCommand
             if (nodes.Length == 0)
                 throw new StartupException($"{path} does not have node {result.GetValue(only)}; --node must be one of {string.Join(", ", file.Nodes)}", ExitCode.Usage);
             string? caFile = result.GetValue(ca) ?? StatusTarget.TlsCaOf(file);
-            IReadOnlyList<string> waiting = await new ReadyClient(context.Time, file.S3.Certificate is not null).WaitAsync(
+            IReadOnlyList<string> waiting = await new ReadyClient(context.Time, file.Settings.Has(NodeSetting.Cert)).WaitAsync(
                 [.. nodes.Select(node => StatusTarget.EndpointOf(file, node))], caFile, TimeSpan.FromSeconds(seconds), cancellation);
             if (waiting.Count > 0)
                 throw new StartupException($"{(nodes.Length < file.Nodes.Count ? $"node {nodes[0]}" : "the cluster")} is not ready after {seconds:0.#} s: {string.Join("; ", waiting)}", ExitCode.Unreachable);
             if (result.GetValue(guide) is { } folder)
-                Guide.Write(context.Out, file, Path.GetFullPath(path), caFile ?? "", folder, MetricsAddress.Pages(file, context.Environment));
+                Guide.Write(context.Out, file, Path.GetFullPath(path), caFile ?? "", folder, Guide.MetricsPages(file, context.Environment));
             return ExitCode.Ok;
         }));
         return command;

@@ -1,17 +1,17 @@
 using System.Globalization;
 using Predastore.Http.Protocol;
 using Predastore.Shards;
+using static Predastore.Host.Config.NodeSetting;
 
 namespace Predastore.Host.Config;
 
-/// <summary><c>[backup]</c>: the repository into which the cluster backs itself up. Its paths are absolute here.</summary>
-/// <param name="Repository">A folder, or <c>s3://BUCKET/PREFIX</c>.</param>
+/// <summary><c>[backup]</c> as one value, so that a running node can tell whether its schedule has changed.</summary>
+/// <param name="Repository">An absolute directory, or <c>s3://BUCKET/PREFIX</c>.</param>
 /// <param name="Every">The time between two backups.</param>
 /// <param name="At">A time of day in UTC at which one is due.</param>
 public sealed record BackupTable(string Repository, TimeSpan Every, TimeSpan At)
 {
-    private const int KeepMax = 10_000;
-    private static readonly string[] BucketKeys = ["endpoint", "region", "access_key_id", "secret_file", "ca"];
+    private const string BucketScheme = "s3://";
 
     public string? Endpoint { get; init; }
 
@@ -33,65 +33,61 @@ public sealed record BackupTable(string Repository, TimeSpan Every, TimeSpan At)
         return first.AddTicks((((began - first).Ticks / Every.Ticks) + 1) * Every.Ticks);
     }
 
-    internal static BackupTable? Read(TomlSection? backup, string source)
+    /// <summary>Null if the settings have no schedule.</summary>
+    internal static BackupTable? Of(SettingValues settings) => !settings.Has(Backup) ? null : new(
+        settings.Of(BackupRepository), settings.Of(BackupEvery), settings.Of(BackupAt).ToTimeSpan())
     {
-        if (backup is null)
-            return null;
-        string place = backup.RequiredString("repository", "add a directory, or repository = \"s3://BUCKET/PREFIX\"");
-        bool isBucket = place.StartsWith("s3://", StringComparison.Ordinal);
-        if (isBucket ? !IsBucketAndPrefix(place) : place.Contains("://", StringComparison.Ordinal))
-            throw backup.Error("repository", "repository must be a directory, or a URL like s3://backups/predastore");
-        if (LocalPaths.WhyUnexpanded(place, Beside(".")!) is { } why)
-            throw backup.Error("repository", $"repository {why}");
-        var table = new BackupTable(isBucket ? place : Beside(place)!, EveryOf(backup), AtOf(backup))
-        {
-            Endpoint = backup.OptionalString("endpoint"),
-            Region = backup.OptionalString("region"),
-            KeyId = backup.OptionalString("access_key_id"),
-            SecretFile = Beside(backup.OptionalString("secret_file")),
-            Ca = Beside(backup.OptionalString("ca")),
-            Keep = (Keep("keep_last"), Keep("keep_daily"), Keep("keep_weekly"), Keep("keep_monthly")),
-        };
-        backup.Done();
-        if (isBucket)
-            CheckStore(backup, table);
-        else if (Array.Find(BucketKeys, backup.Has) is { } key)
-            throw backup.Error(key, $"{key} has no effect on a directory; remove it, or begin repository with s3://");
-        return table;
+        Endpoint = settings.Of(BackupEndpoint),
+        Region = settings.Of(BackupRegion),
+        KeyId = settings.Of(BackupKeyId),
+        SecretFile = settings.Of(BackupSecretFile),
+        Ca = settings.Of(BackupCa),
+        Keep = (settings.Of(KeepLast), settings.Of(KeepDaily), settings.Of(KeepWeekly), settings.Of(KeepMonthly)),
+    };
 
-        string? Beside(string? path)
-            => path is null ? null : Path.GetFullPath(path, Path.GetDirectoryName(Path.GetFullPath(source))!);
-
-        int Keep(string key) => backup.OptionalInt(key, 1, KeepMax) ?? 0;
-    }
+    internal static bool IsBucket(string place) => place.StartsWith(BucketScheme, StringComparison.Ordinal);
 
     /// <summary>True for <c>s3://BUCKET/PREFIX</c>.</summary>
     internal static bool IsBucketAndPrefix(string place)
-        => place["s3://".Length..].TrimEnd('/').Split('/') is [var bucket, _, ..] path
+        => place[BucketScheme.Length..].TrimEnd('/').Split('/') is [var bucket, _, ..] path
         && !path.Any(part => part is "" or "." or "..") && !bucket.Contains(':', StringComparison.Ordinal);
 
-    private static void CheckStore(TomlSection backup, BackupTable table)
+    internal static string RepositoryOf(Given given)
     {
-        if (Array.Find(["endpoint", "access_key_id", "secret_file"], key => !backup.Has(key)) is { } missing)
-            throw backup.Missing(missing, "a repository in a bucket needs endpoint, access_key_id and secret_file");
-        if (!Urls.TryParse(table.Endpoint!, out Uri? url) || url is not { Scheme: "https" or "http", Query: "", UserInfo: "" })
-            throw backup.Error("endpoint", "endpoint is not a valid URL; write it like \"https://s3.example.com\"");
-        if (url.Scheme == "http" && !HostAddress.IsLoopback(url.Host))
-            throw backup.Error("endpoint", "endpoint uses plain HTTP, which is allowed only on loopback; use https or a tunnel");
-        if (url.Scheme == "http" && table.Ca is not null)
-            throw backup.Error("ca", "ca has no effect without TLS; begin endpoint with https://");
-        if (table.Region?.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.') == false)
-            throw backup.Error("region", "region is not a valid region name; write it like \"eu-west-1\"");
+        (var key, string place) = ((GivenInFile)given, given.Text);
+        if (IsBucket(place) ? !IsBucketAndPrefix(place) : place.Contains("://", StringComparison.Ordinal))
+            throw given.Wrong("repository must be a directory, or a URL like s3://backups/predastore");
+        if (LocalPaths.WhyUnexpanded(place, key.Beside(".")) is { } why)
+            throw given.Wrong($"repository {why}");
+        return IsBucket(place) ? place : key.Beside(place);
     }
 
-    private static TimeSpan EveryOf(TomlSection backup)
-        => DurationText.TryParse(backup.OptionalString("every") ?? "1d", out TimeSpan every)
-            && every is { TotalMinutes: >= 1, TotalDays: <= 31 }
-            ? every : throw backup.Error("every", "every must be a duration from 1m to 31d; "
-                + "write it like \"30m\", \"6h\" or \"1d\"");
+    internal static TimeSpan EveryOf(Given given)
+        => DurationText.TryParse(given.Text, out TimeSpan every) && every is { TotalMinutes: >= 1, TotalDays: <= 31 }
+            ? every : throw given.Wrong("every must be a duration from 1m to 31d; write it like \"30m\", \"6h\" or \"1d\"");
 
-    private static TimeSpan AtOf(TomlSection backup)
-        => TimeSpan.TryParseExact(
-            backup.OptionalString("at") ?? "00:00", @"h\:mm", CultureInfo.InvariantCulture, out TimeSpan at)
-            ? at : throw backup.Error("at", "at must be a time of day in UTC; write it like \"02:30\"");
+    internal static TimeOnly AtOf(Given given)
+        => TimeSpan.TryParseExact(given.Text, @"h\:mm", CultureInfo.InvariantCulture, out TimeSpan at)
+            ? TimeOnly.FromTimeSpan(at) : throw given.Wrong("at must be a time of day in UTC; write it like \"02:30\"");
+
+    internal static void Check(SettingValues backup)
+    {
+        if (!IsBucket(backup.Of(BackupRepository)))
+        {
+            if (Array.Find([BackupEndpoint, BackupRegion, BackupKeyId, BackupSecretFile, BackupCa], backup.Has) is { } row)
+                throw backup.Wrong(row, $"{row.Key} has no effect on a directory; remove it, or begin repository with s3://");
+            return;
+        }
+
+        if (Array.Find([BackupEndpoint, BackupKeyId, BackupSecretFile], row => !backup.Has(row)) is { } missing)
+            throw backup.Missing(missing, "a repository in a bucket needs endpoint, access_key_id and secret_file");
+        if (!Urls.TryParse(backup.Of(BackupEndpoint)!, out Uri? url) || url is not { Scheme: "https" or "http", Query: "", UserInfo: "" })
+            throw backup.Wrong(BackupEndpoint, "endpoint is not a valid URL; write it like \"https://s3.example.com\"");
+        if (url.Scheme == "http" && !HostAddress.IsLoopback(url.Host))
+            throw backup.Wrong(BackupEndpoint, "endpoint uses plain HTTP, which is allowed only on loopback; use https or a tunnel");
+        if (url.Scheme == "http" && backup.Has(BackupCa))
+            throw backup.Wrong(BackupCa, "ca has no effect without TLS; begin endpoint with https://");
+        if (backup.Of(BackupRegion)?.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.') == false)
+            throw backup.Wrong(BackupRegion, "region is not a valid region name; write it like \"eu-west-1\"");
+    }
 }

@@ -15,10 +15,10 @@ namespace Predastore.Host.Config;
 /// </summary>
 internal static class ClusterFileDigest
 {
-    public static byte[] Compute(ClusterFile file)
+    public static byte[] Compute(ClusterMap file)
     {
         var text = new StringBuilder("predastore-cluster-file 1\n");
-        Line(text, "cluster", file.Cluster.Name, file.Region);
+        Line(text, "cluster", file.Name, file.Region);
         Line(text, "rs", file.Rs.Data, file.Rs.Parity);
         foreach (DbEntry db in file.Dbs)
             Line(text, "db", db.Node, db.Address.Host, db.Address.Port);
@@ -26,7 +26,7 @@ internal static class ClusterFileDigest
             Line(text, "storage", s.Id, s.Node, s.Address.Host, s.Address.Port, s.Weight, s.Zone);
         foreach (DbEntry db in file.Dbs.Where(db => db.DataPort is not null))
             Line(text, "db-data-port", db.Node, db.DataPort!.Value);
-        if (file.Cluster.Port is int port)
+        if (file.ControlPort is int port)
             Line(text, "cluster-port", port);
         return SHA256.HashData(Encoding.UTF8.GetBytes(text.ToString()));
     }

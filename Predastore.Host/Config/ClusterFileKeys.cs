@@ -11,16 +11,16 @@ internal static class ClusterFileKeys
     public const string AddressOf = "address of ";
 
     /// <summary>What <see cref="ClusterFileDigest"/> covers, so that a difference can be named.</summary>
-    public static IReadOnlyDictionary<string, string> Of(ClusterFile file)
+    public static IReadOnlyDictionary<string, string> Of(ClusterMap file)
     {
         var keys = new Dictionary<string, string>
         {
             [FileKeys.Region] = file.Region,
             [FileKeys.Data] = Text(file.Rs.Data),
             [FileKeys.Parity] = Text(file.Rs.Parity),
-            ["[cluster] name"] = file.Cluster.Name,
+            ["[cluster] name"] = file.Name,
         };
-        if (file.Cluster.Port is int port)
+        if (file.ControlPort is int port)
             keys["[cluster] port"] = Text(port);
         foreach (DbEntry db in file.Dbs)
         {
@@ -56,10 +56,10 @@ internal static class ClusterFileKeys
     }
 
     /// <summary>All that decides who may do what. It holds secrets: see <see cref="ClusterNodeSettings.Accounts"/>.</summary>
-    public static byte[] Accounts(ClusterFile file)
+    public static byte[] Accounts(IEnumerable<AuthEntry> auths)
     {
         var text = new StringBuilder();
-        foreach (AuthEntry auth in file.Auths.OrderBy(auth => auth.AccessKeyId, StringComparer.Ordinal))
+        foreach (AuthEntry auth in auths.OrderBy(auth => auth.AccessKeyId, StringComparer.Ordinal))
             text.AppendJoin('\t', auth.AccessKeyId, auth.SecretAccessKey, auth.AccountId, auth.CanonicalId, auth.DisplayName, auth.Email, auth.IsAdmin).Append('\n');
         return Encoding.UTF8.GetBytes(text.ToString());
     }

@@ -27,8 +27,8 @@ internal static class ClusterFileRules
     }
 
     /// <summary>The first entry whose credentials are well known, or null.</summary>
-    public static AuthEntry? KnownCredentials(ClusterFile file) =>
-        file.Auths.FirstOrDefault(auth => auth.AccessKeyId == KnownAccessKeyId || auth.SecretAccessKey == KnownSecret);
+    public static AuthEntry? KnownCredentials(IEnumerable<AuthEntry> auths) =>
+        auths.FirstOrDefault(auth => auth.AccessKeyId == KnownAccessKeyId || auth.SecretAccessKey == KnownSecret);
 
     private static void CheckIds(ClusterFile file)
     {
@@ -100,19 +100,19 @@ internal static class ClusterFileRules
                     $"give all disks of node {node.Key} the same control_port, or none if the node has a [[db]] entry");
             if (file.DbOf(node.Key) is not null)
                 continue;
-            if ((first.ControlPort ?? file.Cluster.Port) is not int port)
+            if ((first.ControlPort ?? file.ControlPort) is not int port)
                 throw new ClusterFileException(
                     file.Source, first.Line,
                     $"node {node.Key} has no [[db]] entry, so it needs [cluster] port; add port = 6660 to [cluster]");
             Claim(file, owners, new HostPort(first.Address.Host, port), $"node {node.Key} ([cluster] port)", first.Line);
         }
-        if (file.PlainReadsPort is int reads)
+        if (file.Of(NodeSetting.PlainReadsPort) is int reads)
             foreach (HostPort data in file.Nodes.Select(file.DataOf))
                 Claim(file, owners, data with { Port = reads }, $"[transport] plain_reads_port of {owners[data].Owner}", owners[data].Line);
         // If S3 listens on each node's own host, its port is in use there as well.
-        if (file.S3.Bind is null)
+        if (file.Of(NodeSetting.Bind) is null)
             foreach (uint node in file.Nodes)
-                foreach (int port in ((int?[])[file.S3.Port, file.S3.PlainPort, file.S3.ConsolePort]).OfType<int>())
+                foreach (int port in ((int?[])[file.Of(NodeSetting.HttpsPort), file.Of(NodeSetting.PlainPort), file.Of(NodeSetting.ConsolePort)]).OfType<int>())
                     if (owners.TryGetValue(new HostPort(file.HostOf(node), port), out (string Owner, int Line) owner))
                         throw new ClusterFileException(
                             file.Source, owner.Line, $"S3 and {owner.Owner} both use {file.HostOf(node)}:{port}; give each its own port");
@@ -195,11 +195,11 @@ internal static class ClusterFileRules
 
     private static void CheckKnownCredentials(ClusterFile file)
     {
-        if (KnownCredentials(file) is not { } auth)
+        if (KnownCredentials(file.Auths) is not { } auth)
             return;
         IEnumerable<string> hosts = file.Dbs.Select(db => db.Address.Host)
             .Concat(file.Storages.Select(storage => storage.Address.Host))
-            .Append(file.S3.Bind).Append(file.Cluster.Bind).OfType<string>();
+            .Append(file.Of(NodeSetting.Bind)).Append(file.Of(FileSetting.PeerBind)).OfType<string>();
         if (hosts.FirstOrDefault(host => !HostAddress.IsLoopback(host)) is { } reachable)
             throw new ClusterFileException(file.Source, auth.Line, KnownCredentialsProblem(reachable));
     }

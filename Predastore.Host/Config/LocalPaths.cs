@@ -3,6 +3,9 @@ namespace Predastore.Host.Config;
 /// <summary>Questions about paths, answered with the separators and case rules of this operating system.</summary>
 internal static class LocalPaths
 {
+    /// <summary>What <c>s3d server</c> keeps in each of its directories. No bucket can have this name.</summary>
+    public const string StoreFolder = "_predastore";
+
     private static readonly char[] Separators = [Path.DirectorySeparatorChar, Path.AltDirectorySeparatorChar];
 
     public static string[] Segments(string path) => path.Split(Separators);

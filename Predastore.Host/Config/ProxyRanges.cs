@@ -7,11 +7,7 @@ namespace Predastore.Host.Config;
 /// <summary>Reads <c>[s3] trusted_proxies</c>. A slip here lets clients choose their address, so nothing is guessed.</summary>
 internal static class ProxyRanges
 {
-    private const string Key = "trusted_proxies";
-
-    public static IReadOnlyList<IPNetwork> Read(TomlSection s3) => [.. s3.OptionalStrings(Key).Select(text => Parse(s3, text))];
-
-    private static IPNetwork Parse(TomlSection s3, string text)
+    public static IPNetwork Parse(string text, Given given)
     {
         string[] parts = text.Split('/', 2);
         if (!TrustedProxies.TryParseAddress(parts[0], out IPAddress? address) || address.IsIPv4MappedToIPv6)
@@ -27,6 +23,6 @@ internal static class ProxyRanges
             ? range
             : throw Wrong($"is not the start of a range; write \"{address}\" for one proxy, or \"{range}\" for the range");
 
-        ClusterFileException Wrong(string why) => s3.Error(Key, $"\"{text}\" in {Key} {why}");
+        Exception Wrong(string why) => given.Wrong($"\"{text}\" in trusted_proxies {why}");
     }
 }

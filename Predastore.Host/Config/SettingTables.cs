@@ -2,14 +2,9 @@ using System.Globalization;
 
 namespace Predastore.Host.Config;
 
-/// <summary>
-/// TOML tables that can be edited and written again. They keep every key, so a new setting needs no code to be passed on.
-/// </summary>
+/// <summary>TOML tables that can be edited and written again.</summary>
 internal sealed class SettingTables
 {
-    /// <summary>The keys of <c>[s3]</c> that say where a host listens. Hosts do not share them.</summary>
-    public static readonly string[] AddressKeys = ["bind", "port", "plain_port", "console_port"];
-
     private readonly OrderedDictionary<string, OrderedDictionary<string, object>> _tables = [];
 
     public bool IsEmpty => _tables.Count == 0;
@@ -29,50 +24,52 @@ internal sealed class SettingTables
                 return;
             }
 
-            _tables.TryAdd(table, []);
+            Add(table);
             _tables[table][key] = value;
         }
     }
 
+    public object? this[SettingRow row]
+    {
+        get => this[row.Group.Table!, row.Key!];
+        set => this[row.Group.Table!, row.Key!] = value;
+    }
+
     /// <exception cref="ClusterFileException">The text is not TOML, or has a value that no setting has.</exception>
-    public static SettingTables Parse(string text, string source, string[]? only = null)
+    public static SettingTables Parse(string text, string source)
     {
         var tables = new SettingTables();
         foreach ((string name, TomlValue table) in TomlTree.Parse(text, source).Keys)
         {
-            if (only?.Contains(name) == false)
-                continue;
-
-            // An empty [metrics] switches them on.
-            tables._tables[name] = [];
-            foreach ((string key, TomlValue value) in (table as TomlTableNode ?? throw Unexpected(table)).Keys)
-                tables[name, key] = Read(value);
+            tables.Add(name);
+            foreach ((string key, TomlValue value) in (table as TomlTableNode ?? throw Unexpected(table, source)).Keys)
+                tables[name, key] = ValueOf(value, source);
         }
 
         return tables;
-
-        object Read(TomlValue value) => value switch
-        {
-            TomlScalar { Value: long number and >= 0 and <= int.MaxValue } => (int)number,
-            TomlScalar { Value: string or bool } scalar => scalar.Value,
-            TomlList list => list.Items.Select(item => Read(item) as string ?? throw Unexpected(item)).ToArray(),
-            _ => throw Unexpected(value),
-        };
-
-        ClusterFileException Unexpected(TomlValue value) => new(source, value.Line, "the line is not a valid setting");
     }
+
+    /// <exception cref="ClusterFileException">No setting has such a value.</exception>
+    public static object ValueOf(TomlValue value, string source) => value switch
+    {
+        TomlScalar { Value: long number and >= 0 and <= int.MaxValue } => (int)number,
+        TomlScalar { Value: string or bool } scalar => scalar.Value,
+        TomlList list => list.Items.Select(item => ValueOf(item, source) as string ?? throw Unexpected(item, source)).ToArray(),
+        _ => throw Unexpected(value, source),
+    };
+
+    /// <summary>Adds a table without keys. An empty <c>[metrics]</c> switches them on.</summary>
+    public void Add(string table) => _tables.TryAdd(table, []);
 
     /// <summary>A TOML string.</summary>
     public static string Quote(string text) => $"\"{string.Concat(text.Select(
         one => one is '"' or '\\' ? $"\\{one}" : char.IsControl(one) ? $"\\u{(int)one:X4}" : $"{one}"))}\"";
 
-    /// <summary>Sets all keys that other tables have. The tables that it replaces lose their other keys.</summary>
-    public void Overlay(SettingTables other, Func<string, bool>? replaces = null)
+    /// <summary>Sets all keys that other tables have.</summary>
+    public void Overlay(SettingTables other)
     {
         foreach ((string table, OrderedDictionary<string, object> keys) in other._tables)
         {
-            if (replaces?.Invoke(table) == true)
-                _tables[table] = [];
             foreach ((string key, object value) in keys)
                 this[table, key] = value;
         }
@@ -99,11 +96,15 @@ internal sealed class SettingTables
     public string ToToml() => string.Concat(_tables.Select(
         table => $"\n[{table.Key}]\n" + string.Concat(table.Value.Select(pair => $"{pair.Key} = {Format(pair.Value)}\n"))));
 
-    private static string Format(object value) => value switch
+    /// <summary>A value of the indexer as TOML.</summary>
+    public static string Format(object value) => value switch
     {
         string text => Quote(text),
         bool flag => flag ? "true" : "false",
         int number => number.ToString(CultureInfo.InvariantCulture),
         _ => $"[{string.Join(", ", ((IEnumerable<string>)value).Select(Quote))}]",
     };
+
+    private static ClusterFileException Unexpected(TomlValue value, string source)
+        => new(source, value.Line, "the line is not a valid setting");
 }

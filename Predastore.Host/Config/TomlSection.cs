@@ -13,6 +13,13 @@ internal sealed class TomlSection(TomlTableNode node, string name, string file)
     /// <summary>1-based line of the table's header.</summary>
     public int Line => node.Line;
 
+    public string File => file;
+
+    /// <summary>In the order of the file.</summary>
+    public IEnumerable<string> Keys => node.Keys.Keys;
+
+    public TomlValue ValueOf(string key) => node.Keys[key];
+
     public bool Has(string key) => node.Keys.ContainsKey(key);
 
     /// <summary>Line of a key that is there, else of the table's header.</summary>
@@ -104,9 +111,10 @@ internal sealed class TomlSection(TomlTableNode node, string name, string file)
         }
     }
 
-    /// <summary>Refuses every key that was not asked for.</summary>
-    public void Done()
+    /// <summary>Refuses every key that was neither asked for, nor is one of these.</summary>
+    public void Done(params IEnumerable<string> known)
     {
+        _asked.UnionWith(known);
         foreach ((string key, TomlValue value) in node.Keys)
             if (!_asked.Contains(key))
                 throw new ClusterFileException(

@@ -1,5 +1,6 @@
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
 
@@ -11,34 +12,31 @@ namespace Predastore.Host.Files;
 /// </summary>
 internal static class DiskCheck
 {
-    /// <summary>Returns the options with only the disks whose folders can be locked now.</summary>
-    /// <param name="options">The node.</param>
+    /// <summary>Returns the disks whose folders can be locked now.</summary>
+    /// <param name="plan">The node.</param>
     /// <param name="checkRoom">Refuses a folder that has too little space.</param>
     /// <exception cref="StartupException">No disk works.</exception>
-    public static async Task<NodeOptions> WithWorkingDisksAsync(NodeOptions options, Action<string> checkRoom)
+    public static async Task<IEnumerable<DiskPath>> FindWorkingAsync(NodePlan plan, Action<string> checkRoom)
     {
         Task<string?>[] looks =
-            [.. options.Storages.Select(storage => DiskThread.Start(() => WhyNot(options, storage, checkRoom)))];
+            [.. plan.Disks.Select(storage => DiskThread.Start(() => WhyNot(plan, storage, checkRoom)))];
         await Task.WhenAny(Task.WhenAll(looks).WaitAsync(DiskThread.AnswerMax));
         if (looks.Length > 0 && looks.All(look => look is { IsCompletedSuccessfully: true, Result: not null }))
-            throw new StartupException($"node {options.Node} cannot find any of its disks. {await looks[0]}");
-        return options with
-        {
-            Storages = [.. options.Storages.Where((_, i) => looks[i] is { IsCompletedSuccessfully: true, Result: null })],
-        };
+            throw new StartupException($"node {plan.Node} cannot find any of its disks. {await looks[0]}");
+        return [.. plan.Disks.Where((_, i) => looks[i] is { IsCompletedSuccessfully: true, Result: null })];
     }
 
-    private static string? WhyNot(NodeOptions options, StorageOptions storage, Action<string> checkRoom)
+    private static string? WhyNot(NodePlan plan, DiskPath storage, Action<string> checkRoom)
     {
-        if (options.FencedDisks.TryGetValue(storage.Entry.Id, out string? fence))
+        if (plan.Self.FencedDisks.TryGetValue(storage.Id, out string? fence))
             return fence;
         var disk = new FileDisk();
         try
         {
             // Look first, so that nothing is written into a bare mount point.
-            if (!options.NewDisks.Contains(storage.Entry.Id)
-                && new DiskPlaces(disk, options.NodeFolder, MountTable.Read)
-                    .WhyUnmounted(storage.Entry.Id, storage.Folder) is { } why)
+            if (!plan.Of(NodeSetting.NewDisks).Contains(storage.Id)
+                && new DiskPlaces(disk, plan.Self.Folder, MountTable.Read)
+                    .WhyUnmounted(storage.Id, storage.Folder) is { } why)
                 return why;
             checkRoom(storage.Folder);
             disk.CreateDurableDirectory(storage.Folder);

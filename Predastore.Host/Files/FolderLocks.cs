@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Shards.Disk;
 
@@ -26,15 +27,15 @@ internal sealed partial class FolderLocks : IDisposable
 
     /// <summary>Takes the folders of a node.</summary>
     /// <exception cref="StartupException">Another process has one of them.</exception>
-    public void Take(NodeOptions options)
+    public void Take(uint node, string? db, IEnumerable<DiskPath> disks)
     {
-        if (options.Db is { } db)
-            Take(options.Node, [db.Folder]);
-        foreach (StorageOptions storage in options.Storages)
+        if (db is not null)
+            Take(node, [db]);
+        foreach (DiskPath storage in disks)
         {
             try
             {
-                Lock(options.Node, storage.Folder);
+                Lock(node, storage.Folder);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
@@ -43,7 +44,7 @@ internal sealed partial class FolderLocks : IDisposable
         }
     }
 
-    /// <inheritdoc cref="Take(NodeOptions)"/>
+    /// <summary>Takes folders that must all work.</summary>
     public void Take(uint node, IEnumerable<string> folders)
     {
         foreach (string folder in folders)

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
-using Predastore.Host.Config;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Files;
@@ -11,17 +10,6 @@ internal static class NodeCertificate
 {
     /// <summary>A certificate that ends sooner than this is worth a warning, and <c>s3d certs</c> makes a new one.</summary>
     public static readonly TimeSpan EndsSoon = TimeSpan.FromDays(30);
-
-    /// <summary>Every name and address under which somebody may dial the node, virtual-host buckets included.</summary>
-    public static IReadOnlyList<string> HostsOf(ClusterFile file, uint node)
-    {
-        List<string> hosts = [file.ControlOf(node).Host, file.DataOf(node).Host];
-        if (file.S3.Bind is { } bind && !HostAddress.IsWildcard(bind))
-            hosts.Add(bind);
-        foreach (string domain in file.S3.Domains.Concat(file.S3.WebsiteDomains))
-            hosts.AddRange([domain, "*." + domain]);
-        return [.. hosts.Distinct(StringComparer.OrdinalIgnoreCase)];
-    }
 
     /// <summary>Host names and addresses that a certificate is for.</summary>
     public static IReadOnlyList<string> NamesOf(X509Certificate2 cert) =>

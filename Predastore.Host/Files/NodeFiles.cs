@@ -1,4 +1,5 @@
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
 using Predastore.Http.Minio.Volume;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
@@ -38,8 +39,8 @@ internal static class NodeFiles
     }
 
     /// <summary>A warning for each key file that is accepted only because its file system has no modes.</summary>
-    public static IEnumerable<string> WarningsOf(NodeOptions node)
-        => node.MasterKeyFiles.Append(node.Tls?.KeyFile).OfType<string>().Where(UnixModes.AreIgnoredFor).Select(file =>
+    public static IEnumerable<string> WarningsOf(NodePlan node)
+        => node.Self.MasterKeyFiles.Append(node.Self.Tls?.KeyFile).OfType<string>().Where(UnixModes.AreIgnoredFor).Select(file =>
             $"other users can read the key {file}, because its file system has no Unix permissions; "
                 + "keep it on another file system")
             .Concat(MinioBucketsAround(node).Select(bucket =>
@@ -61,7 +62,7 @@ internal static class NodeFiles
         }
     }
 
-    private static IEnumerable<string> MinioBucketsAround(NodeOptions node)
-        => node.Storages.Select(storage => storage.Folder).Append(node.Db?.Folder).Append(node.NodeFolder).OfType<string>()
+    private static IEnumerable<string> MinioBucketsAround(NodePlan node)
+        => node.Disks.Select(storage => storage.Folder).Append(node.Db).Append(node.Self.Folder).OfType<string>()
             .Select(folder => DiskThread.AnswerOr(null, () => MinioVolume.FindBucketAround(folder))).OfType<string>().Distinct();
 }

@@ -1,4 +1,6 @@
+using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
 using Predastore.Http.Requests;
 using Predastore.Shards;
 using Predastore.Shards.Disk;
@@ -31,22 +33,22 @@ internal static class OpenFiles
     public static int? Limit() => ProcessLimits.Read().OpenFiles;
 
     /// <summary>What nodes need to serve everything that they should serve at once, and the least with which they run.</summary>
-    public static (int Enough, int Least) Need(IReadOnlyList<NodeOptions> nodes)
+    public static (int Enough, int Least) Need(IReadOnlyList<NodePlan> nodes)
     {
         int enough = Runtime, least = Runtime;
-        foreach (NodeOptions node in nodes)
+        foreach (NodePlan node in nodes)
         {
             // A replica has its journal and its state, a disk its index.
-            int databases = (node.Db is null ? 0 : 2) + node.Storages.Count, peers = node.Cluster.Nodes.Count - 1;
-            enough += (databases * DatabaseMax) + node.Storages.Sum(SegmentsMax) + (peers * PeerMax) + ClientsMax;
-            least += (databases * DatabaseMin) + node.Storages.Sum(Segments) + (peers * PeerMin) + ClientsMin;
+            int databases = (node.Db is null ? 0 : 2) + node.Disks.Count, peers = node.Cluster.Nodes.Count - 1;
+            enough += (databases * DatabaseMax) + node.Disks.Sum(SegmentsMax) + (peers * PeerMax) + ClientsMax;
+            least += (databases * DatabaseMin) + node.Disks.Sum(Segments) + (peers * PeerMin) + ClientsMin;
         }
 
         return (enough, least);
     }
 
     /// <summary>The limits of the door of one of so many nodes: clients must not take the files that the rest of the node needs.</summary>
-    public static S3Limits ForClients(IReadOnlyList<NodeOptions> nodes, int? limit)
+    public static S3Limits ForClients(IReadOnlyList<NodePlan> nodes, int? limit)
     {
         var limits = new S3Limits();
         if (limit is not { } files)
@@ -60,15 +62,15 @@ internal static class OpenFiles
     }
 
     // Every segment of a disk is open.
-    private static int SegmentsMax(StorageOptions storage)
+    private static int SegmentsMax(DiskPath storage)
     {
         long bytes = DiskThread.AnswerOr(0, () => new FileDisk().Space(NearestFolder(storage.Folder)).TotalBytes);
-        var options = new SegmentStoreOptions(storage.Folder, Guid.Empty, storage.Entry.Id, Guid.Empty).SizedFor(bytes);
+        var options = new SegmentStoreOptions(storage.Folder, Guid.Empty, storage.Id, Guid.Empty).SizedFor(bytes);
         int full = 1 + (int)(bytes / options.SegmentBytesMax);
         return full <= NewSegmentsMax ? full : Math.Min(full, Segments(storage) + NewSegmentsMax);
     }
 
-    private static int Segments(StorageOptions storage)
+    private static int Segments(DiskPath storage)
     {
         string folder = Path.Combine(storage.Folder, SegmentStore.SegmentsFolder);
         return 1 + DiskThread.AnswerOr(0, () => Directory.EnumerateFiles(folder).Count());
@@ -85,7 +87,7 @@ internal static class OpenFiles
     /// <summary>Compares the two.</summary>
     /// <returns>A warning, or null where there are enough.</returns>
     /// <exception cref="StartupException">There are too few to run.</exception>
-    public static string? Check(IReadOnlyList<NodeOptions> nodes, int? limit)
+    public static string? Check(IReadOnlyList<NodePlan> nodes, int? limit)
     {
         (int enough, int least) = Need(nodes);
         if (limit is not { } files || files >= enough)

@@ -5,6 +5,8 @@ using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Actors.Raft.Mirror;
 using Predastore.Actors.Raft.Repair;
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
+using Predastore.Http.Server;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Files;
@@ -21,42 +23,27 @@ internal static class Preflight
     // A name server that does not answer must not hold up a start.
     private static readonly TimeSpan NameMax = TimeSpan.FromSeconds(3);
 
-    /// <param name="options">The node.</param>
+    /// <param name="plan">The node.</param>
     /// <param name="locks">Takes its folders: a node that runs already has its ports too, and the process that has them is the better cause.</param>
+    /// <param name="reserved">The ports that this process has kept open.</param>
     /// <param name="cancel">Ends the look.</param>
     /// <exception cref="StartupException">Something is not as the node needs it.</exception>
-    public static async Task CheckAsync(NodeOptions options, FolderLocks locks, CancellationToken cancel)
+    public static async Task CheckAsync(NodePlan plan, FolderLocks locks, ReservedPorts? reserved, CancellationToken cancel)
     {
-        if (OperatingSystem.IsMacOS() && !options.Cluster.IsAlone)
+        if (OperatingSystem.IsMacOS() && plan.OpensPeerPorts)
             throw new StartupException("cluster nodes need TLS 1.3, which .NET cannot serve on macOS; "
                 + "run a single server with 's3d server DIR', or run the cluster in Linux containers");
-        if (options.Tls is { } tls)
-            NodeFiles.LoadCertificate(tls, options.Node).Dispose();
-        NodeFiles.CheckMasterKeys(options.MasterKeyFiles);
-        CheckMetadata(options);
-        DbOptions? db = LacksMetadataDrive(options) ? null : options.Db;
-        if (db == options.Db || !LocalPaths.IsWithin(options.Db!.Folder, options.NodeFolder))
-            CheckFolder(options);
+        if (plan.Self.Tls is { } tls)
+            NodeFiles.LoadCertificate(tls, plan.Node).Dispose();
+        NodeFiles.CheckMasterKeys(plan.Self.MasterKeyFiles);
+        CheckMetadata(plan);
+        string? db = LacksMetadataDrive(plan) ? null : plan.Db;
+        if (db == plan.Db || !LocalPaths.IsWithin(plan.Db!, plan.Self.Folder))
+            CheckFolder(plan.Self.Folder);
         if (db is not null)
-            CheckRoom(db.Folder);
-        options = await DiskCheck.WithWorkingDisksAsync(options, CheckRoom);
-        locks.Take(options with { Db = db });
-
-        await CheckDoorsAsync(options, options.Cluster.IsAlone, cancel);
-        if (options.Cluster.IsAlone)
-            return;
-        string controlKey = options.Db is null ? "[cluster] port" : $"port of [[db]] id {options.Node}";
-        await CheckPortAsync(options.Control with { Host = options.ControlBind }, SocketType.Stream, "control", controlKey, "host", cancel);
-        HostPort bind = options.Data with { Host = options.DataBind };
-        string dataKey = options.Storages is [var first, ..]
-            ? $"port of [[storage]] id {first.Entry.Id}"
-            : $"data_port of [[db]] id {options.Node}";
-        if (options.Transport != TransportChoice.Quic)
-            await CheckPortAsync(bind, SocketType.Stream, "data", dataKey, "host", cancel);
-        if (options.Transport != TransportChoice.Tls)
-            await CheckPortAsync(bind, SocketType.Dgram, "data (QUIC)", dataKey, "host", cancel);
-        if (options.PlainReadsPort is int reads && !options.AllInProcess)
-            await CheckPortAsync(bind with { Port = reads }, SocketType.Stream, "plain reads", "[transport] plain_reads_port", "host", cancel);
+            CheckRoom(db);
+        locks.Take(plan.Node, db, await DiskCheck.FindWorkingAsync(plan, CheckRoom));
+        await CheckListenersAsync(plan.Listeners, plan.Self.Ports.Certificate, reserved, cancel);
     }
 
     /// <summary>
@@ -66,9 +53,9 @@ internal static class Preflight
     /// <param name="resolve">Finds the address of a name, or throws <see cref="SocketException"/>.</param>
     /// <param name="cancel">Ends the look.</param>
     public static async Task<IReadOnlyList<string>> FindUnknownNamesAsync(
-        IReadOnlyList<NodeOptions> nodes, Func<string, CancellationToken, Task> resolve, CancellationToken cancel)
+        IReadOnlyList<NodePlan> nodes, Func<string, CancellationToken, Task> resolve, CancellationToken cancel)
     {
-        ClusterFile file = nodes[0].Cluster;
+        ClusterMap file = nodes[0].Cluster;
         string?[] found = await Task.WhenAll(file.Nodes.Except(nodes.Select(node => node.Node))
             .SelectMany(node => new[] { (Node: node, file.ControlOf(node).Host), (Node: node, file.DataOf(node).Host) }).Distinct()
             .Select(async peer =>
@@ -89,69 +76,59 @@ internal static class Preflight
         return [.. found.OfType<string>()];
     }
 
-    /// <summary>Checks what clients see: their certificate, and the ports of S3, console and metrics. It writes nothing.</summary>
-    /// <param name="options">The node.</param>
-    /// <param name="ofServer">True to name the flags of <c>s3d server</c> in errors.</param>
-    /// <param name="cancel">Ends the checks.</param>
-    public static async Task CheckDoorsAsync(NodeOptions options, bool ofServer, CancellationToken cancel)
+    /// <summary>Checks some ports, and the certificate that clients see. It writes nothing.</summary>
+    public static async Task CheckListenersAsync(
+        IEnumerable<Listener> listeners, CertificateFiles? certificate, ReservedPorts? reserved, CancellationToken cancel)
     {
-        if (options.Certificate is { } files)
-            _ = new PublicCertificate(files);
-        await Check(options.S3, "S3", "--address", "--port or [s3] port", "--host");
-        string plainFlag = options.S3 is null ? "--address" : "--plain-address";
-        await Check(options.S3Plain, ofServer ? "S3" : "plain-HTTP S3", plainFlag, "[s3] plain_port", "--host");
-        await Check(options.Console, "the console", "--console-address", "[s3] console_port", "--host");
-        await Check(options.Metrics.Listen, "metrics", "--metrics", "--metrics or [metrics] port", "[metrics] bind");
-
-        Task Check(HostPort? address, string what, string flag, string portKey, string hostKey)
-            => address is null || options.ReservedPorts?.Has(address.Port) == true
-            ? Task.CompletedTask
-            : CheckPortAsync(address, SocketType.Stream, what, ofServer ? flag : portKey, ofServer ? flag : hostKey, cancel);
+        if (certificate is not null)
+            _ = new PublicCertificate(certificate);
+        foreach (Listener listener in listeners.Where(listener => reserved?.Has(listener.Port) != true))
+            await CheckPortAsync(listener, cancel);
     }
 
     // With several replicas the others may have the metadata, so the bootstrap decides.
-    private static void CheckMetadata(NodeOptions options)
+    private static void CheckMetadata(NodePlan plan)
     {
-        if (options is { Db: { } db, Cluster.Dbs.Count: 1 } && !File.Exists(Path.Combine(db.Folder, IdentityFile.Name))
-            && !Directory.Exists(ReplicaFolder.JournalOf(db.Folder))
-            && !MirrorSettings.IsOn(options.Storages.Select(storage => storage.Folder))
-            && UsedDisk.Among(new FileDisk(), options.Storages.Select(storage => storage.Folder)) is { } used)
+        if (plan is { Db: { } db, Cluster.Dbs.Count: 1 } && !File.Exists(Path.Combine(db, IdentityFile.Name))
+            && !Directory.Exists(ReplicaFolder.JournalOf(db))
+            && !MirrorSettings.IsOn(plan.Disks.Select(disk => disk.Folder))
+            && UsedDisk.Among(new FileDisk(), plan.Disks.Select(disk => disk.Folder)) is { } used)
         {
-            throw new StartupException(used.Refusal(db.Folder));
+            throw new StartupException(used.Refusal(db));
         }
     }
 
     // A node whose disks hold data serves them through the other replicas. Nothing may be written into a bare mount point.
-    private static bool LacksMetadataDrive(NodeOptions options)
+    private static bool LacksMetadataDrive(NodePlan plan)
     {
-        if (options is not { Db: { } db, Cluster.Dbs.Count: > 1 })
+        if (plan is not { Db: { } db, Cluster.Dbs.Count: > 1 })
             return false;
-        string[] disks = [.. options.Storages.Select(storage => storage.Folder)];
-        var drive = new ReplicaDrive(new FileDisk(), db.Folder, disks.Prepend(options.NodeFolder), MountTable.Read);
-        return (!options.NewReplica && drive.WhyUnmounted() is not null)
+        string[] disks = [.. plan.Disks.Select(disk => disk.Folder)];
+        var drive = new ReplicaDrive(new FileDisk(), db, disks.Prepend(plan.Self.Folder), MountTable.Read);
+        return (!plan.Of(NodeSetting.NewReplica) && drive.WhyUnmounted() is not null)
             || (drive.Probe() is { InnerException: not UnauthorizedAccessException }
                 && UsedDisk.Among(new FileDisk(), disks) is not null);
     }
 
-    private static void CheckFolder(NodeOptions options)
+    private static void CheckFolder(string folder)
     {
         try
         {
-            Directory.CreateDirectory(options.NodeFolder);
-            string probe = Path.Combine(options.NodeFolder, $".probe-{Environment.ProcessId}");
+            Directory.CreateDirectory(folder);
+            string probe = Path.Combine(folder, $".probe-{Environment.ProcessId}");
             using (new FileStream(probe, FileMode.Create, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose))
             {
             }
         }
         catch (IOException) when (
-            Directory.Exists(options.NodeFolder) && new FileDisk().Space(options.NodeFolder).FreeBytes < FreeBytesMin)
+            Directory.Exists(folder) && new FileDisk().Space(folder).FreeBytes < FreeBytesMin)
         {
             // Some file systems refuse even an empty file when they are full. The check of the space decides.
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new StartupException(
-                $"cannot write to {options.NodeFolder}: {e.Message}; correct --base-path or the permissions of the directory");
+                $"cannot write to {folder}: {e.Message}; correct --base-path or the permissions of the directory");
         }
     }
 
@@ -171,10 +148,10 @@ internal static class Preflight
 
     /// <summary>Refuses an address that this process cannot listen on.</summary>
     /// <exception cref="StartupException">It names the setting of the port or of the host.</exception>
-    private static async Task CheckPortAsync(
-        HostPort address, SocketType type, string what, string portKey, string hostKey, CancellationToken cancel)
+    private static async Task CheckPortAsync(Listener listener, CancellationToken cancel)
     {
-        ProtocolType protocol = type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp;
+        (string what, HostPort address, string portKey, string hostKey) = listener;
+        (SocketType type, ProtocolType protocol) = listener.IsUdp ? (SocketType.Dgram, ProtocolType.Udp) : (SocketType.Stream, ProtocolType.Tcp);
         try
         {
             IPAddress ip = await ListenAddress.ResolveAsync(address.Host, cancel);

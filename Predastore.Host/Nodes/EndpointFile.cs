@@ -1,5 +1,6 @@
 using Predastore.Host.Client;
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Nodes;
@@ -8,11 +9,11 @@ namespace Predastore.Host.Nodes;
 internal static class EndpointFile
 {
     /// <summary>Writes the URL of S3 into the file that the variable names, if it names one.</summary>
-    public static void Write(CommandContext context, NodeOptions node)
+    public static void Write(CommandContext context, NodePlan node)
     {
         if (context.Environment(StatusTarget.EndpointFileVariable) is not { Length: > 0 } path)
             return;
-        (string scheme, HostPort address) = node.Door;
+        (string scheme, HostPort address) = node.Self.Ports.Main;
         try
         {
             File.WriteAllText(

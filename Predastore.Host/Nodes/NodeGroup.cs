@@ -1,11 +1,14 @@
 using Predastore.Actors.Hosting;
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Nodes;
 
-/// <summary>The nodes of this process: started one after the other, stopped together.</summary>
-internal static class NodeGroup
+/// <summary>The nodes that this process has started. It says when they are ready, and disposing it stops them together.</summary>
+/// <param name="context">The terminal and systemd.</param>
+/// <param name="restarts">True if the nodes stop only to start again. systemd would then kill a stopping service.</param>
+internal sealed class NodeGroup(CommandContext context, Func<bool> restarts) : IAsyncDisposable
 {
     /// <summary>An orderly stop lets requests end and leaves the cluster; longer than this, after the grace time of load balancers, is given up.</summary>
     public static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
@@ -17,83 +20,75 @@ internal static class NodeGroup
 
     private static readonly TimeSpan ReadyPoll = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Runs until asked to stop or until a node ends by itself.</summary>
-    /// <param name="onReady">Called once, when all nodes are ready, with the rewind setting in words.</param>
-    /// <param name="restarts">True if the nodes stop only to start again. systemd would then kill a stopping service.</param>
-    /// <exception cref="StartupException">A node could not start; those started before it have been stopped.</exception>
-    public static async Task<ExitCode> RunAsync(
-        CommandContext context, IReadOnlyList<NodeOptions> nodes, Action<string> onReady, Func<bool> restarts,
-        CancellationToken stop)
-    {
-        var running = new List<IRunningNode>();
-        var notice = new ServiceNotice(context);
-        string? cause = null;
-        try
-        {
-            foreach (NodeOptions options in nodes)
-            {
-                running.Add(await context.Launcher.StartAsync(options, stop));
-                if (!options.Cluster.IsAlone)
-                    context.Out.WriteLine($"node {options.Node}: S3 on {options.Door.Scheme}://{options.Door.Address}, data in {options.NodeFolder}");
-            }
+    private readonly List<IRunningNode> _running = [];
+    private readonly ServiceNotice _notice = new(context);
+    private string? _cause;
 
-            EndpointFile.Write(context, nodes[0]);
-            if (!nodes[0].Cluster.IsAlone)
-                notice.Started();
-            using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            Task ready = AnnounceReadyAsync(context, running, onReady + (_ => notice.Ready()), ended.Token);
-            Task first = await Task.WhenAny([WaitAsync(stop), .. running.Select(node => node.Completion)]);
-            await ended.CancelAsync();
-            await ready;
-            if (stop.IsCancellationRequested)
-            {
-                context.Out.WriteLine("stopping");
-                return ExitCode.Ok;
-            }
-            IRunningNode failed = running.First(node => node.Completion == first);
-            string reason = first.Exception?.GetBaseException().Message ?? "it stopped unexpectedly";
-            cause = $"s3d: node {failed.Options.Node} failed: {reason.ReplaceLineEndings(" ")}";
-            return ExitCode.Failed;
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            return ExitCode.Ok;
-        }
-        finally
-        {
-            // The cause must be the last line. But a stop may take long, so then it is also printed first.
-            Task stopping = StopAsync(context, running, notice, restarts());
-            if (cause is not null
-                && await Task.WhenAny(stopping, Task.Delay(QuickStop, context.Time, CancellationToken.None)) != stopping)
-                context.Error.WriteLine(cause);
-            await stopping;
-            if (cause is not null)
-                context.Error.WriteLine(cause);
-        }
+    public void Add(IRunningNode node)
+    {
+        _running.Add(node);
+        (string scheme, HostPort address) = node.Plan.Self.Ports.Main;
+        if (node.Plan.OpensPeerPorts)
+            context.Out.WriteLine($"node {node.Plan.Node}: S3 on {scheme}://{address}, data in {node.Plan.Self.Folder}");
     }
 
-    private static async Task AnnounceReadyAsync(
-        CommandContext context, List<IRunningNode> running, Action<string> onReady, CancellationToken ended)
+    /// <summary>Runs until asked to stop or until a node ends by itself.</summary>
+    /// <param name="onReady">Called once, when all nodes are ready, with the rewind setting in words.</param>
+    /// <param name="stop">Asks to stop.</param>
+    public async Task<ExitCode> ServeAsync(Action<string> onReady, CancellationToken stop)
+    {
+        EndpointFile.Write(context, _running[0].Plan);
+        if (_running[0].Plan.OpensPeerPorts)
+            _notice.Started();
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task ready = AnnounceReadyAsync(onReady + (_ => _notice.Ready()), ended.Token);
+        Task first = await Task.WhenAny([WaitAsync(stop), .. _running.Select(node => node.Completion)]);
+        await ended.CancelAsync();
+        await ready;
+        if (stop.IsCancellationRequested)
+        {
+            context.Out.WriteLine("stopping");
+            return ExitCode.Ok;
+        }
+
+        string reason = first.Exception?.GetBaseException().Message ?? "it stopped unexpectedly";
+        _cause = $"s3d: node {_running.First(node => node.Completion == first).Plan.Node} failed: {reason.ReplaceLineEndings(" ")}";
+        return ExitCode.Failed;
+    }
+
+    // The cause must be the last line. But a stop may take long, so then it is also printed first.
+    public async ValueTask DisposeAsync()
+    {
+        Task stopping = StopAsync(restarts());
+        if (_cause is not null
+            && await Task.WhenAny(stopping, Task.Delay(QuickStop, context.Time, CancellationToken.None)) != stopping)
+            context.Error.WriteLine(_cause);
+        await stopping;
+        if (_cause is not null)
+            context.Error.WriteLine(_cause);
+    }
+
+    private async Task AnnounceReadyAsync(Action<string> onReady, CancellationToken ended)
     {
         long started = context.Time.GetTimestamp();
         bool noticed = false;
         try
         {
-            for (long attempt = 0; !running.TrueForAll(node => node.IsReady); attempt++)
+            for (long attempt = 0; !_running.TrueForAll(node => node.IsReady); attempt++)
             {
                 await Task.Delay(StartupPolling.Pause(attempt, ReadyPoll), context.Time, ended);
                 if (noticed || context.Time.GetElapsedTime(started) < ReadyNotice)
                     continue;
                 noticed = true;
-                foreach (IRunningNode waiting in running.Where(node => !node.IsReady))
+                foreach (IRunningNode waiting in _running.Where(node => !node.IsReady))
                 {
                     string reason = waiting.WaitsFor is { Length: > 0 } why ? $": {why}" : "";
-                    string late = $"node {waiting.Options.Node} is still not ready after {ReadyNotice.TotalSeconds:0} s{reason}";
+                    string late = $"node {waiting.Plan.Node} is still not ready after {ReadyNotice.TotalSeconds:0} s{reason}";
                     context.Out.WriteLine(late);
-                    new ServiceNotice(context).Late(late);
+                    _notice.Late(late);
                 }
             }
-            string rewind = await running[0].DescribeRewindAsync(ended);
+            string rewind = await _running[0].DescribeRewindAsync(ended);
             context.Out.WriteLine("ready");
             onReady(rewind);
             await context.Out.FlushAsync(ended);
@@ -104,12 +99,12 @@ internal static class NodeGroup
         }
     }
 
-    private static async Task StopAsync(CommandContext context, List<IRunningNode> running, ServiceNotice notice, bool restarts)
+    private async Task StopAsync(bool startsAgain)
     {
-        TimeSpan limit = StopTimeout + running.Select(node => node.Options.StopGrace).DefaultIfEmpty().Max();
-        if (!restarts)
-            notice.Stopping(limit);
-        Task all = Task.WhenAll(running.Select(node => node.DisposeAsync().AsTask()));
+        TimeSpan limit = StopTimeout + _running.Select(node => node.Plan.StopGrace).DefaultIfEmpty().Max();
+        if (!startsAgain)
+            _notice.Stopping(limit);
+        Task all = Task.WhenAll(_running.Select(node => node.DisposeAsync().AsTask()));
         try
         {
             await all.WaitAsync(limit, context.Time);
@@ -118,7 +113,7 @@ internal static class NodeGroup
         {
             // Locks belong to the process, so a restart within it could move files that the old nodes still use.
             string message = $"the nodes did not stop within {limit.TotalSeconds:0} s; exiting";
-            if (restarts)
+            if (startsAgain)
                 throw new IOException($"{message}. Check the drives, and start s3d again");
             context.Error.WriteLine($"s3d: {message}");
         }

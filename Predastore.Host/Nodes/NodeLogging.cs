@@ -2,15 +2,16 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
 
 namespace Predastore.Host.Nodes;
 
 /// <summary>Where a node logs to: standard output, one line an entry, UTC.</summary>
 internal static class NodeLogging
 {
-    public static ILoggerFactory Create(NodeOptions options) => LoggerFactory.Create(logging => logging
-        .SetMinimumLevel(options.LogLevel)
-        .AddFilter("Microsoft", level => level >= (options.LogLevel < LogLevel.Information ? options.LogLevel : LogLevel.Warning))
+    public static ILoggerFactory Create(NodePlan plan) => LoggerFactory.Create(logging => logging
+        .SetMinimumLevel(plan.Of(NodeSetting.MinimumLogLevel))
+        .AddFilter("Microsoft", plan.Of(NodeSetting.MinimumLogLevel) is < LogLevel.Information and var detailed ? detailed : LogLevel.Warning)
         // These two loggers print request lines, and the query of a presigned URL is as valuable as a key.
         .AddFilter("Microsoft.AspNetCore.Hosting", LogLevel.Warning)
         .AddFilter("Microsoft.AspNetCore.Server.Kestrel.BadRequests", LogLevel.Warning)
@@ -18,6 +19,5 @@ internal static class NodeLogging
         .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None)
         .AddConsole(console => console.FormatterName = NodeLogFormatter.FormatterName)
         .Services.AddSingleton<ConsoleFormatter, NodeLogFormatter>()
-        .Configure<NodeLogFormatterOptions>(
-            format => format.Node = options.AllInProcess && !options.Cluster.IsAlone ? options.Node : null));
+        .Configure<NodeLogFormatterOptions>(format => format.Node = plan.Self.SharesProcess ? plan.Node : null));
 }

@@ -1,133 +1,106 @@
 using System.Net;
 using System.Security.Cryptography;
+using Akka.Configuration;
 using Microsoft.Extensions.Logging;
-using Predastore.Actors.Events;
 using Predastore.Actors.Hosting;
-using Predastore.Actors.Migration;
 using Predastore.Actors.Nodes;
-using Predastore.Actors.Rewind;
-using Predastore.Host.Backups;
 using Predastore.Host.Config;
-using Predastore.Host.Files;
-using Predastore.Host.Monitoring;
-using Predastore.Host.Nats;
-using Predastore.Host.Operate;
+using Predastore.Host.Features;
+using Predastore.Host.Plans;
 using Predastore.Host.Status;
 using Predastore.Http.Admin;
-using Predastore.Http.Admin.Ldap;
-using Predastore.Http.Admin.Rewind;
-using Predastore.Http.Console;
-using Predastore.Http.Identity;
-using Predastore.Http.Identity.Vault;
-using Predastore.Http.Logs;
-using Predastore.Http.Migration;
-using Predastore.Http.Migration.Volume;
+using Predastore.Http.Requests;
 using Predastore.Http.Server;
-using Predastore.Http.Sites;
 using Predastore.Shards.Metrics;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Nodes;
 
 /// <summary>
-/// A node with its gate. A stop loses no request: load balancers and the other nodes are told first and have time to go elsewhere, requests
-/// under way end, and only then the node leaves.
+/// A node: its actor side, its S3 gateway, and the <see cref="NodeFeatures"/> between them. A stop loses no request: load balancers
+/// and the other nodes are told first and have time to go elsewhere, requests under way end, and only then the node leaves.
 /// </summary>
 internal sealed partial class RunningNode : IRunningNode, INodeHealth
 {
     /// <summary>Time that requests and shards under way get to end when the node stops.</summary>
     public static readonly TimeSpan ServeOnMax = TimeSpan.FromSeconds(15);
 
-    // A node that is not ready by then waits for something that clients should not wait for.
-    private static readonly TimeSpan StartMax = TimeSpan.FromSeconds(30);
-
+    private readonly NodeContext _context;
     private readonly ClusterNode _node;
+    private readonly NodeFeature[] _features;
     private readonly NodeStatusSource _status;
-    private readonly CurrentFile _file;
-    private readonly ClusterTrust? _trust;
-    private readonly PublicCertificate? _certificate;
-    private readonly FileBuckets _buckets;
-    private readonly CompressionVariableJob _compression;
-    private readonly MigrationService _mover;
-    private readonly IReadOnlyList<Job> _memberJobs;
-    private readonly VolumeImport _import;
-    private readonly ILoggerFactory _loggers;
-    private readonly ILogger _log;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Readiness _readiness = new(TimeProvider.System);
-    private readonly long _startedAt = TimeProvider.System.GetTimestamp();
     private volatile bool _hasBeenReady;
-    private S3Endpoint? _door;
-    private AccessLog? _accessLog;
-    private AuditLog? _auditLog;
-    private SlowRequests? _slow;
-    private NodeTelemetry? _telemetry;
-    private LeaderMetrics? _leaderMetrics;
-    private BackupMonitor? _backups;
-    private LdapStartJob? _ldapStart;
+    private S3Endpoint? _gateway;
     private Task _jobs = Task.CompletedTask;
 
-    private RunningNode(NodeOptions options, ClusterNode node, ClusterTrust? trust, ILoggerFactory loggers)
+    private RunningNode(NodeContext context)
     {
-        Options = options;
-        (_node, _trust, _loggers) = (node, trust, loggers);
-        _log = loggers.CreateLogger<RunningNode>();
-        _file = new CurrentFile(options, node);
-        _status = new NodeStatusSource(_file, node);
-        _certificate = options.Certificate is { } files ? new PublicCertificate(files) : null;
-        _memberJobs = _file.Membership.Attach(
-            new MemberNode(node, trust, _file.TakeMembers, new MemberAdmin(_file, node).JoinAsync, _log));
-        _import = new VolumeImport(options.MinioImport, loggers.CreateLogger<VolumeImport>());
-        Completion = Task.WhenAny(node.Completion, _import.Refusal).Unwrap();
-        node.Reports.AddWarnings(() => _import.Warnings);
-        node.Reports.AddWarnings(() => [.. RootAccounts.WarningsOf(options.Cluster)]);
-        _buckets = new FileBuckets(options, node.Store, () => HasJoined && _import.IsPrepared, _log);
-        _compression = new CompressionVariableJob(options.Compression, node.Store, () => HasJoined);
-        node.Reports.AddWarnings(() => _compression.Warnings);
-        _mover = new MigrationService(
-            node.Store,
-            row => _import.SourceOf(row, TimeProvider.System)
-                ?? RemoteMigrationSource.Open(row, node.Masters.Keys, TimeProvider.System),
-            TimeProvider.System);
+        (_context, _node, _features) = (context, context.Node, NodeFeatures.Of(context));
+        _status = new NodeStatusSource(context.Cluster, _node);
+        _node.Reports.AddWarnings(() => [.. _features.SelectMany(feature => feature.Warnings())]);
+        Completion = Task.WhenAny(_features.Select(feature => feature.Failure).OfType<Task>().Append(_node.Completion)).Unwrap();
     }
 
-    public NodeOptions Options { get; }
+    public NodePlan Plan => _context.Plan;
 
+    // The features only delay the start. Once they have all been ready, no request asks them again.
     public bool IsReady
-    {
-        get
-        {
-            // A job that has waited for the health check writes to these buckets at once.
-            bool ready = HasJoined && HasDefaults && _import.IsPrepared && HasTriedLdap
-                && (_buckets.IsDone || Options.Cluster.IsFromFile);
-            if (ready)
-                _hasBeenReady = true;
-            return ready;
-        }
-    }
+        => _context.HasJoined && (_hasBeenReady || (NodeFeature.AreReady(_features) && (_hasBeenReady = true)));
 
-    public bool IsStarting => !_hasBeenReady && !_readiness.IsStopping && TimeProvider.System.GetElapsedTime(_startedAt) < StartMax;
+    public bool IsStarting => !_hasBeenReady && !_readiness.IsStopping && _context.HasJustStarted;
 
     public bool KnowsFeatureLevel => _node.KnowsFeatureLevel;
 
     public bool IsRebuilding => _node.IsRebuilding && !_readiness.IsStopping;
 
-    public int ServingNodes => Options.Cluster.Nodes.Count(_node.Topology.IsUsable);
+    public int ServingNodes => _context.ServingNodes;
 
-    public string WaitsFor => _node.IsReady && !HasJoined ? "a new cluster waits until all its hosts have started" : _node.WaitsFor();
-
-    // Rewind and the compression default must apply to the very first requests too.
-    private bool HasDefaults => _hasBeenReady || !(AwaitsLevel || _compression.IsPending);
-
-    // The level of a new cluster rises only once all its nodes run, and until then it serves without.
-    private bool AwaitsLevel
-        => _node.Levels.IsRaising && (Options.Cluster.IsAlone || (IsStarting && ServingNodes == Options.Cluster.Nodes.Count));
-
-    private bool HasJoined => _node.IsReady && _file.Membership.IsFormed;
-
-    private bool HasTriedLdap => Options.Ldap is null || _ldapStart is { IsPending: false };
+    public string WaitsFor => !_node.IsReady ? _node.WaitsFor()
+        : !_context.HasJoined ? "a new cluster waits until all its hosts have started"
+        : _features.Select(feature => feature.WaitsFor).FirstOrDefault(reason => reason is not null) ?? "";
 
     public Task Completion { get; }
+
+    /// <inheritdoc cref="NodeStarter"/>
+    public static async Task<IRunningNode> StartAsync(
+        NodePlan plan, IMembership membership, NodeProcess process, CancellationToken cancel)
+    {
+        RuntimeTuning.FitThreads(plan.Disks.Count);
+        MemoryWatch.Start();
+        (ILoggerFactory loggers, ClusterTrust? trust, var meters) = (NodeLogging.Create(plan), TrustOf(plan, membership), new NodeMeters());
+        ClusterNode? node = null;
+        RunningNode? running = null;
+        try
+        {
+            // 1. The actor side opens the disks, the replica and the ports for other nodes.
+            IPAddress data = await ListenAddress.ResolveAsync(plan.DataBind.Host, cancel);
+            node = await ClusterNode.StartAsync(
+                ActorSettings.Of(plan, membership, process, trust, data) with { Meters = meters }, loggers, cancel);
+
+            // 2. The gateway opens the ports for clients. A repair may ask for a restart by now, and a web server that is
+            // cancelled while it starts logs a failure.
+            using var limit = new CancellationTokenSource();
+            using CancellationTokenRegistration late = cancel.Register(() => limit.CancelAfter(NodeGroup.StopTimeout));
+            running = new(new NodeContext(plan, membership, node, trust, meters, loggers, loggers.CreateLogger<RunningNode>()));
+            await running.OpenAsync(process.Ports, limit.Token);
+            return running;
+        }
+        catch (Exception error)
+        {
+            await (running?.CloseAsync() ?? ValueTask.CompletedTask);
+            await (node?.DisposeAsync() ?? ValueTask.CompletedTask);
+            trust?.Dispose();
+            if (error is NodeRefusedException)
+                throw new StartupException(error.Message);
+
+            // The parser accepts nearly everything. A wrong value fails only when it is used, so report it here.
+            if (plan.Of(NodeSetting.HoconFile) is { } hocon && error is ConfigurationException or ArgumentException or FormatException)
+                throw ActorSettings.NotHocon(hocon, error);
+            throw;
+        }
+    }
 
     // A node that is cut off from the disks still serves what it can to clients that come anyway.
     public bool TellReady() => _readiness.Tell(IsReady && !_node.Topology.Links.IsOutdone);
@@ -136,235 +109,75 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => _status.GetAsync(cancel);
 
-    /// <exception cref="StartupException">The S3 port cannot be bound.</exception>
-    public static async Task<RunningNode> OpenDoorAsync(
-        NodeOptions options, ClusterNode node, ClusterTrust? trust, NodeMeters meters, ILoggerFactory loggers, CancellationToken cancel)
-    {
-        var running = new RunningNode(options, node, trust, loggers);
-        var traffic = new LiveTraffic(TimeProvider.System);
-        node.Reports.ServeTraffic(traffic.Report);
-        try
-        {
-            if (options.Nats is { } nats)
-                NatsLogin.Check(nats);
-            running.OpenLogs();
-            running._door = await S3Endpoint.StartAsync(
-                new S3EndpointOptions
-                {
-                    Endpoint = options.S3 is { } https ? await ListenAsync(https, cancel) : null,
-                    Plain = options.S3Plain is { } plain ? await ListenAsync(plain, cancel) : null,
-                    Console = options.Console is { } console ? await ListenAsync(console, cancel) : null,
-                    IsConsolePlain = options.IsConsolePlain,
-                    TlsEngine = options.TlsEngine,
-                    CertificateFor = host => running._certificate?.For(host, trust?.CertificateContext) ?? trust!.CertificateContext,
-                    Authority = options is { Certificate: null, IsConsolePlain: false, Tls.CaFile: var ca }
-                        ? () => PemText.Certificates(PemText.Read(ca), ca).ExportCertificatePems() + "\n"
-                        : null,
-                    IsAlone = options.Cluster.IsAlone,
-                    ReservedPorts = options.ReservedPorts,
-                    PublicUrl = options.Cluster.S3.PublicUrl,
-                    CorsOrigins = options.Cluster.S3.CorsOrigins,
-                    AnyBucketRegion = options.Cluster.S3.AnyBucketRegion,
-                    Listeners = node.Listeners,
-                    IsNearlyFull = () => node.IsNearlyFull,
-                    Region = options.Cluster.Region,
-                    StrictRegion = options.Cluster.S3.StrictRegion,
-                    AllowsKeysOverHttp = options.Cluster.S3.CustomerKeysOverHttp,
-                    TrustedProxies = options.Cluster.S3.TrustedProxies,
-                    Domains = [.. options.Cluster.S3.Domains.OrderByDescending(domain => domain.Length)],
-                    WebsiteDomains = [.. options.Cluster.S3.WebsiteDomains.OrderByDescending(domain => domain.Length)],
-                    Identities = new Identities(
-                        RootAccounts.Of(options.Cluster), node.Store, node.Masters.Keys, TimeProvider.System),
-                    Masters = node.Masters.Keys,
-                    Hindrance = async cancel => (await new UpgradeAdmin(node).StatusAsync(cancel)).Message,
-                    Store = running._mover.Store,
-                    LinkStore = node.Store,
-                    Site = running.SiteOptions(),
-                    Health = running,
-                    Admin = gate => NodeAdmin.Of(
-                        running._file, node, gate, traffic, running.SiteOptions(), options.AllowsRewindOverride),
-                    Traffic = traffic,
-                    Loggers = loggers,
-                    Meters = meters,
-                    Jobs = node.Jobs,
-                    AccessLog = running._accessLog,
-                    AuditLog = running._auditLog,
-                    Tracer = node.Traces.Tracer,
-                    Vault = options.Vault is { } vault ? VaultOf(vault) : null,
-                    LogsDeliverAfter = node.TimeOf("predastore.bucket-logs.deliver-after"),
-                    Limits = OpenFiles.ForClients(
-                        [.. Enumerable.Repeat(options, options.AllInProcess ? options.Cluster.Nodes.Count : 1)], OpenFiles.Limit()),
-                },
-                cancel);
-            node.Reports.AddWarnings(() => running._door.VaultTrouble is { } trouble ? [trouble] : []);
-            running._telemetry = await OpenMetricsAsync(options, meters, loggers, running._door, cancel);
-            if (node.LeaderRows is { } rows)
-                running._leaderMetrics = new LeaderMetrics(meters, rows, options.Cluster.Metrics?.Buckets ?? 0, TimeProvider.System);
-            node.Reports.AddWarnings(() => node.LeaderRows is { } leader ? EventPause.Warnings(leader) : []);
-            node.Reports.AddWarnings(() => node.LeaderRows is { } leader ? RunningMigrations.Warnings(leader.Ask) : []);
-            running._backups = new BackupMonitor(
-                options, node, meters, loggers.CreateLogger<ScheduledBackup>(), TimeProvider.System);
-            if (running._certificate is { } certificate)
-                node.Reports.AddWarnings(() => certificate.Warnings(TimeProvider.System.GetUtcNow()));
-            running._jobs = node.Jobs.RunAsync([.. running.Jobs(running._door), .. running._memberJobs], running._stopping.Token);
-            return running;
-        }
-        catch (IOException error)
-        {
-            throw new StartupException($"cannot listen for S3 on {options.Door.Address}: {error.Message}; choose another with --port or [s3] port");
-        }
-    }
-
-    private IEnumerable<Job> Jobs(S3Endpoint door)
-    {
-        foreach (Job job in NodeJobs.Of(Options, _node, _trust, _mover, door.Links!, _loggers).Concat(_backups?.Jobs ?? []))
-            yield return job;
-        yield return _buckets.Job;
-        var reconciler = new ReconcilerJob(_file, _node, TimeProvider.System, _log);
-        _node.Reports.AddWarnings(reconciler.Warnings);
-        if (_node.Replica is not null)
-            yield return reconciler.Job;
-        AuthEntry root = Options.Cluster.Auths[0];
-        foreach (Job job in _compression.Jobs.Concat(
-            _import.Jobs(door.Gate, root.AccountId, root.AccessKeyId, () => _node.IsReady && HasTriedLdap && HasDefaults)))
-            yield return job;
-        if (_node.LeaderRows is { } rows)
-        {
-            yield return new LdapSyncJob(door.Gate).Job;
-            yield return RestoreJob.Of(rows, _node.Store.ExecuteAsync, new RestoreStarters(door.Gate).FindDenialAsync);
-        }
-
-        if (Options.Ldap is { } ldap)
-        {
-            _ldapStart = new LdapStartJob(door.Gate, root.AccountId, ldap, () => HasJoined);
-            yield return _ldapStart.Job;
-        }
-
-        yield return door.Site!.WatchJob(() => _node.IsReady);
-        yield return door.Site.ComparisonJob;
-        if (_node.LeaderRows is not null)
-            yield return door.Site.Sender.Job;
-        if (_certificate is not null)
-            yield return _certificate.Watch(_log, Options.IsDevelopment).Job;
-        if (Options.Nats is { } nats)
-            yield return new NatsDoor(nats, door.Inner, LinkBase(), _loggers.CreateLogger<NatsDoor>()).Job;
-    }
-
-    // A node serves with the keys and settings that it has started with, whatever its file says by now.
-    private SiteOptions SiteOptions() => new(_node.Store, () => SiteFacts.Of(Options.Cluster), _file.Now.Auths[0].AccountId)
-    {
-        Node = _node.Node,
-        Address = LinkBase,
-        Authority = () => Options is { Certificate: null, Tls.CaFile: var ca } ? PemText.Read(ca) : null,
-    };
-
-    // Where the links in answers over NATS lead. Those clients send no host name that the node could take.
-    private Uri LinkBase()
-    {
-        (string scheme, Config.HostPort address) = Options.Door;
-        string host = !HostAddress.IsWildcard(address.Host) ? address.Host : Options.Cluster.IsAlone ? Dns.GetHostName() : Options.Control.Host;
-        return Options.Cluster.S3.PublicUrl ?? new Uri($"{scheme}://{address with { Host = host }}");
-    }
-
-    private void OpenLogs()
-    {
-        _accessLog = OpenLog(Options.AccessLog, "access", AccessLog.Open);
-        _auditLog = OpenLog(Options.AuditLog, "audit", AuditLog.Open);
-        if (_auditLog is { } audit)
-            _node.Store.Audit.WriteAsync = done => VersionAuditLines.WriteAsync(audit, done, TimeProvider.System.GetUtcNow());
-        if (Options.SlowRequest is not { } limit)
-            return;
-        _slow = new SlowRequests(Options.Node, Options.PushesTraces, _loggers.CreateLogger<SlowRequests>());
-        _node.Traces.Tracer.Listen(limit, _slow.Tell);
-    }
-
-    private T? OpenLog<T>(string? path, string kind, Func<string, ILogger, BackgroundJobs, T> open)
-        where T : class
-    {
-        try
-        {
-            return path is null ? null : open(path, _loggers.CreateLogger<T>(), _node.Jobs);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            throw new StartupException($"cannot write the {kind} log: {error.Message}; choose another file with --{kind}-log or [s3] {kind}_log");
-        }
-    }
-
-    private static VaultSettings VaultOf(Config.VaultTable vault)
-    {
-        try
-        {
-            return new VaultSettings(
-                vault.Address, vault.Mount, vault.TokenFile, vault.Ca is { } ca ? [.. PemText.Certificates(PemText.Read(ca), ca)] : null, vault.Namespace);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException or InvalidDataException)
-        {
-            throw new StartupException($"cannot read the CA of Vault: {error.Message}; correct [vault] ca");
-        }
-    }
-
-    private static async Task<NodeTelemetry?> OpenMetricsAsync(
-        NodeOptions options, NodeMeters meters, ILoggerFactory loggers, S3Endpoint door, CancellationToken cancel)
-    {
-        try
-        {
-            return await NodeTelemetry.StartAsync(options.Node, options.Metrics, meters, loggers, cancel);
-        }
-        catch (IOException error)
-        {
-            await door.DisposeAsync();
-            throw new StartupException(
-                $"cannot listen for metrics on {options.Metrics.Listen}: {error.Message}; choose another address with --metrics or [metrics] port");
-        }
-        catch
-        {
-            await door.DisposeAsync();
-            throw;
-        }
-    }
-
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
         await _jobs;
-        _leaderMetrics?.Dispose();
-        _backups?.Dispose();
-        _stopping.Dispose();
-        if (_door is not null)
+        await ServeOnAsync(_gateway!);
+        await CloseAsync();
+        await _node.DisposeAsync();
+        _context.Trust?.Dispose();
+        _context.Loggers.Dispose();
+    }
+
+    private static ClusterTrust? TrustOf(NodePlan plan, IMembership membership)
+    {
+        ClusterTrust? trust = plan.Self.Tls is { } tls
+            ? ClusterTrust.LoadFiles(tls.CaFile, tls.CertFile, tls.KeyFile)
+            : membership.IssueCertificate();
+        trust?.Engine = plan.TlsEngine;
+        trust?.AlsoTrust(membership.OtherCas);
+        trust?.Members = plan.Cluster.Nodes.ToHashSet();
+        return trust;
+    }
+
+    private async Task OpenAsync(ReservedPorts reserved, CancellationToken cancel)
+    {
+        S3EndpointOptions options = await GatewaySettings.OfAsync(_context, this, reserved, cancel) with { Admin = ActionsOf };
+        options = _features.Aggregate(options, (all, feature) => feature.Configure(all));
+        try
         {
-            await ServeOnAsync(_door);
-            await _door.DisposeAsync();
+            _gateway = await S3Endpoint.StartAsync(options, cancel);
+        }
+        catch (IOException error)
+        {
+            Listener s3 = Plan.Self.Ports.All.First();
+            throw new StartupException($"cannot listen for S3 on {s3.Address}: {error.Message}; choose another with {s3.PortOption}");
         }
 
-        if (_accessLog is not null)
-            await _accessLog.DisposeAsync();
-        if (_auditLog is not null)
-            await _auditLog.DisposeAsync();
-        _slow?.Dispose();
-        if (_telemetry is not null)
-            await _telemetry.DisposeAsync();
-        await _node.DisposeAsync();
-        _trust?.Dispose();
-        _loggers.Dispose();
+        foreach (NodeFeature feature in _features)
+            await feature.OpenAsync(cancel);
+        _jobs = _node.Jobs.RunAsync([.. _features.SelectMany(feature => feature.Jobs(_gateway))], _stopping.Token);
+    }
+
+    private AdminActions ActionsOf(Gate gate) => new(_features.Aggregate(
+        AdminAudit.Complete([.. _features.SelectMany(feature => feature.Actions(gate))], _node.Store),
+        (actions, feature) => feature.Protect(actions)));
+
+    private async ValueTask CloseAsync()
+    {
+        await (_gateway?.DisposeAsync() ?? ValueTask.CompletedTask);
+        foreach (NodeFeature feature in _features)
+            await feature.DisposeAsync();
+        _stopping.Dispose();
     }
 
     // Until nobody needs this node any more, or the time is over.
-    private async Task ServeOnAsync(S3Endpoint door)
+    private async Task ServeOnAsync(S3Endpoint gateway)
     {
         _readiness.Stop();
         _node.BeginLeave();
-        if (_readiness.IsWatched && Options.StopGrace > TimeSpan.Zero)
+        if (_readiness.IsWatched && Plan.StopGrace > TimeSpan.Zero)
         {
-            LogGrace(_log, Options.StopGrace.TotalSeconds);
-            await Task.Delay(Options.StopGrace);
+            LogGrace(_context.Log, Plan.StopGrace.TotalSeconds);
+            await Task.Delay(Plan.StopGrace);
         }
 
         using var limit = new CancellationTokenSource(ServeOnMax);
-        Task<int> closing = door.CloseAsync(limit.Token);
+        Task<int> closing = gateway.CloseAsync(limit.Token);
         int shards = await _node.RetireAsync(closing, limit.Token), connections = await closing;
         if (shards + connections > 0)
-            LogCut(_log, ServeOnMax.TotalSeconds, connections, shards);
+            LogCut(_context.Log, ServeOnMax.TotalSeconds, connections, shards);
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "This node is stopping; it still serves requests for {Seconds} s, so that load balancers can choose other nodes")]
@@ -373,7 +186,4 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     [LoggerMessage(Level = LogLevel.Warning, Message = "This node is stopping after {Seconds} s with requests still in progress; "
         + "it closes {Connections} client connections and aborts {Shards} shard transfers of other nodes")]
     private static partial void LogCut(ILogger log, double seconds, int connections, int shards);
-
-    private static async Task<IPEndPoint> ListenAsync(Config.HostPort address, CancellationToken cancel) =>
-        new(await ListenAddress.ResolveAsync(address.Host, cancel), address.Port);
 }

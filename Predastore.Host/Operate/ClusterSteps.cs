@@ -5,7 +5,7 @@ using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Reconciliation;
 using Predastore.Host.Config;
-using Predastore.Host.Files;
+using Predastore.Host.Plans;
 using Predastore.Http.Admin;
 using Predastore.Http.Migration.Volume;
 using Predastore.Shards.Placement;
@@ -18,7 +18,7 @@ namespace Predastore.Host.Operate;
 internal sealed record ClusterState(WantedCluster Wanted, ObservedCluster Observed);
 
 /// <summary>The I/O of the <see cref="Reconciler"/>: it observes the cluster, and takes steps. It works on any node.</summary>
-internal sealed class ClusterSteps(CurrentFile current, ClusterNode node)
+internal sealed class ClusterSteps(CurrentCluster current, ClusterNode node)
 {
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(10);
 
@@ -27,11 +27,11 @@ internal sealed class ClusterSteps(CurrentFile current, ClusterNode node)
 
     private IDefinedCluster? Defined => current.Membership.Defined;
 
-    public static RingMember RingMemberOf(ClusterFile file, StorageEntry disk) => new()
+    public static RingMember RingMemberOf(ClusterMap map, StorageEntry disk) => new()
     {
         StorageId = disk.Id,
         Node = disk.Node,
-        Host = file.HostOf(disk.Node),
+        Host = map.HostOf(disk.Node),
         Zone = disk.Zone ?? "",
         Weight = (uint)disk.Weight,
     };
@@ -139,9 +139,9 @@ internal sealed class ClusterSteps(CurrentFile current, ClusterNode node)
 
     private WantedCluster Listed()
     {
-        ClusterFile file = current.Now;
-        IEnumerable<WantedNode> nodes = file.Nodes.Select(number => new WantedNode(
-            number, file.DbOf(number) is not null, [.. file.StoragesOf(number).Select(disk => RingMemberOf(file, disk))]));
+        ClusterMap map = current.Now;
+        IEnumerable<WantedNode> nodes = map.Nodes.Select(number => new WantedNode(
+            number, map.DbOf(number) is not null, [.. map.StoragesOf(number).Select(disk => RingMemberOf(map, disk))]));
         return new WantedCluster([.. nodes]) { HasPlacedReplicas = true };
     }
 

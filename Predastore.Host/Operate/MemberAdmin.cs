@@ -1,7 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Reconciliation;
-using Predastore.Host.Files;
+using Predastore.Host.Plans;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Nodes;
 using Predastore.Http.Migration.Volume;
@@ -9,7 +9,7 @@ using Predastore.Http.Migration.Volume;
 namespace Predastore.Host.Operate;
 
 /// <summary>Whole nodes for the operator. A command records what is wanted, and reports how far the reconciler is.</summary>
-internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
+internal sealed class MemberAdmin(CurrentCluster current, ClusterNode node)
 {
     // A node that has just started may miss a question, and the others need this long to read their cluster file.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);

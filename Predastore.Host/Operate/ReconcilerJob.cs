@@ -4,7 +4,8 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Reconciliation;
-using Predastore.Host.Files;
+using Predastore.Host.Config;
+using Predastore.Host.Plans;
 
 namespace Predastore.Host.Operate;
 
@@ -12,7 +13,7 @@ namespace Predastore.Host.Operate;
 /// Takes the steps of the <see cref="Reconciler"/> on the leader, one in each round. Once the cluster is healthy and matches its
 /// definition, a round only looks at what this node has in memory.
 /// </summary>
-internal sealed partial class ReconcilerJob(CurrentFile current, ClusterNode node, TimeProvider time, ILogger log)
+internal sealed partial class ReconcilerJob(CurrentCluster current, ClusterNode node, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), StepPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan SlowPause = TimeSpan.FromSeconds(5), SlowAfter = TimeSpan.FromMinutes(1);
@@ -97,5 +98,5 @@ internal sealed partial class ReconcilerJob(CurrentFile current, ClusterNode nod
         return result?.Outcome == ChangeOutcome.Done;
     }
 
-    private sealed record Inputs(Config.ClusterFile File, ulong Term, Membership Members, ulong Epoch, long Topology);
+    private sealed record Inputs(ClusterMap Map, ulong Term, Membership Members, ulong Epoch, long Topology);
 }

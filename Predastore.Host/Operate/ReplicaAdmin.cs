@@ -2,14 +2,14 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Core;
 using Predastore.Host.Config;
-using Predastore.Host.Files;
+using Predastore.Host.Plans;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Replicas;
 
 namespace Predastore.Host.Operate;
 
 /// <summary>The metadata group for the operator, from what its nodes say of themselves.</summary>
-internal sealed partial class ReplicaAdmin(CurrentFile current, ClusterNode node)
+internal sealed partial class ReplicaAdmin(CurrentCluster current, ClusterNode node)
 {
     public IEnumerable<AdminAction> Actions() =>
     [
@@ -22,8 +22,8 @@ internal sealed partial class ReplicaAdmin(CurrentFile current, ClusterNode node
 
     public async Task<ReplicaList> ListAsync(CancellationToken cancel)
     {
-        ClusterFile file = current.Now;
-        NodeReport?[] answers = await Task.WhenAll(file.Nodes.Select(number => node.Reports.OfAsync(number, cancel)));
+        ClusterMap map = current.Now;
+        NodeReport?[] answers = await Task.WhenAll(map.Nodes.Select(number => node.Reports.OfAsync(number, cancel)));
         Dictionary<uint, ReplicaReport> reports = answers.OfType<NodeReport>().Where(report => report.Replica is not null)
             .ToDictionary(report => report.Node, report => report.Replica);
 
@@ -33,12 +33,12 @@ internal sealed partial class ReplicaAdmin(CurrentFile current, ClusterNode node
         ReplicaReport best = leader?.Value
             ?? reports.Values.Where(report => report.Members?.Members.Count > 0).OrderByDescending(report => report.Commit).FirstOrDefault()
             ?? throw new AdminException(AdminFault.Unavailable, $"Node {node.Node} cannot reach any metadata replica: "
-                + $"start the nodes that have one ({string.Join(", ", file.Dbs.Select(db => db.Node))}).");
+                + $"start the nodes that have one ({string.Join(", ", map.Dbs.Select(db => db.Node))}).");
         var members = Membership.From(best.Members);
         var matches = best.Matches.ToDictionary(match => ReplicaId.From(match.Replica), match => match.Index);
         IEnumerable<Replica> inGroup = members.All.OrderBy(member => member.Node).Select(
             member => Member(member, members, reports.GetValueOrDefault(member.Node), matches, best.LastIndex));
-        IEnumerable<Replica> outside = file.Dbs.Select(db => db.Node).Order()
+        IEnumerable<Replica> outside = map.Dbs.Select(db => db.Node).Order()
             .Where(number => Incarnation(number, reports) is var own && (own == 0
                 ? members.All.All(member => member.Node != number)
                 : !members.Contains(new ReplicaId(number, own))))

@@ -3,7 +3,7 @@ using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
-using Predastore.Host.Files;
+using Predastore.Host.Plans;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Storages;
 using StorageEntry = Predastore.Http.Admin.Storages.StorageEntry;
@@ -11,11 +11,11 @@ using StorageEntry = Predastore.Http.Admin.Storages.StorageEntry;
 namespace Predastore.Host.Operate;
 
 /// <summary>The storage actions of an operator: host, zone and weight come from the cluster file, everything else from Raft.</summary>
-internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
+internal sealed class RingAdmin(CurrentCluster current, ClusterNode node)
 {
     private readonly ClusterSteps _steps = new(current, node);
 
-    private ClusterFile File => current.Now;
+    private ClusterMap Map => current.Now;
 
     public IEnumerable<AdminAction> Actions() =>
     [
@@ -31,7 +31,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
     private async Task<StorageList> ListAsync(CancellationToken cancel)
     {
         QueryResult rows = await node.Maintenance.Storages.RowsAsync(cancel);
-        uint[] nodes = [.. rows.Storages.Select(storage => storage.Node).Concat(File.Storages.Select(storage => storage.Node)).Distinct()];
+        uint[] nodes = [.. rows.Storages.Select(storage => storage.Node).Concat(Map.Storages.Select(storage => storage.Node)).Distinct()];
         NodeReport?[] reports = await Task.WhenAll(nodes.Select(number => node.Reports.OfAsync(number, cancel)));
         return Show(rows, [.. reports.OfType<NodeReport>().SelectMany(report => report.Storages).Select(storage => storage.Id)]);
     }
@@ -63,7 +63,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
         {
             StorageEntry[] left = [.. (await ListAsync(cancel)).Storages.IntersectBy(ids.Ids, disk => disk.Id)
                 .Where(disk => disk.State != DiskStates.Removed)];
-            if (left.Any(disk => disk.State != DiskStates.Draining || File.Storages.All(listed => listed.Id != disk.Id)))
+            if (left.Any(disk => disk.State != DiskStates.Draining || Map.Storages.All(listed => listed.Id != disk.Id)))
                 throw;
             await SetLeavingAsync([.. left.Select(disk => disk.Id)], true, cancel);
             throw new StorageChangeException(refused: true, $"The drain has not finished: {early.Message.TrimEnd('.')}. "
@@ -143,18 +143,18 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
 
     private RingMember Member(uint id)
     {
-        Config.StorageEntry entry = File.Storages.FirstOrDefault(storage => storage.Id == id)
+        Config.StorageEntry entry = Map.Storages.FirstOrDefault(storage => storage.Id == id)
             ?? throw new AdminException(AdminFault.NotFound,
                 $"Node {node.Node} does not know disk {id}. 's3d admin disk list' shows the disk IDs."
-                + (File.IsFromFile ? " A new disk must be listed in the cluster file of every node." : ""));
-        return ClusterSteps.RingMemberOf(File, entry);
+                + (current.Facts.HasListedPaths ? " A new disk must be listed in the cluster file of every node." : ""));
+        return ClusterSteps.RingMemberOf(Map, entry);
     }
 
     private StorageList Show(QueryResult rows, HashSet<uint> answering)
     {
         RingRow ring = rows.Rings.FirstOrDefault() ?? throw new AdminException(AdminFault.Unavailable, "The cluster has no ring yet: its nodes are still starting.");
         IEnumerable<uint> ids = ring.Members.Select(member => member.StorageId)
-            .Concat(rows.Storages.Select(storage => storage.Id)).Concat(File.Storages.Select(storage => storage.Id));
+            .Concat(rows.Storages.Select(storage => storage.Id)).Concat(Map.Storages.Select(storage => storage.Id));
         return new StorageList
         {
             Epoch = ring.Epoch,
@@ -167,7 +167,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
     {
         RingMember? member = ring.Members.FirstOrDefault(of => of.StorageId == id);
         StorageRow? row = rows.Storages.FirstOrDefault(of => of.Id == id);
-        uint onNode = row?.Node ?? member?.Node ?? File.Storages.First(of => of.Id == id).Node;
+        uint onNode = row?.Node ?? member?.Node ?? Map.Storages.First(of => of.Id == id).Node;
         string state = row is null ? DiskStates.Unregistered : row.State switch
         {
             StorageState.StorageHealing => DiskStates.Healing,
@@ -180,7 +180,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
             id, onNode, member is not null, state, named, member?.Weight ?? 0, member?.Zone ?? "", member?.Host ?? "")
         {
             Reachable = answering.Contains(id),
-            HostInFile = member is not null && File.Nodes.Contains(onNode) && File.HostOf(onNode) is var now && now != member.Host ? now : null,
+            HostInFile = member is not null && Map.Nodes.Contains(onNode) && Map.HostOf(onNode) is var now && now != member.Host ? now : null,
         };
     }
 }

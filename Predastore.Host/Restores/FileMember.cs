@@ -2,24 +2,24 @@ using Predastore.Actors.Backups;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.ClusterFiles;
 using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Members;
 using Predastore.Host.Files;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Restores;
 
 /// <summary>A restored node of a cluster file.</summary>
-internal sealed class FileMember(ClusterFile file, uint node, NodeFlags flags, Func<string, string?> environment)
-    : IRestoredMember
+internal sealed class FileMember(ClusterFile file, uint node, SettingValues flags) : IRestoredMember
 {
-    private readonly string _folder = NodeOptionsResolver.FolderOf(file, flags, node);
+    private readonly string _folder = FileSetting.FolderOf(file, flags, node);
 
     private MemberState? Saved
         => FileMemberState.Read(_folder) is { } state && state.Node == node && Describes(state.Definition) ? state : null;
 
     /// <summary>The file, with the hosts that it does not list.</summary>
-    public ClusterFile Complete()
+    public ClusterMap Complete()
     {
-        ClusterFile all = Saved is { } state ? GeneratedClusterFile.WithMembers(file, state.Definition) : file;
+        ClusterMap all = Saved is { } state ? DefinitionMap.Of(state.Definition, file.Source, file) : file;
         return file with
         {
             Dbs = [.. file.Dbs.UnionBy(all.Dbs, db => db.Node)],
@@ -53,9 +53,9 @@ internal sealed class FileMember(ClusterFile file, uint node, NodeFlags flags, F
 
     public ClusterTrust LoadTrust(TimeProvider time)
     {
-        NodeOptions written = NodeOptionsResolver.Resolve(file, flags with { Node = node }, environment)[0];
-        string? joined = FileStart.Open(written).OtherCas(time);
-        ClusterTrust trust = NodeFiles.LoadCertificate(written.Tls!, node);
+        LocalMember member = FileStart.Open(file, node, flags);
+        string? joined = member.Input.OtherCas(member, time);
+        ClusterTrust trust = NodeFiles.LoadCertificate(((FileInput)member.Input).Written.Self.Tls!, node);
         trust.AlsoTrust(joined);
         return trust;
     }

@@ -104,7 +104,7 @@ internal sealed record HostRecovery(RestoreRequest Request, string[] From, strin
     private RestoreTarget? OpenKnown()
     {
         if (Request.ClusterFilePath is { } file)
-            return RestoreTargets.OfNode(ClusterFile.Load(file), Request.Node, Request.Paths, Context.Environment, replace: true);
+            return RestoreTargets.OfNode(ClusterFile.Load(file), Request.Node, Request.Paths, replace: true);
         HostDirectories found = HostDirectories.Read(Directories, MetadataHome).WithoutForeign(null);
         if (found is { State: null, Note: null } && (found.IsNew || Request.Node != 0))
             return null;
@@ -128,12 +128,12 @@ internal sealed record HostRecovery(RestoreRequest Request, string[] From, strin
         if (SavedMembers.Read(text, "the cluster file of the backup") is not { Definition.IsAlone: false } saved)
             return OpenSingle();
         MemberState state = SavedMembers.OnHost(saved, Request.Node, Directories, MetadataHome, Hosts);
-        return RestoreTargets.OfEmptyHost(state, Request.Paths, Context.Environment);
+        return RestoreTargets.OfEmptyHost(state, Request.Paths);
     }
 
     private RestoreTarget OpenSingle() => Request.Node > 1 || Hosts.Count > 0
         ? throw Usage("a single server takes neither --node nor --hosts; for a node of a cluster file, specify --config")
-        : RestoreTargets.OfServer(Request.ServerDirectories, Request.Paths, Context.Environment, replace: true, MetadataHome);
+        : RestoreTargets.OfServer(Request.ServerDirectories, Request.Paths, replace: true, MetadataHome);
 
     private void PrintOthers(RestoreTarget target, NodeReport[] others)
     {

@@ -1,10 +1,10 @@
 using Predastore.Actors.Backups;
 using Predastore.Actors.Backups.Repositories;
 using Predastore.Actors.Metadata;
-using Predastore.Host.Backups;
 using Predastore.Host.Client;
 using Predastore.Host.Client.Buckets;
 using Predastore.Host.Config;
+using Predastore.Host.Features.Backups;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Backups;
 

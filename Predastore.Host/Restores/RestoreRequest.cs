@@ -10,8 +10,8 @@ namespace Predastore.Host.Restores;
 /// <see cref="ClusterFilePath"/> and <see cref="MetadataDirectory"/>. Each public method handles one kind of source.
 /// </summary>
 /// <param name="Context">The terminal and environment of the command.</param>
-/// <param name="Paths">The base path and the master key files.</param>
-internal sealed record RestoreRequest(CommandContext Context, NodeFlags Paths)
+/// <param name="Paths">The rows of <see cref="FileSetting.Paths"/>.</param>
+internal sealed record RestoreRequest(CommandContext Context, SettingValues Paths)
 {
     /// <summary>The directories of an <c>s3d server</c>, as the operator wrote them; empty for other targets.</summary>
     public string[] ServerDirectories { get; init; } = [];
@@ -72,16 +72,16 @@ internal sealed record RestoreRequest(CommandContext Context, NodeFlags Paths)
     {
         if (ServerDirectories.Length > 0)
         {
-            if (Node != 0 || (ClusterFilePath ?? MetadataDirectory ?? Paths.BasePath) is not null)
+            if (Node != 0 || (ClusterFilePath ?? MetadataDirectory ?? Paths.Of(FileSetting.BasePath)) is not null)
                 throw Usage("--server takes no --node, --config, --out or --base-path");
-            return RestoreTargets.OfServer(ServerDirectories, Paths, Context.Environment, replace);
+            return RestoreTargets.OfServer(ServerDirectories, Paths, replace);
         }
 
         if (Node == 0)
             throw Usage("--node must be the number of a node");
         return (ClusterFilePath, MetadataDirectory) switch
         {
-            ({ } file, null) => RestoreTargets.OfNode(ClusterFile.Load(file), Node, Paths, Context.Environment, replace),
+            ({ } file, null) => RestoreTargets.OfNode(ClusterFile.Load(file), Node, Paths, replace),
             (null, { } directory) => RestoreTarget.OfDirectory(directory, Node, replace),
             _ => throw Usage("give either --config FILE to restore a node, or --out DIR to create only a metadata directory"),
         };

@@ -1,8 +1,8 @@
 using Predastore.Actors.Backups;
 using Predastore.Actors.Backups.Repositories;
 using Predastore.Actors.Metadata.Recovery;
-using Predastore.Host.Backups;
 using Predastore.Host.Config;
+using Predastore.Host.Features.Backups;
 using Predastore.Host.Terminal;
 using Predastore.Shards.Crypto;
 
@@ -30,7 +30,7 @@ internal abstract class RestoreSource(BackupNote manifest, IRepositoryFiles file
     /// <param name="context">Has the variables for a bucket.</param>
     /// <param name="cancel">Cancels the reads.</param>
     public static async Task<RestoreSource> OpenAsync(
-        string name, string? at, MasterKeys? known, NodeFlags flags, CommandContext context, CancellationToken cancel)
+        string name, string? at, MasterKeys? known, SettingValues flags, CommandContext context, CancellationToken cancel)
     {
         // For reading, the location of a full backup and that of a repository do not differ.
         IRepositoryFiles files = RepositoryLocation.OpenFullBackup(name, context);
@@ -41,7 +41,7 @@ internal abstract class RestoreSource(BackupNote manifest, IRepositoryFiles file
             {
                 Repository repository = await Repository.OpenAsync(files, cancel);
                 using MasterKeys? loaded = known is not null ? null
-                    : MasterKeys.Load(NodeOptionsResolver.MasterKeyFiles(flags, context.Environment));
+                    : MasterKeys.Load(FileSetting.RequireKeyFiles(flags));
                 SnapshotManifest found = await repository.FindAsync(at, cancel);
                 return new RepositorySnapshot(Open(repository, found, known ?? loaded!), files, context);
             }

@@ -49,7 +49,7 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
     public IReadOnlyDictionary<uint, string> Disks => _disks;
 
     /// <summary>Null if only a metadata directory is named.</summary>
-    public ClusterFile? Cluster { get; private set; }
+    public ClusterMap? Cluster { get; private set; }
 
     /// <summary>The directories and keys of <c>s3d server</c> as the operator wrote them; null for other targets.</summary>
     public string? ServerLine { get; init; }
@@ -82,18 +82,18 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
         return target;
     }
 
-    /// <summary>Takes the directories of the node from a cluster file.</summary>
-    public RestoreTarget Load(ClusterFile file, string nodeFolder, Func<MasterKeys?> loadKeys)
+    /// <summary>Takes the directories of the node from a map.</summary>
+    public RestoreTarget Load(ClusterMap map, string nodeFolder, Func<MasterKeys?> loadKeys)
     {
-        foreach (StorageEntry storage in file.StoragesOf(Node))
+        foreach (DiskPath disk in map.DisksOf(Node, nodeFolder))
         {
-            _disks[storage.Id] = Path.GetFullPath(storage.Path, nodeFolder);
-            if (storage.IndexPath is { } index)
-                _indexes[storage.Id] = Path.GetFullPath(index, nodeFolder);
+            _disks[disk.Id] = disk.Folder;
+            if (disk.IndexFolder is { } index)
+                _indexes[disk.Id] = index;
         }
 
-        (Cluster, _nodeFolder) = (file, nodeFolder);
-        MetadataDirectory = file.DbOf(Node) is { } own ? Path.GetFullPath(own.Path, nodeFolder) : null;
+        (Cluster, _nodeFolder) = (map, nodeFolder);
+        MetadataDirectory = map.DbOf(Node) is { } own ? Path.GetFullPath(own.Path, nodeFolder) : null;
         DirectoryAliases.Refuse(Directories);
         RequireReplaceable();
         Masters = loadKeys();
@@ -113,11 +113,11 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
         if (Member is null || Cluster!.Nodes.Count == 1)
             return [];
         using ClusterTrust trust = Member.LoadTrust(time);
-        return await OfflineReports.AskAsync(trust, CurrentFile.AddressesOf(Cluster).Peers.Values, cancel);
+        return await OfflineReports.AskAsync(trust, Cluster.Addresses().Peers.Values, cancel);
     }
 
     public MasterKeys RequireMasters() => Masters ?? throw new StartupException(
-        $"no master key; give --encryption-key-file FILE or set {NodeOptionsResolver.KeyFileVariable}");
+        $"no master key; give --encryption-key-file FILE or set {NodeSetting.KeyFileVariable}");
 
     /// <summary>Refuses metadata that does not fit these directories, and identifies the disks in them.</summary>
     public List<FoundDisk> Check(RestoreInput input, BackupRows rows)

@@ -12,17 +12,16 @@ namespace Predastore.Host.Restores;
 internal static class RestoreTargets
 {
     /// <summary>A node of a cluster file, which <c>s3d server</c> may have generated.</summary>
-    public static RestoreTarget OfNode(
-        ClusterFile file, uint node, NodeFlags flags, Func<string, string?> environment, bool replace)
+    public static RestoreTarget OfNode(ClusterFile file, uint node, SettingValues flags, bool replace)
     {
         if (!file.Nodes.Contains(node))
             throw Usage($"{file.Source} does not have node {node}; --node must be one of {string.Join(", ", file.Nodes)}");
-        string[] keys = NamedKeys(flags, environment);
-        if (SavedMembers.Read(ClusterFile.ReadText(file.Source), file.Source) is not { } saved)
+        string[] keys = NamedKeys(flags);
+        if (SavedMembers.Read(SettingsFile.ReadText(file.Source), file.Source) is not { } saved)
         {
-            var own = new FileMember(file, node, flags, environment);
+            var own = new FileMember(file, node, flags);
             return new RestoreTarget(node, replace) { Member = own, Founder = file.Dbs.Min(db => db.Node) }
-                .Load(own.Complete(), NodeOptionsResolver.FolderOf(file, flags, node), () => LoadKeys(keys, []));
+                .Load(own.Complete(), FileSetting.FolderOf(file, flags, node), () => LoadKeys(keys, []));
         }
 
         MemberState state = SavedMembers.InFile(saved, file, node);
@@ -34,7 +33,7 @@ internal static class RestoreTargets
             || file.Storages.Any(disk => present.Definition.Find(disk.Node)?.Disks.Contains(disk.Id) != true)))
         {
             throw Usage($"the present member files list other hosts or disks than {file.Source}; use 's3d recover', or "
-                + $"move the files {NodeOptions.StoreFolder}/member aside on all hosts, and restore each");
+                + $"move the files {LocalPaths.StoreFolder}/member aside on all hosts, and restore each");
         }
 
         var member = new ServerMember(present ?? state, directories, keys);
@@ -43,18 +42,17 @@ internal static class RestoreTargets
     }
 
     /// <summary>A single server.</summary>
-    public static RestoreTarget OfServer(
-        string[] words, NodeFlags flags, Func<string, string?> environment, bool replace, string? metadata = null)
+    public static RestoreTarget OfServer(string[] words, SettingValues flags, bool replace, string? metadata = null)
     {
         var found = SingleStore.Look(ServerWords.Folders(words), metadata);
         StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, null);
-        string line = DirectoryArguments.After(words, metadata, flags.EncryptionKeyFiles);
+        string line = DirectoryArguments.After(words, metadata, KeysOnLine(flags));
         return new RestoreTarget(1, replace) { Server = (found, note), ServerLine = line }.Load(
-            found.ToCluster(note), Path.GetDirectoryName(found.Db)!, () => LoadKeys(NamedKeys(flags, environment), found.All));
+            found.Map, Path.GetDirectoryName(found.Db)!, () => LoadKeys(NamedKeys(flags), found.All));
     }
 
     /// <summary>A cluster member, as its next start would find it. Drives that do not work are left out.</summary>
-    public static RestoreTarget OfHost(HostDirectories found, NodeFlags flags, CommandContext context)
+    public static RestoreTarget OfHost(HostDirectories found, SettingValues flags, CommandContext context)
     {
         MemberState state = found.State!;
         found = found.WithFormer(state.Self);
@@ -76,7 +74,7 @@ internal static class RestoreTargets
                 context.Error.WriteLine($"s3d: warning: {one.Path} is left out: {why}");
         }
 
-        string[] keys = NamedKeys(flags, context.Environment);
+        string[] keys = NamedKeys(flags);
         string[] own = [.. usable.Where(one => one.IsClaimed).Select(one => one.Path).Prepend(home).Distinct()];
         MemberLocation here = state.Self.Location with
         {
@@ -85,7 +83,7 @@ internal static class RestoreTargets
                 .Where(disk => !disks.Fenced.ContainsKey(disk.Key) && usable.Exists(one => one.Path == disk.Value))
                 .ToDictionary(),
         };
-        ClusterFile file = FileOf(state.Definition.With(state.Self with { Location = here }));
+        ClusterMap file = MapOf(state.Definition.With(state.Self with { Location = here }));
         return new RestoreTarget(state.Node, replaces: true)
         {
             Member = new ServerMember(state, own, keys),
@@ -95,31 +93,30 @@ internal static class RestoreTargets
     }
 
     /// <summary>A member of a backup, on directories without a member file.</summary>
-    public static RestoreTarget OfEmptyHost(MemberState state, NodeFlags flags, Func<string, string?> environment)
+    public static RestoreTarget OfEmptyHost(MemberState state, SettingValues flags)
     {
-        (string[] directories, string[] keys) = (DirectoriesOf(state), NamedKeys(flags, environment));
+        (string[] directories, string[] keys) = (DirectoriesOf(state), NamedKeys(flags));
         if (HostDirectories.Read(directories, null).WhyUnusable(null) is { } problem)
             throw new StartupException(problem);
-        (ClusterFile file, MemberLocation at) = (FileOf(state.Definition), state.Self.Location);
+        (ClusterMap file, MemberLocation at) = (MapOf(state.Definition), state.Self.Location);
         return new RestoreTarget(state.Node, replaces: true)
         {
             Member = new ServerMember(state, directories, keys),
             Founder = file.Dbs.Min(db => db.Node),
             ServerLine = DirectoryArguments.Of(
-                at.Directories.Values, at.Directories.Values.Contains(at.Home) ? null : at.Home, flags.EncryptionKeyFiles),
+                at.Directories.Values, at.Directories.Values.Contains(at.Home) ? null : at.Home, KeysOnLine(flags)),
         }.Load(file, StorePaths.NodeOf(at.Home, state.Node), () => LoadKeys(keys, []));
     }
 
     private static string[] DirectoriesOf(MemberState state)
         => [.. state.Self.Location.Directories.Values.Prepend(state.Self.Location.Home).Distinct()];
 
-    private static ClusterFile FileOf(ClusterDefinition definition) => GeneratedClusterFile.WithMembers(
-        SharedSettings.None.Parse(definition.Region) with { Source = "The cluster" }, definition);
+    private static ClusterMap MapOf(ClusterDefinition definition) => DefinitionMap.Of(definition, "The cluster");
 
-    private static string[] NamedKeys(NodeFlags flags, Func<string, string?> environment)
-        => flags.EncryptionKeyFiles.Count > 0 || environment(NodeOptionsResolver.KeyFileVariable) is { Length: > 0 }
-            ? [.. NodeOptionsResolver.MasterKeyFiles(flags, environment)]
-            : [];
+    private static string[] NamedKeys(SettingValues flags) => Array.ConvertAll(flags.Of(NodeSetting.MasterKeyFiles), Path.GetFullPath);
+
+    // A printed command needs only those that no variable names.
+    private static string[] KeysOnLine(SettingValues flags) => flags.SourceOf(NodeSetting.MasterKeyFiles)?.Repeats ?? [];
 
     // The copy of the key in one directory may be damaged, or older than the others.
     private static MasterKeys? LoadKeys(string[] named, IReadOnlyList<string> own)

@@ -3,7 +3,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Keys;
-using Predastore.Host.Deployment.Members;
+using Predastore.Host.Deployment.Server;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Restores;
@@ -22,12 +22,11 @@ internal sealed class ServerMember(MemberState known, IReadOnlyList<string> dire
 
     public ClusterTrust LoadTrust(TimeProvider time)
     {
-        string[] files = [.. keyFiles, .. directories.Select(StoreKeys.MasterFileOf)];
-        ClusterSecrets secrets = ClusterSecrets.Decrypt(known.Secrets, MemberKeys.Read(files)) ?? throw new StartupException(
+        byte[] keys = MemberKeys.Read([.. keyFiles, .. directories.Select(StoreKeys.MasterFileOf)]);
+        ClusterSecrets secrets = ClusterSecrets.Decrypt(known.Secrets, keys) ?? throw new StartupException(
             "the master key of this cluster is missing; specify it with --encryption-key-file", ExitCode.Usage);
-        var member = new LocalMember(new MemberDirectories([]), known, secrets, files);
-        ClusterTrust trust = ClusterAuthority.Issue(known.Node, member.Authorities, time);
-        trust.AlsoTrust(member.OtherCas(time));
+        ClusterTrust trust = ClusterAuthority.Issue(known.Node, ClusterAuthority.AllOf(known, secrets, keys), time);
+        trust.AlsoTrust(ServerInput.ImportedCaOf(known.Definition));
         return trust;
     }
 }

@@ -66,8 +66,8 @@ internal sealed class ClusterFolder(string folder)
 
             [tls]
             ca = "ca.pem"
-            cert = "node-{NodeOptionsResolver.NodePlaceholder}.pem"
-            key = "node-{NodeOptionsResolver.NodePlaceholder}-key.pem"
+            cert = "node-{NodeSetting.NodePlaceholder}.pem"
+            key = "node-{NodeSetting.NodePlaceholder}-key.pem"
 
             """);
         ClusterFile planned = Parse(text);
@@ -99,7 +99,7 @@ internal sealed class ClusterFolder(string folder)
     /// <exception cref="StartupException">The hosts or the folder cannot be used. Nothing was changed.</exception>
     public GrowthSteps Grow(ClusterGrowth growth, TimeProvider time)
     {
-        string old = ClusterFile.ReadText(ConfigFile);
+        string old = SettingsFile.ReadText(ConfigFile);
         ClusterFile before = ClusterFile.Parse(old, ConfigFile);
         HighestIds recorded = HighestIds.Read(HighestIdsFile);
         HighestIds used = Hosts.ClusterFiles().Append(before).Aggregate(recorded, (ids, one) => ids.Including(one));

@@ -30,7 +30,7 @@ internal sealed record ClusterGrowth
         string[] known = [.. file.Nodes.Select(file.HostOf)];
         string[] fresh = [.. Hosts.Except(known)];
         string[] voters = Voter is null || known.Contains(Voter) ? [] : [Voter];
-        _ = ClusterPlan.ReadHosts([.. known.Distinct(), .. fresh, .. voters]);
+        _ = HostsAndDisks.ReadHosts([.. known.Distinct(), .. fresh, .. voters]);
         if (file.Storages.Any(disk => file.HostOf(disk.Node) == Voter))
             throw Wrong($"--witness {Voter} is a host with disks; specify a third machine");
         if (Disks.Count > 0 && Hosts.Count == 0)
@@ -47,7 +47,7 @@ internal sealed record ClusterGrowth
 
         (uint node, uint id) = Used.Including(file);
         bool isLocal = HostAddress.IsLoopback(known[0]);
-        int control = file.Cluster.Port ?? file.Dbs[0].Address.Port, data = file.Nodes.Max(one => file.DataOf(one).Port);
+        int control = file.ControlPort ?? file.Dbs[0].Address.Port, data = file.Nodes.Max(one => file.DataOf(one).Port);
         List<NewHost> hosts = [];
         foreach (string host in fresh)
         {
@@ -63,14 +63,14 @@ internal sealed record ClusterGrowth
         hosts.AddRange(
             voters.Select(host => new NewHost(++node, host, control, isLocal ? ++data : data) { Db = ClusterText.DbPath }));
         IEnumerable<string> promoted = file.Nodes.Where(old => file.DbOf(old) is null).Take(replicas - fresh.Length)
-            .Select(old => ClusterText.Db(old, file.ControlOf(old), ClusterText.DbPath));
+            .Select(old => EntryText.Of(new DbEntry(old, file.ControlOf(old), ClusterText.DbPath, null, 1)));
 
         ClusterLayout before = Recommended(file);
         bool follows = fresh.Length > 0 && (file.Rs.Data, file.Rs.Parity) == (before.Data, before.Parity);
         (int k, int m) = Shards ?? (follows ? (layout.Data, layout.Parity) : (file.Rs.Data, file.Rs.Parity));
         if ((k, m) != (file.Rs.Data, file.Rs.Parity))
             text = Set(Set(text, "rs", "data", k), "rs", "parity", m);
-        if (file.Cluster.Port is null && hosts.Any(host => host.Db is null))
+        if (file.ControlPort is null && hosts.Any(host => host.Db is null))
             text = Set(text, "cluster", "port", control);
         string more = string.Concat([.. promoted, .. hosts.Select(ClusterText.Entries)]);
         return more.Length == 0 ? text : text.TrimEnd() + "\n" + more;
@@ -88,7 +88,7 @@ internal sealed record ClusterGrowth
         IReadOnlyList<StorageEntry> disks = file.StoragesOf(node);
         string ofNode = HostAddress.IsLoopback(file.HostOf(node)) ? ClusterText.PathOf("", node, isLocal: true) : "";
         return disks.All(disk => Path.IsPathRooted(disk.Path) && disk.Path.EndsWith(ofNode, StringComparison.Ordinal)
-            && !LocalPaths.Segments(disk.Path).Contains(NodeOptions.StoreFolder))
+            && !LocalPaths.Segments(disk.Path).Contains(LocalPaths.StoreFolder))
             ? [.. disks.Select(disk => (disk.Path[..^ofNode.Length], disk.Weight))]
             : [];
     }

@@ -2,6 +2,9 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Predastore.Host.Config;
+using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Server;
 
 namespace Predastore.Host.Setup;
 
@@ -9,9 +12,9 @@ namespace Predastore.Host.Setup;
 internal static class ClusterText
 {
     /// <summary>The folder of a metadata replica, in the node's own.</summary>
-    public const string DbPath = "db";
+    public const string DbPath = StorePaths.DbName;
 
-    public const int ControlPort = 6660, ConsolePort = 8444, DataPort = 9991;
+    public const int ControlPort = PeerPorts.DefaultControl, ConsolePort = 8444, DataPort = PeerPorts.DefaultData;
 
     private const string Letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
@@ -63,33 +66,10 @@ internal static class ClusterText
         (HostPort control, HostPort data) = (new(host.Host, host.ControlPort), new(host.Host, host.DataPort));
         string db = host.Db is null
             ? ""
-            : Entry(new DbEntry(host.Node, control, host.Db, host.Disks is [] ? data.Port : null, 1));
-        return db + string.Concat(host.Disks.Select(disk => Entry(
+            : EntryText.Of(new DbEntry(host.Node, control, host.Db, host.Disks is [] ? data.Port : null, 1));
+        return db + string.Concat(host.Disks.Select(disk => EntryText.Of(
             new StorageEntry(disk.Id, host.Node, data, disk.Path, disk.Weight, "", 1), isOnlyDisk: host.Disks.Count == 1)));
     }
-
-    public static string Entry(DbEntry db)
-        => Db(db.Node, db.Address, db.Path) + (db.DataPort is int port ? $"data_port = {Number(port)}\n" : "");
-
-    public static string Entry(StorageEntry disk, bool isOnlyDisk = false)
-    {
-        var text = new StringBuilder($"\n[[storage]]\nid = {Number(disk.Id)}\n");
-        if (!isOnlyDisk || disk.Id != disk.Node)
-            Line(text, $"node = {Number(disk.Node)}");
-        Line(text, $"host = {Quote(disk.Address.Host)}\nport = {Number(disk.Address.Port)}\npath = {Quote(disk.Path)}");
-        if (disk.ControlPort is int control)
-            Line(text, $"control_port = {Number(control)}");
-        if (disk.Weight != 1)
-            Line(text, $"weight = {Number(disk.Weight)}");
-        if (disk.Zone.Length > 0)
-            Line(text, $"zone = {Quote(disk.Zone)}");
-        if (disk.IndexPath is { } index)
-            Line(text, $"index_path = {Quote(index)}");
-        return text.ToString();
-    }
-
-    public static string Db(uint node, HostPort address, string path)
-        => $"\n[[db]]\nid = {Number(node)}\nhost = {Quote(address.Host)}\nport = {Number(address.Port)}\npath = {Quote(path)}\n";
 
     /// <summary>The folder of a disk in the node's own folder.</summary>
     public static string PathOf(uint storageId) => $"storage-{Number(storageId)}";
@@ -106,7 +86,7 @@ internal static class ClusterText
             ["s3", "plain_port"] = plan.Server?.PlainPort,
             ["s3", "domains"] = plan.Domains.Count > 0 ? plan.Domains : null,
             ["s3", "bind"] = bind,
-            ["metrics", "port"] = MetricsAddress.DefaultPort,
+            ["metrics", "port"] = NodeSetting.MetricsPort.Default,
             // Prometheus may run on another machine, and the numbers are not for everybody there.
             ["metrics", "bind"] = bind,
             ["metrics", "token"] = bind is null ? null : Random(Letters, 40),

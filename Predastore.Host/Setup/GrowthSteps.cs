@@ -73,7 +73,7 @@ internal sealed record GrowthSteps(ClusterFile Before, ClusterFile After, IReadO
         if (Server is not null)
         {
             output.WriteLine(
-                $"S3 is on port {After.S3.Port} with HTTPS"
+                $"S3 is on port {After.Of(NodeSetting.HttpsPort)} with HTTPS"
                 + (Server.PlainPort is int port ? $", and on port {port} with plain HTTP. " : ". ")
                 + "The new directory holds the master key and the CA's private key: "
                 + "keep a copy of it somewhere other than the hosts.\n");

@@ -8,6 +8,16 @@ namespace Predastore.Host.Setup;
 /// <summary>What somebody with a fresh development cluster needs: endpoint, CA file, keys and four commands to try.</summary>
 internal static class Guide
 {
+    /// <summary>What to give to Prometheus for every node that has metrics.</summary>
+    public static IEnumerable<Uri> MetricsPages(ClusterFile file, Func<string, string?> environment)
+    {
+        SettingValues settings = SettingValues.Read([NodeSetting.MetricsListen], row => Given.Find(environment, row.Variables));
+        return from host in file.Nodes.Select(file.HostOf)
+               let address = MetricsAddress.Find(settings.Over(file.Settings), host)
+               where address is not null
+               select MetricsAddress.PageOf(HostAddress.IsWildcard(address.Host) ? address with { Host = host } : address);
+    }
+
     public static void Write(TextWriter output, ClusterFile file, string configFile, string caFile, string dataFolder, IEnumerable<Uri> metrics)
     {
         Uri[] endpoints = [.. file.Nodes.Select(node => StatusTarget.EndpointOf(file, node))];
@@ -23,7 +33,7 @@ internal static class Guide
             Secret key   {auth.SecretAccessKey}
             Region       {file.Region}
             Data dir     {dataFolder}
-            Console      {(file.S3.ConsolePort is int console ? $"https://{endpoints[0].Host}:{console}/ (sign in with the access key)" : "off")}
+            Console      {(file.Of(NodeSetting.ConsolePort) is int console ? $"https://{endpoints[0].Host}:{console}/ (sign in with the access key)" : "off")}
             Metrics      {(pages.Length > 0 ? pages : "off")}
 
             To try it, in a shell:

@@ -1,6 +1,7 @@
 using System.Text;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Host.Plans;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Setup;
@@ -11,6 +12,8 @@ namespace Predastore.Host.Setup;
 /// </summary>
 internal sealed class LocalCluster
 {
+    public const string Source = "the built-in cluster";
+
     private readonly string _folder;
     private readonly CertificateFolder _certificates;
 
@@ -24,23 +27,17 @@ internal sealed class LocalCluster
 
     private string KeyFile => Path.Combine(_folder, "master.key");
 
-    /// <summary>What a command line for this cluster would say.</summary>
-    public NodeFlags Flags => With(new NodeFlags());
-
     /// <summary>True if a folder has this cluster.</summary>
     public static bool IsIn(string folder)
         => File.Exists(Path.Combine(folder, "cluster.toml")) && Directory.Exists(Path.Combine(folder, "certs"))
             && Directory.Exists(Path.Combine(folder, "node-1"));
 
     /// <summary>Some flags, with the files of this cluster.</summary>
-    public NodeFlags With(NodeFlags flags) => flags with
-    {
-        BasePath = _folder,
-        TlsCa = _certificates.CaFile,
-        TlsCert = _certificates.CertFile(NodeOptionsResolver.NodePlaceholder),
-        TlsKey = _certificates.KeyFile(NodeOptionsResolver.NodePlaceholder),
-        EncryptionKeyFiles = [KeyFile],
-    };
+    public SettingValues With(SettingValues flags) => flags
+        .With(FileSetting.BasePath, _folder, Source).With(NodeSetting.MasterKeyFiles, [KeyFile], Source)
+        .With(FileSetting.TlsCa, _certificates.CaFile, Source)
+        .With(FileSetting.TlsCert, _certificates.CertFile(NodeSetting.NodePlaceholder), Source)
+        .With(FileSetting.TlsKey, _certificates.KeyFile(NodeSetting.NodePlaceholder), Source);
 
     /// <summary><c>$XDG_DATA_HOME/predastore</c>, else <c>~/.local/share/predastore</c> (XDG Base Directory Specification).</summary>
     /// <exception cref="StartupException">Neither variable is set.</exception>
@@ -78,11 +75,11 @@ internal sealed class LocalCluster
     }
 
     /// <summary>Says where the cluster is and what to type.</summary>
-    public void PrintGuide(TextWriter output, IReadOnlyList<NodeOptions> nodes)
+    public void PrintGuide(TextWriter output, ClusterFile file, IEnumerable<NodePlan> nodes)
     {
         Guide.Write(
-            output, nodes[0].Cluster, ConfigFile, _certificates.CaFile, _folder,
-            nodes.Select(node => node.Metrics.Listen).OfType<HostPort>().Select(MetricsAddress.PageOf));
+            output, file, ConfigFile, _certificates.CaFile, _folder,
+            nodes.Select(node => node.Self.Ports.Metrics?.Address).OfType<HostPort>().Select(MetricsAddress.PageOf));
         output.WriteLine("Press Ctrl-C to stop the cluster. It keeps its data.");
     }
 

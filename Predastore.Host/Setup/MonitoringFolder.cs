@@ -26,7 +26,7 @@ internal static class MonitoringFolder
     public static void Make(string folder, ClusterFile file)
     {
         PrivateFile.CreateFolder(folder);
-        string token = file.Metrics?.Token is { } secret ? $"    authorization:\n      credentials: {secret}\n" : "";
+        string token = file.Of(NodeSetting.MetricsToken) is { } secret ? $"    authorization:\n      credentials: {secret}\n" : "";
         PrivateFile.WriteNew(Path.Combine(folder, ConfigName), Encoding.UTF8.GetBytes(
             $"""
             scrape_configs:
@@ -49,5 +49,5 @@ internal static class MonitoringFolder
     }
 
     private static string TargetsOf(ClusterFile file)
-        => $"{Targets}{string.Join(", ", MetricsAddress.Pages(file, _ => null).Select(page => $"\"{page.Authority}\""))}]";
+        => $"{Targets}{string.Join(", ", Guide.MetricsPages(file, _ => null).Select(page => $"\"{page.Authority}\""))}]";
 }

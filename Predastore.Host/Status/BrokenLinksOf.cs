@@ -8,7 +8,7 @@ namespace Predastore.Host.Status;
 internal static class BrokenLinksOf
 {
     /// <summary>Null if there are none.</summary>
-    public static IReadOnlyList<BrokenLinkStatus>? Make(ClusterFile file, StatusInputs inputs)
+    public static IReadOnlyList<BrokenLinkStatus>? Make(ClusterMap map, StatusInputs inputs)
     {
         IEnumerable<(uint From, uint To, string Port)> reported = inputs.Reports.Values.SelectMany(report
             => report.BrokenDataLinks.Select(to => (report.Node, to, BrokenLinkStatus.Data))
@@ -18,9 +18,9 @@ internal static class BrokenLinksOf
         BrokenLinkStatus[] links =
         [
             .. from link in reported.Union(silent)
-               where file.Nodes.Contains(link.To)
+               where map.Nodes.Contains(link.To)
                orderby link.To, link.Port, link.From
-               let address = link.Port == BrokenLinkStatus.Data ? file.DataOf(link.To) : file.ControlOf(link.To)
+               let address = link.Port == BrokenLinkStatus.Data ? map.DataOf(link.To) : map.ControlOf(link.To)
                select new BrokenLinkStatus(link.From, link.To, link.Port, address.ToString()),
         ];
         return links.Length > 0 ? links : null;

@@ -9,46 +9,41 @@ using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Status;
 
-/// <summary>Inputs -> what <c>GET /_/status</c> answers. Pure. What is in force comes from the metadata group, the rest from the cluster file.</summary>
+/// <summary>Inputs -> what <c>GET /_/status</c> answers. Pure. What is in force comes from the metadata group, the rest from the map.</summary>
 internal static class ClusterStatusOf
 {
     private static readonly string Version =
         typeof(ClusterStatusOf).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0";
 
-    public static ClusterStatus Make(ClusterFile file, StatusInputs inputs, IReadOnlyList<TransportStatus> transports)
+    public static ClusterStatus Make(ClusterMap map, StatusInputs inputs, IReadOnlyList<TransportStatus> transports)
     {
-        ClusterStatus status = Figures(file, inputs, transports);
+        ClusterStatus status = Figures(map, inputs, transports);
         return HealthReasons.AddTo(status with
         {
-            Warnings = [.. BrokenLinksOf.Warnings(status), .. StatusWarnings.Of(file, inputs), .. StatusWarnings.Uploads(status)],
+            Warnings = [.. BrokenLinksOf.Warnings(status), .. StatusWarnings.Of(map, inputs), .. StatusWarnings.Uploads(status)],
         });
     }
 
-    private static ClusterStatus Figures(ClusterFile file, StatusInputs inputs, IReadOnlyList<TransportStatus> transports) => new()
+    private static ClusterStatus Figures(ClusterMap map, StatusInputs inputs, IReadOnlyList<TransportStatus> transports) => new()
     {
-        Cluster = file.Cluster.Name,
-        StartedAs = file switch
-        {
-            { IsAlone: true } => "server",
-            { IsGenerated: true } => "server-cluster",
-            _ => "cluster-file",
-        },
+        Cluster = map.Name,
+        StartedAs = inputs.Facts.StartedAs,
         ClusterId = ClusterId(inputs),
         AnsweredBy = inputs.Node,
         Version = Version,
         FeatureLevel = inputs.Rows?.Cluster?.FeatureLevel,
         MasterKeys = MasterKeysOf.Make(inputs.Rows, inputs.Reports, inputs.Node),
-        Raft = Raft(file, inputs),
-        Ring = Ring(file, inputs) with { ShardsPerNode = inputs.LastSeen?.Spread.PerNode, ShardsPerZone = inputs.LastSeen?.Spread.PerZone },
-        Nodes = [.. file.Nodes.Select(number => Node(file, number, inputs))],
-        Storages = [.. StorageIds(file, inputs).Select(id => Storage(file, id, inputs))],
-        Transports = [.. file.Nodes.Where(number => number != inputs.Node).Select(number => Transport(number, transports))],
-        BrokenLinks = BrokenLinksOf.Make(file, inputs),
+        Raft = Raft(map, inputs),
+        Ring = Ring(map, inputs) with { ShardsPerNode = inputs.LastSeen?.Spread.PerNode, ShardsPerZone = inputs.LastSeen?.Spread.PerZone },
+        Nodes = [.. map.Nodes.Select(number => Node(map, number, inputs))],
+        Storages = [.. StorageIds(map, inputs).Select(id => Storage(map, id, inputs))],
+        Transports = [.. map.Nodes.Where(number => number != inputs.Node).Select(number => Transport(number, transports))],
+        BrokenLinks = BrokenLinksOf.Make(map, inputs),
         Maintenance = MaintenanceStatusOf.Make(inputs.Rows, inputs.Reports) with { Work = RedundancyStatusOf.Work(inputs) },
-        Redundancy = RedundancyStatusOf.Make(file, inputs),
+        Redundancy = RedundancyStatusOf.Make(map, inputs),
         Replication = inputs.Replication,
         Rewind = RewindStatusOf.Make(inputs.Rewind, inputs.Space?.UsableBytes),
-        Conversion = ConversionStatus.Of(inputs.View, id => Storage(file, id, inputs).State
+        Conversion = ConversionStatus.Of(inputs.View, id => Storage(map, id, inputs).State
             is not (DiskStates.Unreachable or DiskStates.Fenced or DiskStates.Full)),
         Space = SpaceStatusOf.Make(inputs.Space),
         Sessions = [.. (inputs.Rows?.Sessions ?? []).Where(session => !session.Closed)
@@ -64,17 +59,17 @@ internal static class ClusterStatusOf
             ? Convert.ToHexStringLower(report.Replica.ClusterId.Span)
         : null;
 
-    private static RaftStatus Raft(ClusterFile file, StatusInputs inputs)
+    private static RaftStatus Raft(ClusterMap map, StatusInputs inputs)
     {
         ReplicaReport[] replicas = [.. inputs.Reports.Values.Select(report => report.Replica).OfType<ReplicaReport>()];
         var voters = inputs.Members.Voters;
         ReplicaReport? copied = voters.Length > 1 ? null : Array.Find(replicas, replica => replica.CopiesWanted > 1);
-        var tolerance = new MetadataTolerance(file, inputs);
+        var tolerance = new MetadataTolerance(map, inputs);
         return new RaftStatus(
             inputs.LeaderNode, replicas.Select(replica => replica.Term).DefaultIfEmpty().Max(),
             replicas.Select(replica => replica.Commit).DefaultIfEmpty().Max(),
-            voters.Length > 0 ? voters.Length : file.Dbs.Count,
-            voters.Length > 0 ? voters.Count(inputs.Votes) : file.Dbs.Count(db => inputs.VotesWithoutReport(db.Node)))
+            voters.Length > 0 ? voters.Length : map.Dbs.Count,
+            voters.Length > 0 ? voters.Count(inputs.Votes) : map.Dbs.Count(db => inputs.VotesWithoutReport(db.Node)))
         {
             Copies = (int?)copied?.Copies,
             CopiesWanted = (int?)copied?.CopiesWanted,
@@ -84,17 +79,17 @@ internal static class ClusterStatusOf
         };
     }
 
-    private static RingStatus Ring(ClusterFile file, StatusInputs inputs) =>
+    private static RingStatus Ring(ClusterMap map, StatusInputs inputs) =>
         inputs.Rows?.Rings.FirstOrDefault() is { } ring ? new RingStatus(ring.Epoch, (int)ring.DataShards, (int)ring.ParityShards)
         : inputs.LastSeen is { } seen ? new RingStatus(seen.Epoch, seen.Geometry.K, seen.Geometry.M)
-        : new RingStatus(0, file.Rs.Data, file.Rs.Parity);
+        : new RingStatus(0, map.Rs.Data, map.Rs.Parity);
 
-    private static NodeStatus Node(ClusterFile file, uint number, StatusInputs inputs)
+    private static NodeStatus Node(ClusterMap map, uint number, StatusInputs inputs)
     {
         List<string> roles = [];
-        if (file.DbOf(number) is not null)
+        if (map.DbOf(number) is not null)
             roles.Add("db");
-        if (file.StoragesOf(number).Count > 0)
+        if (map.StoragesOf(number).Count > 0)
             roles.Add("storage");
         roles.Add("gate");
         NodeView? seen = inputs.Topology.Nodes.GetValueOrDefault(number);
@@ -102,7 +97,7 @@ internal static class ClusterStatusOf
             : seen.Alive ? NodeStates.Up : seen.Up ? NodeStates.Unreachable : NodeStates.Down;
         NodeReport? report = inputs.Reports.GetValueOrDefault(number);
         string host = inputs.Files.TryGetValue(number, out IReadOnlyDictionary<string, string>? own) ? ClusterFileKeys.ControlOf(own, number) ?? "" : "";
-        return new NodeStatus(number, host.Length > 0 ? host : file.ControlOf(number).ToString(), roles, state, report?.Replica is { } replica
+        return new NodeStatus(number, host.Length > 0 ? host : map.ControlOf(number).ToString(), roles, state, report?.Replica is { } replica
             ? new ReplicaStatus(replica.Role, replica.Term, replica.Commit, replica.Applied)
             : null)
         {
@@ -123,13 +118,13 @@ internal static class ClusterStatusOf
         job.Faults > 0 ? job.LastFault : null, job.Faults > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(job.LastFaultMs) : null);
 
     // A disk that another node's newer file has is a disk of the cluster, too.
-    private static IEnumerable<uint> StorageIds(ClusterFile file, StatusInputs inputs) => file.Storages.Select(storage => storage.Id)
+    private static IEnumerable<uint> StorageIds(ClusterMap map, StatusInputs inputs) => map.Storages.Select(storage => storage.Id)
         .Concat((inputs.Rows?.Storages ?? []).Where(row => row.State != StorageState.StorageRemoved).Select(row => row.Id))
         .Distinct().Order();
 
-    private static StorageStatus Storage(ClusterFile file, uint id, StatusInputs inputs)
+    private static StorageStatus Storage(ClusterMap map, uint id, StatusInputs inputs)
     {
-        StorageEntry? entry = file.Storages.FirstOrDefault(storage => storage.Id == id);
+        StorageEntry? entry = map.Storages.FirstOrDefault(storage => storage.Id == id);
         StorageRow? row = inputs.Rows?.Storages.FirstOrDefault(storage => storage.Id == id);
         RingMember? member = inputs.Rows?.Rings.FirstOrDefault()?.Members.FirstOrDefault(storage => storage.StorageId == id);
         uint node = row?.Node ?? entry!.Node;

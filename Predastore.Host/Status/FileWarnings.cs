@@ -12,10 +12,10 @@ internal static class FileWarnings
 {
     private const int LinesMax = 20;
 
-    public static IEnumerable<string> Of(ClusterFile file, StatusInputs inputs)
+    public static IEnumerable<string> Of(StatusInputs inputs)
     {
         string[] lines = [.. Keys(inputs)];
-        if (lines.Length > 0 && !file.IsFromFile)
+        if (lines.Length > 0 && !inputs.Facts.HasListedPaths)
             lines = ["A change of hosts, disks or the erasure coding scheme has not reached all nodes and the ring yet."];
         foreach (string line in lines.Take(LinesMax))
             yield return line;

@@ -6,7 +6,7 @@ using Predastore.Shards;
 namespace Predastore.Host.Status;
 
 /// <summary>The further failures that leave the metadata a quorum, from the voters and copies that work now. Pure.</summary>
-internal sealed class MetadataTolerance(ClusterFile file, StatusInputs inputs)
+internal sealed class MetadataTolerance(ClusterMap map, StatusInputs inputs)
 {
     private readonly int _voters = inputs.Members.Voters.Length;
 
@@ -45,7 +45,7 @@ internal sealed class MetadataTolerance(ClusterFile file, StatusInputs inputs)
         ? $"the metadata does not tolerate the loss of a {unit}, because {why}"
         : $"the metadata tolerates the loss of only {Plural.Count(spared, unit)}, because {why}";
 
-    private string HostOf(NodeReport voter) => file.Nodes.Contains(voter.Node) ? file.HostOf(voter.Node) : $"{voter.Node}";
+    private string HostOf(NodeReport voter) => map.Nodes.Contains(voter.Node) ? map.HostOf(voter.Node) : $"{voter.Node}";
 
     private string WhyFewCopies(int wanted)
     {

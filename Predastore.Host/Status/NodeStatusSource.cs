@@ -4,7 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Rewind;
 using Predastore.Host.Config;
-using Predastore.Host.Files;
+using Predastore.Host.Plans;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Replication;
 using Predastore.Http.Replication;
@@ -12,36 +12,37 @@ using Predastore.Http.Replication;
 namespace Predastore.Host.Status;
 
 /// <summary>Asks the metadata group and all nodes for what <c>GET /_/status</c> answers.</summary>
-internal sealed class NodeStatusSource(CurrentFile current, ClusterNode node)
+internal sealed class NodeStatusSource(CurrentCluster current, ClusterNode node)
 {
     // As long as for the other rows: a status must come quickly also while the metadata group is away.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     public async Task<ClusterStatus> GetAsync(CancellationToken cancel)
     {
-        ClusterFile file = current.Now;
+        ClusterMap map = current.Now;
         Task<QueryResult?> rows = RowsAsync(cancel);
         Task<ReplicationReport?> replication = ReplicationAsync(cancel);
         Task<RewindTotals?> rewind = RewindAsync(cancel);
         Task<IReadOnlyDictionary<uint, SpaceReport>> surveys = node.Space.AllAsync(cancel);
-        NodeReport?[] answers = await Task.WhenAll(file.Nodes.Select(number => node.Reports.OfAsync(number, cancel)));
+        NodeReport?[] answers = await Task.WhenAll(map.Nodes.Select(number => node.Reports.OfAsync(number, cancel)));
         Dictionary<uint, NodeReport> reports = answers.OfType<NodeReport>().ToDictionary(report => report.Node);
         var inputs = new StatusInputs
         {
             Node = node.Node,
+            Facts = current.Facts,
             Rows = await rows,
             LastSeen = node.Reports.LastSeen,
             Reports = reports,
             Surveys = await surveys,
             Topology = node.Topology.View,
-            Responding = [.. file.Nodes.Where(node.Topology.Responds)],
+            Responding = [.. map.Nodes.Where(node.Topology.Responds)],
             ClocksAheadMs = node.ClocksAhead.ToDictionary(clock => clock.Key, clock => (long)clock.Value.TotalMilliseconds),
-            Files = await FilesAsync(file, reports, cancel),
+            Files = await FilesAsync(map, reports, cancel),
             Replication = await replication,
             Rewind = await rewind,
             Now = TimeProvider.System.GetUtcNow(),
         };
-        return ClusterStatusOf.Make(file, inputs, node.Transports);
+        return ClusterStatusOf.Make(map, inputs, node.Transports);
     }
 
     private async Task<QueryResult?> RowsAsync(CancellationToken cancel)
@@ -99,10 +100,10 @@ internal sealed class NodeStatusSource(CurrentFile current, ClusterNode node)
 
     // Most of the time all files are the same: their digests say so.
     private async Task<IReadOnlyDictionary<uint, IReadOnlyDictionary<string, string>>> FilesAsync(
-        ClusterFile file, Dictionary<uint, NodeReport> reports, CancellationToken cancel)
+        ClusterMap map, Dictionary<uint, NodeReport> reports, CancellationToken cancel)
     {
-        byte[] digest = file.SharedDigest();
-        IReadOnlyDictionary<string, string> own = file.SharedKeys();
+        byte[] digest = map.SharedDigest();
+        IReadOnlyDictionary<string, string> own = map.SharedKeys();
         var files = new ConcurrentDictionary<uint, IReadOnlyDictionary<string, string>>();
         await Task.WhenAll(reports.Values.Where(report => report.FileDigest.Length > 0).Select(async report =>
         {

@@ -10,7 +10,7 @@ namespace Predastore.Host.Status;
 /// <summary>The part of the status that says what objects survive, and what is left to do for that. Pure.</summary>
 internal static class RedundancyStatusOf
 {
-    public static RedundancyStatus? Make(ClusterFile file, StatusInputs inputs)
+    public static RedundancyStatus? Make(ClusterMap map, StatusInputs inputs)
     {
         if (inputs.View is not { Shapes: not null } cluster)
             return null;
@@ -26,7 +26,7 @@ internal static class RedundancyStatusOf
             DisksSpared = Redundancy.DisksSpared(cluster, lacking, inputs.Reports.Values),
             HasUnreadable = Redundancy.HasUnreadable(cluster, lacking, inputs.Reports.Values),
         };
-        IEnumerable<string> limits = new MetadataTolerance(file, inputs).Limits(
+        IEnumerable<string> limits = new MetadataTolerance(map, inputs).Limits(
             objects.DisksSpared ?? cluster.Geometry.M, objects.Levels is [.., var best] ? best.Hosts : objects.HostsSpared);
         return objects with { MetadataLimits = [.. limits] };
     }

@@ -5,6 +5,7 @@ using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Rewind;
 using Predastore.Actors.Space;
 using Predastore.Actors.Topology;
+using Predastore.Host.Plans;
 using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Host.Status;
@@ -14,6 +15,8 @@ internal sealed record StatusInputs
 {
     /// <summary>The node that answers.</summary>
     public required uint Node { get; init; }
+
+    public required InputFacts Facts { get; init; }
 
     /// <summary>Rows of the metadata group; null if it does not answer.</summary>
     public required QueryResult? Rows { get; init; }

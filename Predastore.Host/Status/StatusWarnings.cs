@@ -15,13 +15,13 @@ internal static class StatusWarnings
 
     private static readonly TimeSpan RestoreShownFor = TimeSpan.FromDays(1);
 
-    public static IEnumerable<string> Of(ClusterFile file, StatusInputs inputs) =>
+    public static IEnumerable<string> Of(ClusterMap map, StatusInputs inputs) =>
     [
-        .. Group(inputs), .. Restored(inputs), .. Nodes(file, inputs), .. Clocks(inputs), .. Replicas(file, inputs),
-        .. Disks(inputs), .. FileWarnings.Of(file, inputs),
+        .. Group(inputs), .. Restored(inputs), .. Nodes(map, inputs), .. Clocks(inputs), .. Replicas(map, inputs),
+        .. Disks(inputs), .. FileWarnings.Of(inputs),
         .. Slow(inputs.Reports),
         .. RecoveryWarnings.Of(inputs.Rows, inputs.Now),
-        .. SingleCopy(file, inputs),
+        .. SingleCopy(map, inputs),
         .. RedundancyStatusOf.Warnings(inputs),
         .. RewindStatusOf.Warnings(inputs),
         .. inputs.Replication?.Warnings ?? [],
@@ -49,7 +49,7 @@ internal static class StatusWarnings
     }
 
     // Parity promises that a disk may be lost. Without parity everything has one copy, and nobody expects more.
-    private static IEnumerable<string> SingleCopy(ClusterFile file, StatusInputs inputs)
+    private static IEnumerable<string> SingleCopy(ClusterMap map, StatusInputs inputs)
     {
         if (inputs.Members.Voters.Length == 2)
         {
@@ -66,14 +66,14 @@ internal static class StatusWarnings
             }
         }
 
-        if (inputs.Members.Voters is not [var only] || (inputs.LastSeen?.Geometry.M ?? file.Rs.Parity) == 0)
+        if (inputs.Members.Voters is not [var only] || (inputs.LastSeen?.Geometry.M ?? map.Rs.Parity) == 0)
             yield break;
         ReplicaReport replica = inputs.Reports.GetValueOrDefault(only.Node)?.Replica ?? new();
         if (replica is { Copies: < 2, CopiesWanted: < 2 })
         {
             yield return $"The metadata has a single copy, on node {only.Node}, and losing it takes the store down until it is "
                 + "restored: keep its directory on mirrored disks and run 's3d admin backup' regularly"
-                + (file.IsAlone ? "." : ", or add metadata replicas on other hosts.");
+                + (inputs.Facts.OpensPeerPorts ? ", or add metadata replicas on other hosts." : ".");
         }
     }
 
@@ -86,9 +86,9 @@ internal static class StatusWarnings
             + "'s3d admin fsck' finds objects with missing shards.";
     }
 
-    private static IEnumerable<string> Nodes(ClusterFile file, StatusInputs inputs)
+    private static IEnumerable<string> Nodes(ClusterMap map, StatusInputs inputs)
     {
-        foreach (uint silent in file.Nodes.Except(inputs.Reports.Keys).Except(inputs.Responding))
+        foreach (uint silent in map.Nodes.Except(inputs.Reports.Keys).Except(inputs.Responding))
             yield return HealthReasons.NoResponse(silent);
         foreach ((uint node, NodeReport report) in inputs.Reports.OrderBy(report => report.Key))
         {
@@ -120,7 +120,7 @@ internal static class StatusWarnings
         }
     }
 
-    private static IEnumerable<string> Replicas(ClusterFile file, StatusInputs inputs)
+    private static IEnumerable<string> Replicas(ClusterMap map, StatusInputs inputs)
     {
         IReadOnlyDictionary<uint, NodeReport> reports = inputs.Reports;
         foreach ((uint number, NodeReport report) in reports.Where(report => report.Value.Replica is not null).OrderBy(report => report.Key))
@@ -130,7 +130,7 @@ internal static class StatusWarnings
             if (report.Replica.Full)
                 yield return $"The metadata disk of node {number} is full (uploads fail if most metadata disks are): "
                     + SpaceStatusOf.Cause(inputs.Space, volume => volume.Replicas.Contains(number));
-            if (report.Replica.Role is ReplicaRoles.Waiting or ReplicaRoles.Removed && file.DbOf(number) is not null)
+            if (report.Replica.Role is ReplicaRoles.Waiting or ReplicaRoles.Removed && map.DbOf(number) is not null)
                 yield return $"The metadata replica of node {number} is not a member of the metadata group: "
                     + $"if it is not leaving, and is not added by itself, run 's3d admin node add --node {number}'.";
         }

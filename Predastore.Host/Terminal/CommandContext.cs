@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Hosting.Systemd;
-using Predastore.Host.Config;
+using Predastore.Host.Plans;
 
 namespace Predastore.Host.Terminal;
 
@@ -19,7 +19,7 @@ internal sealed record CommandContext
     /// <summary>Names of all environment variables.</summary>
     public Func<IEnumerable<string>> Variables { get; init; } = () => [];
 
-    public required INodeLauncher Launcher { get; init; }
+    public required NodeStarter StartNode { get; init; }
 
     /// <summary>The service manager that started this process; null if it does not want to hear from it.</summary>
     public ISystemdNotifier? ServiceManager { get; init; }
@@ -29,14 +29,14 @@ internal sealed record CommandContext
     /// <summary>Asks running nodes to stop, beside SIGTERM and SIGINT.</summary>
     public CancellationToken Stop { get; init; }
 
-    public static CommandContext OfProcess(INodeLauncher launcher) => new()
+    public static CommandContext OfProcess(NodeStarter startNode) => new()
     {
         Out = Console.Out,
         Error = Console.Error,
         In = Console.In,
         Environment = System.Environment.GetEnvironmentVariable,
         Variables = () => System.Environment.GetEnvironmentVariables().Keys.Cast<string>(),
-        Launcher = launcher,
+        StartNode = startNode,
         ServiceManager = new SystemdNotifier() is { IsEnabled: true } systemd ? systemd : null,
     };
 }

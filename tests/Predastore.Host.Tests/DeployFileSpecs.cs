@@ -63,7 +63,7 @@ public sealed partial class DeployFileSpecs
     public void Ports_should_be_those_of_a_new_cluster()
     {
         ClusterFile file = ClusterFile.Parse(ClusterText.Of(new ClusterPlan { Hosts = ["a"], Layout = ClusterLayout.For(1, 1) }, ""), "new");
-        int[] ports = [file.Dbs[0].Address.Port, file.S3.Port, file.S3.ConsolePort!.Value, file.Metrics!.Port,
+        int[] ports = [file.Dbs[0].Address.Port, file.Of(NodeSetting.HttpsPort), file.Of(NodeSetting.ConsolePort)!.Value, file.Of(NodeSetting.MetricsPort),
             file.Storages[0].Address.Port];
 
         Assert.Equal(ports, Ports("deploy/kubernetes.yaml", ContainerPort()));
@@ -71,7 +71,7 @@ public sealed partial class DeployFileSpecs
         int[] withServer = [.. ports.Concat([9000, 9001]).Order()];
         Assert.Equal(withServer, Ports("scripts/package.sh", ExposedPort()));
         Assert.Equal(withServer, Ports("deploy/Dockerfile", DockerPort()));
-        Assert.Equal([file.S3.Port, file.S3.ConsolePort.Value], Ports("deploy/compose.yaml", PublishedPort()));
+        Assert.Equal([file.Of(NodeSetting.HttpsPort), file.Of(NodeSetting.ConsolePort)!.Value], Ports("deploy/compose.yaml", PublishedPort()));
 
         static int[] Ports(string file, Regex port) =>
             [.. port.Matches(Read(file)).Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)).Distinct().Order()];

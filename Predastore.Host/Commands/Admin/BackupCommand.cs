@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Predastore.Actors.Backups.Repositories;
-using Predastore.Host.Backups;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
+using Predastore.Host.Features.Backups;
 using Predastore.Host.Terminal;
 using Predastore.Shards;
 

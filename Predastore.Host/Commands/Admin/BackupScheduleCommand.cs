@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Predastore.Host.Config;
-using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Backups;
@@ -100,7 +99,7 @@ internal sealed class BackupScheduleCommand
             throw new StartupException("give either --repository LOCATION with the schedule, or --off", ExitCode.Usage);
         try
         {
-            BackupTable? schedule = (SharedSettings.OfFile(null) with { Toml = tables.ToToml() }).Parse("us-east-1").Backup;
+            BackupTable? schedule = BackupTable.Of(SettingsFile.Parse(tables.ToToml(), "settings.toml").Checked());
             (tables[Table, "repository"], tables[Table, "secret_file"], tables[Table, "ca"]) =
                 (schedule?.Repository, schedule?.SecretFile, schedule?.Ca);
             return (tables, schedule);

@@ -31,7 +31,7 @@ internal sealed class HostProofOptions
         string[] files =
         [
             .. directories.Select(StoreKeys.MasterFileOf)
-                .Concat(result.GetValue(KeyFiles) ?? []).Append(context.Environment(NodeOptionsResolver.KeyFileVariable))
+                .Concat(result.GetValue(KeyFiles) ?? []).Append(context.Environment(NodeSetting.KeyFileVariable))
                 .OfType<string>(),
         ];
         if (copy is not null && files.Where(File.Exists).Select(Path.GetFullPath).Contains(Path.GetFullPath(copy)))

@@ -66,7 +66,7 @@ internal static class MasterKeyCommands
     }
 
     private static string Outside(string copy) => Path.GetFullPath(copy) is var path
-        && path.Contains(NodeOptions.StoreFolder, StringComparison.Ordinal)
+        && path.Contains(LocalPaths.StoreFolder, StringComparison.Ordinal)
             ? throw new StartupException($"{path} is in a data directory; specify a copy outside the cluster", ExitCode.Usage)
             : path;
 

@@ -24,13 +24,14 @@ internal static class SettingsCommands
         var proof = new HostProofOptions();
         return new(SettingsActions.Set)
         {
-            Description = $"{SettingsActions.Set.Description} A change of file paths, Vault, NATS or the backup target or "
-                + "retention needs --data-dir or --encryption-key-file. On a single server or with a cluster file, all do.",
+            Description = $"{SettingsActions.Set.Description} A change of file paths, Vault, NATS, the transport, or the "
+                + "backup target or retention needs --data-dir or --encryption-key-file. On a single server or with a cluster "
+                + "file, all do.",
             Options = [file, empty, proof.Directory, proof.KeyFiles],
             Read = result =>
             {
                 var read = SharedSettings.OfFile(result.GetRequiredValue(file));
-                _ = read.Parse("us-east-1");
+                _ = read.Values().Checked();
                 return !SettingTables.Parse(read.Toml, read.Source).IsEmpty || result.GetValue(empty)
                     ? new SettingsChange(read.Toml, Path: read.Source)
                     : throw new StartupException($"{read.Source} has no settings, so it would remove all of them, including "

@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Predastore.Actors.Tracing;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
-using Predastore.Host.Monitoring;
+using Predastore.Host.Features.Monitoring;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Traces;
 using Predastore.Http.Protocol;

@@ -1,6 +1,5 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
-using Predastore.Host.Deployment.Joining;
 
 namespace Predastore.Host.Deployment.ClusterFiles;
 
@@ -69,7 +68,8 @@ internal static class FileMembers
         HashSet<int?> used =
         [
             .. controls, .. file.Nodes.Select(node => file.DataOf(node).Port),
-            file.S3.Port, file.S3.PlainPort, file.S3.ConsolePort, file.Metrics?.Port, file.PlainReadsPort,
+            file.Of(NodeSetting.HttpsPort), file.Of(NodeSetting.PlainPort), file.Of(NodeSetting.ConsolePort), file.Of(NodeSetting.PlainReadsPort),
+            file.Settings.Has(NodeSetting.Metrics) ? file.Of(NodeSetting.MetricsPort) : null,
         ];
         return controls.ToDictionary(control => control, port =>
         {

@@ -50,8 +50,8 @@ internal sealed partial class FileReload
         return before.ControlOf(node) != now.ControlOf(node) || before.DataOf(node) != now.DataOf(node)
             || before.DbOf(node)?.Path != now.DbOf(node)?.Path
             || (before.StoragesOf(node) is [] && now.StoragesOf(node) is not [])
-            || CurrentFile.DisksOf(before, _input.Written).Except(CurrentFile.DisksOf(now, _input.Written)).Any()
-            || !ClusterFileKeys.Accounts(before).AsSpan().SequenceEqual(ClusterFileKeys.Accounts(now));
+            || before.DisksOf(node, _input.Written.Self.Folder).Except(now.DisksOf(node, _input.Written.Self.Folder)).Any()
+            || !ClusterFileKeys.Accounts(before.Auths).AsSpan().SequenceEqual(ClusterFileKeys.Accounts(now.Auths));
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message =

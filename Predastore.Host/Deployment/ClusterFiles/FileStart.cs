@@ -1,9 +1,8 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
-using Predastore.Host.Deployment.Directories;
-using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Members;
-using Predastore.Host.Deployment.Server;
+using Predastore.Host.Plans;
 using Predastore.Host.Terminal;
 using Predastore.Shards.Disk;
 
@@ -31,68 +30,98 @@ internal static class FileStart
         }
     }
 
+    /// <summary>
+    /// The variables that count for a node of a cluster file. Those of MinIO may be meant for a MinIO on the same host, and would
+    /// then open buckets or replace the LDAP configuration. Only the one for compression is harmless.
+    /// </summary>
+    public static Func<string, string?> VariablesIn(Func<string, string?> environment) => name
+        => name.StartsWith("MINIO_", StringComparison.Ordinal) && !NodeSetting.Compression.Variables.Contains(name)
+            ? null
+            : environment(name);
+
     /// <param name="file">The cluster file.</param>
-    /// <param name="flags">The command line.</param>
+    /// <param name="given">The flags and variables.</param>
     /// <param name="attempt">The round of the loop.</param>
     /// <param name="context">The world.</param>
-    /// <param name="adjust">Changes the options of the nodes.</param>
+    /// <param name="adjust">Changes the plan of a node. It also gets the index of the node.</param>
     /// <exception cref="StartupException">The flags do not fit the file, or the node was removed.</exception>
     public static Membership[] Plan(
-        ClusterFile file, NodeFlags flags, StartAttempt attempt, CommandContext context,
-        Func<IReadOnlyList<NodeOptions>, IReadOnlyList<NodeOptions>>? adjust = null)
+        ClusterFile file, SettingValues given, StartAttempt attempt, CommandContext context,
+        Func<NodePlan, int, NodePlan>? adjust = null)
     {
-        LocalMember[] listed = [.. NodeOptionsResolver.Resolve(file, flags, context.Environment).Select(Open)];
+        LocalMember[] listed = [.. NodesToRun(file, given).Select(node => Open(file, node, given))];
         LocalMember[] members = [.. listed.Where(member => !member.IsRemoved)];
         if (members is [])
             throw new StartupException(Removal(listed[0]));
         attempt.Warn(listed.Except(members).Select(Removal));
-        MemberRun[] runs = [.. members.Select(member =>
+        AuthEntry admin = file.Auths.First(auth => auth.IsAdmin);
+        var root = new RootKey(admin.AccessKeyId, admin.SecretAccessKey, file.Source);
+        var own = new OwnSettings(file.Source, file.Settings);
+        var contacts = new PeerContacts([], PeerContacts.ReadSecret(context.Environment, root));
+        Membership[] nodes = [.. members.Select((member, at) =>
         {
-            (SharedSettings settings, RejectedSettings? rejected) = attempt.SettingsOf(member);
-            AuthEntry admin = file.Auths.First(auth => auth.IsAdmin);
-            return new MemberRun(
-                Resolve(member, HostSettings.Over(settings, file), flags, context), member.File!.Proposal.Own.Location,
-                new RootKey(admin.AccessKeyId, admin.SecretAccessKey, file.Source), OwnsRoot: true, settings, rejected,
-                attempt.Restart)
-            { Own = OwnSettings.Of(file.Text, file.Source) };
+            (SharedSettings shared, RejectedSettings? rejected) = attempt.SettingsOf(member);
+            NodePlan plan = FileNode.PlanOf(file, member.Input.MapOf(member), member.Node, given.Over(own.Over(shared).Checked()));
+            var run = new MemberRun(
+                adjust?.Invoke(plan, at) ?? plan, ((FileInput)member.Input).Proposal.Own.Location, root, OwnsRoot: true, shared,
+                rejected, attempt.Restart)
+            { Own = own };
+            return new Membership(member, run, contacts, context.Time);
         })];
-        IReadOnlyList<NodeOptions> nodes = [.. runs.Select(run => run.Options)];
-        var cluster = ClusterFlags.OfFileNode(runs[0].Root, context.Environment);
-        return [.. (adjust?.Invoke(nodes) ?? nodes).Select(
-            (node, at) => new Membership(members[at], runs[at] with { Options = node }, cluster, context.Time))];
+        RequireOwnFilesAndPorts([.. nodes.Select(node => node.Run.Plan)]);
+        return nodes;
     }
 
     /// <summary>The member that a node of a cluster file is. This writes nothing, so the node may be running.</summary>
-    /// <param name="written">The node as the file alone describes it.</param>
-    public static LocalMember Open(NodeOptions written)
+    /// <exception cref="StartupException">The flags lack a file of the node.</exception>
+    public static LocalMember Open(ClusterFile file, uint node, SettingValues given)
     {
-        var input = new FileInput(written);
+        NodePlan written = FileNode.PlanOf(file, file, node, given.Over(file.Settings));
+        var input = new FileInput(file, written);
 
         // A copy at other addresses would dial the nodes that its file omits, and take the place of the original.
-        MemberState? saved = FileMemberState.Read(written.NodeFolder) is { } found && found.Node == written.Node
-            && (found.Definition.HasMembershipPorts || DefinitionImport.Describes(found.Definition, input.Proposal.Listed))
+        MemberState? saved = FileMemberState.Read(written.Self.Folder) is { } found && found.Node == node
+            && (found.Definition.HasMembershipPorts || input.Describes(found.Definition))
             && HasDataOf(written, found.Definition.Import!.Store)
-            ? found with { Definition = input.Proposal.Announce(found.Definition) }
+            ? found with { Definition = input.Announce(found.Definition) }
             : null;
-        MemberState state = saved
-            ?? new MemberState(written.Node, FileMembers.DefinitionOf(written.Cluster, Guid.NewGuid().ToString("N")));
-        return new LocalMember(new MemberDirectories([]), state, ClusterSecrets.Of(state.Definition), written.MasterKeyFiles)
-        {
-            IsProvisional = saved is null,
-            File = input,
-        };
+        MemberState state = saved ?? new MemberState(node, FileMembers.DefinitionOf(file, Guid.NewGuid().ToString("N")));
+        return new(input, state, input.SecretsOf(state.Definition), written.Self.MasterKeyFiles) { IsProvisional = saved is null };
     }
 
-    /// <summary>The options of a member, with the hosts and disks that its file does not list.</summary>
-    public static NodeOptions Resolve(LocalMember member, ClusterFile file, NodeFlags flags, CommandContext context)
+    private static IReadOnlyList<uint> NodesToRun(ClusterFile file, SettingValues given)
     {
-        NodeOptions written = member.File!.Written;
-        flags = flags with { Node = member.Node, BasePath = Path.GetDirectoryName(written.NodeFolder), NewDisks = [] };
-        return NodeOptionsResolver.Resolve(member.WithMembers(file), flags, context.Environment)[0] with
+        const string Together = "without --node all nodes run in this process";
+        IReadOnlyList<uint> nodes = given.Of(FileSetting.Node) is uint only ? [only] : file.Nodes;
+        if (!file.Nodes.Contains(nodes[0]))
+            throw new StartupException($"{file.Source} does not list node {nodes[0]}; --node must be one of {string.Join(", ", file.Nodes)}");
+        file.RequireNewDisks(nodes, given);
+        if (given.Has(FileSetting.Node))
+            return nodes;
+        if (given.Has(NodeSetting.Bind) && nodes.Count > 1)
+            throw new StartupException($"--host applies to one node, but {file.Source} has {nodes.Count}; add --node N or remove --host");
+        if (nodes.FirstOrDefault(node => !HostAddress.IsLoopback(file.HostOf(node))) is not 0 and var remote)
         {
-            AllInProcess = written.AllInProcess,
-            NewDisks = written.NewDisks,
-        };
+            throw new StartupException($"{Together}, which works only on loopback, but {file.Source} has node {remote} on "
+                + $"{file.HostOf(remote)}; add --node N");
+        }
+
+        return file.Of(NodeSetting.Bind) is { } bind && nodes.Count > 1
+            ? throw new StartupException($"{Together}, but {file.Source} binds S3 of all of them to "
+                + $"{bind}:{file.Of(NodeSetting.HttpsPort)}; remove [s3] bind or add --node N")
+            : nodes;
+    }
+
+    private static void RequireOwnFilesAndPorts(NodePlan[] nodes)
+    {
+        if (nodes.Select(node => node.Self.Ports.Metrics?.Address).OfType<HostPort>().GroupBy(address => address)
+            .FirstOrDefault(same => same.Count() > 1) is { } shared)
+        {
+            throw new StartupException($"all nodes run in this process, and {shared.Count()} of them would serve their metrics "
+                + $"on {shared.Key}; specify only a port, or add --node N");
+        }
+
+        NodePlan.RequireDistinctLogs(nodes.Select(node => node.Settings));
     }
 
     private static string Removal(LocalMember member) => member.Definition.Find(member.Node) is { } other
@@ -101,8 +130,8 @@ internal static class FileStart
             + "node number and new disk IDs in the cluster file";
 
     // The node directory may outlive the disks, and a new cluster must not inherit the members of the old one.
-    private static bool HasDataOf(NodeOptions node, Guid store)
-        => node.Storages.Select(disk => disk.Folder).Prepend(node.Db?.Folder).OfType<string>().Any(folder =>
+    private static bool HasDataOf(NodePlan node, Guid store)
+        => node.Disks.Select(disk => disk.Folder).Prepend(node.Db).OfType<string>().Any(folder =>
         {
             Task<Guid?> read = Task.Run(() => IdentityFile.TryRead(new FileDisk(), folder)?.ClusterId);
             return Task.WaitAny([read], DiskTimeout) == 0 && read.Exception is null && read.Result == store;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Reconciliation;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Joining;
@@ -57,6 +58,32 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     /// <summary>True for a cluster that never had a cluster file. Only it has a stored definition at feature level 4.</summary>
     [JsonIgnore]
     public bool IsServerCluster => !IsAlone && Import is null;
+
+    /// <summary>The feature level from which the metadata can hold it.</summary>
+    [JsonIgnore]
+    public uint StoredFromLevel => IsServerCluster ? Feature.ClusterDefinition : Feature.OneDefinition;
+
+    /// <summary>True if more hosts may join, so that the members need certificates and listen for each other.</summary>
+    [JsonIgnore]
+    public bool OpensPeerPorts => !IsAlone;
+
+    /// <summary>True if the cluster is of no use before all its hosts have met, and its first definition is stored.</summary>
+    [JsonIgnore]
+    public bool NeedsFormation => Import is null && Members.Count > 1;
+
+    /// <summary>True if the operator has chosen the hosts of the replicas, so that the reconciler adds none.</summary>
+    [JsonIgnore]
+    public bool HasPlacedReplicas => Import is not null;
+
+    /// <summary>True if the status reminds the operator to save the master key, which the cluster has generated.</summary>
+    [JsonIgnore]
+    public bool AsksToSaveKey => IsServerCluster;
+
+    /// <summary>
+    /// True if every change of the shared settings needs access to a host. Only formed clusters let the root key change some.
+    /// </summary>
+    [JsonIgnore]
+    public bool GuardsAllSettings => !IsServerCluster;
 
     /// <summary>True while a member runs from a cluster file.</summary>
     [JsonIgnore]

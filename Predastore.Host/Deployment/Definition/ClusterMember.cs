@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Predastore.Host.Deployment.Joining;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Deployment.Definition;
@@ -32,4 +31,12 @@ internal sealed record ClusterMember(
     /// <summary>Its directories that have had a file system of their own. Null until it has run at feature level 5.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyDictionary<string, FolderPlace>? Mounts { get; init; }
+
+    /// <summary>True for a joined witness, which cannot start without a replica.</summary>
+    [JsonIgnore]
+    public bool NeedsReplica => Disks is [] && !Location.IsFromFile;
+
+    /// <summary>True if the operator has listed its replica, so that it is no stand-in which the reconciler may move.</summary>
+    [JsonIgnore]
+    public bool HasListedReplica => Location is { IsFromFile: true, Db: not null };
 }

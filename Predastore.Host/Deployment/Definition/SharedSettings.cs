@@ -1,9 +1,7 @@
 using System.Text;
 using Predastore.Host.Config;
-using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
-using Predastore.Host.Deployment.Server;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.SharedSettings;
 using Predastore.Shards.Crypto;
@@ -24,23 +22,12 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
     /// <summary>Those of a single server or a cluster file, until the operator sets some.</summary>
     public static readonly SharedSettings None = new("", "settings.toml", "");
 
-    /// <summary>
-    /// The settings of the host that founds a cluster: its file, flags and variables, apart from its addresses.
-    /// </summary>
-    public static SharedSettings Of(SharedSettings file, NodeOptions node, NodeFlags flags)
-    {
-        var tables = SettingTables.Parse(file.Toml, file.Source);
-        LastStart.AddFlags(tables, node, flags);
-        foreach (string key in SettingTables.AddressKeys)
-            tables["s3", key] = null;
-        if (node.Metrics.Listen?.Host is { } metrics && HostAddress.IsWildcard(metrics))
-            tables["metrics", "bind"] = metrics;
-        return new SharedSettings(tables.ToToml().TrimStart(), file.Source, NewRevision());
-    }
+    /// <summary>The first settings of a cluster.</summary>
+    public static SharedSettings Of(SettingTables tables, string source) => new(tables.ToToml().TrimStart(), source, NewRevision());
 
     /// <summary>The file of <c>--config</c>, or no settings.</summary>
     public static SharedSettings OfFile(string? path)
-        => new(path is null ? "" : ClusterFile.ReadText(path), Path.GetFullPath(path ?? "settings.toml"), "");
+        => new(path is null ? "" : SettingsFile.ReadText(path), Path.GetFullPath(path ?? "settings.toml"), "");
 
     public static string ProofOf(SettingsChange change, ClusterAuthority authority) => authority.Derive(TextOf(change));
 
@@ -51,16 +38,29 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
         return ProofOf(change, key);
     }));
 
-    /// <summary>With absolute paths.</summary>
-    public SettingTables Tables() => HostSettings.TablesOf(Toml, Source);
+    /// <summary>Not checked yet, because a host's own file may override a value that is wrong on that host.</summary>
+    /// <exception cref="ClusterFileException">The text is no settings file.</exception>
+    public SettingValues Values() => SettingsFile.Parse(Toml, Source);
 
-    /// <summary>A cluster file with these settings, and without members.</summary>
-    /// <exception cref="ClusterFileException">The text is wrong.</exception>
-    public ClusterFile Parse(string region)
-        => ClusterFileParser.AddSettings(StoreNote.For(1, region).ToCluster(Source, ["disk"]), Toml, Source);
+    /// <summary>With absolute paths.</summary>
+    public IEnumerable<SettingEntry> Entries() => Values().ToTables().Entries;
+
+    /// <exception cref="AdminException">A node of this feature level would not start with them.</exception>
+    public void RequireLevel(uint level)
+    {
+        const string Finish = "Run 's3d admin upgrade finish' first";
+        SettingValues values = Values();
+        if (NodeSetting.Tables.FirstOrDefault(table => table.Level > level && values.Has(table)) is { } newer)
+            throw new AdminException(AdminFault.Refused, $"[{newer.Table}] needs feature level {newer.Level}. {Finish}.");
+        if (values.Rows.FirstOrDefault(one => one.Level > level) is { } row)
+        {
+            throw new AdminException(AdminFault.Refused, $"{row.Key} needs feature level {row.Level}. {Finish}"
+                + (row.Variables is [var variable, ..] ? $", or set {variable} on the upgraded hosts." : "."));
+        }
+    }
 
     /// <exception cref="AdminException">The change is wrong, or lacks its proof.</exception>
-    public SharedSettings Apply(SettingsChange change, ClusterAuthority authority, string region, MasterKey? current = null)
+    public SharedSettings Apply(SettingsChange change, ClusterAuthority authority, MasterKey? current = null)
     {
         if (Encoding.UTF8.GetByteCount(change.Toml) > BytesMax)
             throw new AdminException(AdminFault.Invalid, $"The settings may have at most {BytesMax >> 10} KiB.");
@@ -71,8 +71,7 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
         SharedSettings next = this with { Toml = change.Toml, Source = change.Proof is null ? Source : change.Path ?? Source };
         try
         {
-            string? guarded = Guarded(next.Parse(region)).Except(Guarded(Parse(region))).Select(one => one.Name).FirstOrDefault();
-            if (guarded is not null && change.Proof is null)
+            if (GuardedChange(Values(), next.Values().Checked()) is { } guarded && change.Proof is null)
             {
                 throw new AdminException(AdminFault.Refused, $"A change of {guarded} needs access to the files of a host. "
                     + "Run the command on a member host, and add --data-dir DIR or --encryption-key-file FILE.");
@@ -97,16 +96,9 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
 
     private static string NewRevision() => Guid.NewGuid().ToString("N");
 
-    private static (string Name, object? Value)[] Guarded(ClusterFile file) =>
-    [
-        ("[s3] cert or key", file.S3.Certificate),
-        ("[s3] access_log", file.S3.AccessLog),
-        ("[s3] audit_log", file.S3.AuditLog),
-        ("[s3] revoked_root_keys", string.Join('\n', file.S3.RevokedRootKeys)),
-        ("[vault]", file.Vault is { } vault ? (vault, vault.Address.OriginalString) : null),
-        ("[nats]", file.Nats is { } nats ? (nats with { Servers = Array.Empty<Uri>() }, string.Join(' ', nats.Servers)) : null),
-        // With a retention, frequent backups would push out the old ones.
-        ("the target or retention of [backup]",
-            file.Backup is { Keep: (0, 0, 0, 0) } keepsAll ? keepsAll with { Every = default, At = default } : file.Backup),
-    ];
+    // Without a retention the times of backups are harmless. With one, frequent backups would push out the old ones.
+    private static string? GuardedChange(SettingValues before, SettingValues next) => NodeSetting.All
+        .Except(BackupTable.Of(next) is { Keep: (0, 0, 0, 0) } ? [NodeSetting.BackupEvery, NodeSetting.BackupAt] : [])
+        .FirstOrDefault(row => row.Guard is not null && SettingRow.Show(before.ValueOf(row)) != SettingRow.Show(next.ValueOf(row)))
+        ?.Guard;
 }

@@ -4,6 +4,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Members;
+using Predastore.Host.Plans;
 using Predastore.Http.Admin;
 using Predastore.Shards.Disk;
 

@@ -138,7 +138,7 @@ internal sealed class HostStorage
     }
 
     private DiskAssignment DisksOf(ClusterMember member) => new(
-        _found, member, _state.ReplacesDisks ? member.Disks : _settings.Flags.Node.NewDisks,
+        _found, member, _state.ReplacesDisks ? member.Disks : _settings.Values.Of(NodeSetting.NewDisks),
         omitted => DiskThread.AnswerOr(null, () => StoreFolders.IdentityOf(StorePaths.DiskOf(omitted))?.Number));
 
     private bool TryMove(TextWriter output)

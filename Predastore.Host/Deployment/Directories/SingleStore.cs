@@ -6,9 +6,11 @@ namespace Predastore.Host.Deployment.Directories;
 /// <summary>A single server as its next start would find it, for the commands that restore or convert one.</summary>
 /// <param name="Home">The <c>_predastore</c> with the node directory.</param>
 /// <param name="Disks">The shard directory of each disk ID.</param>
+/// <param name="Map">Its one node, with these directories.</param>
 /// <param name="Note">Null for a new store.</param>
 /// <param name="LacksMetadata">See <see cref="HostDirectories.LacksMetadata"/>.</param>
-internal sealed record SingleStore(string Home, IReadOnlyDictionary<uint, string> Disks, StoreNote? Note, bool LacksMetadata)
+internal sealed record SingleStore(
+    string Home, IReadOnlyDictionary<uint, string> Disks, ClusterMap Map, StoreNote? Note, bool LacksMetadata)
 {
     /// <inheritdoc cref="MemberLocation.Layouts"/>
     public IReadOnlyDictionary<uint, DiskLayout>? Layouts { get; private init; }
@@ -19,17 +21,6 @@ internal sealed record SingleStore(string Home, IReadOnlyDictionary<uint, string
 
     /// <summary>Each <c>_predastore</c>, the home first.</summary>
     public IReadOnlyList<string> All => [.. Disks.Values.Select(disk => Path.GetDirectoryName(disk)!).Prepend(Home).Distinct()];
-
-    /// <summary>The store as a cluster file.</summary>
-    public ClusterFile ToCluster(StoreNote note)
-    {
-        ClusterFile file = note.ToCluster(NoteFile, [.. Disks.Values]);
-        return file with
-        {
-            Storages = [.. file.Storages.Zip(
-                Disks.Keys, (disk, id) => disk with { Id = id, IndexPath = Layouts?.GetValueOrDefault(id)?.IndexPath })],
-        };
-    }
 
     /// <summary>Changes nothing, so the store may be running.</summary>
     /// <exception cref="StartupException">The directories are not exactly those of one store, and cannot become one.</exception>
@@ -55,9 +46,11 @@ internal sealed record SingleStore(string Home, IReadOnlyDictionary<uint, string
 
         var home = HomeChoice.Of(found, state, disks);
         ClusterDefinition definition = state.Definition;
+        MemberLocation here = state.Self.Location with { Home = home.BeforeMove, Directories = disks.Directories };
         return new SingleStore(
             StorePaths.OwnOf(home.BeforeMove),
             disks.Directories.ToDictionary(disk => disk.Key, disk => StorePaths.DiskOf(disk.Value)),
+            DefinitionMap.Of(definition.With(state.Self with { Location = here }), "The store"),
             found is { Note: null, State: null } ? null
                 : new(disks.Directories.Count, definition.Data, definition.Parity, definition.Region),
             found.LacksMetadata)

@@ -11,7 +11,7 @@ namespace Predastore.Host.Deployment.Directories;
 /// <summary>Tells what a directory of <c>s3d server</c> holds, and whether a store may use it.</summary>
 internal static partial class StoreFolders
 {
-    private const string Own = NodeOptions.StoreFolder;
+    private const string Own = LocalPaths.StoreFolder;
 
     /// <summary>False for a new disk, which has neither the note nor a member file yet.</summary>
     public static bool IsSetUp(string own)

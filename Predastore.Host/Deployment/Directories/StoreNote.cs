@@ -3,7 +3,6 @@ using System.Text;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Server;
 using Predastore.Host.Files;
-using Predastore.Host.Setup;
 using Predastore.Http.Auth;
 
 namespace Predastore.Host.Deployment.Directories;
@@ -52,27 +51,6 @@ internal sealed record StoreNote(int Disks, int Data, int Parity, string Region)
         => Encoding.UTF8.GetBytes(FormattableString.Invariant($"{Magic} {Format} {Disks} {Data} {Parity} {Region}\n"));
 
     public void Write(string path) => PrivateFile.WriteNew(path, Encode());
-
-    /// <summary>The store as the cluster of one node that it is.</summary>
-    /// <param name="source">What errors call it.</param>
-    /// <param name="disks">The folder of each storage id, from 1 on.</param>
-    public ClusterFile ToCluster(string source, IReadOnlyList<string> disks) => new()
-    {
-        Source = source,
-        IsAlone = true,
-        Region = Region,
-        Rs = new RsTable(Data, Parity, 1),
-        // These addresses only name the node. It does not listen on them.
-        Dbs = [new DbEntry(1, new HostPort("127.0.0.1", 6660), "db", null, 1)],
-        Storages =
-            [.. disks.Select((path, at) => new StorageEntry((uint)at + 1, 1, new HostPort("127.0.0.1", 9991), path, 1, "", 1))],
-        Auths = [],
-        Buckets = [],
-        S3 = new S3Table(null, ClusterPlan.DefaultS3Port, null, [], 1),
-        Cluster = new ClusterTable("predastore", null, null, 1),
-        Tls = new TlsTable(null, null, null),
-        Transport = TransportChoice.Tls,
-    };
 
     /// <summary>The entry of the root key.</summary>
     public static AuthEntry AuthOf(RootKey root)

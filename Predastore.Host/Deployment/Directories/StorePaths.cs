@@ -26,7 +26,7 @@ internal static class StorePaths
     /// <summary>Marks the directories of a cluster member, and from feature level 5 those of a single server.</summary>
     public const string MemberFileName = "member";
 
-    public static string OwnOf(string directory) => Path.Combine(directory, NodeOptions.StoreFolder);
+    public static string OwnOf(string directory) => Path.Combine(directory, LocalPaths.StoreFolder);
 
     public static string DiskOf(string directory) => Path.Combine(OwnOf(directory), DiskName);
 

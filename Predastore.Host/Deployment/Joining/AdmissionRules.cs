@@ -2,7 +2,6 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Server;
-using Predastore.Host.Setup;
 using Predastore.Shards;
 using Predastore.Shards.Placement;
 
@@ -63,7 +62,7 @@ internal static class AdmissionRules
         }
 
         string[] hosts = [.. definition.Members.Select(one => one.Location.Host).Distinct()];
-        _ = ClusterPlan.ReadHosts([.. hosts, applicant.Host]);
+        _ = HostsAndDisks.ReadHosts([.. hosts, applicant.Host]);
         if (applicant.DataOf is not null)
             throw new StartupException("the directories hold the data of another node; start it at that node's address");
         if (token is null && applicant.Hosts.Count > 0 && hosts.Except(applicant.Hosts).Any())

@@ -5,7 +5,6 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Members;
-using Predastore.Host.Deployment.Server;
 using Predastore.Http.Admin;
 using Predastore.Http.Migration.Volume;
 
@@ -26,7 +25,7 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
         try
         {
             if (applicant.Root is not null && !AdmissionRules.AreSame(applicant.Root, root))
-                throw new StartupException(member.File is null
+                throw new StartupException(member.Input.Accounts is null
                     ? AdmissionRules.OtherRoot
                     : $"it has the access keys of its cluster file; unset {RootKey.User} and {RootKey.Password}");
             if (member.Definition.IsForming)
@@ -58,9 +57,9 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
             return new PeerResponse(
                 $"it is still forming a cluster with {string.Join(' ', member.Peers.Select(peer => peer.Host))}");
         bool isKnown = founder.Enrollment == applicant.EnrollmentHash();
-        if (user == Scram.RootUser && !isKnown && member.Directories.DataOf is not null)
+        if (user == Scram.RootUser && !isKnown && member.Input.HasData)
             throw new StartupException(
-                $"this host was wiped during the formation; set {ClusterFlags.SecretVariable} on all hosts");
+                $"this host was wiped during the formation; set {PeerContacts.SecretVariable} on all hosts");
         return Welcome(new MemberState(founder.Node, member.Definition) { ReplacesDisks = !isKnown }, applicant);
     }
 
@@ -88,7 +87,7 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
         ClusterDefinition definition;
         using (ChangeScope.Begin(_ => new AuditRow
         {
-            Who = token?.Id ?? ClusterFlags.SecretVariable,
+            Who = token?.Id ?? PeerContacts.SecretVariable,
             From = applicant.Host,
             Action = "join cluster",
             Target = applicant.Host,
@@ -120,7 +119,7 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
         ClusterSecrets secrets = member.Secrets with
         {
             Root = applicant.Root is null ? root : null,
-            Accounts = member.File?.Accounts ?? member.Secrets.Accounts,
+            Accounts = member.Input.Accounts ?? member.Secrets.Accounts,
         };
         return ClusterSecrets.Decrypt(member.State.Secrets, keys) is null
             ? new PeerResponse("its master key file is missing or damaged; restore that file")

@@ -1,7 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Server;
-using Predastore.Host.Setup;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Deployment.Joining;
@@ -19,13 +18,13 @@ internal static class JoinAddress
         if (Urls.TryParse(text, out Uri? url) && url.Scheme is "http" or "https")
             text = url.IdnHost;
         if (text.Count(letter => letter == ':') != 1 && !text.Contains("]:", StringComparison.Ordinal))
-            return new HostPort(ClusterPlan.ReadHost(text, Flag)!, PeerPorts.Default.Membership);
+            return new HostPort(HostsAndDisks.ReadHost(text, Flag)!, PeerPorts.Default.Membership);
         var given = new Given(Flag, text);
         if (ListenText.TryParse(text, "") is not { Port: <= PortFlags.PeerPortMax } peer)
             throw given.Wrong($"\"{text}\" is not an address; write it like host1, host1:6660 or [fd00::1]:6660");
         return peer.Port == s3Port
             ? throw given.Wrong($"{s3Port} is the S3 port; leave the port out, or write the --peer-port of that host")
-            : new HostPort(ClusterPlan.ReadHost(peer.Host, Flag)!, peer.Port + 1);
+            : new HostPort(HostsAndDisks.ReadHost(peer.Host, Flag)!, peer.Port + 1);
     }
 
     /// <summary>The text that <see cref="Parse"/> reads as this membership port.</summary>

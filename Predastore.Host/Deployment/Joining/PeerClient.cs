@@ -5,7 +5,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
-using Predastore.Host.Deployment.Server;
 
 namespace Predastore.Host.Deployment.Joining;
 
@@ -88,7 +87,7 @@ internal sealed class PeerClient(Scram credential, string? pin = null)
 
     private string Mismatch() => credential.User switch
     {
-        Scram.SecretUser => $"it has a different {ClusterFlags.SecretVariable}; set the same secret on all hosts",
+        Scram.SecretUser => $"it has a different {PeerContacts.SecretVariable}; set the same secret on all hosts",
         Scram.RootUser => AdmissionRules.OtherRoot,
         Scram.MemberUser => "it belongs to another cluster",
         _ => $"it did not issue this token; {AdmissionRules.NewToken}",

@@ -24,7 +24,7 @@ internal sealed class CertificateRenewal(LocalMember member, ClusterTrust trust,
     {
         if (member.ReloadAuthorities() || IsDue(trust, time))
             trust.Renew(ClusterAuthority.Issue(member.Node, member.Authorities, time));
-        if (member.OtherCas(time) is var others && others != _otherCas)
+        if (member.Input.OtherCas(member, time) is var others && others != _otherCas)
             trust.AlsoTrust(_otherCas = others);
         return Task.CompletedTask;
     }

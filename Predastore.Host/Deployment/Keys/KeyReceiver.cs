@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Deployment.Definition;
-using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Members;
 using Predastore.Http.Admin.MasterKeys;
 using Predastore.Shards.Crypto;
@@ -10,7 +9,7 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Host.Deployment.Keys;
 
 /// <summary>A node's side of a master key rotation: it carries out a <see cref="KeyOrder"/>, and reports its keys.</summary>
-internal sealed class KeyReceiver(LocalMember member, MemberRun run, ClusterNode node)
+internal sealed class KeyReceiver(LocalMember member, ClusterNode node)
 {
     // The nodes of one process share their key file.
     private static readonly Lock Editing = new();
@@ -23,12 +22,7 @@ internal sealed class KeyReceiver(LocalMember member, MemberRun run, ClusterNode
 
     private ulong[] Loaded => [.. Masters.All.Select(key => key.Id)];
 
-    // A fenced directory may hold the disk of another store.
-    private MasterKeyFiles Files => new(member.KeyFiles, run.Location.IsFromFile ? [] :
-    [
-        .. run.Location.Directories.Where(disk => !run.Options.FencedDisks.ContainsKey(disk.Key)).Select(disk => disk.Value)
-            .Append(run.Location.Home).Select(StoreKeys.MasterFileOf),
-    ]);
+    private MasterKeyFiles Files => new(member.KeyFiles, [.. member.Input.KeyDirectories.Select(StoreKeys.MasterFileOf)]);
 
     /// <summary>Null while the node cannot take part.</summary>
     public KeyHolder? Respond(KeyDistribution request)
@@ -97,7 +91,7 @@ internal sealed class KeyReceiver(LocalMember member, MemberRun run, ClusterNode
     {
         byte[] keys = MemberKeys.Read(member.KeyFiles);
         string current = MasterKey.NameOf(Masters.Current.Id);
-        MemberState? saved = run.Location.IsFromFile ? member.State : MemberDirectories.StateIn(run.Location.Home);
+        MemberState? saved = member.Input.ReadSaved(member);
         return HasLoaded(keys) && saved?.MasterKey == current && member.Authority.KeyId == current
             && member.Authorities.Select(one => one.KeyId).ToHashSet().SetEquals(MemberKeys.IdsIn(keys).Select(MasterKey.NameOf))
             && RawKeys.Split(keys).All(key => ClusterSecrets.Decrypt(saved.Secrets, key) is not null);

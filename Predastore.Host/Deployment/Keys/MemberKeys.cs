@@ -1,7 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Directories;
-using Predastore.Host.Deployment.Server;
 using Predastore.Host.Files;
 using Predastore.Shards.Crypto;
 
@@ -33,9 +32,9 @@ internal static class MemberKeys
 
     /// <summary>Stores the keys that the cluster has sent, unless this host already has them.</summary>
     /// <exception cref="StartupException">The key file has other keys.</exception>
-    public static void Install(byte[] keys, ServerSettings settings)
+    public static void Install(byte[] keys, IReadOnlyList<string> named, string directory)
     {
-        string[] files = [.. settings.MasterKeyFiles.DefaultIfEmpty(StoreKeys.MasterFileOf(settings.AllDirectories[0]))];
+        string[] files = [.. named.DefaultIfEmpty(StoreKeys.MasterFileOf(directory))];
         if (!Path.Exists(files[0]))
             PrivateFile.WriteNew(files[0], keys);
         else if (!IdsIn(Read(files)).Intersect(IdsIn(keys)).Any())

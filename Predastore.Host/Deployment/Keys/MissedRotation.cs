@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
-using Predastore.Host.Config;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Members;
+using Predastore.Host.Plans;
 
 namespace Predastore.Host.Deployment.Keys;
 

@@ -13,25 +13,24 @@ internal sealed record AppliedSettings(string Revision, BackupTable? Backup, boo
     public static AppliedSettings Of(MemberRun run, ClusterDefinition definition)
     {
         SharedSettings newest = definition.Settings;
-        var started = new AppliedSettings(newest.Revision, run.Options.Cluster.Backup, false, run.Own?.Warning(newest));
-        if (newest.Revision == run.Settings.Revision)
-            return started;
-        bool isUntried = newest.Revision != run.Rejected?.Revision;
+        bool isInUse = newest.Revision == run.Settings.Revision, isUntried = !isInUse && newest.Revision != run.Rejected?.Revision;
+        var applied = new AppliedSettings(newest.Revision, BackupTable.Of(run.Plan.Settings), isUntried, null);
         try
         {
-            return started with
+            applied = applied with { Warning = run.Own?.Warning(newest) };
+            return isInUse ? applied : applied with
             {
-                Backup = run.Own is { HasBackup: true } ? started.Backup : newest.Parse(definition.Region).Backup,
+                Backup = run.Own is { HasBackup: true } ? applied.Backup : BackupTable.Of(newest.Values().Checked()),
                 NeedsRestart = isUntried && !Others(newest).SetEquals(Others(run.Settings)),
             };
         }
         catch (ClusterFileException)
         {
             // The start reports why they do not work on this host.
-            return started with { NeedsRestart = isUntried };
+            return applied;
         }
 
         static HashSet<SettingEntry> Others(SharedSettings settings)
-            => [.. settings.Tables().Entries.Where(entry => entry.Table != "backup")];
+            => [.. settings.Entries().Where(entry => entry.Table != NodeSetting.Backup.Table)];
     }
 }

@@ -1,6 +1,6 @@
 using Predastore.Actors.Reconciliation;
-using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Plans;
 
 namespace Predastore.Host.Deployment.Members;
 
@@ -16,7 +16,7 @@ internal sealed class DefinedCluster(LocalMember member, DefinitionStore store, 
         (ClusterDefinition definition, WantedCluster file) = (member.Definition, listed());
         return new([.. definition.Members.Select(one => WantedOf(one) with { Disks = file.Find(one.Node)?.Disks ?? [] })])
         {
-            HasPlacedReplicas = definition.Import is not null,
+            HasPlacedReplicas = definition.HasPlacedReplicas,
             IsSchemeChosen = definition.IsSchemeChosen,
         };
     }
@@ -35,22 +35,19 @@ internal sealed class DefinedCluster(LocalMember member, DefinitionStore store, 
         await gossip.ExchangeAsync(members, [], cancel);
     }
 
-    // Such a host cannot start without a replica.
-    private static bool IsJoinedWitness(ClusterMember one) => one is { Disks: [], Location.IsFromFile: false };
-
     private static WantedNode WantedOf(ClusterMember one) => new(one.Node, one.HasReplica, [])
     {
         IsLeaving = one.IsLeaving,
         AcceptsFewer = one.AcceptsFewer,
         // A new [[db]] entry or a recovery may have given it a replica since.
-        IsReplicaRemoved = one.IsReplicaRemoved && (!one.HasReplica || IsJoinedWitness(one)),
-        IsStandIn = one.Location is not { IsFromFile: true, Db: not null },
+        IsReplicaRemoved = one.IsReplicaRemoved && (!one.HasReplica || one.NeedsReplica),
+        IsStandIn = !one.HasListedReplica,
         LeavingDisks = one.LeavingDisks ?? [],
     };
 
     private static ClusterMember With(ClusterMember one, WantedNode wanted) => one with
     {
-        HasReplica = wanted.HasReplica || IsJoinedWitness(one),
+        HasReplica = wanted.HasReplica || one.NeedsReplica,
         IsLeaving = wanted.IsLeaving,
         AcceptsFewer = wanted.AcceptsFewer,
         IsReplicaRemoved = wanted.IsReplicaRemoved,

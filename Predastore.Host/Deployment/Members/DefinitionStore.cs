@@ -1,8 +1,6 @@
 using Google.Protobuf;
-using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Host.Deployment.ClusterFiles;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Http.Admin;
 
@@ -16,8 +14,7 @@ internal sealed class DefinitionStore(IObjectStore store, LocalMember member)
 {
     private const int AttemptsMax = 10;
 
-    public bool IsAvailable => store.FeatureLevel
-        >= (member.Definition.IsServerCluster ? Feature.ClusterDefinition : Feature.OneDefinition);
+    public bool IsAvailable => store.FeatureLevel >= member.Definition.StoredFromLevel;
 
     /// <summary>Merges the stored definition into this host's copy, and returns it. A provisional one is imported.</summary>
     public async Task<ClusterDefinition?> RefreshAsync(CancellationToken cancel)
@@ -28,16 +25,16 @@ internal sealed class DefinitionStore(IObjectStore store, LocalMember member)
         {
             QueryResult rows = await store.QueryAsync(new Query { GetDefinition = new GetDefinition() }, cancel);
             ClusterDefinition? stored = rows.Definition is { } row ? ClusterDefinition.Decode(row.Document.Span) : null;
-            if (stored is not null && (stored.Id == member.Definition.Id
-                || (member.File is { } file && DefinitionImport.Describes(stored, file.Proposal.Listed))))
+            if (stored is not null && (stored.Id == member.Definition.Id || member.Input.Describes(stored)))
             {
                 member.Adopt(stored);
-                member.Redefine(known => member.Announce(stored.Merge(known)));
+                member.Redefine(known => member.Input.Announce(stored.Merge(known)));
             }
 
             if (!member.IsProvisional)
                 return stored;
-            await TryWriteAsync(DefinitionImport.Replace(stored, await ProvisionalAsync(cancel)), stored, cancel);
+            ClusterDefinition first = await member.Input.ImportAsync(member.Definition, store, cancel);
+            await TryWriteAsync(DefinitionImport.Replace(stored, first), stored, cancel);
         }
 
         throw Contended();
@@ -64,19 +61,6 @@ internal sealed class DefinitionStore(IObjectStore store, LocalMember member)
 
     private static StoreException Contended()
         => new(StoreFailure.Unavailable, "Other nodes keep changing the list of hosts. Try again.");
-
-    // The cluster file may have been edited since the start.
-    private async Task<ClusterDefinition> ProvisionalAsync(CancellationToken cancel)
-    {
-        if (member.File is not { } file)
-            return member.Definition;
-        QueryResult rows = await store.QueryAsync(new Query { GetCluster = new GetCluster { RingHistory = 1 } }, cancel);
-        return FileMembers.DefinitionOf(file.File, member.Definition.Id) with
-        {
-            ImportedCa = file.ReadCa() ?? "",
-            Import = new FileImport(ClusterView.From(rows)!.ClusterId, [], []),
-        };
-    }
 
     private async Task<ClusterDefinition?> TryWriteAsync(
         ClusterDefinition next, ClusterDefinition? stored, CancellationToken cancel)

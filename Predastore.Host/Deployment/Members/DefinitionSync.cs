@@ -24,9 +24,6 @@ internal sealed class DefinitionSync(LocalMember member, MemberRun run, ClusterN
         Tolerates = error => error is StoreException,
     };
 
-    /// <summary>True if the first start of a single server waits for this job.</summary>
-    public bool IsAwaited { get; init; }
-
     private bool Leads => node.Replica?.Role == RaftRole.Leader;
 
     // The scheme and the disks are changed by commands of their own, and the definition follows them.
@@ -43,23 +40,23 @@ internal sealed class DefinitionSync(LocalMember member, MemberRun run, ClusterN
             Import = definition.Import?.Without(removed),
         };
         return definition.Members.Select(one => one with { Disks = [.. one.Disks.Except(removed)] })
-            .Where(one => one.Disks.Count > 0 || one.Location.IsFromFile).Aggregate(definition, (all, one) => all.With(one));
+            .Where(one => !one.NeedsReplica).Aggregate(definition, (all, one) => all.With(one));
     }
 
     private async Task RoundAsync(JobRound round)
     {
         bool isStarting = !node.IsReady || node.Levels.IsRaising;
         if (isStarting || (member.Definition.Version == 0 && (member.Definition.HasMembershipPorts || _store.IsAvailable)))
-            round.Pause = IsAwaited && member.IsProvisional ? NewStorePause : StartPause;
+            round.Pause = run.IsNewStore && member.IsProvisional ? NewStorePause : StartPause;
         if (!node.IsReady || node.Reports.LastSeen is not { } cluster || (member.IsProvisional && !_store.IsAvailable))
             return;
 
         // An idle server must let its disks sleep, and nodes with cluster files tell each other of changes.
         string disks = string.Join(' ', cluster.Storages.Values.Select(disk => (disk.Id, disk.State, disk.DiskUuid.ToBase64())));
         string keys = string.Join(' ', node.Masters.Keys.All.Append(node.Masters.Keys.Current).Select(key => key.Id));
-        object inputs = (member.State, member.File?.Proposal, cluster.Epoch, cluster.Geometry, disks, keys, Leads);
+        object inputs = (member.State, member.Input.Revision, cluster.Epoch, cluster.Geometry, disks, keys, Leads);
         if (inputs.Equals(_synced) && !member.Definition.HasMembershipPorts
-            && (member.Definition.IsAlone || time.GetElapsedTime(_syncedAt) < RefreshPause))
+            && (!member.Definition.OpensPeerPorts || time.GetElapsedTime(_syncedAt) < RefreshPause))
         {
             round.SlowsWhenIdle = round.Pause is null;
             return;
@@ -84,15 +81,14 @@ internal sealed class DefinitionSync(LocalMember member, MemberRun run, ClusterN
         if (!_store.IsAvailable)
             return;
         ClusterDefinition? stored = await _store.RefreshAsync(cancel);
-        if (member.File is null && !run.Restart.IsCancellationRequested)
-            member.Redefine(known => known.Relocate(member.Node, run.Location));
+        if (!run.Restart.IsCancellationRequested)
+            member.Redefine(known => member.Input.Confirm(known, member.Node));
         if ((Leads || stored?.Id == member.Definition.Id) && !Wanted(member.Definition).IsSameAs(stored))
             await _store.ChangeAsync(Wanted, cancel);
 
         ClusterDefinition Wanted(ClusterDefinition known)
         {
-            known = member.File?.Proposal.Apply(known, disk => cluster.Storages.GetValueOrDefault(disk)?.Node == member.Node)
-                ?? known;
+            known = member.Input.Propose(known, cluster);
             return Leads ? JoinTerms.Inherit(Follow(known, cluster)) : known;
         }
     }

@@ -1,7 +1,5 @@
 using Predastore.Host.Config;
-using Predastore.Host.Deployment.ClusterFiles;
 using Predastore.Host.Deployment.Definition;
-using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
 
@@ -9,7 +7,7 @@ namespace Predastore.Host.Deployment.Members;
 
 /// <summary>This host's copy of the definition: it merges those of other members, and saves each change. Thread-safe.</summary>
 internal sealed class LocalMember(
-    MemberDirectories directories, MemberState state, ClusterSecrets secrets, IReadOnlyList<string> keyFiles)
+    MemberInput input, MemberState state, ClusterSecrets secrets, IReadOnlyList<string> keyFiles)
 {
     private readonly Lock _lock = new(), _saving = new();
     private volatile MemberState _state = state;
@@ -25,17 +23,13 @@ internal sealed class LocalMember(
     /// </summary>
     public bool IsProvisional { get; set; }
 
-    /// <summary>Null unless the node runs from a cluster file.</summary>
-    public FileInput? File { get; init; }
+    public MemberInput Input => input;
 
-    /// <summary>True for a node of <c>s3d server</c> whose peer ports are open.</summary>
-    public bool IsClusteredServer => File is null && !Definition.IsAlone;
-
-    /// <summary>The definition, with what this host's cluster file adds to it.</summary>
-    public ClusterDefinition View => File?.View(Definition) ?? Definition;
+    /// <inheritdoc cref="MemberInput.View"/>
+    public ClusterDefinition View => input.View(Definition);
 
     /// <summary>True if the cluster has removed this node, or has given its number to another host.</summary>
-    public bool IsRemoved => View.Find(Node) is not { } own || (File is not null && !own.Location.IsFromFile);
+    public bool IsRemoved => View.Find(Node) is not { } own || !input.Owns(own);
 
     public MemberState State => _state;
 
@@ -47,8 +41,6 @@ internal sealed class LocalMember(
     public ClusterDefinition Definition => _state.Definition;
 
     public uint Node => _state.Node;
-
-    public MemberDirectories Directories => directories;
 
     public IReadOnlyList<string> KeyFiles => keyFiles;
 
@@ -89,39 +81,24 @@ internal sealed class LocalMember(
     public void Redefine(Func<ClusterDefinition, ClusterDefinition> change)
         => Change(known => known with { Definition = change(known.Definition) });
 
-    /// <summary>Tells the node that its cluster file has changed.</summary>
+    /// <summary>Tells the node that its input has changed.</summary>
     public void Publish()
     {
         lock (_lock)
             Changed?.Invoke();
     }
 
-    /// <summary>No node has the key of a cluster file's CA, so nodes with and without a file trust each other's CAs.</summary>
-    public string? OtherCas(TimeProvider time) => (Definition.Import?.Joins, File) switch
-    {
-        (null, _) => null,
-        (_, null) => Definition.HasFileNodes ? Definition.ImportedCa : null,
-        _ => string.Join('\n', Authorities.Select(authority => authority.CertificatePem(time))),
-    };
-
-    /// <summary>Lays the members over a file that has the settings.</summary>
-    public ClusterFile WithMembers(ClusterFile settings)
-        => File is not null && IsProvisional ? settings : GeneratedClusterFile.WithMembers(settings, View);
-
-    /// <summary>Adds what this host's cluster file says of its own addresses and new disks, if it has such a file.</summary>
-    public ClusterDefinition Announce(ClusterDefinition definition) => File?.Proposal.Announce(definition) ?? definition;
-
     /// <summary>Takes the cluster's definition in the place of a provisional one.</summary>
     public void Adopt(ClusterDefinition stored) => Change(known =>
     {
         if (!IsProvisional && known.Definition.Id == stored.Id)
             return known;
-        if (File is not null)
-            (_secrets, _authorities) = (ClusterSecrets.Of(stored), null);
+        if (input.SecretsOf(stored) is { } adopted)
+            (_secrets, _authorities) = (adopted, null);
         IsProvisional = false;
         return known with
         {
-            Definition = Announce(stored),
+            Definition = input.Announce(stored),
             Secrets = _secrets.Encrypt(MemberKeys.Read(keyFiles)),
             FollowedRecovery = stored.Recovery,
         };
@@ -130,9 +107,9 @@ internal sealed class LocalMember(
     /// <summary>Merges the definition of another member.</summary>
     public void Learn(ClusterDefinition theirs)
     {
-        if (IsProvisional && File is { } file && theirs.Version > 0 && DefinitionImport.Describes(theirs, file.Proposal.Listed))
+        if (IsProvisional && theirs.Version > 0 && input.Describes(theirs))
             Adopt(theirs);
-        Redefine(known => Announce(known.Merge(theirs)));
+        Redefine(known => input.Announce(known.Merge(theirs)));
     }
 
     /// <summary>Merges the definitions of the members that have responded, and returns their reports.</summary>
@@ -145,7 +122,8 @@ internal sealed class LocalMember(
 
         // The command line may still name a removed host, whose credentials may have been revoked since.
         reports = Array.FindAll(reports, report => Definition.Find(report.Node) is not null);
-        if (File is null && FileAccounts.Common(reports) is { } accounts && !FileAccounts.AreSame(accounts, _secrets.Accounts)
+        if (input.Accounts is null && OfferedAccounts.Common(reports) is { } accounts
+            && !OfferedAccounts.AreSame(accounts, _secrets.Accounts)
             && MemberKeys.Read(keyFiles) is var keys && ClusterSecrets.Decrypt(_state.Secrets, keys) is not null)
             Change(known => known with { Secrets = (_secrets = _secrets with { Accounts = accounts }).Encrypt(keys) });
         return reports;
@@ -159,11 +137,7 @@ internal sealed class LocalMember(
             return;
         try
         {
-            MemberState now = _state;
-            if (File is { } file)
-                StoreFiles.Try(() => FileMemberState.Write(file.Written.NodeFolder, now));
-            else
-                directories.Update(now, GeneratedClusterFile.TextOf(now, Authority));
+            input.Save(this, _state);
         }
         finally
         {

@@ -27,7 +27,7 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
     public PeerResponse Respond(PeerRequest request)
     {
         if (request.Keys is { } keys)
-            return new PeerResponse { Keys = new KeyReceiver(member, run, node).Respond(keys) };
+            return new PeerResponse { Keys = new KeyReceiver(member, node).Respond(keys) };
         gossip.Respond(request.Definition);
         ClusterDefinition definition = member.Definition;
         return new PeerResponse
@@ -50,19 +50,15 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
 
         SharedSettings Apply(ClusterDefinition known)
         {
-            SharedSettings next = known.Settings.Apply(change, member.Authority, known.Region, node.Masters.Keys.Current);
-
-            // Their settings have always needed access to a host. Only formed clusters have let the root key change some.
-            if (change.Proof is null && next != known.Settings && !known.IsServerCluster)
+            SharedSettings next = known.Settings.Apply(change, member.Authority, node.Masters.Keys.Current);
+            if (change.Proof is null && next != known.Settings && known.GuardsAllSettings)
             {
                 throw new AdminException(AdminFault.Refused, "A change of the settings of this store needs access to a host. "
                     + "Run the command on a host, and add --data-dir DIR or --encryption-key-file FILE.");
             }
 
-            return next.Parse(known.Region).S3.DiskReserve is null || node.Store.FeatureLevel >= Feature.DiskReserve
-                ? next
-                : throw new AdminException(AdminFault.Refused, $"disk_reserve needs feature level {Feature.DiskReserve}. Run "
-                    + "'s3d admin upgrade finish' first, or set S3D_DISK_RESERVE on the upgraded hosts.");
+            next.RequireLevel(node.Store.FeatureLevel);
+            return next;
         }
     }
 

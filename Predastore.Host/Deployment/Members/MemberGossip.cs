@@ -27,7 +27,7 @@ internal sealed class MemberGossip(LocalMember member, MemberRun run, Func<Clust
         RootKey? root = run.OwnsRoot && member.Definition.HasMembershipPorts ? run.Root : null;
         bool wantsRestart = run.RestartReason(member, node()?.Replica) is not null && node() is not { IsReplicaHung: true };
         return new MemberReport(member.Node, member.Definition, isReady, wantsRestart, root)
-        { Accounts = root is null ? null : member.File?.Accounts };
+        { Accounts = root is null ? null : member.Input.Accounts };
     }
 
     public void ServeDataPort(IPeerService service) => node()!.Reports.ServeMembers(async (from, bytes, cancel) =>
@@ -58,7 +58,7 @@ internal sealed class MemberGossip(LocalMember member, MemberRun run, Func<Clust
     /// <summary>A member that cannot be reached gives a response with a problem.</summary>
     public async Task<PeerResponse> AskAsync(ClusterMember other, PeerRequest request, CancellationToken cancel)
     {
-        if (member.File is null || !other.Location.IsFromFile)
+        if (!member.Input.UsesDataPortFor(other))
             return await new PeerClient(member.Credential).AskAsync(other.Location.Contact, request, cancel);
         byte[] bytes = JsonSerializer.SerializeToUtf8Bytes(request, FormationJson.Default.PeerRequest);
         if (await node()!.Reports.AskMemberAsync(other.Node, bytes, cancel) is { } response)
@@ -72,7 +72,7 @@ internal sealed class MemberGossip(LocalMember member, MemberRun run, Func<Clust
 
     private void Hear(uint other, bool isHeard)
     {
-        if (member.File!.Hear(other, isHeard))
+        if (member.Input.Hear(other, isHeard))
             member.Publish();
     }
 }

@@ -2,6 +2,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Nodes;
+using Predastore.Host.Plans;
 using Predastore.Host.Terminal;
 using Predastore.Http.Server;
 
@@ -29,13 +30,14 @@ internal static class MemberLoop
             stop, reload: () => context.Out.WriteLine("SIGHUP is ignored, because a node reloads its files automatically"));
         StartAttempt? attempt = null;
         using var ports = new ReservedPorts(Restarts, context.Time);
+        var process = new NodeProcess(ports);
         while (true)
         {
             using var restart = CancellationTokenSource.CreateLinkedTokenSource(stop.Token);
             attempt = new StartAttempt(restart, context.Error, attempt) { Ports = ports };
             try
             {
-                ExitCode code = await RunOnceAsync(context, await plan(attempt), attempt, Restarts);
+                ExitCode code = await RunOnceAsync(context, await plan(attempt), attempt, process, Restarts);
                 if (!Restarts())
                     return code;
             }
@@ -54,18 +56,17 @@ internal static class MemberLoop
     }
 
     private static async Task<ExitCode> RunOnceAsync(
-        CommandContext context, StartPlan plan, StartAttempt attempt, Func<bool> restarts)
+        CommandContext context, StartPlan plan, StartAttempt attempt, NodeProcess process, Func<bool> restarts)
     {
-        NodeOptions[] nodes = [.. plan.Nodes.Select(node => node.Options)];
+        NodePlan[] nodes = [.. plan.Nodes.Select(node => node.Run.Plan)];
         if (OpenFiles.Check(nodes, OpenFiles.Limit()) is { } few)
             attempt.Warn([few]);
-        VirtualMemory.Require(nodes.Sum(node => node.Storages.Count));
-        DirectoryAliases.Refuse(nodes.SelectMany(
-            node => node.Storages.Where(disk => !node.FencedDisks.ContainsKey(disk.Entry.Id)).Select(disk => disk.Folder)
-                .Append(node.Db?.Folder).OfType<string>()));
+        VirtualMemory.Require(nodes.Sum(node => node.Disks.Count));
+        DirectoryAliases.Refuse(
+            nodes.SelectMany(node => node.UnfencedDisks.Select(disk => disk.Folder).Append(node.Db).OfType<string>()));
         using var locks = new FolderLocks();
-        foreach (NodeOptions node in nodes)
-            await Preflight.CheckAsync(node, locks, attempt.Cancel);
+        foreach (NodePlan node in nodes)
+            await Preflight.CheckAsync(node, locks, process.Ports, attempt.Cancel);
         foreach (Membership node in plan.Nodes)
             node.FollowRecovery(warning => attempt.Warn([warning]));
         attempt.Warn(nodes.SelectMany(NodeFiles.WarningsOf));
@@ -74,16 +75,19 @@ internal static class MemberLoop
             foreach (Membership node in plan.Nodes)
                 await node.ListenAsync(attempt.Cancel);
             attempt.Warn(await Preflight.FindUnknownNamesAsync(nodes, ListenAddress.ResolveAsync, attempt.Cancel));
-            return await NodeGroup.RunAsync(context, nodes, rewind =>
+            await using var running = new NodeGroup(context, restarts);
+            foreach (Membership node in plan.Nodes)
+                running.Add(await context.StartNode(node.Run.Plan, node, process, attempt.Cancel));
+            return await running.ServeAsync(rewind =>
             {
                 attempt.WasReady = true;
                 plan.Guide(context.Out, rewind);
-            }, restarts, attempt.Cancel);
+            }, attempt.Cancel);
         }
         finally
         {
             foreach (Membership node in plan.Nodes)
-                await node.ClosePortAsync();
+                await node.Port.CloseAsync();
         }
     }
 }

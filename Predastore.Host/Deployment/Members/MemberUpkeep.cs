@@ -1,12 +1,9 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft.Core;
-using Predastore.Host.Config;
-using Predastore.Host.Deployment.ClusterFiles;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
-using Predastore.Host.Deployment.Keys;
-using Predastore.Host.Deployment.Server;
+using Predastore.Host.Plans;
 using Predastore.Http.Admin;
 using Predastore.Shards.Crypto;
 
@@ -14,30 +11,23 @@ namespace Predastore.Host.Deployment.Members;
 
 /// <summary>The jobs that keep a member in touch with the others, and restart it when that is needed.</summary>
 internal sealed class MemberUpkeep(
-    LocalMember member, MemberRun run, MemberNode node, MemberGossip gossip, ClusterFlags flags, Func<string, Task> restartAsync,
+    LocalMember member, MemberRun run, MemberNode node, MemberGossip gossip, PeerContacts contacts, Func<string, Task> restartAsync,
     TimeProvider time)
 {
     private static readonly TimeSpan RootPause = TimeSpan.FromSeconds(30);
 
-    private readonly OwnAddress _address = new(flags, run.Options.Door.Address.Host);
     private readonly RestartTurn _turn = new(member.Node, time);
     private long _gossiped = time.GetTimestamp();
     private ulong _gossipedVersion;
 
     public IEnumerable<Job> Jobs()
     {
-        yield return new(member.Definition.IsAlone ? "watch of the settings" : "watch of the other hosts", JobEffects.None,
+        yield return new(run.Plan.OpensPeerPorts ? "watch of the other hosts" : "watch of the settings", JobEffects.None,
             run.Pause, WatchAsync);
-        if (member.IsClusteredServer)
-            yield return new MissedRotation(member, node, restartAsync).Job;
         yield return new("joining the cluster", JobEffects.None, TimeSpan.FromMilliseconds(500), JoinAsync)
         {
             Tolerates = error => error is StoreException or AdminException,
         };
-        if (member.File is { } file)
-            yield return new FileReload(member, file, node.Log).Job;
-        else if (node.Trust is { } trust)
-            yield return new CertificateRenewal(member, trust, run.Pause, time).Job;
     }
 
     private string? RestartReason => run.RestartReason(member, node.Node.Replica);
@@ -50,9 +40,9 @@ internal sealed class MemberUpkeep(
 
     public IEnumerable<string> Warnings()
     {
-        foreach (string warning in member is { IsProvisional: false, File: { } file } ? file.Proposal.Warnings(member.View) : [])
+        foreach (string warning in member.Input.Warnings(member))
             yield return warning;
-        if (Leads && member.Definition.IsServerCluster
+        if (Leads && member.Definition.AsksToSaveKey
             && !member.Definition.SavedKeys.Contains(MasterKey.NameOf(node.Node.Masters.Keys.Current.Id)))
             yield return SaveKeyAdvice(member.KeyFiles);
         if (run.Applied(member.Definition).Warning is { } ignored)
@@ -81,8 +71,7 @@ internal sealed class MemberUpkeep(
             return;
         if (member.IsRemoved)
             await restartAsync("its removal from the cluster");
-        else if (member.IsClusteredServer
-            && await _address.FollowAsync(run.Location.Host, member.Peers, round.Cancel) is var host && host != run.Location.Host)
+        else if (await member.Input.FindNewAddressAsync(member, round.Cancel) is { } host)
             await restartAsync($"its new address {host}");
         else if (!node.Node.IsReady || RestartReason is not null || member.Definition.Version != _gossipedVersion
             || time.GetElapsedTime(_gossiped) > RootPause)
@@ -99,7 +88,7 @@ internal sealed class MemberUpkeep(
         // Decided first, so that the others have heard of the same change when they respond.
         string? reason = RestartReason;
         _gossipedVersion = member.Definition.Version;
-        MemberReport[] others = await gossip.ExchangeAsync(member.Definition.Members, flags.Contacts, cancel);
+        MemberReport[] others = await gossip.ExchangeAsync(member.Definition.Members, contacts.Hosts, cancel);
         _gossiped = time.GetTimestamp();
         if (!run.OwnsRoot && MemberReport.CommonRoot(others) is { } root)
             member.ReencryptIfIntact(root, node.Node.Masters.Keys.Current.Id);

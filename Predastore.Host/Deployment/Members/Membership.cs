@@ -5,7 +5,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
-using Predastore.Host.Deployment.Server;
+using Predastore.Host.Plans;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Backups;
 using Predastore.Shards.Transport;
@@ -13,36 +13,36 @@ using Predastore.Shards.Transport;
 namespace Predastore.Host.Deployment.Members;
 
 /// <summary>Connects one run of a node with its definition, its membership port and the jobs of a member.</summary>
-internal sealed partial class Membership(LocalMember member, MemberRun run, ClusterFlags flags, TimeProvider time) : IMembership
+internal sealed partial class Membership(LocalMember member, MemberRun run, PeerContacts contacts, TimeProvider time) : IMembership
 {
-    private readonly MembershipPort _port = new(member, run, flags, time);
-    private readonly bool _isNewStore = member is { IsProvisional: true, Definition.IsAlone: true, Directories.DataOf: null };
     private volatile MemberNode? _node;
 
-    /// <summary>The node, with this membership.</summary>
-    public NodeOptions Options => run.Options with { Membership = this };
+    public LocalMember Member => member;
 
-    public bool IsFormed => run.Setup is not { IsPending: true } && member.Definition switch
-    {
-        { IsAlone: true } => !(_isNewStore && member.IsProvisional && HasDefinition),
-        { Import: not null } or { Members.Count: 1 } => true,
-        _ => !member.Definition.IsForming && HasDefinition,
-    };
+    public MemberRun Run => run;
+
+    public MembershipPort Port { get; } = new(member, run, contacts, time);
+
+    public TimeProvider Time => time;
+
+    public bool IsFormed => !member.Input.IsSettingUp && (member.Definition.NeedsFormation
+        ? !member.Definition.IsForming && HasDefinition
+        : !(run.IsNewStore && member.IsProvisional && HasDefinition));
 
     private bool HasDefinition => _node is not null && Store.IsAvailable;
 
     public IDefinedCluster? Defined => HasDefinition
-        ? new DefinedCluster(member, Store, _port.Gossip, _node!.Node.Store.FeatureLevel >= Feature.Reconciler)
+        ? new DefinedCluster(member, Store, Port.Gossip, _node!.Node.Store.FeatureLevel >= Feature.Reconciler)
         : null;
 
     public bool ShouldVote
         => member.Definition.Find(member.Node) is { HasReplica: true, IsLeaving: false, IsReplicaRemoved: false };
 
-    public string? OtherCas => member.OtherCas(time);
+    public string? OtherCas => member.Input.OtherCas(member, time);
 
     public BackupTable? Backup => run.Applied(member.Definition).Backup;
 
-    public IEnumerable<AdminAction> Actions => _port.Actions.All.Append(
+    public IEnumerable<AdminAction> Actions => Port.Actions.All.Append(
         BackupActions.ClusterFile.By((_, output, cancel) => output.WriteAsync(ExportClusterFile(), cancel).AsTask()));
 
     private DefinitionStore Store => new(_node!.Node.Store, member);
@@ -52,38 +52,27 @@ internal sealed partial class Membership(LocalMember member, MemberRun run, Clus
         => member.Definition.HasMembershipPorts ? GeneratedClusterFile.TextOf(member.State, member.Authority) : [];
 
     public ClusterTrust? IssueCertificate()
-        => member.Definition.IsAlone ? null : ClusterAuthority.Issue(member.Node, member.Authorities, time);
+        => run.Plan.OpensPeerPorts ? ClusterAuthority.Issue(member.Node, member.Authorities, time) : null;
 
     /// <summary>Opens the membership port before the node starts, because the hosts of a new cluster need it.</summary>
     /// <exception cref="StartupException">The port cannot be bound.</exception>
     public Task ListenAsync(CancellationToken cancel)
-        => member.IsClusteredServer ? _port.OpenAsync(cancel) : Task.CompletedTask;
+        => run.Plan.Self.Peers.MembershipPort is null ? Task.CompletedTask : Port.OpenAsync(cancel);
 
     /// <inheritdoc cref="RecoveryWatch.BeforeStart"/>
-    public void FollowRecovery(Action<string> warn) => RecoveryWatch.BeforeStart(member, run.Options, time.GetUtcNow(), warn);
-
-    public ValueTask ClosePortAsync() => _port.CloseAsync();
+    public void FollowRecovery(Action<string> warn) => RecoveryWatch.BeforeStart(member, run.Plan, time.GetUtcNow(), warn);
 
     public IReadOnlyList<Job> Attach(MemberNode node)
     {
         _node = node;
-        _port.Attach(node.Node);
+        Port.Attach(node.Node);
         member.Changed += Apply;
         member.Publish();
-        if (member.File is not null)
-            _port.Gossip.ServeDataPort(_port);
-        var sync = new DefinitionSync(member, run, node.Node, time) { IsAwaited = _isNewStore };
-        var upkeep = new MemberUpkeep(member, run, node, _port.Gossip, flags, RestartAsync, time);
+        var upkeep = new MemberUpkeep(member, run, node, Port.Gossip, contacts, RestartAsync, time);
         node.Node.Reports.AddWarnings(upkeep.Warnings);
-
-        List<Job> jobs = [sync.Job];
-        if (!member.Definition.IsAlone)
-            jobs.Add(new RecoveryWatch(member, node.Node, _port.Gossip, RestartAsync).Job);
-        if (member.File is not null)
-            jobs.Add(new JoinOffer(member, run, node, _port.OpenAsync, time).Job);
-        if (run.Setup is { } setup)
-            jobs.Add(setup.Attach(node, this));
-        jobs.AddRange(upkeep.Jobs());
+        List<Job> jobs = [new DefinitionSync(member, run, node.Node, time).Job, .. member.Input.Attach(this, node), .. upkeep.Jobs()];
+        if (run.Plan.OpensPeerPorts)
+            jobs.Add(new RecoveryWatch(member, node.Node, Port.Gossip, RestartAsync).Job);
 
         // The nodes that created the cluster raise its level, but all of them may have crashed before that.
         if (!member.IsProvisional && member.Definition.IsForming)
@@ -92,7 +81,7 @@ internal sealed partial class Membership(LocalMember member, MemberRun run, Clus
 
         void Apply()
         {
-            if (member.WithMembers(member.File?.File ?? run.Options.Cluster) is var now && now.Nodes.Contains(member.Node))
+            if (member.Input.MapOf(member) is var now && now.Nodes.Contains(member.Node))
                 node.Apply(now);
         }
     }

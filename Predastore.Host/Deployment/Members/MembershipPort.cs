@@ -2,12 +2,12 @@ using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
-using Predastore.Host.Deployment.Server;
 
 namespace Predastore.Host.Deployment.Members;
 
 /// <summary>Responds to applicants and to other members during one run of a node.</summary>
-internal sealed class MembershipPort(LocalMember member, MemberRun run, ClusterFlags flags, TimeProvider time) : IPeerService
+internal sealed class MembershipPort(LocalMember member, MemberRun run, PeerContacts contacts, TimeProvider time)
+    : IPeerService
 {
     private readonly Admissions _admissions = new(member, run.Root, time);
     private volatile ClusterNode? _node;
@@ -21,7 +21,7 @@ internal sealed class MembershipPort(LocalMember member, MemberRun run, ClusterF
 
     /// <exception cref="StartupException">The port cannot be bound.</exception>
     public async Task OpenAsync(CancellationToken cancel) => _listener ??=
-        await PeerListener.StartAsync(run.Location.Contact with { Host = run.Options.ControlBind }, this, cancel);
+        await PeerListener.StartAsync(run.Location.Contact with { Host = run.Plan.ControlBind.Host }, this, cancel);
 
     public ValueTask CloseAsync() => _listener?.DisposeAsync() ?? ValueTask.CompletedTask;
 
@@ -34,7 +34,7 @@ internal sealed class MembershipPort(LocalMember member, MemberRun run, ClusterF
         Scram.MemberUser => (member.Credential, ""),
         Scram.RootUser when !member.Definition.IsForming => (null, Admissions.Formed),
         _ when JoinToken.OfId(user, member.Authority, member.Definition.Id) is { } token => (token.Credential(), ""),
-        _ => flags.CredentialOf(user),
+        _ => contacts.CredentialOf(user),
     };
 
     public async Task<PeerResponse> RespondAsync(string user, PeerRequest request, CancellationToken cancel)

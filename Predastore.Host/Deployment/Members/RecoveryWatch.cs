@@ -5,6 +5,7 @@ using Predastore.Actors.Raft.Core;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Files;
+using Predastore.Host.Plans;
 
 namespace Predastore.Host.Deployment.Members;
 
@@ -45,15 +46,14 @@ internal sealed class RecoveryWatch(LocalMember member, ClusterNode node, Member
 
     /// <summary>Sets an earlier replica and its mirrors aside. The caller has locked the directories.</summary>
     /// <exception cref="StartupException">They cannot be moved.</exception>
-    public static void BeforeStart(LocalMember member, NodeOptions node, DateTimeOffset now, Action<string> warn)
+    public static void BeforeStart(LocalMember member, NodePlan node, DateTimeOffset now, Action<string> warn)
     {
         if (member.State is not { PredatesRecovery: true, Definition.Recovery: { } recovery })
             return;
         string cause = $"the metadata was recovered on node {recovery.Node}";
         try
         {
-            IEnumerable<StorageOptions> disks = node.Storages.Where(disk => !node.FencedDisks.ContainsKey(disk.Entry.Id));
-            new MetadataSwap(node.Db?.Folder, disks.Select(disk => disk.Folder))
+            new MetadataSwap(node.Db, node.UnfencedDisks.Select(disk => disk.Folder))
                 .Run(null, now, kept => warn($"{cause}, so this node gets a new replica; the previous one is kept in {kept}"));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

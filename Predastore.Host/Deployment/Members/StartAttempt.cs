@@ -27,11 +27,7 @@ internal sealed class StartAttempt(CancellationTokenSource restart, TextWriter e
     public bool WasReady { get; set; } = previous is { WasReady: true };
 
     /// <summary>The flags of this round. One that accepts a loss is for one start, and must not cover a later loss.</summary>
-    public NodeFlags Adjust(NodeFlags flags)
-    {
-        flags = flags with { ReservedPorts = Ports };
-        return WasReady ? flags with { NewReplica = false, NewDisks = [], AcceptsOlderMetadata = false } : flags;
-    }
+    public SettingValues Adjust(SettingValues flags) => WasReady ? flags.WithoutRows(row => row.IsForOneStart) : flags;
 
     /// <summary>The newest shared settings, or the last working ones if an earlier round has failed with the newest.</summary>
     public (SharedSettings Settings, RejectedSettings? Rejected) SettingsOf(LocalMember member)

@@ -1,7 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
-using Predastore.Host.Setup;
 
 namespace Predastore.Host.Deployment.Server;
 
@@ -10,18 +9,10 @@ namespace Predastore.Host.Deployment.Server;
 /// <param name="Join">The membership port of a member to contact.</param>
 /// <param name="Token">What admits this host.</param>
 /// <param name="Advertise">Where other hosts reach this one.</param>
-/// <param name="Secret">The credential of the cluster secret.</param>
-/// <param name="RootPassword">The credential of the root password, if there is no cluster secret.</param>
-internal sealed record ClusterFlags(
-    HostList? List, HostPort? Join, JoinToken? Token, string? Advertise, Scram? Secret, Scram? RootPassword)
+/// <param name="Ports">Where this host listens for them.</param>
+internal sealed record ClusterFlags(HostList? List, HostPort? Join, JoinToken? Token, string? Advertise, PortFlags Ports)
 {
-    public const string SecretVariable = "S3D_CLUSTER_SECRET", TokenVariable = "S3D_JOIN_TOKEN";
-
-    private const int SecretCharsMin = 16;
-
-    public static readonly ClusterFlags None = new(null, null, null, null, null, null);
-
-    public PortFlags Ports { get; init; } = PortFlags.None;
+    public const string TokenVariable = "S3D_JOIN_TOKEN";
 
     /// <summary>The membership ports that the command line names. The hosts of a list have the same peer port.</summary>
     public IReadOnlyList<HostPort> Contacts => Join is null
@@ -32,18 +23,15 @@ internal sealed record ClusterFlags(
     public bool NamesCluster => this is not { List: null, Join: null, Advertise: null };
 
     /// <exception cref="StartupException">The options contradict each other.</exception>
-    public static ClusterFlags Read(
-        ServerSettings settings, string? join, string? token, string? advertise, PortFlags ports,
-        Func<string, string?> environment)
+    public static ClusterFlags Read(ServerSettings settings, Func<string, string?> environment)
     {
-        token ??= RootKey.Read(TokenVariable, environment);
+        SettingValues given = settings.Values;
+        string? token = given.Of(ServerSetting.Token) ?? RootKey.Read(TokenVariable, environment);
         var flags = new ClusterFlags(
             settings.Urls.Count > 0 ? HostList.Parse(settings.Urls) : null,
-            join is null ? null : JoinAddress.Parse(join, settings.Address.Port),
+            given.Of(ServerSetting.Join) is { } join ? JoinAddress.Parse(join, settings.Address.Port) : null,
             token is null ? null : JoinToken.TryParse(token) ?? throw Wrong("the join token is incomplete; copy all of it"),
-            ClusterPlan.ReadHost(advertise, "--advertise"),
-            Secret: null, RootPassword: null)
-        { Ports = ports };
+            given.Of(ServerSetting.Advertise), new PortFlags(given.Of(ServerSetting.PeerPort), given.Of(ServerSetting.DataPort)));
         return flags switch
         {
             { List: not null, Join: not null }
@@ -57,46 +45,19 @@ internal sealed record ClusterFlags(
         };
     }
 
-    /// <exception cref="StartupException">A flag needs other hosts.</exception>
-    public ClusterFlags ForSingleServer() => Ports == PortFlags.None
-        ? this
-        : throw Wrong("a single server opens no ports for other hosts; add --advertise HOST, or remove the peer ports");
-
-    /// <summary>Deriving them takes time, which a single server saves.</summary>
-    /// <exception cref="StartupException">The cluster secret is weak.</exception>
-    public ClusterFlags WithCredentials(ServerSettings settings, Func<string, string?> environment)
-        => SecretOf(RootKey.Read(SecretVariable, environment)?.Trim(), settings.Root) is { } secret
-            ? this with { Secret = secret }
-            : this with { RootPassword = settings.Root is { } root ? Scram.OfChosen(Scram.RootUser, root.Secret) : null };
-
-    /// <summary>Those of a node with a cluster file. Its secret admits hosts once the operator has asked for joins.</summary>
-    public static ClusterFlags OfFileNode(RootKey admin, Func<string, string?> environment)
-        => None with { Secret = SecretOf(RootKey.Read(SecretVariable, environment)?.Trim(), admin) };
-
-    /// <summary>The credential that this host has for a SCRAM user of an applicant, or why it has none.</summary>
-    public (Scram? Credential, string Refusal) CredentialOf(string user) => user switch
+    /// <summary>The hosts that it names, and the credentials of this one.</summary>
+    /// <exception cref="StartupException">The cluster secret is weak, or a flag of a single server needs other hosts.</exception>
+    public PeerContacts ContactsOf(bool isAlone, RootKey? root, Func<string, string?> environment)
     {
-        Scram.SecretUser => (Secret, $"it has no {SecretVariable}; set the same secret on all hosts, or use a join token"),
-        Scram.RootUser => (RootPassword, $"it needs {SecretVariable}; set the same secret on all hosts"),
-        _ => (null, "it is not a member of a cluster yet"),
-    };
+        if (isAlone)
+        {
+            return Ports == PortFlags.None ? new([])
+                : throw Wrong("a single server opens no ports for other hosts; add --advertise HOST, or remove the peer ports");
+        }
 
-    /// <exception cref="StartupException">The URLs promise HTTPS, and the node would serve plain HTTP.</exception>
-    public void RequireScheme(NodeOptions node)
-    {
-        if (List is { IsHttps: true } && node.Certificate is null)
-            throw Wrong("the URLs begin with https, but S3 has no certificate; add --certs-dir DIR, or write http");
+        Scram? secret = PeerContacts.ReadSecret(environment, root);
+        return new(Contacts, secret, secret is null && root is not null ? Scram.OfChosen(Scram.RootUser, root.Secret) : null);
     }
-
-    private static Scram? SecretOf(string? secret, RootKey? root) => secret switch
-    {
-        null => null,
-        { Length: < SecretCharsMin } => throw Wrong(
-            $"{SecretVariable} must have at least {SecretCharsMin} characters; 'openssl rand -hex 16' generates one"),
-        _ when secret == root?.Secret => throw Wrong(
-            $"{SecretVariable} gives access to the master key, so it must differ from the root password"),
-        _ => Scram.OfChosen(Scram.SecretUser, secret),
-    };
 
     private static StartupException Wrong(string message) => new(message, ExitCode.Usage);
 }

@@ -9,7 +9,7 @@ internal static class ConsolePort
 {
     public static async Task<ServerSettings> ChooseAsync(ServerSettings settings, CancellationToken cancel)
     {
-        if (settings is not { IsConsoleDefault: true, Console: { } console })
+        if (settings is not { Console: { Address: var console } listener } || settings.Values.Has(ServerSetting.ConsoleAddress))
             return settings;
         try
         {
@@ -17,7 +17,11 @@ internal static class ConsolePort
             string warning = $"port {console.Port} is in use, so the console uses {port}; choose one with --console-address";
             return port == console.Port
                 ? settings
-                : settings with { Console = console with { Port = port }, Warnings = [.. settings.Warnings, warning] };
+                : settings with
+                {
+                    Console = listener with { Address = console with { Port = port } },
+                    Warnings = [.. settings.Warnings, warning],
+                };
         }
         catch (SocketException)
         {

@@ -28,20 +28,9 @@ internal sealed record DiskFlags(
         _ => null,
     };
 
-    /// <exception cref="StartupException">A value is wrong.</exception>
-    public static DiskFlags Read(ServerFlags flags, ServerVariables variables)
-    {
-        IEnumerable<Given> weights = flags.Weights.Count == 0 && variables.Find("S3D_WEIGHT") is { } list
-            ? list.Words.Select(word => list with { Text = word })
-            : flags.Weights.Select(word => new Given("--weight", word));
-        return new DiskFlags(
-            DirectoryOf(Pick("--metadata-dir", flags.MetadataDirectory, "S3D_METADATA_DIR")),
-            DirectoryOf(Pick("--index-dir", flags.IndexDirectory, "S3D_INDEX_DIR")),
-            ZoneOf(Pick("--zone", flags.Zone, "S3D_ZONE")),
-            WeightsOf(weights));
-
-        Given? Pick(string flag, string? value, string variable) => value is null ? variables.Find(variable) : new(flag, value);
-    }
+    public static DiskFlags Of(SettingValues given) => new(
+        given.Of(ServerSetting.MetadataDirectory), given.Of(ServerSetting.IndexDirectory), given.Of(ServerSetting.Zone),
+        given.Of(ServerSetting.Weights));
 
     public int WeightOf(string directory) => Weights.GetValueOrDefault(directory, Weights.GetValueOrDefault("", 1));
 
@@ -61,28 +50,27 @@ internal sealed record DiskFlags(
         static StartupException Wrong(string message) => new(message, ExitCode.Usage);
     }
 
-    private static string? DirectoryOf(Given? given) => given is null ? null
-        : Expand(given, given.Text) is [var only] ? only : throw given.Wrong("specify one directory");
+    public static string DirectoryOf(Given given)
+        => Expand(given, given.Text) is [var only] ? only : throw given.Wrong("specify one directory");
 
-    private static string? ZoneOf(Given? given) => given switch
+    public static string ZoneOf(Given given) => given switch
     {
-        null => null,
         { Text.Length: > 0 and <= ZoneCharsMax } when given.Text.All(c => char.IsLetterOrDigit(c) || c is '-' or '_' or '.')
             => CanonicalText.Compose(given.Text),
         _ => throw given.Wrong($"a zone name has 1 to {ZoneCharsMax} letters, digits, '-', '_' and '.'"),
     };
 
-    private static Dictionary<string, int> WeightsOf(IEnumerable<Given> words)
+    public static Dictionary<string, int> WeightsOf(Given given)
     {
         Dictionary<string, int> weights = [];
-        foreach (Given word in words)
+        foreach (string word in given.Words)
         {
-            int split = word.Text.LastIndexOf('=');
-            if (!int.TryParse(word.Text.AsSpan(split + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int weight)
+            int split = word.LastIndexOf('=');
+            if (!int.TryParse(word.AsSpan(split + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int weight)
                 || weight is < 1 or > WeightMax)
-                throw word.Wrong($"\"{word.Text}\" is not a weight; write N or DIR=N, with N from 1 to {WeightMax}");
-            if (!(split < 0 ? [""] : Expand(word, word.Text[..split])).All(directory => weights.TryAdd(directory, weight)))
-                throw word.Wrong($"\"{word.Text}\" sets a weight twice; specify one for each directory");
+                throw given.Wrong($"\"{word}\" is not a weight; write N or DIR=N, with N from 1 to {WeightMax}");
+            if (!(split < 0 ? [""] : Expand(given, word[..split])).All(directory => weights.TryAdd(directory, weight)))
+                throw given.Wrong($"\"{word}\" sets a weight twice; specify one for each directory");
         }
 
         return weights;

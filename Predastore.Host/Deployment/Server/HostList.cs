@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Predastore.Host.Config;
-using Predastore.Host.Setup;
 
 namespace Predastore.Host.Deployment.Server;
 
@@ -39,7 +38,7 @@ internal sealed partial record HostList(ILookup<string, string> Directories, boo
             urls.ToLookup(url => HostAddress.Canonical(url["host"].Value), url => url["path"].Value),
             urls[0]["scheme"].Value == "https",
             urls[0]["port"].Success ? int.Parse(urls[0]["port"].Value, CultureInfo.InvariantCulture) : null);
-        if (ClusterPlan.ReadHosts(list.Hosts) is [var only])
+        if (HostsAndDisks.ReadHosts(list.Hosts) is [var only])
             throw Wrong($"{only} is the only host; for a single server, specify its directories without the URL prefix");
         foreach (IGrouping<string, string> host in list.Directories)
             _ = ServerWords.Folders(host);

@@ -11,14 +11,6 @@ namespace Predastore.Host.Deployment.Server;
 /// <param name="home">The <c>_predastore</c> with the node's own directory.</param>
 internal sealed class LastStart(string home)
 {
-    /// <summary>The keys that name a file which every node reads.</summary>
-    public static readonly (string Table, string Key)[] FileKeys =
-    [
-        ("s3", "cert"), ("s3", "key"), ("backup", "secret_file"), ("backup", "ca"), ("vault", "token_file"), ("vault", "ca"),
-        ("nats", "secret_file"), ("nats", "ca"), ("nats", "creds_file"), ("nats", "nkey_file"), ("nats", "client_cert"),
-        ("nats", "client_key"),
-    ];
-
     private const string Heading = "# The settings of the last start, for 's3d grow --server'. Every start rewrites this file.\n";
 
     private const string FromEnvironmentFile = $"# Some came from {EnvironmentFile.Variable}.\n";
@@ -36,7 +28,7 @@ internal sealed class LastStart(string home)
             return null;
         try
         {
-            string text = ClusterFile.ReadText(_path);
+            string text = SettingsFile.ReadText(_path);
             return text.EndsWith(End, StringComparison.Ordinal) ? SettingTables.Parse(text, _path) : throw Damaged();
         }
         catch (ClusterFileException)
@@ -52,7 +44,7 @@ internal sealed class LastStart(string home)
     {
         try
         {
-            return Read()?["s3", "cert"] is not null;
+            return Read()?[NodeSetting.Cert] is not null;
         }
         catch (StartupException)
         {
@@ -64,38 +56,8 @@ internal sealed class LastStart(string home)
     public bool UsedEnvironmentFile()
         => Encoding.UTF8.GetString(StoreFiles.Read(_path)).StartsWith(Heading + FromEnvironmentFile, StringComparison.Ordinal);
 
-    /// <summary>Adds what flags and variables have set to the tables of <c>--config</c>.</summary>
-    public static void AddFlags(SettingTables tables, NodeOptions node, NodeFlags flags)
+    public void Write(SettingTables tables, EnvironmentFile variables)
     {
-        string beside = Path.GetDirectoryName(Path.GetFullPath(node.Cluster.Source))!;
-        foreach ((string table, string key) in FileKeys)
-            tables[table, key] = tables[table, key] is string file ? Path.GetFullPath(file, beside) : null;
-        S3Table s3 = node.Cluster.S3;
-        tables.Overlay(new SettingTables
-        {
-            ["s3", "bind"] = node.Door.Address.Host,
-            ["s3", "port"] = node.S3?.Port,
-            ["s3", "plain_port"] = node.S3Plain?.Port,
-            ["s3", "console_port"] = node.Console?.Port,
-            ["s3", "cert"] = node.Certificate?.Cert,
-            ["s3", "key"] = node.Certificate?.Key,
-            ["s3", "domains"] = s3.Domains,
-            ["s3", "cors_origins"] = s3.CorsOrigins,
-            ["s3", "public_url"] = s3.PublicUrl?.OriginalString,
-            ["s3", "disk_reserve"] = s3.DiskReserve?.ToString(),
-            ["s3", "any_bucket_region"] = s3.AnyBucketRegion,
-            ["s3", "access_log"] = flags.AccessLog is null ? null : node.AccessLog ?? "off",
-            ["s3", "audit_log"] = flags.AuditLog is null ? null : node.AuditLog ?? "off",
-            ["s3", "slow_request_ms"] = (int?)flags.SlowRequest?.TotalMilliseconds,
-            ["s3", "stop_grace_seconds"] = flags.StopGraceSeconds,
-            ["metrics", "port"] = node.Metrics.Listen?.Port,
-            ["backup", "repository"] = node.Cluster.Backup?.Repository,
-        });
-    }
-
-    public void Write(SettingTables tables, NodeOptions node, NodeFlags flags, EnvironmentFile variables)
-    {
-        AddFlags(tables, node, flags);
         string source = variables.Names.Any() ? FromEnvironmentFile : "";
         try
         {

@@ -1,6 +1,5 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Directories;
-using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Members;
 using Predastore.Host.Terminal;
 

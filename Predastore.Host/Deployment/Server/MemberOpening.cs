@@ -12,7 +12,7 @@ namespace Predastore.Host.Deployment.Server;
 internal sealed class MemberOpening(ServerSettings settings, ClusterFlags flags, PreparedKeys keys, TimeProvider time)
 {
     /// <exception cref="StartupException">The master key is wrong.</exception>
-    public LocalMember Open(MemberState state, HostStorage storage, bool isProvisional)
+    public LocalMember Open(MemberState state, ServerInput input, bool isProvisional)
     {
         NodeFiles.CheckMasterKeys(keys.MasterFiles);
         byte[] masters = MemberKeys.Read(keys.MasterFiles);
@@ -26,7 +26,7 @@ internal sealed class MemberOpening(ServerSettings settings, ClusterFlags flags,
             state = state with { Secrets = secrets.Encrypt(masters), Serial = state.Serial + 1 };
         }
 
-        return new(new MemberDirectories(storage.Own), state, secrets, keys.MasterFiles) { IsProvisional = isProvisional };
+        return new(input, state, secrets, keys.MasterFiles) { IsProvisional = isProvisional };
     }
 
     /// <summary>Learns what has changed from the other hosts, and tells them where this one runs.</summary>

@@ -1,4 +1,5 @@
 using Predastore.Host.Config;
+using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Http.Migration.Volume;
 using Predastore.Http.Minio.Volume;
@@ -11,19 +12,20 @@ internal static class MinioImportStart
 {
     public const string Flag = "--import-minio", Variable = "S3D_IMPORT_MINIO";
 
-    /// <summary>The absolute path of the volume; null if no import was requested.</summary>
-    public static string? DirectoryOf(string? flag, ServerVariables variables) => (flag ?? variables.Find(Variable)?.Text) switch
-    {
-        null => null,
-        "" => throw new StartupException($"{Flag} is empty; specify the data directory of MinIO", ExitCode.Usage),
-        var path => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)),
-    };
+    /// <summary>The absolute path of the volume.</summary>
+    public static string DirectoryOf(Given given) => given.Text is ""
+        ? throw new StartupException($"{Flag} is empty; specify the data directory of MinIO", ExitCode.Usage)
+        : Path.TrimEndingDirectorySeparator(Path.GetFullPath(given.Text));
 
     /// <summary>Null if the server has nothing to do with a MinIO volume.</summary>
     /// <exception cref="StartupException">The volume cannot be imported into these directories.</exception>
     public static VolumeImportOptions? Prepare(
-        ServerSettings settings, bool isNewStore, StoreNote note, TextWriter output, CancellationToken cancel)
+        ServerSettings settings, ClusterDefinition definition, bool isNewStore, TextWriter output, CancellationToken cancel)
     {
+        // Other hosts cannot read a MinIO volume, so none is admitted before its import has ended.
+        if (definition.Members is not [var only])
+            return null;
+        var note = new StoreNote(only.Disks.Count, definition.Data, definition.Parity, definition.Region);
         if (settings.MinioDirectory is not { } directory)
             return settings.Folders.FirstOrDefault(MinioVolume.IsIn) is { } shared ? new(new MinioVolume(shared), null) : null;
         string below = directory + Path.DirectorySeparatorChar;
@@ -56,7 +58,7 @@ internal static class MinioImportStart
             var survey = VolumeSurvey.Take(volume, stop);
             survey.RequireImportable();
             long bytes = ImportSpace.BytesPerDisk(note, survey.Bytes, survey.SmallBytes, survey.Versions);
-            ImportSpace.Require(settings.Folders, bytes, new SpaceLedger(new FileDisk(), settings.DiskReserve).Measure);
+            ImportSpace.Require(settings.Folders, bytes, new SpaceLedger(new FileDisk(), settings.Values.Of(NodeSetting.DiskReserve)).Measure);
             return passed = survey;
         }
     }

@@ -4,10 +4,9 @@ namespace Predastore.Host.Deployment.Server;
 
 /// <summary>The certificate that the flags and variables of <c>s3d server</c> name.</summary>
 /// <param name="Files">Null if they name none.</param>
-internal sealed record ServerCertificate(CertificateFiles? Files)
+/// <param name="Source">The flag or the variable that names it.</param>
+internal sealed record ServerCertificate(CertificateFiles? Files, string Source = "")
 {
-    private const string Variable = "S3D_CERTS_DIR";
-
     private static readonly CertificateFiles[] Names = [new("public.crt", "private.key"), new("tls.crt", "tls.key")];
 
     /// <summary>Explains why the server uses plain HTTP although the operator may expect HTTPS.</summary>
@@ -20,19 +19,17 @@ internal sealed record ServerCertificate(CertificateFiles? Files)
     public CertificateExtras Extras { get; private init; } = new();
 
     /// <exception cref="StartupException">Only half of a certificate is given.</exception>
-    public static ServerCertificate Find(ServerFlags flags, ServerVariables variables, MinioOpts opts)
+    public static ServerCertificate Find(SettingValues given, ServerVariables variables)
     {
-        Given? inOpts = opts.Take("--certs-dir", "-S");
-        if (flags.TlsCert is null != flags.TlsKey is null || flags.TlsCert is "" || flags.TlsKey is "")
+        (string? cert, string? key) = (given.Of(ServerSetting.TlsCert), given.Of(ServerSetting.TlsKey));
+        if (cert is null != key is null || cert is "" || key is "")
             throw new StartupException("specify both --tls-cert FILE and --tls-key FILE", ExitCode.Usage);
-        if (flags is { TlsCert: { } cert, TlsKey: { } key })
-            return new(new CertificateFiles(Path.GetFullPath(cert), Path.GetFullPath(key)));
-        if (flags.CertsFolder is { } folder)
-            return In(new Given("--certs-dir", folder));
-        if ((variables.Find(Variable) ?? inOpts) is { } given)
-            return In(given);
-        if (flags.MinioConfigFolder is { } config)
-            return In(new Given("--config-dir", Path.Combine(config, "certs")));
+        if (cert is not null)
+            return new(new CertificateFiles(Path.GetFullPath(cert), Path.GetFullPath(key!)), "--tls-cert and --tls-key");
+        if (given.SourceOf(ServerSetting.CertsDirectory) is { } directory)
+            return In(directory);
+        if (given.SourceOf(ServerSetting.MinioConfig) is { } config)
+            return In(new Given(config.Source, Path.Combine(config.Text, "certs")));
 
         // This certificate may belong to a MinIO on the same machine, and HTTPS would lock out the clients of this server.
         string? ofMinio = variables.Find("HOME", "USERPROFILE") is { } home ? Path.Combine(home.Text, ".minio", "certs") : null;
@@ -52,9 +49,9 @@ internal sealed record ServerCertificate(CertificateFiles? Files)
         string folder = Path.GetFullPath(given.Text is "" ? "." : given.Text);
         var extras = CertificateExtras.Read(folder, FilesIn);
         if (FilesIn(folder) is { } files)
-            return new(extras.Certificates is [] ? files : files with { Others = extras.Certificates }) { Extras = extras };
+            return new(files with { Others = extras.Certificates }, given.Source) { Extras = extras };
         string problem = $"{folder} has neither public.crt nor tls.crt";
-        return given.Source == Variable || HasKeyFiles(folder, given)
+        return !given.IsFlag || HasKeyFiles(folder, given)
             ? throw given.Wrong($"{problem}; put the certificate there, or omit the option to serve plain HTTP")
             : new(Files: null)
             {

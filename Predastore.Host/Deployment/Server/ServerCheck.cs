@@ -1,8 +1,10 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Joining;
+using Predastore.Host.Features.Nats;
 using Predastore.Host.Files;
-using Predastore.Host.Nats;
+using Predastore.Host.Plans;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Deployment.Server;
@@ -10,36 +12,59 @@ namespace Predastore.Host.Deployment.Server;
 /// <summary><c>s3d server --check</c>. It binds no port and writes nothing, so it can run beside the server.</summary>
 internal static class ServerCheck
 {
+    /// <param name="settings">The flags and variables.</param>
+    /// <param name="flags">Those of them that are about a cluster.</param>
+    /// <param name="listsSettings">True to print each setting with its source.</param>
+    /// <param name="context">The terminal.</param>
     /// <exception cref="StartupException">A server could not work with these settings.</exception>
-    public static ExitCode Run(ServerSettings settings, ClusterFlags flags, CommandContext context)
+    public static ExitCode Run(ServerSettings settings, ClusterFlags flags, bool listsSettings, CommandContext context)
     {
         if (flags.NamesCluster)
-            flags = flags.WithCredentials(settings, context.Environment);
+            _ = PeerContacts.ReadSecret(context.Environment, settings.Root);
         _ = flags.Ports.Apply(null, settings);
-        string home = StorePaths.OwnOf(settings.AllDirectories is [var first, ..] ? first : Path.GetFullPath("."));
-        NodeOptions node = new ServerNode(settings, flags, context).Preview(SharedSettings.None, home);
-        flags.RequireScheme(node);
-        ServerDoors.RequireLogDirectories(node);
-        RequireFiles(SharedSettings.OfFile(settings.Flags.SettingsFile));
-        if (node.Certificate is { } certificate)
+        var host = new HostSettings(settings, flags);
+        (SettingValues values, ClientPorts ports) = host.Preview(SettingValues.None);
+        foreach (SettingRow row in NodeSetting.FileKeys)
+        {
+            if (host.File.Values.ValueOf(row) is string file && !File.Exists(file))
+                throw new StartupException($"{host.File.File}: {row.Name}: {file} does not exist; correct the path");
+        }
+
+        if (ports.Certificate is { } certificate)
             _ = new PublicCertificate(certificate);
-        if (node.Nats is { } nats)
-            NatsLogin.Check(nats);
+        NatsLogin.Check(values);
         foreach (string file in settings.MasterKeyFiles)
             context.Out.WriteLine($"master key: {file} ({string.Join(", ", NodeFiles.CheckMasterKeys([file]))})");
-        foreach (string warning in settings.WarningsOf(node))
+        foreach (string warning in settings.WarningsOf(ports))
             context.Error.WriteLine($"s3d: warning: {warning}");
+        if (listsSettings)
+            List(settings, flags, host, flags.NamesCluster ? values : HostSettings.WithoutGrace(values), context.Out);
         context.Out.WriteLine("The settings are valid.");
         return ExitCode.Ok;
     }
 
-    private static void RequireFiles(SharedSettings settings)
+    // Only the member file has the shared settings. Among the directories of a host list, it is in those of this host.
+    private static void List(ServerSettings settings, ClusterFlags flags, HostSettings host, SettingValues values, TextWriter output)
     {
-        SettingTables tables = settings.Tables();
-        foreach ((string table, string key) in LastStart.FileKeys)
+        IEnumerable<IReadOnlyList<string>> candidates = flags.List?.Directories.Select(ServerWords.Folders) ?? [settings.Folders];
+        ClusterDefinition? definition = candidates.DistinctBy(directories => string.Join('\n', directories))
+            .Select(directories => HostDirectories.Read(directories, settings.Disks.MetadataDirectory, probes: false).State)
+            .FirstOrDefault(state => state is not null)?.Definition;
+        if (definition is not null)
+            values = host.Resolve(definition, definition.Settings);
+        foreach (SettingRow row in ServerSetting.All)
         {
-            if (tables[table, key] is string file && !File.Exists(file))
-                throw new StartupException($"{settings.Source}: [{table}] {key}: {file} does not exist; correct the path");
+            Given? given = values.SourceOf(row);
+            string? text = given is null ? row.DefaultText : row.Key is null ? given.Text : SettingRow.Show(values.ValueOf(row));
+            if (text is not null && (given is not null || row.Group is { Table: null } or { MergesByKey: true } || values.Has(row.Group)))
+                output.WriteLine($"{row.Name} = {SettingEntry.Hide(text, row.IsSecret)}  ({SourceOf(row, given)})");
         }
+
+        // The shared settings name the file that they once came from.
+        string SourceOf(SettingRow row, Given? given) => given is not GivenInFile || given == host.File.Values.SourceOf(row)
+            ? given?.Source ?? "default"
+            : definition?.Import?.Joins?.SettingsIn(definition, definition.Settings).Values.Has(row) == true
+            ? "the cluster file"
+            : "the shared settings";
     }
 }

@@ -1,213 +1,185 @@
+using Microsoft.Extensions.Logging;
 using Predastore.Host.Config;
-using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Plans;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Ldap;
 using Predastore.Http.Protocol;
-using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Deployment.Server;
 
-/// <summary>What flags and variables ask of <c>s3d server</c>. A flag wins over our variable, and that over MinIO's.</summary>
-internal sealed record ServerSettings
+/// <summary>What the flags and variables of <c>s3d server</c> ask for. A flag wins over our variable, and that over MinIO's.</summary>
+/// <param name="Values">The rows of <see cref="ServerSetting.All"/>.</param>
+/// <param name="CertificateSearch">The certificate that they name. The settings file may name one too.</param>
+/// <param name="Root">Null if the store makes its own.</param>
+/// <param name="Ldap">Null leaves the stored LDAP configuration as it is.</param>
+internal sealed record ServerSettings(SettingValues Values, ServerCertificate CertificateSearch, RootKey? Root, LdapEnvironment? Ldap)
 {
-    private const int DefaultPort = 9000, DefaultConsolePort = 9001;
+    public const string OwnDefault = "the default of 's3d server'";
+
+    private const int DefaultConsolePort = 9001;
 
     // The image names this file for the nodes of a cluster, whether or not it is there.
     private const string KeyOfImage = "/etc/predastore/master.key";
 
-    public required ServerFlags Flags { get; init; }
-
     /// <summary>The data directories. A witness has none.</summary>
     public required IReadOnlyList<string> Folders { get; init; }
 
-    public DiskFlags Disks { get; private init; } = DiskFlags.None;
-
-    /// <summary>The metadata directory, if there is one, and then the data directories.</summary>
-    public IReadOnlyList<string> AllDirectories => [.. Folders.Prepend(Disks.MetadataDirectory).OfType<string>().Distinct()];
-
     /// <summary>The directories of a cluster, as they were written. With them, <see cref="Folders"/> is not known yet.</summary>
-    public IReadOnlyList<string> Urls { get; private init; } = [];
-
-    public required HostPort Address { get; init; }
-
-    /// <summary>Where S3 serves plain HTTP beside HTTPS; null for nowhere.</summary>
-    public HostPort? PlainAddress { get; private init; }
+    public required IReadOnlyList<string> Urls { get; init; }
 
     /// <summary>Null for no console.</summary>
-    public required HostPort? Console { get; init; }
-
-    /// <summary>True if nobody has chosen the console's address.</summary>
-    public bool IsConsoleDefault { get; private init; }
-
-    /// <summary>What the search for <see cref="Certificate"/> has found.</summary>
-    public required ServerCertificate CertificateSearch { get; init; }
-
-    /// <summary>Null for plain HTTP, unless the settings file names one.</summary>
-    public CertificateFiles? Certificate => CertificateSearch.Files;
-
-    /// <summary>Null if the store makes its own.</summary>
-    public required RootKey? Root { get; init; }
+    public required Listener? Console { get; init; }
 
     /// <summary>Master keys that are kept apart from the data.</summary>
     public required IReadOnlyList<string> MasterKeyFiles { get; init; }
 
+    /// <summary>What has no effect, and what is unsafe.</summary>
+    public required IReadOnlyList<string> Warnings { get; init; }
+
+    public DiskFlags Disks => DiskFlags.Of(Values);
+
+    /// <summary>The metadata directory, if there is one, and then the data directories.</summary>
+    public IReadOnlyList<string> AllDirectories => [.. Folders.Prepend(Disks.MetadataDirectory).OfType<string>().Distinct()];
+
+    public HostPort Address => Values.Of(ServerSetting.Address);
+
+    public Listener S3 => Listener.At(Address, "S3", "--address")!;
+
+    /// <summary>Where S3 serves plain HTTP beside HTTPS; null for nowhere.</summary>
+    public Listener? Plain => Listener.At(Values.Of(ServerSetting.PlainAddress), "S3", "--plain-address");
+
     /// <summary>Null if nobody has named one.</summary>
-    public required string? Region { get; init; }
-
-    public required IReadOnlyList<(string Name, string? Policy)> Buckets { get; init; }
-
-    public required IReadOnlyList<string> Domains { get; init; }
-
-    /// <summary>Null if nobody has named any.</summary>
-    public required IReadOnlyList<string>? CorsOrigins { get; init; }
-
-    public required Uri? PublicUrl { get; init; }
-
-    /// <summary>Null if nobody has set it.</summary>
-    public DiskReserve? DiskReserve { get; private init; }
+    public string? Region => Values.Of(ServerSetting.Region);
 
     /// <summary>The MinIO volume to import; null for none.</summary>
-    public string? MinioDirectory { get; private init; }
+    public string? MinioDirectory => Values.Of(ServerSetting.ImportMinio);
 
-    /// <summary>False leaves the stored setting as it is.</summary>
-    public bool IgnoresPublicAcls { get; private init; }
+    public string? SettingsFile => Values.Of(ServerSetting.Config) ?? Values.Of(ServerSetting.LocalConfig);
 
-    /// <summary>Null leaves the stored LDAP configuration as it is.</summary>
-    public LdapEnvironment? Ldap { get; private init; }
+    /// <summary>True if <see cref="SettingsFile"/> applies at every start of a cluster member too, and is never shared.</summary>
+    public bool AreSettingsLocal => Values.Has(ServerSetting.LocalConfig);
 
-    /// <summary>What has no effect, and what is unsafe.</summary>
-    public IReadOnlyList<string> Warnings { get; init; } = [];
-
+    /// <param name="directories">The arguments of the command line.</param>
+    /// <param name="flagOf">Its flags.</param>
+    /// <param name="commandLine">All its words.</param>
+    /// <param name="notes">Warnings about it.</param>
+    /// <param name="context">Has the variables.</param>
     /// <exception cref="StartupException">Something is wrong; one line.</exception>
-    public static ServerSettings Read(ServerFlags flags, CommandContext context)
+    public static ServerSettings Read(
+        string[] directories, Func<SettingRow, Given?> flagOf, IEnumerable<string> commandLine, IEnumerable<string> notes,
+        CommandContext context)
     {
         var variables = new ServerVariables(context.Environment, context.Variables());
-        // Refuse a wrong value before any directory is created.
-        _ = DirectWritesSetting.Parse(variables.Find(DirectWritesSetting.Variable)?.Text);
-        Given? volumes = variables.Find("MINIO_VOLUMES"), buckets = variables.Find("S3D_BUCKETS", "MINIO_DEFAULT_BUCKETS");
-        Given? origins = variables.Find("S3D_CORS_ORIGINS", "MINIO_API_CORS_ALLOW_ORIGIN");
-        List<string> warnings = [.. flags.Warnings];
-        if (flags.Folders.Count == 0 && QuotedVolumes(context) is { } quoted)
+        var opts = new MinioOpts(variables.Find(MinioOpts.Variable)?.Text ?? "");
+        Dictionary<SettingRow, Given?> inOpts = new SettingRow[]
+        { ServerSetting.Address, ServerSetting.ConsoleAddress, ServerSetting.CertsDirectory }
+            .ToDictionary(row => row, row => opts.Take(row.FlagNames));
+        SettingValues values = Complete(
+            SettingValues.Read(ServerSetting.All, row => flagOf(row) ?? variables.Find(row.Variables) ?? inOpts.GetValueOrDefault(row)),
+            variables);
+        if (values.Has(ServerSetting.Config) && values.Has(ServerSetting.LocalConfig))
+            throw new StartupException("give either --config or --local-config", ExitCode.Usage);
+        List<string> warnings = [.. notes];
+        string[] words = directories is [] ? VolumesOf(values, context, warnings) : directories;
+        bool isCluster = words.Any(word => word.Contains("://", StringComparison.Ordinal));
+        if (values.SourceOf(ServerSetting.Browser) is { Switch: null } browser)
+            warnings.Add($"MINIO_BROWSER: \"{browser.Text}\" has no effect; write on or off");
+        var settings = new ServerSettings(
+            values, ServerCertificate.Find(values, variables), RootKey.Find(context.Environment),
+            new LdapVariables(variables).Read(warnings))
         {
-            volumes = quoted;
-            warnings.Add($"MINIO_VOLUMES has quotes, and this store was created in {Path.GetFullPath(quoted.Words[0])}; "
-                + "stop the server, move the data to the intended directory, and remove the quotes");
+            Folders = isCluster || (words is [] && values.Has(ServerSetting.MetadataDirectory)) ? [] : ServerWords.Folders(words),
+            Urls = isCluster ? words : [],
+            Console = Listener.At(ConsoleOf(values), "the console", "--console-address"),
+            MasterKeyFiles = values.SourceOf(NodeSetting.MasterKeyFiles) is { IsFlag: false, Text: KeyOfImage } && !File.Exists(KeyOfImage)
+                ? []
+                : Array.ConvertAll(values.Of(NodeSetting.MasterKeyFiles), Path.GetFullPath),
+            Warnings = [],
+        };
+        settings.RequireOwnPorts(metrics: null);
+        if (settings.Root is { IsWellKnown: true } root)
+        {
+            warnings.Insert(
+                0, $"the password of {root.Id} is well known, so anyone who can reach port {settings.S3.Port} can manage this store");
         }
 
-        var opts = new MinioOpts(variables.Find(MinioOpts.Variable)?.Text ?? "");
-        Given? address = Pick("--address", flags.Address, variables.Find("S3D_ADDRESS", "MINIO_ADDRESS"), opts);
-        Given? console = Pick(
-            "--console-address", flags.ConsoleAddress, variables.Find("S3D_CONSOLE_ADDRESS", "MINIO_CONSOLE_ADDRESS"), opts);
-        Given? browser = variables.Find("MINIO_BROWSER");
-        if (browser is { Switch: null })
-            warnings.Add($"MINIO_BROWSER: \"{browser.Text}\" has no effect; write on or off");
-        HostPort s3 = address is null ? new HostPort(ServerWords.Everywhere, DefaultPort) : ServerWords.Address(address);
-        IReadOnlyList<string> words = flags.Folders.Count > 0 ? flags.Folders : volumes?.Words ?? [];
-        bool isCluster = words.Any(word => word.Contains("://", StringComparison.Ordinal));
-        var disks = DiskFlags.Read(flags, variables);
-        var settings = new ServerSettings
+        return settings with
         {
-            Flags = flags,
-            Folders = isCluster || (words is [] && disks.MetadataDirectory is not null) ? [] : ServerWords.Folders(words),
-            Disks = disks,
-            Urls = isCluster ? words : [],
-            Address = s3,
-            PlainAddress = flags.PlainAddress is { } http ? ServerWords.Address(new Given("--plain-address", http)) : null,
-            Console = browser is { Switch: false } ? null : ConsoleOf(console, s3),
-            IsConsoleDefault = console is null,
-            CertificateSearch = ServerCertificate.Find(flags, variables, opts),
-            Root = RootKey.Find(context.Environment),
-            MasterKeyFiles = KeyFilesOf(flags, variables),
-            Region = RegionOf(variables.Find("S3D_REGION", "MINIO_SITE_REGION", "MINIO_REGION_NAME", "MINIO_REGION")),
-            Buckets = [.. buckets?.Words.Select(word => ServerWords.Bucket(word, buckets)) ?? []],
-            MinioDirectory = MinioImportStart.DirectoryOf(flags.MinioDirectory, variables),
-            IgnoresPublicAcls = IgnoresAcls(variables.Find("S3D_PUBLIC_ACLS")),
-            Ldap = new LdapVariables(variables).Read(warnings),
-            Domains = DomainsOf(variables),
-            CorsOrigins = origins is null
-                ? null
-                : origins.Text == "off" ? [] : WebAddresses.Origins(origins.Words, origins.Wrong),
-            DiskReserve = variables.Find("S3D_DISK_RESERVE") is { } reserve
-                ? DiskReserveText.Parse(reserve.Text, reserve.Wrong)
-                : null,
-            PublicUrl = variables.Find("S3D_PUBLIC_URL", "MINIO_SERVER_URL") is { } url
-                ? WebAddresses.Endpoint(url.Text, url.Wrong)
-                : null,
+            Warnings =
+            [
+                .. warnings.Append(settings.CertificateSearch.Warning).OfType<string>(), .. settings.CertificateSearch.Extras.Warnings,
+                .. settings.Root?.Warnings(context.Environment) ?? [], .. opts.Unused(commandLine), .. variables.Unused(),
+            ],
         };
-        string[] guessable = settings.Root is { IsWellKnown: true } root
-            ? [$"the password of {root.Id} is well known, so anyone who can reach port {s3.Port} can manage this store"]
-            : [];
-        if (settings.CertificateSearch.Warning is { } plain)
-            warnings.Add(plain);
-        warnings.AddRange(settings.CertificateSearch.Extras.Warnings);
-        warnings.AddRange([.. settings.Root?.Warnings(context.Environment) ?? [], .. opts.Unused(flags.Words)]);
-        return settings with { Warnings = [.. guessable, .. warnings, .. variables.Unused()] };
     }
 
     /// <summary>The warnings that hold for a node. Its settings may name the certificate.</summary>
-    public IEnumerable<string> WarningsOf(NodeOptions node)
-        => Warnings.Where(warning => node.Certificate is null || warning != CertificateSearch.Warning);
+    public IEnumerable<string> WarningsOf(ClientPorts ports)
+        => Warnings.Where(warning => ports.Certificate is null || warning != CertificateSearch.Warning);
 
-    private static Given? Pick(string flag, string? value, Given? variable, MinioOpts opts)
+    /// <summary>Adds the defaults with which clients of MinIO work. Its pages upload from any origin, with a signature.</summary>
+    public SettingValues WithDefaults(SettingValues values) => values
+        .OrDefault(NodeSetting.Domains, [], OwnDefault).OrDefault(NodeSetting.CorsOrigins, ["*"], OwnDefault)
+        .OrDefault(NodeSetting.AnyBucketRegion, Region is null && !values.Of(NodeSetting.StrictRegion), OwnDefault);
+
+    /// <summary>What the host opens for clients.</summary>
+    /// <param name="values">All layers, with the paths of the node.</param>
+    /// <param name="host">Its address in the cluster.</param>
+    /// <exception cref="StartupException">The listeners do not fit together.</exception>
+    public ClientPorts PortsOf(SettingValues values, string host)
     {
-        Given? inOpts = opts.Take(flag);
-        return value is null ? variable ?? inOpts : new Given(flag, value);
+        CertificateFiles? certificate = CertificateSearch.Files ?? CertificateFiles.Of(values);
+        Listener? metrics = Listener.At(MetricsAddress.Find(values, host), "metrics", "--metrics");
+        RequireOwnPorts(metrics);
+        if (certificate is not null)
+            return new(S3, Plain, Console, metrics, certificate);
+        return Plain is null
+            ? new(null, S3, Console, metrics, null) { IsConsolePlain = true }
+            : throw new StartupException("--plain-address: S3 has no certificate; add --certs-dir DIR", ExitCode.Usage);
+    }
+
+    // MinIO's operator sets the domain of the namespace, in which "minio" is the service. A domain never names a bucket.
+    // The server logs only warnings, so that a new user finds the guide.
+    private static SettingValues Complete(SettingValues values, ServerVariables variables)
+    {
+        if (values.SourceOf(NodeSetting.Domains) is { Source: "MINIO_DOMAIN" } given && variables.Find("KUBERNETES_SERVICE_HOST") is not null)
+        {
+            string[] domains = values.Of(NodeSetting.Domains);
+            IEnumerable<string> services = domains.Where(one => one.Split('.') is [_, "svc", ..]).Select(one => $"minio.{one}");
+            values = values.With(NodeSetting.Domains, [.. domains, .. services.Where(HostAddress.IsDomain)], given.Source);
+        }
+
+        return values.OrDefault(NodeSetting.MinimumLogLevel, LogLevel.Warning, OwnDefault);
     }
 
     // Version 0.3.0 took the quotes as part of the path. Without them, the server would start empty in another directory.
-    private static Given? QuotedVolumes(CommandContext context)
-        => new Given("MINIO_VOLUMES", context.Environment("MINIO_VOLUMES") ?? "") is { Words: [['"' or '\'', ..], ..] } given
-            && Directory.Exists(Path.Combine(RangeText.Expand(given.Words[0]).First(), NodeOptions.StoreFolder))
-            ? given
-            : null;
-
-    private static HostPort? ConsoleOf(Given? given, HostPort s3)
+    private static string[] VolumesOf(SettingValues values, CommandContext context, List<string> warnings)
     {
-        if (given?.Text == "off")
-            return null;
-        if (given is null)
-            return s3 with { Port = s3.Port == DefaultConsolePort ? DefaultConsolePort + 1 : DefaultConsolePort };
-        HostPort console = ServerWords.Address(given);
-        return console.Port != s3.Port
-            ? console
-            : throw given.Wrong($"S3 uses port {s3.Port}; give the console a port of its own");
+        if (new Given("", context.Environment("MINIO_VOLUMES") ?? "").Words is not [['"' or '\'', ..] first, ..] quoted
+            || !Directory.Exists(Path.Combine(RangeText.Expand(first).First(), LocalPaths.StoreFolder)))
+            return values.Of(ServerSetting.Volumes);
+        warnings.Add($"MINIO_VOLUMES has quotes, and this store was created in {Path.GetFullPath(first)}; "
+            + "stop the server, move the data to the intended directory, and remove the quotes");
+        return quoted;
     }
 
-    private static string[] KeyFilesOf(ServerFlags flags, ServerVariables variables)
+    private static HostPort? ConsoleOf(SettingValues values) => values.SourceOf(ServerSetting.ConsoleAddress) switch
     {
-        string? named = variables.Find(NodeOptionsResolver.KeyFileVariable)?.Text;
-        IEnumerable<string> files = flags.Node.EncryptionKeyFiles.Count > 0 ? flags.Node.EncryptionKeyFiles
-            : named is not null && (named != KeyOfImage || File.Exists(named)) ? [named]
-            : [];
-        return files.Contains("") ? throw new StartupException("--encryption-key-file is empty; specify a file", ExitCode.Usage)
-            : [.. files.Select(Path.GetFullPath)];
-    }
+        var given when given?.Text == "off" || values.Of(ServerSetting.Browser) == false => null,
+        { } given => ServerWords.Address(given),
+        _ => values.Of(ServerSetting.Address) is var s3 && s3.Port == DefaultConsolePort
+            ? s3 with { Port = DefaultConsolePort + 1 }
+            : s3 with { Port = DefaultConsolePort },
+    };
 
-    // A start never opens what an administrator has closed.
-    private static bool IgnoresAcls(Given? given) => given is null or { Text: "ignore" }
-        ? given is not null
-        : throw given.Wrong("set it to ignore, or leave it unset; 's3d admin public-access set --acls honour' switches it off");
-
-    private static string? RegionOf(Given? given) => given is null || ResourceName.IsValidRegion(given.Text)
-        ? given?.Text
-        : throw given.Wrong($"\"{given.Text}\" is not a region; use letters, digits, hyphens and underscores");
-
-    private static string[] DomainsOf(ServerVariables variables)
+    // A restart keeps the ports of clients by their numbers, so different hosts are not enough.
+    private void RequireOwnPorts(Listener? metrics)
     {
-        if (variables.Find("S3D_DOMAINS", "MINIO_DOMAIN") is not { } given)
-            return [];
-        string[] domains = [.. given.Words.Select(WithoutPort).Select(name => HostAddress.IsDomain(name)
-            ? name.ToLowerInvariant()
-            : throw given.Wrong($"\"{name}\" is not a domain; write it like s3.example.com, without a scheme"))];
-
-        // MinIO's operator sets the domain of the namespace, in which "minio" is the service. A domain never names a bucket.
-        IEnumerable<string> namespaces = domains.Where(domain => domain.Split('.') is [_, "svc", ..]);
-        return given.Source == "MINIO_DOMAIN" && variables.Find("KUBERNETES_SERVICE_HOST") is not null
-            ? [.. domains, .. namespaces.Select(domain => $"minio.{domain}").Where(HostAddress.IsDomain)]
-            : domains;
-
-        // A domain applies on every port.
-        static string WithoutPort(string word)
-            => word.Split(':') is [var name, var port] && ushort.TryParse(port, out _) ? name : word;
+        if (Listener.SharingPorts([S3, Console, metrics, Plain]).FirstOrDefault().Later is not { } taken)
+            return;
+        throw taken == Console
+            ? Values.Wrong(ServerSetting.ConsoleAddress, $"S3 uses port {taken.Port}; give the console a port of its own")
+            : new StartupException($"{taken.PortOption}: port {taken.Port} is already in use; choose another"
+                + (taken == metrics ? " port for metrics" : ""), ExitCode.Usage);
     }
 }

@@ -1,13 +1,12 @@
 using Predastore.Actors.Metadata;
 using Predastore.Host.Config;
-using Predastore.Host.Deployment.ClusterFiles;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Members;
 using Predastore.Host.Nodes;
-using Predastore.Host.Setup;
+using Predastore.Host.Plans;
 using Predastore.Host.Terminal;
 using Predastore.Http.Migration.Volume;
 
@@ -15,27 +14,28 @@ namespace Predastore.Host.Deployment.Server;
 
 /// <summary>Plans each start of <c>s3d server</c>, for a single server and for a cluster member alike.</summary>
 internal sealed class ServerStart(
-    ServerSettings given, ClusterFlags givenFlags, CommandContext context, Action<TextWriter, ServerGuide> guide)
+    ServerSettings given, ClusterFlags flags, CommandContext context, Action<TextWriter, ServerGuide> guide)
 {
     private ServerSettings? _settings;
 
     // The previous run in this process. A full disk may have kept it from saving what it has learned.
     private (LocalMember Member, DirectorySetup Setup)? _last;
 
+    /// <summary>Plans the nodes of a directory that holds something else than a store; null if it does not.</summary>
+    public required Func<ServerSettings, StartAttempt, Task<Membership[]>?> TryOther { get; init; }
+
     /// <exception cref="StartupException">The node cannot start; one line. A new store has then written nothing.</exception>
     public async Task<StartPlan> PlanAsync(StartAttempt attempt)
     {
         ServerSettings settings = _settings ??= await CompleteSettingsAsync(attempt);
-        settings = settings with { Flags = settings.Flags with { Node = attempt.Adjust(settings.Flags.Node) } };
+        settings = settings with { Values = attempt.Adjust(settings.Values) };
         try
         {
-            (Membership[] nodes, RootKey root)
-                = settings.Folders is [var only] && !givenFlags.NamesCluster && LocalCluster.IsIn(only)
-                ? await BuiltInStart.PlanAsync(settings, only, attempt, context)
-                : await PlanNodeAsync(settings, attempt);
-            NodeOptions first = nodes[0].Options;
-            attempt.Warn(settings.WarningsOf(first));
-            bool isRootGiven = settings.Root is not null || first.Cluster.IsGenerated;
+            Membership[] nodes = await (TryOther(settings, attempt) ?? PlanNodeAsync(settings, attempt));
+            NodePlan first = nodes[0].Run.Plan;
+            attempt.Warn(settings.WarningsOf(first.Self.Ports));
+            RootKey root = settings.Root ?? nodes[0].Run.Root;
+            bool isRootGiven = settings.Root is not null || first.Self.Facts == ServerInput.OfMember;
             return new(nodes, (output, rewind) => guide(output, new(first, root, isRootGiven, settings.AllDirectories, rewind)));
         }
         catch (UnauthorizedAccessException)
@@ -44,16 +44,16 @@ internal sealed class ServerStart(
         }
     }
 
-    private async Task<(Membership[] Nodes, RootKey Root)> PlanNodeAsync(ServerSettings settings, StartAttempt attempt)
+    private async Task<Membership[]> PlanNodeAsync(ServerSettings settings, StartAttempt attempt)
     {
         // 1. Read the directories. A host that is no member yet joins its cluster, or is a single server.
         HostDirectories found = await FindAsync(settings, attempt.Cancel);
-        if (_last is not null && found.IsNew && givenFlags.Contacts is [])
+        if (_last is not null && found.IsNew && flags.Contacts is [])
             throw new StartupException("the directories of this node are empty or unreadable now; mount its disks");
-        bool isAlone = !givenFlags.NamesCluster && (found.State?.Definition.IsAlone ?? true);
-        ClusterFlags flags = isAlone ? givenFlags.ForSingleServer() : givenFlags.WithCredentials(settings, context.Environment);
-        var node = new ServerNode(settings, flags, context);
-        var application = new Application(settings, flags, node, context);
+        bool isAlone = !flags.NamesCluster && (found.State?.Definition.IsAlone ?? true);
+        PeerContacts contacts = flags.ContactsOf(isAlone, settings.Root, context.Environment);
+        var host = new HostSettings(settings, flags, attempt.Ports);
+        var application = new Application(settings, flags, contacts, host, context);
         if (!isAlone)
             new ServiceNotice(context).Started();
         if (await application.TryJoinAsync(found, attempt))
@@ -66,10 +66,10 @@ internal sealed class ServerStart(
         var storage = new HostStorage(found, state, settings, deferred is null ? settings.Disks : DiskFlags.None);
         var lastStart = new LastStart(StorePaths.OwnOf(storage.Home));
         if (found.IsNew)
-            await node.CheckAsync(SharedSettings.None, attempt.Cancel);
+            await host.CheckAsync(SharedSettings.None, FeatureLevels.Max, attempt.Cancel);
         if (state.Definition.IsAlone && !isAlone)
             state = await application.OpenPortsAsync(state, attempt.Cancel);
-        VolumeImportOptions? import = node.ImportOf(state.Definition, found.IsNew, attempt.Cancel);
+        VolumeImportOptions? import = MinioImportStart.Prepare(settings, state.Definition, found.IsNew, context.Out, attempt.Cancel);
 
         // 3. Put the metadata and the keys in place.
         if (storage.NeedsMove)
@@ -77,35 +77,71 @@ internal sealed class ServerStart(
         if (storage.Arrange(context.Out))
             state = state with { ConfirmedHome = storage.Home };
         StoreNote? note = isAlone ? (saved is null ? found.Note : null) ?? StoreInput.NoteOf(state.Definition) : null;
-        var copies = new RedundantKeys([.. storage.Own.Select(StorePaths.OwnOf)], settings.MasterKeyFiles, note);
-        PreparedKeys keys = copies.Prepare(found.IsNew, settings.Root);
+        var keyFiles = new RedundantKeys([.. storage.Own.Select(StorePaths.OwnOf)], settings.MasterKeyFiles, note);
+        PreparedKeys keys = keyFiles.Prepare(found.IsNew, settings.Root);
 
         // 4. Become the member, and tell the other hosts where it runs.
+        var input = new ServerInput(storage, keyFiles, new OwnAddress(flags, settings.Address.Host));
         var opening = new MemberOpening(
             settings, deferred is null ? flags : flags with { Ports = PortFlags.None }, keys, context.Time);
-        LocalMember member = opening.Open(state, storage, isProvisional: isAlone && saved is null);
+        LocalMember member = opening.Open(state, input, isProvisional: isAlone && saved is null);
         MemberLocation location = await opening.AnnounceAsync(member, storage, attempt.Cancel);
 
-        // 5. Derive the options of the node from the definition.
-        MemberRun run = node.Plan(member, storage, location, keys.Root, attempt);
-        run = run with
+        // 5. Make the plan of the node from the definition, this host and the settings.
+        RootKey root = keys.Root ?? (member.Secrets.Root is { } common ? common with { Source = "the other hosts" } : null)
+            ?? throw new StartupException($"the root credentials are missing; set {RootKey.User} and {RootKey.Password}");
+        (SharedSettings shared, RejectedSettings? rejected) = attempt.SettingsOf(member);
+        ClusterMap map = input.MapOf(member);
+        SettingValues values = host.Resolve(member.Definition, shared).ForNode(member.Node, StorePaths.NodeOf(storage.Home, member.Node));
+        DirectorySetup setup = storage.SetupOf(member, deferred);
+        LocalNode self = input.Describe(member, location, setup, settings.PortsOf(values, map.HostOf(member.Node)), values, root)
+            with { MinioImport = import, Ldap = settings.Ldap };
+        var plan = new NodePlan(map, self, WithFindings(values, member, storage, self));
+        var run = new MemberRun(plan, location, root, keys.Root is not null, shared, rejected, attempt.Restart)
         {
-            Options = run.Options with { StoreJob = copies.JobOf, MinioImport = import },
-            Setup = storage.SetupOf(member, deferred),
+            Own = host.OwnOf(member.Definition, shared),
+            IsNewStore = member.IsProvisional && !input.HasData,
         };
-        await node.ConfirmAsync(run, lastStart, attempt.Cancel);
-        attempt.Warn([.. keys.Warnings, .. storage.Problems, .. node.WarningsOf(member)]);
-        _last = (member, run.Setup);
-        return ([new Membership(member, run, flags, context.Time)], run.Root);
+        RequireUsable(plan, member);
+        await host.ConfirmAsync(plan, attempt.Cancel);
+        if (!plan.OpensPeerPorts)
+            host.Record(run, lastStart, EnvironmentFile.Load(context.Environment));
+        attempt.Warn([.. keys.Warnings, .. storage.Problems, .. ServerWarnings.Of(settings, member, plan, keys.Root)]);
+        _last = (member, setup);
+        return [new Membership(member, run, contacts, context.Time)];
+    }
+
+    // The directories and the address of a host imply some settings.
+    private static SettingValues WithFindings(SettingValues values, LocalMember member, HostStorage storage, LocalNode self)
+    {
+        const string Source = "the directories and the address of this host";
+        if (storage.NeedsNewReplica(member.State))
+            values = values.With(NodeSetting.NewReplica, true, Source);
+        if (member.State.ReplacesDisks)
+            values = values.With(NodeSetting.NewDisks, [.. values.Of(NodeSetting.NewDisks).Union(member.Self.Disks)], Source);
+
+        // QUIC takes its port on all addresses, which the nodes of one machine cannot share.
+        return values.Of(NodeSetting.TransportKind) == TransportChoice.Auto && self.Peers.Bind == member.Self.Location.Host
+            ? values.With(NodeSetting.TransportKind, TransportChoice.Tls, Source)
+            : values;
+    }
+
+    // The keys of a cluster file must not be more exposed on a joined host than on the nodes of that file.
+    private static void RequireUsable(NodePlan plan, LocalMember member)
+    {
+        plan.Cluster.RequireNewDisks([plan.Node], plan.Settings);
+        if (member.Definition.Import?.Joins is not null && ClusterFileRules.KnownCredentials(plan.Self.Accounts) is not null
+            && plan.Self.Ports.Main.Address.Host is var host && !HostAddress.IsLoopback(host))
+            throw new StartupException($"the cluster files: {ClusterFileRules.KnownCredentialsProblem(host)}");
     }
 
     private async Task<ServerSettings> CompleteSettingsAsync(StartAttempt attempt)
     {
         ServerSettings settings = await ConsolePort.ChooseAsync(given, attempt.Cancel);
-        if (givenFlags.List is { } list)
+        if (flags.List is { } list)
         {
-            var listed = new ListedHost(givenFlags, context, attempt);
-            var address = new OwnAddress(givenFlags, settings.Address.Host);
+            var listed = new ListedHost(flags, context, attempt);
+            var address = new OwnAddress(flags, settings.Address.Host);
             settings = settings with { Folders = await listed.DirectoriesAsync(list, address, attempt.Cancel) };
         }
 
@@ -116,18 +152,18 @@ internal sealed class ServerStart(
     private async Task<HostDirectories> FindAsync(ServerSettings settings, CancellationToken cancel)
     {
         var found = HostDirectories.Read(
-            settings.Folders, settings.Disks.MetadataDirectory, settings.MinioDirectory, settings.Flags.AllowsOtherFiles,
-            probes: settings.AllDirectories.Count > 1);
-        if (found.IsNew && settings.Flags.Node.NewDisks.Count > 0)
+            settings.Folders, settings.Disks.MetadataDirectory, settings.MinioDirectory,
+            settings.Values.Of(ServerSetting.AllowsOtherFiles), probes: settings.AllDirectories.Count > 1);
+        if (found.IsNew && settings.Values.Has(NodeSetting.NewDisks))
             found = found with { Data = [.. found.Data.Select(one => one with { AllowsUnmounted = true })] };
 
         // If drives were exchanged between hosts, the address tells which are this host's own.
         MemberState[] owners = [.. found.All.Select(one => one.State).OfType<MemberState>()
             .DistinctBy(state => (state.Node, state.Definition.Id))];
-        var address = new OwnAddress(givenFlags, settings.Address.Host);
+        var address = new OwnAddress(flags, settings.Address.Host);
         return found.WithoutForeign(owners.Length < 2
             ? null
-            : await address.FindNamedAsync(cancel) ?? await address.FindTowardsAsync(givenFlags.Contacts, cancel));
+            : await address.FindNamedAsync(cancel) ?? await address.FindTowardsAsync(flags.Contacts, cancel));
     }
 
     // True if a member file has something that is only written at the level of these flags.
@@ -138,7 +174,7 @@ internal sealed class ServerStart(
     // Only the metadata has the feature level. Unless the directories show it, the node first runs without the flag to read it.
     private string? DeferredFlag(HostDirectories found, MemberState state, bool isProvisional, ServerSettings settings)
     {
-        string? flag = settings.Disks.UsedFlag ?? (givenFlags.Ports.Apply(null, settings) is null ? null : "a peer port");
+        string? flag = settings.Disks.UsedFlag ?? (flags.Ports.Apply(null, settings) is null ? null : "a peer port");
         FoundDirectory? drive = found.Metadata is { } named && !found.Data.Contains(named) ? named : null;
         bool hasLevel = found.IsNew || drive is { HasReplica: true } || (!isProvisional && ShowsLevel(state, drive));
         if (flag is null || hasLevel || _last?.Setup.Level >= Feature.OneDefinition)

@@ -26,7 +26,8 @@ internal sealed class ServerVariables(Func<string, string?> environment, IEnumer
     // The store never looks for updates. Kubernetes sets the others for a service that is called minio.
     private static readonly string[] Harmless = ["MINIO_UPDATE", "MINIO_SERVICE_", "MINIO_PORT"];
 
-    private readonly HashSet<string> _asked = [.. RootKey.Names, .. NodeOptions.CompressionVariables, EnvironmentFile.Variable];
+    private readonly HashSet<string> _asked =
+        [.. RootKey.Names, .. ServerSetting.All.SelectMany(row => row.Variables), EnvironmentFile.Variable];
 
     /// <summary>Adds the variables of the <see cref="EnvironmentFile"/> to a context, and prints its warnings.</summary>
     public static CommandContext WithFile(CommandContext context)

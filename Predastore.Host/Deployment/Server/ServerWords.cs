@@ -1,11 +1,10 @@
 using System.Net.Sockets;
 using Predastore.Host.Config;
-using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Deployment.Server;
 
-/// <summary>Reads addresses, folders and buckets as the users of MinIO write them.</summary>
+/// <summary>Reads addresses and directories as the users of MinIO write them.</summary>
 internal static class ServerWords
 {
     /// <summary>The most disks of one store.</summary>
@@ -28,25 +27,7 @@ internal static class ServerWords
             throw Wrong(folders.Length == 0
                 ? "specify a data directory: s3d server DIR, or set MINIO_VOLUMES"
                 : $"specify at most {FoldersMax} directories");
-        return Setup.ClusterPlan.ReadDisks(folders);
-    }
-
-    /// <summary>Reads <c>NAME</c>, or <c>NAME:ACCESS</c> with the words of <c>mc anonymous set</c>.</summary>
-    /// <returns>The name, and the policy that gives the access; null for none.</returns>
-    /// <exception cref="StartupException">It names no bucket.</exception>
-    public static (string Name, string? Policy) Bucket(string word, Given given)
-    {
-        string[] parts = word.Split(':', 2);
-        if (!ResourceName.IsValidBucket(parts[0]))
-            throw given.Wrong($"\"{parts[0]}\" is not a bucket name; use 3 to 63 lower-case letters, digits, '-' and '.'");
-        return (parts[0], parts.ElementAtOrDefault(1) switch
-        {
-            null or "none" or "private" => null,
-            "download" => AnonymousPolicy.Of(parts[0], downloads: true, uploads: false),
-            "upload" => AnonymousPolicy.Of(parts[0], downloads: false, uploads: true),
-            "public" => AnonymousPolicy.Of(parts[0], downloads: true, uploads: true),
-            var other => throw given.Wrong($"\"{other}\" is not an access level; write download, upload, public or none"),
-        });
+        return HostsAndDisks.ReadDisks(folders);
     }
 
     private static string Folder(string word) => word switch

@@ -5,7 +5,6 @@ using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Host.Events;
 using Predastore.Http.Admin.Events;
 using Predastore.Shards.Crypto;
 

@@ -39,8 +39,7 @@ internal sealed class Administrator(ServerHosts cluster)
     /// <returns>The exit code.</returns>
     public async Task<int> ExecuteAsync(string[] args, TextWriter output, TextWriter error)
     {
-        using var launcher = new NodeLauncher();
-        var context = new CommandContext { Out = output, Error = error, Environment = Find, Launcher = launcher, Time = Time };
+        var context = new CommandContext { Out = output, Error = error, Environment = Find, StartNode = RunningNode.StartAsync, Time = Time };
         return await CommandLine.RunAsync(args, context).WaitAsync(Limit);
 
         string? Find(string name) => Environment.GetValueOrDefault(name) ?? (HasFile ? null : cluster.Variables.GetValueOrDefault(name));

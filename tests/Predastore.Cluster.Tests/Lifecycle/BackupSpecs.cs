@@ -5,9 +5,6 @@ using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Cluster.Tests.Upgrades;
-using Predastore.Host.Backups;
-using Predastore.Host.Config;
-using Predastore.Host.Nodes;
 using Predastore.Host.Terminal;
 using Xunit.Abstractions;
 
@@ -63,7 +60,6 @@ public sealed class BackupSpecs(ITestOutputHelper output)
             await GoldenWorkload.FillAsync(cluster);
             AmazonS3Client s3 = cluster.Client();
             IReadOnlyList<string> picture = await ClusterPicture.TakeAsync(s3);
-            using var launcher = new NodeLauncher();
             using var folder = new RepositoryDirectory(empty.Files["backup"]);
             using var place = new LatePlace(folder, async () =>
             {
@@ -75,7 +71,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
                 await Task.Delay(TimeSpan.FromSeconds(100));
             });
             var writer = new BackupWriter(
-                cluster.TargetOf(cluster.Nodes), place, CommandContext.OfProcess(launcher));
+                cluster.TargetOf(cluster.Nodes), place, CommandContext.OfProcess(RunningNode.StartAsync));
             BackupNote note = await writer.WriteAsync(cluster.Files.ConfigFile, withData: true, CancellationToken.None);
             Assert.Equal(0, note.Unreadable);
             await cluster.KillAllAsync();

@@ -100,9 +100,8 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
     [Fact]
     public void Commands_that_the_text_names_should_exist()
     {
-        using var launcher = new NodeLauncher();
         RootCommand root = CommandLine.Create(
-            new CommandContext { Out = TextWriter.Null, Error = TextWriter.Null, Environment = _ => null, Launcher = launcher });
+            new CommandContext { Out = TextWriter.Null, Error = TextWriter.Null, Environment = _ => null, StartNode = RunningNode.StartAsync });
         string pages = Page + PageRunner.Read("reference/minio.md");
         string[] named = [.. Mention().Matches(pages).Select(match => match.Groups[1].Value)];
         Assert.NotEmpty(named);

@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
-using Predastore.Host.Backups;
 using Predastore.Host.Config;
+using Predastore.Host.Features.Backups;
 using Predastore.Host.Terminal;
-using Predastore.Testing.Disk;
 using Xunit;
 
 namespace Predastore.Host.Tests.Backups;

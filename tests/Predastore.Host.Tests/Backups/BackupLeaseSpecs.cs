@@ -1,4 +1,4 @@
-using Predastore.Host.Backups;
+using Predastore.Host.Features.Backups;
 using Predastore.Http.Admin.Backups;
 
 namespace Predastore.Host.Tests.Backups;

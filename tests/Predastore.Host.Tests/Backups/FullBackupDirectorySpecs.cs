@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
 using Predastore.Actors.Backups.Repositories;
-using Predastore.Host.Backups;
+using Predastore.Host.Features.Backups;
 using Predastore.Host.Terminal;
 using Xunit;
 

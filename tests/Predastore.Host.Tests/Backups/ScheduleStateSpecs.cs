@@ -1,7 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Tests.Objects;
-using Predastore.Host.Backups;
 using Predastore.Host.Config;
+using Predastore.Host.Features.Backups;
 using Predastore.Http.Admin.Backups;
 using Xunit;
 

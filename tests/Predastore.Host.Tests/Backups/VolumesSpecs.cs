@@ -1,5 +1,5 @@
 using Predastore.Actors.Backups.Repositories;
-using Predastore.Host.Backups;
+using Predastore.Host.Features.Backups;
 using Xunit;
 
 namespace Predastore.Host.Tests.Backups;

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
+using Predastore.Host.Features.Access;
 using Predastore.Host.Tests.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Auth;
@@ -65,7 +66,7 @@ public sealed partial class AdminDoorSpecs
         ClusterFile file = ClusterFile.Parse(
             $"{Sample.Three}\n\n[[auth]]\naccess_key_id = \"AKIAOPS\"\nsecret_access_key = \"0123456789abcdef\"\naccount_id = \"210987654321\"\n{admin}\n",
             "x.toml");
-        await using RealDoor door = await StartAsync(RootAccounts.Of(file));
+        await using RealDoor door = await StartAsync(RootAccounts.Of(file.Auths, file.Settings));
         using HttpClient http = door.Client();
         var answers = new List<int>();
         foreach (AuthEntry caller in file.Auths)

@@ -17,7 +17,7 @@ internal sealed class ScriptedAnswers(string script)
         Out = TextWriter.Null,
         Error = TextWriter.Null,
         Environment = _ => null,
-        Launcher = null!,
+        StartNode = null!,
         Time = _time,
     };
 

@@ -44,7 +44,7 @@ internal sealed class CommandRunner : IDisposable
         ServiceManager = ServiceManager,
         Environment = Environment.GetValueOrDefault,
         Variables = () => Environment.Keys,
-        Launcher = Launcher,
+        StartNode = Launcher.StartAsync,
         Stop = _stop.Token,
     };
 

@@ -1,33 +1,37 @@
 using System.Collections.Concurrent;
-using Predastore.Host.Config;
+using Predastore.Host.Plans;
 
 namespace Predastore.Host.Tests.Commands;
 
 /// <summary>Starts nothing; lets a test say how a node behaves.</summary>
-internal sealed class FakeLauncher : INodeLauncher
+internal sealed class FakeLauncher
 {
     public ConcurrentQueue<FakeNode> Nodes { get; } = new();
 
-    public Func<NodeOptions, Exception?> Refuse { get; set; } = _ => null;
+    public Func<NodePlan, Exception?> Refuse { get; set; } = _ => null;
 
     public Action<FakeNode> Started { get; set; } = _ => { };
 
-    public Task<IRunningNode> StartAsync(NodeOptions options, CancellationToken cancellation)
+    public Task<IRunningNode> StartAsync(NodePlan plan, IMembership membership, NodeProcess process, CancellationToken _)
     {
-        if (Refuse(options) is { } refused)
+        if (Refuse(plan) is { } refused)
             return Task.FromException<IRunningNode>(refused);
-        var node = new FakeNode(options);
+        var node = new FakeNode(plan, membership, process);
         Nodes.Enqueue(node);
         Started(node);
         return Task.FromResult<IRunningNode>(node);
     }
 }
 
-internal sealed class FakeNode(NodeOptions options) : IRunningNode
+internal sealed class FakeNode(NodePlan plan, IMembership membership, NodeProcess process) : IRunningNode
 {
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public NodeOptions Options => options;
+    public NodePlan Plan => plan;
+
+    public IMembership Membership => membership;
+
+    public NodeProcess Process => process;
 
     public bool IsReady { get; set; } = true;
 

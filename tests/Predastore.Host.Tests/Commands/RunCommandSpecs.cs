@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Predastore.Host.Config;
-using Predastore.Host.Files;
+using Predastore.Host.Setup;
 using Predastore.Host.Tests.Config;
 using Predastore.Shards.Crypto;
 using Xunit;
@@ -35,7 +35,7 @@ public sealed class RunCommandSpecs : CommandSpecs
         Assert.Equal(0, await _runner.RunAsync(Args("--node", "2", "--log-level", "Trace")));
 
         FakeNode node = Assert.Single(_runner.Launcher.Nodes);
-        Assert.Equal((2u, Microsoft.Extensions.Logging.LogLevel.Trace), (node.Options.Node, node.Options.LogLevel));
+        Assert.Equal((2u, Microsoft.Extensions.Logging.LogLevel.Trace), (node.Plan.Node, node.Plan.Of(NodeSetting.MinimumLogLevel)));
         Assert.True(node.Stopped);
         Assert.Equal("", _runner.Error.ToString());
     }
@@ -68,13 +68,13 @@ public sealed class RunCommandSpecs : CommandSpecs
     {
         _runner.Launcher.Started = node =>
         {
-            if (node.Options.Node == 3)
+            if (node.Plan.Node == 3)
                 _runner.Stop();
         };
 
         Assert.Equal(0, await _runner.RunAsync(Args()));
 
-        Assert.Equal([1u, 2u, 3u], _runner.Launcher.Nodes.Select(node => node.Options.Node));
+        Assert.Equal([1u, 2u, 3u], _runner.Launcher.Nodes.Select(node => node.Plan.Node));
         Assert.All(_runner.Launcher.Nodes, node => Assert.True(node.Stopped));
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Host.Tests.Commands;
@@ -106,17 +107,17 @@ public sealed class ServerCommandSpecs : FolderSpecs
     [Fact]
     public async Task Store_should_keep_its_keys_and_its_layout()
     {
-        NodeOptions first = await StartAsync("d{1...4}");
-        byte[] master = File.ReadAllBytes(first.MasterKeyFiles[0]);
-        Assert.Contains(first.Cluster.Auths[0].SecretAccessKey, _said);
+        NodePlan first = await StartAsync("d{1...4}");
+        byte[] master = File.ReadAllBytes(first.Self.MasterKeyFiles[0]);
+        Assert.Contains(first.Self.Accounts[0].SecretAccessKey, _said);
         Assert.Contains("a stolen disk can be decrypted", _said);
-        NodeOptions again = await StartAsync("d1 d2 d3 d4 --anonymous");
+        NodePlan again = await StartAsync("d1 d2 d3 d4 --anonymous");
 
         Assert.Equal((2, 2, "us-east-1"), (again.Cluster.Rs.Data, again.Cluster.Rs.Parity, again.Cluster.Region));
-        Assert.Equal(first.Cluster.Auths, again.Cluster.Auths);
-        Assert.Equal(master, File.ReadAllBytes(again.MasterKeyFiles[0]));
-        Assert.DoesNotContain(first.Cluster.Auths[0].SecretAccessKey, _said);
-        Assert.NotEqual(first.Cluster.Auths, (await StartAsync("another")).Cluster.Auths);
+        Assert.Equal(first.Self.Accounts, again.Self.Accounts);
+        Assert.Equal(master, File.ReadAllBytes(again.Self.MasterKeyFiles[0]));
+        Assert.DoesNotContain(first.Self.Accounts[0].SecretAccessKey, _said);
+        Assert.NotEqual(first.Self.Accounts, (await StartAsync("another")).Self.Accounts);
         Assert.Contains("was created on 4 directories", await RefusalAsync("d1 d2"));
         Assert.Contains("different stores", await RefusalAsync("d1 another"));
     }
@@ -124,15 +125,15 @@ public sealed class ServerCommandSpecs : FolderSpecs
     [Fact]
     public async Task Any_folder_should_give_back_the_note_and_all_keys()
     {
-        NodeOptions first = await StartAsync("d{1...3}");
-        byte[] old = File.ReadAllBytes(first.MasterKeyFiles[0]), newer = new byte[32];
+        NodePlan first = await StartAsync("d{1...3}");
+        byte[] old = File.ReadAllBytes(first.Self.MasterKeyFiles[0]), newer = new byte[32];
         File.WriteAllBytes(Temp["d3/_predastore/master.key"], newer);
         File.WriteAllText(Temp["d2/_predastore/store"], "damaged");
         Directory.Delete(Temp["d1"], recursive: true);
 
-        NodeOptions again = await StartAsync("d{1...3}");
-        Assert.Equal(first.Cluster.Auths, again.Cluster.Auths);
-        Assert.Equal([.. old, .. newer], File.ReadAllBytes(again.MasterKeyFiles[0]));
+        NodePlan again = await StartAsync("d{1...3}");
+        Assert.Equal(first.Self.Accounts, again.Self.Accounts);
+        Assert.Equal([.. old, .. newer], File.ReadAllBytes(again.Self.MasterKeyFiles[0]));
     }
 
     [Fact]
@@ -140,7 +141,7 @@ public sealed class ServerCommandSpecs : FolderSpecs
     {
         await StartAsync("d1 d2");
         File.Move(Temp["d1/_predastore/master.key"], Temp["key"]);
-        Assert.Equal([Temp["key"]], (await StartAsync("d1 d2 --encryption-key-file key")).MasterKeyFiles);
+        Assert.Equal([Temp["key"]], (await StartAsync("d1 d2 --encryption-key-file key")).Self.MasterKeyFiles);
         Assert.Contains("d2/_predastore/master.key lets anyone who steals", _said);
     }
 
@@ -165,11 +166,11 @@ public sealed class ServerCommandSpecs : FolderSpecs
         _variables["MINIO_API_CORS_ALLOW_ORIGIN"] = "https://a.example.com,https://b.example.com";
         _variables["MINIO_NOTIFY_KAFKA_ENABLE"] = "on";
 
-        NodeOptions node = await StartAsync("");
+        NodePlan node = await StartAsync("");
 
-        Assert.Equal(("minioadmin", null, null), (node.Cluster.Auths[0].SecretAccessKey, node.Console, node.S3));
-        Assert.Equal(["minio"], node.Cluster.S3.Domains);
-        Assert.Equal(["https://a.example.com", "https://b.example.com"], node.Cluster.S3.CorsOrigins);
+        Assert.Equal(("minioadmin", null, null), (node.Self.Accounts[0].SecretAccessKey, node.Self.Ports.Console, node.Self.Ports.Https));
+        Assert.Equal(["minio"], node.Of(NodeSetting.Domains));
+        Assert.Equal(["https://a.example.com", "https://b.example.com"], node.Of(NodeSetting.CorsOrigins));
         Assert.Contains("is well known", _said);
         Assert.Contains("warning: MINIO_NOTIFY_KAFKA_ENABLE has no effect in Predastore; add event targets", _said);
     }
@@ -185,11 +186,11 @@ public sealed class ServerCommandSpecs : FolderSpecs
         string[] Files() => [.. Directory.GetFileSystemEntries(Temp.Path, "*", SearchOption.AllDirectories).Order()];
     }
 
-    private async Task<NodeOptions> StartAsync(string words)
+    private async Task<NodePlan> StartAsync(string words)
         => await RunAsync(words) ?? throw new InvalidOperationException(_said);
 
     // Words that are no flags are names in the test's folder.
-    private async Task<NodeOptions?> RunAsync(string words)
+    private async Task<NodePlan?> RunAsync(string words)
     {
         using var runner = new CommandRunner();
         foreach ((string name, string value) in _variables)
@@ -202,6 +203,6 @@ public sealed class ServerCommandSpecs : FolderSpecs
         runner.Stop();
         int code = await running;
         _said = $"{runner.Error}{runner.Out}";
-        return code == 0 ? runner.Launcher.Nodes.Single().Options : null;
+        return code == 0 ? runner.Launcher.Nodes.Single().Plan : null;
     }
 }

@@ -3,8 +3,7 @@ using CsCheck;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Server;
-using Predastore.Host.Nats;
-using Predastore.Host.Setup;
+using Predastore.Host.Features.Nats;
 using Predastore.Shards;
 using Predastore.Testing;
 
@@ -40,7 +39,7 @@ public sealed class ServerInputSpecs
             {
                 () => ServerWords.Address(new Given("flag", text)),
                 () => ServerWords.Folders([text]),
-                () => ServerWords.Bucket(text, new Given("flag", text)),
+                () => NamedBucket.Parse(text, new Given("flag", text)),
                 () => StoreNote.Parse(text, "store"),
             },
             read => Assert.True(Record.Exception(read) is null or StartupException)),
@@ -49,10 +48,10 @@ public sealed class ServerInputSpecs
     [Fact]
     public void Hosts_and_disks_of_a_cluster_should_take_ranges()
     {
-        Assert.Equal(["h1", "h2"], ClusterPlan.ReadHosts(["h{1...2}"]));
-        Assert.Equal(["/d1", "/d2"], ClusterPlan.ReadDisks(["/d{1...2}/"]));
-        Assert.Throws<StartupException>(() => ClusterPlan.ReadHost("h{1...2}", "--as"));
-        Assert.Throws<StartupException>(() => ClusterPlan.ReadDisks(["/d{1...999999}/{1...999999}"]));
+        Assert.Equal(["h1", "h2"], HostsAndDisks.ReadHosts(["h{1...2}"]));
+        Assert.Equal(["/d1", "/d2"], HostsAndDisks.ReadDisks(["/d{1...2}/"]));
+        Assert.Throws<StartupException>(() => HostsAndDisks.ReadHost("h{1...2}", "--as"));
+        Assert.Throws<StartupException>(() => HostsAndDisks.ReadDisks(["/d{1...999999}/{1...999999}"]));
     }
 
     [Fact]

@@ -46,9 +46,5 @@ public sealed class BackupTableSpecs
     private static DateTimeOffset Time(string text) => DateTimeOffset.Parse(text + "Z", CultureInfo.InvariantCulture);
 
     private static BackupTable Read(string lines)
-    {
-        const string Source = "/etc/predastore/cluster.toml";
-        return BackupTable.Read(
-            new TomlSection(TomlTree.Parse($"[backup]\n{lines}", Source), "", Source).OptionalTable("backup"), Source)!;
-    }
+        => BackupTable.Of(SettingsFile.Parse($"[backup]\n{lines}", "/etc/predastore/cluster.toml").Checked())!;
 }

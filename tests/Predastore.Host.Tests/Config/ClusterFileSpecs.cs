@@ -18,9 +18,9 @@ public class ClusterFileSpecs
         Assert.Equal((data, parity), (file.Rs.Data, file.Rs.Parity));
         Assert.Equal(replicas, file.Dbs.Count);
         Assert.Equal("ap-southeast-2", file.Region);
-        Assert.Equal(8443, file.S3.Port);
-        Assert.False(file.S3.StrictRegion);
-        Assert.False(file.S3.CustomerKeysOverHttp);
+        Assert.Equal(8443, file.Of(NodeSetting.HttpsPort));
+        Assert.False(file.Of(NodeSetting.StrictRegion));
+        Assert.False(file.Of(NodeSetting.CustomerKeysOverHttp));
         Assert.Equal(new HostPort("127.11.12.3", 6660), file.ControlOf(3));
         Assert.Equal(new HostPort("127.11.12.3", 9993), file.DataOf(3));
         AuthEntry auth = Assert.Single(file.Auths);
@@ -32,15 +32,15 @@ public class ClusterFileSpecs
     {
         ClusterFile file = ClusterFile.Parse(Sample.EveryKey, "all.toml");
 
-        Assert.Equal(("10.0.0.1", 443, 80), (file.S3.Bind, file.S3.Port, file.S3.PlainPort));
-        Assert.Equal(["s3.example.com"], file.S3.Domains);
-        Assert.True(file.S3.StrictRegion);
-        Assert.True(file.S3.CustomerKeysOverHttp);
-        Assert.Equal(("prod", "0.0.0.0", 7000), (file.Cluster.Name, file.Cluster.Bind, file.Cluster.Port));
-        Assert.Equal(new TlsTable("ca.pem", "cert.pem", "key.pem"), file.Tls);
-        Assert.Equal(new VaultTable(new Uri("https://vault.example.com:8200/"), "keys/transit", "vault-token", "vault-ca.pem", "ops"), file.Vault);
-        Assert.Equal(TransportChoice.Tls, file.Transport);
-        Assert.Equal((32, 9990), (file.S3.CopiesUpToKib, file.PlainReadsPort));
+        Assert.Equal(("10.0.0.1", 443, 80), (file.Of(NodeSetting.Bind), file.Of(NodeSetting.HttpsPort), file.Of(NodeSetting.PlainPort)));
+        Assert.Equal(["s3.example.com"], file.Of(NodeSetting.Domains));
+        Assert.True(file.Of(NodeSetting.StrictRegion));
+        Assert.True(file.Of(NodeSetting.CustomerKeysOverHttp));
+        Assert.Equal(("prod", "0.0.0.0", 7000), (file.Name, file.Of(FileSetting.PeerBind), file.ControlPort));
+        Assert.Equal(["key.pem", "cert.pem", "ca.pem"], FileSetting.Tls.Rows.Select(row => Path.GetFileName($"{file.Settings.ValueOf(row)}")));
+        Assert.Equal(["https://vault.example.com:8200", "keys/transit", "vault-token", "vault-ca.pem", "ops"], NodeSetting.Vault.Rows.Select(row => file.Settings.SourceOf(row)!.Text));
+        Assert.Equal(TransportChoice.Tls, file.Of(NodeSetting.TransportKind));
+        Assert.Equal((32, 9990), (file.Of(NodeSetting.CopiesUpToKib), file.Of(NodeSetting.PlainReadsPort)));
         Assert.Equal([1u, 2u], file.Nodes);
         StorageEntry second = file.Storages[1];
         Assert.Equal((11u, 1u, 2, "rack-1", "/data/11"), (second.Id, second.Node, second.Weight, second.Zone, second.Path));

@@ -1,7 +1,7 @@
 using CsCheck;
 using NATS.NKeys;
 using Predastore.Host.Config;
-using Predastore.Host.Nats;
+using Predastore.Host.Features.Nats;
 using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Config;
@@ -41,6 +41,6 @@ public sealed class NatsTableSpecs
             iter: 1000);
     }
 
-    private static NatsTable Read(string scheme, string keys) => NatsTable.Read(new TomlSection(
-        TomlTree.Parse($"url = '{scheme}://127.0.0.1:4222'\naccess_key_id = 'key'\n{keys}\n", "file"), "nats", "file"))!;
+    private static SettingValues Read(string scheme, string keys)
+        => SettingsFile.Parse($"[nats]\nurl = '{scheme}://127.0.0.1:4222'\naccess_key_id = 'key'\n{keys}\n", "file").Checked();
 }

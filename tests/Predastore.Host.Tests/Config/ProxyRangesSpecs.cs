@@ -9,7 +9,7 @@ public sealed class ProxyRangesSpecs
     public void Proxies_should_be_read_and_leave_the_digest_alone()
     {
         ClusterFile file = With("\"10.0.0.5\", \"10.0.1.0/24\", \"fd00::/64\"");
-        Assert.Equal(["10.0.0.5/32", "10.0.1.0/24", "fd00::/64"], file.S3.TrustedProxies.Select(range => $"{range}"));
+        Assert.Equal(["10.0.0.5/32", "10.0.1.0/24", "fd00::/64"], file.Of(NodeSetting.TrustedProxies).Select(range => $"{range}"));
         Assert.Equal(With("").SharedDigest(), file.SharedDigest());
     }
 

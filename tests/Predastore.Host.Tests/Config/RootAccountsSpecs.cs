@@ -1,5 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Features.Access;
 using Predastore.Http.Auth;
 using Xunit;
 
@@ -12,15 +13,13 @@ public sealed class RootAccountsSpecs
     {
         AuthEntry admin = ClusterFile.Parse(Sample.Three, "test.toml").Auths[0] with { AccessKeyId = "first" };
         var shared = new SharedSettings("[s3]\nrevoked_root_keys = ['leaked', 'first', 'typo']", "settings.toml", "1");
-        ClusterFile file = shared.Parse("us-east-1") with
-        {
-            Auths = [admin, admin with { AccessKeyId = "kept" }, admin with { AccessKeyId = "leaked", AccountId = "2" }],
-        };
+        AuthEntry[] auths = [admin, admin with { AccessKeyId = "kept" }, admin with { AccessKeyId = "leaked", AccountId = "2" }];
 
-        FixedAccounts accounts = RootAccounts.Of(file);
+        FixedAccounts accounts = RootAccounts.Of(auths, shared.Values());
 
-        Assert.Equal(["first", "kept"], file.Auths.Select(auth => accounts.FindKey(auth.AccessKeyId)?.Id).OfType<string>());
+        Assert.Equal(["first", "kept"], auths.Select(auth => accounts.FindKey(auth.AccessKeyId)?.Id).OfType<string>());
         Assert.NotNull(accounts.FindAccount("2"));
-        Assert.Equal(["first", "typo"], RootAccounts.WarningsOf(file).Select(warning => warning.Split('\'')[1]));
+        Assert.Equal(
+            ["first", "typo"], RootAccounts.WarningsOf(auths, shared.Values()).Select(warning => warning.Split('\'')[1]));
     }
 }

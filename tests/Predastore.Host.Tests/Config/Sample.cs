@@ -1,3 +1,7 @@
+using Predastore.Host.Config;
+using Predastore.Host.Deployment.ClusterFiles;
+using Predastore.Host.Plans;
+
 namespace Predastore.Host.Tests.Config;
 
 /// <summary>Cluster files that are right, to be broken one line at a time.</summary>
@@ -151,4 +155,13 @@ internal static class Sample
         account_id = "210987654321"
         public = true
         """;
+
+    /// <summary>The flags of node 1. Its files do not exist.</summary>
+    public static SettingValues FlagsOf(string basePath) => SettingValues.None.With(FileSetting.Node, 1u, "--node")
+        .With(FileSetting.BasePath, basePath, "--base-path").With(NodeSetting.MasterKeyFiles, ["/key"], "--encryption-key-file")
+        .With(FileSetting.TlsCa, "/ca", "--tls-ca").With(FileSetting.TlsCert, "/cert", "--tls-cert")
+        .With(FileSetting.TlsKey, "/cert-key", "--tls-key");
+
+    public static NodePlan PlanOf(ClusterFile file, SettingValues? variables = null)
+        => FileNode.PlanOf(file, file, 1, FlagsOf("/base").Over(variables ?? SettingValues.None).Over(file.Settings));
 }

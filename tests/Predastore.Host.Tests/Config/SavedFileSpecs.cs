@@ -33,7 +33,7 @@ public sealed class SavedFileSpecs : FolderSpecs
 
         ClusterFile file = ClusterFile.Load(Temp["x.toml"]);
 
-        Assert.True(file.Cluster.Name == "Caf\u00E9 Z\u00FCrich", form);
+        Assert.True(file.Name == "Caf\u00E9 Z\u00FCrich", form);
         Assert.Equal(ClusterFile.Parse(Named, "x.toml").SharedDigest(), file.SharedDigest());
     }
 

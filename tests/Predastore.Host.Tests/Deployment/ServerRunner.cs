@@ -1,4 +1,5 @@
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
 using Predastore.Host.Tests.Commands;
 using Predastore.Shards.Transport;
 using Predastore.Testing;
@@ -20,11 +21,11 @@ internal sealed class ServerRunner : IDisposable
 
     public string Error { get; private set; } = "";
 
-    public async Task<NodeOptions> StartAsync(string words)
+    public async Task<NodePlan> StartAsync(string words)
         => await RunAsync(words) ?? throw new InvalidOperationException(Error);
 
     /// <summary>Returns null if the command has started no node.</summary>
-    public async Task<NodeOptions?> RunAsync(string words)
+    public async Task<NodePlan?> RunAsync(string words)
     {
         using var runner = new CommandRunner();
         foreach ((string name, string value) in Variables)
@@ -34,7 +35,7 @@ internal sealed class ServerRunner : IDisposable
         runner.Stop();
         await running;
         (Out, Error) = (runner.Out.ToString(), runner.Error.ToString());
-        return runner.Launcher.Nodes.SingleOrDefault()?.Options;
+        return runner.Launcher.Nodes.SingleOrDefault()?.Plan;
     }
 
     public void WriteCertificate(string directory)

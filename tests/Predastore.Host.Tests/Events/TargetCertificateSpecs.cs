@@ -5,7 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
-using Predastore.Host.Events;
+using Predastore.Host.Features.Events;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Transport;
 using Xunit;

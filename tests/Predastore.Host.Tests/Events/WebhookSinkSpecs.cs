@@ -3,7 +3,7 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
-using Predastore.Host.Events;
+using Predastore.Host.Features.Events;
 using Predastore.Http.Admin.Events;
 using Predastore.Shards.Crypto;
 using Xunit;

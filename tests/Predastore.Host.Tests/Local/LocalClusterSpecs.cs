@@ -16,7 +16,7 @@ public sealed class LocalClusterSpecs : FolderSpecs
         runner.Environment["XDG_DATA_HOME"] = Temp.Path;
         runner.Launcher.Started = node =>
         {
-            if (node.Options.Node == 3)
+            if (node.Plan.Node == 3)
                 _ = WaitForGuideAsync(runner);
         };
 
@@ -24,14 +24,14 @@ public sealed class LocalClusterSpecs : FolderSpecs
         Skip.If(runner.Error.ToString().Contains("is in use", StringComparison.Ordinal), "a built-in cluster runs on this machine");
 
         Assert.True(code == 0, runner.Error.ToString());
-        Assert.Equal([1u, 2u, 3u], runner.Launcher.Nodes.Select(node => node.Options.Node));
+        Assert.Equal([1u, 2u, 3u], runner.Launcher.Nodes.Select(node => node.Plan.Node));
         ClusterFile file = ClusterFile.Load(Temp["predastore/cluster.toml"]);
         string guide = runner.Out.ToString();
         Assert.Contains("https://127.11.11.1:8443", guide);
         Assert.Contains(Temp["predastore/certs/ca.pem"], guide);
         Assert.Contains(file.Auths[0].SecretAccessKey, guide);
         Assert.Equal(4, guide.Split('\n').Count(line => line.StartsWith("  aws ", StringComparison.Ordinal) || line.Contains(" status --config ", StringComparison.Ordinal)));
-        Assert.Null(ClusterFileRules.KnownCredentials(file));
+        Assert.Null(ClusterFileRules.KnownCredentials(file.Auths));
     }
 
     private static async Task WaitForGuideAsync(CommandRunner runner)

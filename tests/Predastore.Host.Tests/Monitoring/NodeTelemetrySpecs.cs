@@ -9,7 +9,9 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Testing;
 using Predastore.Host.Config;
-using Predastore.Host.Monitoring;
+using Predastore.Host.Features.Monitoring;
+using Predastore.Host.Plans;
+using Predastore.Host.Tests.Config;
 using Predastore.Shards.Metrics;
 using Xunit;
 
@@ -110,7 +112,6 @@ public sealed class NodeTelemetrySpecs : IDisposable
         await collector.StartAsync();
         using var variables = new Variables(
             ("OTEL_EXPORTER_OTLP_ENDPOINT", collector.Urls.First()), ("OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf"), ("OTEL_SERVICE_NAME", "store-of-tests"));
-        Assert.True(MetricsOptions.HasCollector(Environment.GetEnvironmentVariable));
 
         // What was not sent yet is sent when the node stops.
         NodeTelemetry? telemetry = await NodeTelemetry.StartAsync(
@@ -144,8 +145,11 @@ public sealed class NodeTelemetrySpecs : IDisposable
         {
             ["OTEL_EXPORTER_OTLP_ENDPOINT"] = "http://127.0.0.1", ["OTEL_METRICS_EXPORTER"] = "none",
         };
-        Assert.False(MetricsOptions.HasCollector(variables.GetValueOrDefault));
-        Assert.True(MetricsOptions.HasCollector(variables.GetValueOrDefault, "TRACES"));
+        NodePlan plan = Sample.PlanOf(
+            ClusterFile.Parse(Sample.Three, "x.toml"),
+            SettingValues.Read(NodeSetting.All, row => Given.Find(variables.GetValueOrDefault, row.Variables)));
+        Assert.False(MonitoringFeature.MetricsOf(plan).Push);
+        Assert.True(MonitoringFeature.PushesTraces(plan));
     }
 
     private static async Task<NodeTelemetry> StartAsync(NodeMeters meters, string? token = null) =>

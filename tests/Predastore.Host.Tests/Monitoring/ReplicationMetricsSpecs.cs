@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
-using Predastore.Host.Monitoring;
+using Predastore.Host.Features.Monitoring;
 using Xunit;
 
 namespace Predastore.Host.Tests.Monitoring;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Predastore.Host.Config;
-using Predastore.Host.Files;
+using Predastore.Host.Features.Certificates;
+using Predastore.Host.Plans;
 using Predastore.Shards.Transport;
 using Xunit;
 

@@ -172,12 +172,12 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
     {
         using var old = new MasterKeys(new MasterKey(new byte[32]));
         using var both = new MasterKeys(new MasterKey([.. Enumerable.Repeat((byte)1, 32)]), new MasterKey(new byte[32]));
-        byte[] accounts = ClusterFileKeys.Accounts(File);
+        byte[] accounts = ClusterFileKeys.Accounts(File.Auths);
         Reports[1].AccountsDigest = ByteString.CopyFrom(old.Marks(accounts));
         Reports[2].AccountsDigest = Reports[3].AccountsDigest = ByteString.CopyFrom(both.Marks(accounts));
         Assert.Empty(Make().Warnings);
 
-        byte[] others = ClusterFileKeys.Accounts(ClusterFile.Parse(Sample.Three.Replace("abcdefghijklmnop", "another-secret"), "x.toml"));
+        byte[] others = ClusterFileKeys.Accounts(ClusterFile.Parse(Sample.Three.Replace("abcdefghijklmnop", "another-secret"), "x.toml").Auths);
         Reports[3].AccountsDigest = ByteString.CopyFrom(both.Marks(others));
 
         Assert.StartsWith(

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Predastore.Host.Nodes;
+using Predastore.Host.Features.Keys;
 using Predastore.Shards.Crypto;
 using Xunit;
 

@@ -1,5 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Host.Plans;
 using Predastore.Host.Tests.Config;
 using Predastore.Http.Requests;
 using Xunit;
@@ -8,9 +9,7 @@ namespace Predastore.Host.Tests.Nodes;
 
 public sealed class OpenFilesSpecs
 {
-    private static readonly IReadOnlyList<NodeOptions> Node = NodeOptionsResolver.Resolve(
-        ClusterFile.Parse(Sample.Three, "/etc/p/x.toml"),
-        new NodeFlags { Node = 1, BasePath = "/base", TlsCa = "/a", TlsCert = "/b", TlsKey = "/c", EncryptionKeyFiles = ["/k"] }, _ => null);
+    private static readonly NodePlan[] Node = [Sample.PlanOf(ClusterFile.Parse(Sample.Three, "/etc/p/x.toml"))];
 
     [Fact]
     public void Limit_should_be_refused_warned_of_or_enough()

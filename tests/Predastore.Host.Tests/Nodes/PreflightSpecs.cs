@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Host.Plans;
 using Predastore.Host.Tests.Config;
 using Xunit;
 
@@ -12,8 +13,7 @@ public sealed class PreflightSpecs
     public async Task Name_of_another_node_without_an_address_should_be_a_warning()
     {
         ClusterFile file = ClusterFile.Parse(Sample.Three, "/etc/p/x.toml");
-        IReadOnlyList<NodeOptions> node = NodeOptionsResolver.Resolve(
-            file, new NodeFlags { Node = 1, BasePath = "/base", TlsCa = "/a", TlsCert = "/b", TlsKey = "/c", EncryptionKeyFiles = ["/k"] }, _ => null);
+        NodePlan[] node = [Sample.PlanOf(file)];
         string unknown = file.HostOf(3);
 
         IReadOnlyList<string> warnings = await Preflight.FindUnknownNamesAsync(

@@ -89,6 +89,7 @@ public abstract class ThreeNodeStatus
         new StatusInputs
         {
             Node = 1,
+            Facts = Sample.PlanOf(File).Self.Facts,
             Rows = Rows,
             Rewind = Rewind,
             LastSeen = null,

@@ -157,7 +157,7 @@ public sealed class GrowCommandSpecs : CommandSpecs
         (_runner.Environment["S3D_ROOT_USER"], _runner.Environment["S3D_ROOT_PASSWORD"]) = ("me@home", "a \"secret's\" \\");
         await RunAsync($"grow --server {_temp["data"]} --as a --host b c");
 
-        Assert.Equal(("eu-1", 2, 1, 9000), (Now.Region, Now.Rs.Data, Now.Rs.Parity, Now.S3.PlainPort));
+        Assert.Equal(("eu-1", 2, 1, 9000), (Now.Region, Now.Rs.Data, Now.Rs.Parity, Now.Of(NodeSetting.PlainPort)));
         Assert.Equal(_temp["data/_predastore/node-1/db"], Now.Dbs[0].Path);
         Assert.Equal([_temp["data/_predastore/disk"], "storage-2", "storage-3"], Now.Storages.Select(disk => disk.Path));
         AuthEntry root = Now.Auths.Single();

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
 using Predastore.Host.Tests.Commands;
 using Predastore.Testing;
 using Xunit;
@@ -37,7 +38,7 @@ public sealed class SetupCommandSpecs : CommandSpecs
         using X509Certificate2 cert = X509Certificate2.CreateFromPem(File.ReadAllText(Path.Combine(host, "node-2.pem")));
         Assert.All(["s3-b.example.com", "localhost", "s3.example.com", "demo.s3.example.com"], name => Assert.True(cert.MatchesHostname(name), name));
         // The own name of a Debian machine has a loopback address.
-        Assert.Equal(("0.0.0.0", "0.0.0.0"), (File0.S3.Bind, File0.Cluster.Bind));
+        Assert.Equal(("0.0.0.0", "0.0.0.0"), (File0.Of(NodeSetting.Bind), File0.Of(FileSetting.PeerBind)));
     }
 
     [Fact]
@@ -47,7 +48,7 @@ public sealed class SetupCommandSpecs : CommandSpecs
 
         string text = File.ReadAllText(_temp["c/monitoring/prometheus.yml"]);
         Assert.Contains("targets: [\"a:9464\", \"b:9464\"]", text);
-        Assert.Contains($"    authorization:\n      credentials: {File0.Metrics!.Token}\n", text);
+        Assert.Contains($"    authorization:\n      credentials: {File0.Of(NodeSetting.MetricsToken)}\n", text);
         Assert.Equal(
             File.ReadAllText(Path.Combine(Checkout.Root, "config/monitoring/alerts.yml")), File.ReadAllText(_temp["c/monitoring/alerts.yml"]));
         Assert.Contains("\"title\": \"Predastore\"", File.ReadAllText(_temp["c/monitoring/grafana.json"]));
@@ -70,9 +71,9 @@ public sealed class SetupCommandSpecs : CommandSpecs
                 "--encryption-key-file", Path.Combine(host, "master.key"));
 
             Assert.True(code == 0, one.Error.ToString());
-            NodeOptions options = Assert.Single(one.Launcher.Nodes).Options;
-            Assert.Equal([_temp[$"d1/node-{node}"], _temp[$"d2/node-{node}"]], options.Storages.Select(disk => disk.Folder));
-            Assert.Equal(9990 + node, options.Data.Port);
+            NodePlan options = Assert.Single(one.Launcher.Nodes).Plan;
+            Assert.Equal([_temp[$"d1/node-{node}"], _temp[$"d2/node-{node}"]], options.Disks.Select(disk => disk.Folder));
+            Assert.Equal(9990 + node, options.DataBind.Port);
         }
     }
 
@@ -89,7 +90,7 @@ public sealed class SetupCommandSpecs : CommandSpecs
         Assert.Contains("2 hosts with 2 disks each: 2 data and 2 parity shards (--shards 2+2), metadata on 2 hosts.", said);
         Assert.Contains($"scp {_temp["c/hosts/2001-db8--2"]}/* root@[2001:db8::2]:/etc/predastore/", said);
         Assert.Equal(["/mnt/a", "/mnt/b"], File0.StoragesOf(2).Select(disk => disk.Path));
-        Assert.Equal("::", File0.S3.Bind);
+        Assert.Equal("::", File0.Of(NodeSetting.Bind));
     }
 
     [Fact]
@@ -114,7 +115,7 @@ public sealed class SetupCommandSpecs : CommandSpecs
         Assert.Equal(0, await SetUpAsync(["--region", "eu-central-1", "--name", "Büro \"1\"", "--port", "443", "--host", .. Enumerable.Range(1, 12).Select(i => $"h{i}")]));
 
         Assert.Equal((5, 12, 8, 3), (File0.Dbs.Count, File0.Storages.Count, File0.Rs.Data, File0.Rs.Parity));
-        Assert.Equal(("eu-central-1", "Büro \"1\"", 443), (File0.Region, File0.Cluster.Name, File0.S3.Port));
+        Assert.Equal(("eu-central-1", "Büro \"1\"", 443), (File0.Region, File0.Name, File0.Of(NodeSetting.HttpsPort)));
         Assert.Contains("export AWS_ENDPOINT_URL=https://h1\n", File.ReadAllText(_temp["c/client.env"]));
     }
 

@@ -6,7 +6,7 @@ using Predastore.Host.Deployment.ClusterFiles;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Keys;
-using Predastore.Host.Files;
+using Predastore.Host.Setup;
 using Predastore.Host.Tests.Commands;
 using Predastore.Host.Tests.Config;
 using Predastore.Host.Tests.Deployment;
@@ -175,7 +175,7 @@ internal sealed partial class StartScene : IDisposable
         string[] errors = [.. Said(runner.Error).Select(text => $"stderr: {text}")];
         _outcome = code != 0 || runner.Launcher.Nodes.IsEmpty
             ? [$"exit {code}", .. errors, .. Said(runner.Out).Where(text => !text.StartsWith("master key: "))]
-            : ["started", .. errors, .. new StartFacts(Temp).Of([.. runner.Launcher.Nodes], Said(runner.Out))];
+            : ["started", .. errors, .. StartFacts.Of([.. runner.Launcher.Nodes], Said(runner.Out))];
 
         // The limit of open files differs between machines.
         static string[] Said(StringWriter output) => [.. $"{output}".Split('\n', StringSplitOptions.RemoveEmptyEntries)

@@ -5,6 +5,8 @@ using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Members;
+using Predastore.Host.Deployment.Server;
+using Predastore.Host.Tests.Config;
 using Predastore.Shards.Disk;
 using Predastore.Testing;
 
@@ -25,11 +27,12 @@ public sealed class FileProposalSpecs
     {
         ClusterFile file = Parse(Unusual);
         var stored = ClusterDefinition.Decode(Import(Unusual).Encode());
-        ClusterFile view = View(stored, Unusual, 2);
+        ClusterMap view = View(stored, Unusual, 2);
         ClusterFile text = ClusterFile.Parse(
             Encoding.UTF8.GetString(GeneratedClusterFile.TextOf(new(1, stored), ClusterAuthority.CreateRandom())), "generated");
 
-        Assert.Equal(file.Dbs.Select(db => db with { Line = 1 }), view.Dbs);
+        Assert.Equal(file.Dbs.Select(db => db with { Line = 1, CopiesOnDisks = true }), view.Dbs);
+        Assert.False(FileNode.PlanOf(file, view, 2, Sample.FlagsOf("/base").Over(file.Settings)).Self.MirrorsReplica);
         Assert.Equal(file.Storages.Select(disk => disk with { Line = 1 }), view.Storages);
         Assert.Equal(view.Storages, text.Storages.Select(disk => disk with { Line = 1, ControlPort = null }));
         Assert.Equal(file.Nodes.Select(file.ControlOf), text.Nodes.Select(text.ControlOf));
@@ -132,7 +135,6 @@ public sealed class FileProposalSpecs
     public void Copy_of_a_node_at_other_addresses_should_forget_the_original_hosts()
     {
         using var temp = new TempFolder();
-        var flags = new NodeFlags { Node = 1, BasePath = temp.Path, EncryptionKeyFiles = ["key"] };
         var identity = new DiskIdentity(Guid.NewGuid(), IdentityKind.Storage, 1, Guid.NewGuid(), 1, 1);
         IdentityFile.Write(new FileDisk(), Directory.CreateDirectory(temp["node-1/disk-1"]).FullName, identity);
 
@@ -145,8 +147,7 @@ public sealed class FileProposalSpecs
         {
             saved = saved with { Import = saved.Import! with { Store = identity.ClusterId } };
             FileMemberState.Write(temp["node-1"], new MemberState(1, saved));
-            ClusterFile file = Parse(entries) with { Tls = new TlsTable("ca", "cert", "key") };
-            return FileStart.Open(NodeOptionsResolver.Resolve(file, flags, _ => null)[0]).Definition.Members
+            return FileStart.Open(Parse(entries), 1, Sample.FlagsOf(temp.Path)).Definition.Members
                 .Select(member => member.Location.Host);
         }
     }
@@ -159,7 +160,7 @@ public sealed class FileProposalSpecs
         ClusterDefinition before = Joined(Node(1) + Node(2));
         var secrets = ClusterSecrets.Create();
         var state = new MemberState(3, before.Remove(1)) { Secrets = secrets.Encrypt(new byte[32]) };
-        var member = new LocalMember(new([]), state, secrets, [temp["key"]]);
+        var member = new LocalMember(new PlainInput(), state, secrets, [temp["key"]]);
 
         member.Learn([From(2, "current")]);
         MemberReport[] reports = member.Learn([From(1, "revoked")]);
@@ -180,26 +181,29 @@ public sealed class FileProposalSpecs
             "[s3]\nstrict_region = true\nslow_request_ms = 5\ncert = \"c\"\nkey = \"k\"\n[metrics]\n"
             + "[backup]\nrepository = \"shared\"\nkeep_last = 1", "/shared/settings.toml", "r");
 
-        ClusterFile both = HostSettings.Over(
-            shared, Parse(Three + "[s3]\nport = 443\nslow_request_ms = 9\n[backup]\nrepository = \"own\""));
+        SettingValues both = Parse(Three + "[s3]\nport = 443\nslow_request_ms = 9\n[backup]\nrepository = \"own\"").Settings
+            .Over(shared.Values());
+        BackupTable backup = BackupTable.Of(both)!;
 
-        Assert.Equal((443, true, 9), (both.S3.Port, both.S3.StrictRegion, both.S3.SlowRequest!.Value.Milliseconds));
-        Assert.Equal(("/shared/c", "/etc/own", 0), (both.S3.Certificate!.Cert, both.Backup!.Repository, both.Backup.Keep.Last));
-        Assert.NotNull(both.Metrics);
+        Assert.Equal(
+            (443, true, 9),
+            (both.Of(NodeSetting.HttpsPort), both.Of(NodeSetting.StrictRegion), both.Of(NodeSetting.SlowRequestMs)));
+        Assert.Equal(("/shared/c", "/etc/own", 0), (both.Of(NodeSetting.Cert), backup.Repository, backup.Keep.Last));
+        Assert.True(both.Has(NodeSetting.Metrics));
     }
 
     [Fact]
     public void Joined_hosts_should_inherit_the_settings_and_the_root_key_from_the_last_file()
     {
         ClusterDefinition mixed = Joined(Node(1)), alone = JoinTerms.Inherit(mixed.Remove(1));
-        (AuthEntry[] accounts, RootKey root) = (FileAccounts.Of(Parse(Three)), new RootKey("new", "new-secret", ""));
+        (AuthEntry[] accounts, RootKey root) = (Offered, new RootKey("new", "new-secret", ""));
 
         Assert.Same(mixed, JoinTerms.Inherit(mixed));
-        Assert.Equal((true, ""), (alone.Settings.Parse("r").S3.StrictRegion, alone.Import!.Joins!.Toml));
-        Assert.Equal(accounts, FileAccounts.InForce(accounts, mixed, root));
+        Assert.Equal((true, ""), (alone.Settings.Values().Of(NodeSetting.StrictRegion), alone.Import!.Joins!.Toml));
+        Assert.Equal(accounts, OfferedAccounts.InForce(accounts, mixed, root));
         Assert.Equal(
             [accounts[0] with { AccessKeyId = "new", SecretAccessKey = "new-secret" }],
-            FileAccounts.InForce(accounts, alone, root));
+            OfferedAccounts.InForce(accounts, alone, root));
     }
 
     [Fact]
@@ -228,7 +232,7 @@ public sealed class FileProposalSpecs
     {
         byte[] key = new byte[32];
         ClusterDefinition definition = Joined(Unusual + Node(6)).Remove(6);
-        ClusterSecrets secrets = ClusterSecrets.Of(definition) with { Accounts = FileAccounts.Of(Parse(Three)) };
+        ClusterSecrets secrets = ClusterSecrets.Of(definition) with { Accounts = Offered };
         definition = definition.With(definition.Find(2)! with
         {
             IsLeaving = true,
@@ -259,11 +263,11 @@ public sealed class FileProposalSpecs
     [Fact]
     public void Joined_hosts_should_take_access_keys_only_once_all_files_agree()
     {
-        AuthEntry[] accounts = FileAccounts.Of(Parse(Three));
+        AuthEntry[] accounts = Offered;
         var report = new MemberReport(1, Import(Three), true, false, null) { Accounts = accounts };
 
-        Assert.Equal(accounts, FileAccounts.Common([report with { Accounts = null }, report, report]));
-        Assert.Null(FileAccounts.Common([report, report with { Accounts = [accounts[0] with { SecretAccessKey = "new" }] }]));
+        Assert.Equal(accounts, OfferedAccounts.Common([report with { Accounts = null }, report, report]));
+        Assert.Null(OfferedAccounts.Common([report, report with { Accounts = [accounts[0] with { SecretAccessKey = "new" }] }]));
     }
 
     private static byte[] Golden(string name, byte[] fresh)
@@ -282,11 +286,13 @@ public sealed class FileProposalSpecs
 
     private static ClusterDefinition Import(string entries) => FileMembers.DefinitionOf(Parse(entries), "id");
 
+    private static AuthEntry[] Offered => [.. Parse(Three).Auths.Select(auth => auth with { Line = 1 })];
+
     private static ClusterDefinition Apply(ClusterDefinition stored, string entries, uint node)
         => Proposal(entries, node).Apply(stored, _ => false);
 
-    private static ClusterFile View(ClusterDefinition stored, string entries, uint node, uint heard = 0)
-        => GeneratedClusterFile.WithMembers(Parse(entries), Proposal(entries, node).View(stored, new HashSet<uint> { heard }));
+    private static ClusterMap View(ClusterDefinition stored, string entries, uint node, uint heard = 0)
+        => DefinitionMap.Of(Proposal(entries, node).View(stored, new HashSet<uint> { heard }), "cluster.toml", Parse(entries));
 
     private static FileProposal Proposal(string entries, uint node, bool holds = true)
     {

@@ -1,5 +1,7 @@
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
 using Predastore.Host.Setup;
+using static Predastore.Host.Config.NodeSetting;
 
 namespace Predastore.Host.Tests.Deployment.ClusterFiles;
 
@@ -24,21 +26,22 @@ public sealed class SettingsHandoverSpecs : IDisposable
             """);
         (_server.Variables["S3D_CORS_ORIGINS"], _server.Variables["MINIO_DOMAIN"]) = ("off", "s3.example.com");
         _server.Variables["S3D_DISK_RESERVE"] = "2GB";
-        NodeOptions node = await _server.StartAsync(
+        NodePlan node = await _server.StartAsync(
             $"server @/d --config @/s.toml --access-log @/a.log --slow-request 2s --metrics {_server.Host}:9500");
         _server.Variables.Clear();
 
         ClusterFile file = await GrowAsync();
 
-        Assert.Equal((node.Cluster.Backup, node.Vault, node.Nats!.SecretFile), (file.Backup, file.Vault, file.Nats!.SecretFile));
-        Assert.Equal((9500, "scraper", 7), (file.Metrics!.Port, file.Metrics.Token, file.Metrics.Buckets));
-        Assert.Equal((8443, 9100, 8444, true), (file.S3.Port, file.S3.PlainPort, file.S3.ConsolePort, file.S3.StrictRegion));
-        Assert.Equal(("audit.log", node.AccessLog, node.SlowRequest), (file.S3.AuditLog, file.S3.AccessLog, file.S3.SlowRequest));
-        Assert.Equal(node.Cluster.S3.TrustedProxies, file.S3.TrustedProxies);
-        Assert.Equal(["s3.example.com"], file.S3.Domains);
-        Assert.Equal(2_000_000_000, file.S3.DiskReserve?.Amount);
-        Assert.Empty(file.S3.CorsOrigins);
-        Assert.Contains($"copy {node.Vault!.TokenFile} to every host", _server.Out);
+        Assert.All(
+            [.. Backup.Rows, .. Vault.Rows, NatsSecretFile, AccessLog, SlowRequestMs, TrustedProxies],
+            (SettingRow row) => Assert.Equal(node.Settings.ValueOf(row), file.Settings.ValueOf(row)));
+        Assert.Equal((9500, "scraper", 7), (file.Of(MetricsPort), file.Of(MetricsToken), file.Of(MetricsBuckets)));
+        Assert.Equal((8443, 9100, 8444), (file.Of(HttpsPort), file.Of(PlainPort), file.Of(ConsolePort)));
+        Assert.Equal(("audit.log", true), (file.Of(AuditLog), file.Of(StrictRegion)));
+        Assert.Equal(["s3.example.com"], file.Of(Domains));
+        Assert.Equal(2_000_000_000, file.Of(DiskReserve)?.Amount);
+        Assert.Empty(file.Of(CorsOrigins));
+        Assert.Contains($"copy {node.Of(VaultTokenFile)} to every host", _server.Out);
         Assert.Contains($"listened only on {_server.Host}", _server.Out);
     }
 
@@ -46,11 +49,12 @@ public sealed class SettingsHandoverSpecs : IDisposable
     public async Task Server_with_HTTPS_should_get_no_plain_port()
     {
         _server.WriteCertificate("certs");
-        NodeOptions node = await _server.StartAsync("server @/d -S @/certs --console-address off");
+        NodePlan node = await _server.StartAsync("server @/d -S @/certs --console-address off");
 
-        S3Table s3 = (await GrowAsync()).S3;
+        ClusterFile file = await GrowAsync();
 
-        Assert.Equal((9100, null, null, node.Certificate), (s3.Port, s3.PlainPort, s3.ConsolePort, s3.Certificate));
+        Assert.Equal((9100, null, null), (file.Of(HttpsPort), file.Of(PlainPort), file.Of(ConsolePort)));
+        Assert.Equal((node.Self.Ports.Certificate!.Cert, node.Self.Ports.Certificate.Key), (file.Of(Cert), file.Of(CertKey)));
     }
 
     [Fact]
@@ -58,9 +62,10 @@ public sealed class SettingsHandoverSpecs : IDisposable
     {
         await _server.StartAsync($"server @/d --address {_server.Host}:8443 --audit-log @/audit.log");
 
-        S3Table s3 = (await GrowAsync("--as 127.0.0.1 --host 127.0.0.{2...3}")).S3;
+        ClusterFile file = await GrowAsync("--as 127.0.0.1 --host 127.0.0.{2...3}");
 
-        Assert.Equal((8445, 8443, _server.Temp["audit.{node}.log"]), (s3.Port, s3.PlainPort, s3.AuditLog));
+        Assert.Equal(
+            (8445, 8443, _server.Temp["audit.{node}.log"]), (file.Of(HttpsPort), file.Of(PlainPort), file.Of(AuditLog)));
     }
 
     [Fact]
@@ -87,7 +92,7 @@ public sealed class SettingsHandoverSpecs : IDisposable
 
         File.Delete(_server.Temp[Record]);
         _server.Variables["S3D_CORS_ORIGINS"] = "off";
-        Assert.Empty((await GrowAsync()).S3.CorsOrigins);
+        Assert.Empty((await GrowAsync()).Of(CorsOrigins));
         Assert.Contains("NOT carried over", _server.Out);
     }
 

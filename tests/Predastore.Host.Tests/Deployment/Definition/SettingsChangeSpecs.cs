@@ -29,7 +29,7 @@ public sealed class SettingsChangeSpecs
     [Fact]
     public void Own_file_should_be_reported_if_it_overrides_or_is_ignored()
     {
-        OwnSettings own = OwnSettings.Of(Backup, "/own.toml"), ignored = own with { IsIgnored = true };
+        OwnSettings own = OwnSettings.Of(new(Backup, "/own.toml", "")), ignored = own with { IsIgnored = true };
         SharedSettings same = SharedSettings.None with { Toml = Backup };
 
         Assert.Equal(["[backup]"], own.Overridden(SharedSettings.None));

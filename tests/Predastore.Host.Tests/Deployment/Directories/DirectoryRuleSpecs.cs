@@ -133,7 +133,7 @@ public sealed class DirectoryRuleSpecs
     [Fact]
     public void Removed_disk_that_holds_the_metadata_should_get_a_warning()
     {
-        var member = new LocalMember(new([]), _state, ClusterSecrets.Create(), []) { IsProvisional = true };
+        var member = new LocalMember(new PlainInput(), _state, ClusterSecrets.Create(), []) { IsProvisional = true };
         var setup = new DirectorySetup(member, [], null, null) { Problems = [], DataHome = First };
         Assert.Empty(setup.Warnings());
 

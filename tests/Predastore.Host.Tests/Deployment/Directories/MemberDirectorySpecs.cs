@@ -112,7 +112,7 @@ public sealed class MemberDirectorySpecs : FolderSpecs
             "aside", Assert.Throws<StartupException>(() => Open(FileWith("-"))).Message);
     }
 
-    private static RestoreTarget Open(ClusterFile file) => RestoreTargets.OfNode(file, 3, new NodeFlags(), _ => null, false);
+    private static RestoreTarget Open(ClusterFile file) => RestoreTargets.OfNode(file, 3, SettingValues.None, false);
 
     private ClusterFile FileWith(string editedHosts, MemberState? state = null)
     {

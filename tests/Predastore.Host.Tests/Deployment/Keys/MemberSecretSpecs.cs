@@ -111,12 +111,12 @@ public sealed class MemberSecretSpecs
         var change = new SettingsChange(toml, "first");
         SettingsChange proved = change with { Proof = SharedSettings.ProofOf(change, _authority) };
 
-        SharedSettings changed = settings.Apply(proved, _authority, "us-east-1");
+        SharedSettings changed = settings.Apply(proved, _authority);
         Assert.Contains("--data-dir DIR", Refusal(settings, change));
         Assert.Contains("another cluster", Refusal(settings, proved with { Path = "/data/x" }));
         Assert.Contains("just been changed", Refusal(changed, proved));
         var harmless = new SettingsChange($"{toml}\n[metrics]\nbuckets = 5", Path: "/data/x");
-        Assert.Equal(settings.Source, changed.Apply(harmless, _authority, "us-east-1").Source);
+        Assert.Equal(settings.Source, changed.Apply(harmless, _authority).Source);
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class MemberSecretSpecs
         Assert.Throws<AdminException>(() => Apply(SharedSettings.ProofOf(change with { Toml = "" }, [Second])));
 
         SharedSettings Apply(string proof)
-            => SharedSettings.None.Apply(change with { Proof = proof }, _authority, "us-east-1", current);
+            => SharedSettings.None.Apply(change with { Proof = proof }, _authority, current);
     }
 
     [Theory]
@@ -143,5 +143,5 @@ public sealed class MemberSecretSpecs
     }
 
     private string Refusal(SharedSettings settings, SettingsChange change)
-        => Assert.Throws<AdminException>(() => settings.Apply(change, _authority, "us-east-1")).Message;
+        => Assert.Throws<AdminException>(() => settings.Apply(change, _authority)).Message;
 }

@@ -13,9 +13,11 @@ public sealed class StartAttemptSpecs
         using var restart = new CancellationTokenSource();
         var first = new StartAttempt(restart, TextWriter.Null, null) { WasReady = wasReady };
 
-        NodeFlags flags = new StartAttempt(restart, TextWriter.Null, first)
-            .Adjust(new NodeFlags { NewReplica = true, NewDisks = [7], AcceptsOlderMetadata = true });
+        SettingValues flags = new StartAttempt(restart, TextWriter.Null, first).Adjust(SettingValues.None
+            .With(NodeSetting.NewReplica, true, "flag").With(NodeSetting.NewDisks, [7], "flag")
+            .With(NodeSetting.AcceptsOlderMetadata, true, "flag").With(NodeSetting.StopGraceSeconds, 1, "flag"));
 
-        Assert.Equal((!wasReady, !wasReady, !wasReady), (flags.NewReplica, flags.NewDisks is [7], flags.AcceptsOlderMetadata));
+        Assert.Equal(wasReady ? 1 : 4, flags.Rows.Count());
+        Assert.True(flags.Has(NodeSetting.StopGraceSeconds));
     }
 }

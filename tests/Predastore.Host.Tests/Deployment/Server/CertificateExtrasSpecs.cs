@@ -31,7 +31,7 @@ public sealed class CertificateExtrasSpecs : IDisposable
         Issue("certs/broken", "broken.test");
         _server.Temp.Write("certs/broken/private.key", "half a file");
 
-        var served = new PublicCertificate((await _server.StartAsync("server @/d --certs-dir @/certs")).Certificate!);
+        var served = new PublicCertificate((await _server.StartAsync("server @/d --certs-dir @/certs")).Self.Ports.Certificate!);
 
         Assert.Equal([inner, outer, inner], [Shown("inner.test"), Shown("outer.test"), Shown("hidden.test")]);
         Assert.Contains("certs/broken is ignored", _server.Error);

@@ -1,5 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Server;
+using Predastore.Host.Plans;
 
 namespace Predastore.Host.Tests.Deployment.Server;
 
@@ -17,9 +18,9 @@ public sealed class DiskFlagsSpecs
             },
         };
 
-        NodeOptions node = await server.StartAsync("server --zone b @/d{1...3}");
+        NodePlan node = await server.StartAsync("server --zone b @/d{1...3}");
 
-        Assert.Equal(server.Temp["ssd/_predastore/node-1/db"], node.Db!.Folder);
+        Assert.Equal(server.Temp["ssd/_predastore/node-1/db"], node.Db);
         Assert.Equal([2, 5, 5], node.Cluster.Storages.Select(disk => disk.Weight));
         Assert.All(
             node.Cluster.Storages,
@@ -33,10 +34,11 @@ public sealed class DiskFlagsSpecs
         string[] parts = ["/d", "=", "1", "0", "999", "{1...2}", "{", "-", " ", "\0", "~", "٣"];
         for (int round = 0; round < 1000; round++)
         {
-            var flags = new ServerFlags { Weights = [string.Concat(random.GetItems(parts, random.Next(5)))] };
+            string text = string.Concat(random.GetItems(parts, random.Next(5)));
+            var given = new Given("--weight", text) { Repeats = [text] };
             try
             {
-                Assert.InRange(Assert.Single(DiskFlags.Read(flags, new(_ => null, [])).Weights.Values.Distinct()), 1, 1000);
+                Assert.InRange(Assert.Single(DiskFlags.WeightsOf(given).Values.Distinct()), 1, 1000);
             }
             catch (StartupException refused)
             {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Tests.Deployment.Server;
@@ -45,9 +46,9 @@ public sealed class HostSettingsSpecs : IDisposable
     {
         _server.WriteCertificate("certs");
 
-        NodeOptions node = await _server.StartAsync($"server @/data --certs-dir @/certs --plain-address {_server.Host}:9200");
+        NodePlan node = await _server.StartAsync($"server @/data --certs-dir @/certs --plain-address {_server.Host}:9200");
 
-        Assert.Equal((9100, 9200, "https"), (node.S3?.Port, node.S3Plain?.Port, node.Door.Scheme));
+        Assert.Equal((9100, 9200, "https"), (node.Self.Ports.Https?.Port, node.Self.Ports.Plain?.Port, node.Self.Ports.Main.Scheme));
     }
 
     [Theory]
@@ -63,10 +64,10 @@ public sealed class HostSettingsSpecs : IDisposable
         await _server.StartAsync(member);
         _server.Temp.Write("settings.toml", "[s3]\nstop_grace_seconds = 5");
 
-        NodeOptions node = await _server.StartAsync(member);
+        NodePlan node = await _server.StartAsync(member);
 
-        Assert.False(node.Cluster.IsAlone);
-        Assert.Equal((grace, isStrict), (node.Cluster.S3.StopGraceSeconds, node.Cluster.S3.StrictRegion));
+        Assert.True(node.OpensPeerPorts);
+        Assert.Equal((grace, isStrict), (node.Of(NodeSetting.StopGraceSeconds), node.Of(NodeSetting.StrictRegion)));
     }
 
     public void Dispose() => _server.Dispose();

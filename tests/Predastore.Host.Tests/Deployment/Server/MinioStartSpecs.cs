@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Predastore.Host.Config;
+using Predastore.Host.Plans;
 
 namespace Predastore.Host.Tests.Deployment.Server;
 
@@ -19,7 +20,7 @@ public sealed class MinioStartSpecs : IDisposable
     [InlineData("--config-dir=@ server --json @/d", "so the server uses plain HTTP")]
     public async Task Flags_should_work_before_and_after_the_command(string words, string message)
     {
-        Assert.Single((await _server.StartAsync(words)).Storages);
+        Assert.Single((await _server.StartAsync(words)).Disks);
         Assert.Contains(message, _server.Error);
     }
 
@@ -30,9 +31,9 @@ public sealed class MinioStartSpecs : IDisposable
         other.Start();
         _server.Temp.Write("left", "over");
 
-        NodeOptions node = await _server.StartAsync("--compat server --quiet @");
+        NodePlan node = await _server.StartAsync("--compat server --quiet @");
 
-        Assert.Contains($"port 9001 is in use, so the console uses {node.Console!.Port}", _server.Error);
+        Assert.Contains($"port 9001 is in use, so the console uses {node.Self.Ports.Console!.Port}", _server.Error);
         Assert.DoesNotContain("API:", _server.Error);
     }
 
@@ -48,10 +49,10 @@ public sealed class MinioStartSpecs : IDisposable
             HTTPS_PROXY=proxy
             """.ReplaceLineEndings("\r\n"));
 
-        NodeOptions node = await _server.StartAsync("server");
+        NodePlan node = await _server.StartAsync("server");
 
-        AuthEntry root = node.Cluster.Auths[0];
-        Assert.Equal(("admin", "a #long$secret", 2), (root.AccessKeyId, root.SecretAccessKey, node.Storages.Count));
+        AuthEntry root = node.Self.Accounts[0];
+        Assert.Equal(("admin", "a #long$secret", 2), (root.AccessKeyId, root.SecretAccessKey, node.Disks.Count));
         Assert.Equal("admin", RootKey.Find(_server.Variables.GetValueOrDefault)!.Id);
         Assert.Contains("MINIO_IDENTITY_LDAP_* have no effect: Specify 1 to 20 base DNs", _server.Error);
         Assert.Contains("cannot set HTTPS_PROXY", _server.Error);
@@ -71,7 +72,7 @@ public sealed class MinioStartSpecs : IDisposable
         Assert.Contains($"s3d: {path}:2: the # and the text after it are part of MINIO_ROOT_USER", _server.Error);
 
         _server.Temp.Write("env", "MINIO_ROOT_USER='admin' # note\nMINIO_ROOT_PASSWORD=a-long #hidden");
-        Assert.Equal("a-long #hidden", (await _server.StartAsync("server @/d")).Cluster.Auths[0].SecretAccessKey);
+        Assert.Equal("a-long #hidden", (await _server.StartAsync("server @/d")).Self.Accounts[0].SecretAccessKey);
         Assert.Contains($"warning: {path}:2: the #", _server.Error);
         Assert.DoesNotContain($"{path}:1", _server.Error);
         Assert.DoesNotContain("hidden", _server.Error);
@@ -103,10 +104,10 @@ public sealed class MinioStartSpecs : IDisposable
         _server.Variables["MINIO_VOLUMES"] = "\"@/d\"";
         _server.Variables["MINIO_BROWSER"] = "\"off\"\r";
 
-        NodeOptions node = await _server.StartAsync("server");
+        NodePlan node = await _server.StartAsync("server");
 
-        Assert.Equal(_server.Temp["d/_predastore/disk"], node.Storages[0].Folder);
-        Assert.Equal(("\"long-secret\"", null), (node.Cluster.Auths[0].SecretAccessKey, node.Console));
+        Assert.Equal(_server.Temp["d/_predastore/disk"], node.Disks[0].Folder);
+        Assert.Equal(("\"long-secret\"", null), (node.Self.Accounts[0].SecretAccessKey, node.Self.Ports.Console));
         Assert.Contains("MINIO_ROOT_PASSWORD has quotes", _server.Error);
         Assert.DoesNotContain("MINIO_CONFIG_ENV_FILE", _server.Error);
     }
@@ -116,11 +117,11 @@ public sealed class MinioStartSpecs : IDisposable
     {
         _server.WriteCertificate(".minio/certs");
         _server.Variables["HOME"] = "@";
-        Assert.Null((await _server.StartAsync("server @/d")).Certificate);
+        Assert.Null((await _server.StartAsync("server @/d")).Self.Ports.Certificate);
         Assert.Contains("add --certs-dir", _server.Error);
 
         _server.Variables["MINIO_OPTS"] = "\"--certs-dir @/.minio/certs --anonymous --quiet\"";
-        Assert.NotNull((await _server.StartAsync("server --anonymous @/d")).Certificate);
+        Assert.NotNull((await _server.StartAsync("server --anonymous @/d")).Self.Ports.Certificate);
         Assert.Contains("'--quiet' has no effect in MINIO_OPTS", _server.Error);
 
         Directory.Delete(_server.Temp[".minio"], recursive: true);
@@ -137,9 +138,9 @@ public sealed class MinioStartSpecs : IDisposable
         (_server.Variables["MINIO_DOMAIN"], _server.Variables["KUBERNETES_SERVICE_HOST"]) = (domain, kubernetes);
         _server.Variables["MINIO_REGION"] = "Home_Lab";
 
-        ClusterFile file = (await _server.StartAsync("server @/d")).Cluster;
+        NodePlan node = await _server.StartAsync("server @/d");
 
-        Assert.Equal((expected, "Home_Lab"), (string.Join(' ', file.S3.Domains), file.Region));
+        Assert.Equal((expected, "Home_Lab"), (string.Join(' ', node.Of(NodeSetting.Domains)), node.Cluster.Region));
     }
 
     [Fact]
@@ -147,6 +148,6 @@ public sealed class MinioStartSpecs : IDisposable
     {
         _server.Temp.Write("s.toml", "[s3]\ncors_origins = []");
 
-        Assert.Empty((await _server.StartAsync("server @/d --config @/s.toml")).Cluster.S3.CorsOrigins);
+        Assert.Empty((await _server.StartAsync("server @/d --config @/s.toml")).Of(NodeSetting.CorsOrigins));
     }
 }

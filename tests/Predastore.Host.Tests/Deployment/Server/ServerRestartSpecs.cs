@@ -46,7 +46,7 @@ public sealed class ServerRestartSpecs : IDisposable
         var shared = new SharedSettings("[backup]\nrepository = \"backups\"\nkeep_last = 2\n", _server.Temp["shared.toml"], "1");
         new MemberDirectories([Data]).Create(state with { Definition = state.Definition with { Settings = shared } });
 
-        Assert.NotNull((await _server.StartAsync("server @/data")).Cluster.Backup);
+        Assert.True((await _server.StartAsync("server @/data")).Settings.Has(NodeSetting.Backup));
         Assert.DoesNotContain(new LastStart(StorePaths.OwnOf(Data)).Read()!.Entries, entry => entry.Table == "backup");
     }
 
@@ -58,7 +58,7 @@ public sealed class ServerRestartSpecs : IDisposable
         runner.Launcher.Started = node =>
         {
             fault(node);
-            _ = node.Options.Membership!.RestartAsync("a test");
+            _ = node.Membership.RestartAsync("a test");
         };
 
         Assert.NotEqual((int)ExitCode.Ok, await runner.RunAsync("server", Data, "--address", $"{_server.Host}:9100"));

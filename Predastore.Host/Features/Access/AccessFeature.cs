@@ -1,0 +1,25 @@
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Maintenance;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Exposure;
+using Predastore.Http.Admin.Quotas;
+using Predastore.Http.Admin.Users;
+using Predastore.Http.Migration;
+using Predastore.Http.Requests;
+using Predastore.Http.Server;
+
+namespace Predastore.Host.Features.Access;
+
+/// <summary>Users, policies, public access and quotas.</summary>
+internal sealed class AccessFeature(NodeContext context) : NodeFeature
+{
+    public override IEnumerable<string> Warnings() => RootAccounts.WarningsOf(context.Plan.Self.Accounts, context.Plan.Settings);
+
+    public override IEnumerable<AdminAction> Actions(Gate gate) =>
+    [
+        .. new IdentityAdmin(gate, context.RootAccount).Actions(), .. new QuotaAdmin(gate).Actions(),
+        .. new PublicAccessAdmin(gate, new MinioOrigins(gate)).Actions(),
+    ];
+
+    public override IEnumerable<Job> Jobs(S3Endpoint gateway) => context.Node.LeaderRows is { } rows ? [RowCounts.OfUsage(rows)] : [];
+}

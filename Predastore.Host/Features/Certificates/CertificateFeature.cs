@@ -1,0 +1,30 @@
+using Predastore.Actors.Hosting;
+using Predastore.Host.Files;
+using Predastore.Http.Server;
+using Predastore.Shards.Transport;
+
+namespace Predastore.Host.Features.Certificates;
+
+/// <summary>The certificates that clients and other nodes see. They follow their files.</summary>
+internal sealed class CertificateFeature(NodeContext context) : NodeFeature
+{
+    private readonly PublicCertificate? _public = context.Plan.Self.Ports.Certificate is { } files ? new(files) : null;
+
+    public override IEnumerable<string> Warnings() => _public?.Warnings(TimeProvider.System.GetUtcNow()) ?? [];
+
+    public override S3EndpointOptions Configure(S3EndpointOptions gateway) => gateway with
+    {
+        CertificateFor = host => _public?.For(host, context.Trust?.CertificateContext) ?? context.Trust!.CertificateContext,
+        Authority = context.Plan.Self is { Ports: { Certificate: null, IsConsolePlain: false }, Tls.CaFile: var ca }
+            ? () => PemText.Certificates(PemText.Read(ca), ca).ExportCertificatePems() + "\n"
+            : null,
+    };
+
+    public override IEnumerable<Job> Jobs(S3Endpoint gateway)
+    {
+        if (context.Plan.Self.Tls is { } tls)
+            yield return new CertificateWatch(tls, context.Trust!, context.Log, context.Plan.IsDevelopment).Job;
+        if (_public is not null)
+            yield return _public.Watch(context.Log, context.Plan.IsDevelopment).Job;
+    }
+}

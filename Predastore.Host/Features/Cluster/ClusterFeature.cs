@@ -1,0 +1,43 @@
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Maintenance;
+using Predastore.Actors.Nodes;
+using Predastore.Host.Operate;
+using Predastore.Host.Plans;
+using Predastore.Http.Admin;
+using Predastore.Http.Requests;
+using Predastore.Http.Server;
+
+namespace Predastore.Host.Features.Cluster;
+
+/// <summary>The hosts, disks, replicas and feature level of the cluster: the member's jobs, the reconciler, and their commands.</summary>
+internal sealed class ClusterFeature : NodeFeature
+{
+    private readonly CurrentCluster _cluster;
+    private readonly ClusterNode _node;
+    private readonly IReadOnlyList<Job> _memberJobs;
+    private readonly ReconcilerJob _reconciler;
+
+    public ClusterFeature(NodeContext context)
+    {
+        (_cluster, _node) = (context.Cluster, context.Node);
+        _memberJobs = context.Membership.Attach(
+            new MemberNode(_node, context.Trust, _cluster.Take, new MemberAdmin(_cluster, _node).JoinAsync, context.Log));
+        _reconciler = new ReconcilerJob(_cluster, _node, TimeProvider.System, context.Log);
+    }
+
+    public override IEnumerable<string> Warnings() => _reconciler.Warnings();
+
+    public override S3EndpointOptions Configure(S3EndpointOptions gateway)
+        => gateway with { Hindrance = async cancel => (await new UpgradeAdmin(_node).StatusAsync(cancel)).Message };
+
+    public override IEnumerable<AdminAction> Actions(Gate gate) =>
+    [
+        .. new MemberAdmin(_cluster, _node).Actions(), .. _cluster.Membership.Actions,
+        .. new ReplicaAdmin(_cluster, _node).Actions(), .. new RingAdmin(_cluster, _node).Actions(),
+        .. new RedundancyAdmin(_node, new ClusterSteps(_cluster, _node)).Actions(), .. new UpgradeAdmin(_node).Actions(),
+    ];
+
+    // Only a node with a replica can lead.
+    public override IEnumerable<Job> Jobs(S3Endpoint gateway)
+        => _node.LeaderRows is { } rows ? [.. _memberJobs, _reconciler.Job, RowCounts.OfShapes(rows)] : _memberJobs;
+}

@@ -1,0 +1,25 @@
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Events;
+using Predastore.Actors.Hosting;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Events;
+using Predastore.Http.Requests;
+using Predastore.Http.Server;
+
+namespace Predastore.Host.Features.Events;
+
+/// <summary>Sends the events of buckets to their targets.</summary>
+internal sealed class EventFeature(NodeContext context) : NodeFeature
+{
+    public static EventAdmin AdminOf(Gate gate) => new(gate, TargetAccess.Opener(gate.Masters));
+
+    public override IEnumerable<string> Warnings() => context.Node.LeaderRows is { } rows ? EventPause.Warnings(rows) : [];
+
+    public override IEnumerable<AdminAction> Actions(Gate gate) => AdminOf(gate).Actions();
+
+    public override IEnumerable<Job> Jobs(S3Endpoint gateway) => context.Node.LeaderRows is not { } rows ? [] :
+    [
+        new EventDispatcher(
+            rows, TargetAccess.Opener(gateway.Gate.Masters), TimeProvider.System, context.Loggers.CreateLogger<EventDispatcher>()).Job,
+    ];
+}
